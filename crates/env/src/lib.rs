@@ -18,6 +18,7 @@ mod priority;
 pub mod process;
 mod random;
 mod rfc3339;
+pub mod simulation;
 pub mod task;
 #[cfg(target_os = "linux")]
 pub mod tunnel;

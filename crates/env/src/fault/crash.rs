@@ -19,7 +19,7 @@ pub struct CrashPoint {
     pub place: &'static str,
 }
 
-/// Marks a place at which a crash can be armed.
+/// Marks a place at which a crash can be armed, by an operator or by the simulator.
 ///
 /// ```
 /// skep_env::crash_point!("journal.appended");
@@ -27,6 +27,7 @@ pub struct CrashPoint {
 #[macro_export]
 macro_rules! crash_point {
     ($name:literal) => {
+        $crate::simulation::probe($name, 0, 0);
         if $crate::fault::crash::is_armed() {
             $crate::fault::crash::reached($name);
         }
