@@ -18,7 +18,7 @@ use crate::feed::log::CommittedLog;
 use crate::feed::outage::Outage;
 use crate::feed::places::{KeptPlaces, Places};
 use crate::limits;
-use crate::partition::{Inbox, Store};
+use crate::partition::{Committed, Inbox, Store};
 use crate::replication::EntryId;
 
 /// What the readers of one replica are started with.
@@ -110,21 +110,24 @@ impl Feeds {
     }
 
     /// An entry is committed, and its last record is at this position.
-    pub(crate) fn committed(&self, entry: EntryId, batch: Bytes, position: u64) {
+    pub(crate) fn committed(&self, entry: EntryId, batch: Bytes, position: Committed) {
+        let position = position.get();
         if let Some(running) = &self.0 {
             running.log.push(Entry { term: entry.term, index: entry.index, position, batch });
         }
     }
 
     /// The replica begins with the state as of this entry and position.
-    pub(crate) fn begin(&self, entry: Option<EntryId>, position: u64) {
+    pub(crate) fn begin(&self, entry: Option<EntryId>, position: Committed) {
+        let position = position.get();
         if let (Some(running), Some(entry)) = (&self.0, entry) {
             running.log.begin(Place { next: entry.index + 1, position });
         }
     }
 
     /// The store holds the state as of this entry and position.
-    pub(crate) fn stored(&self, entry: Option<EntryId>, position: u64) {
+    pub(crate) fn stored(&self, entry: Option<EntryId>, position: Committed) {
+        let position = position.get();
         if let (Some(running), Some(entry)) = (&self.0, entry) {
             running.log.stored(Place { next: entry.index + 1, position });
         }

@@ -10,7 +10,7 @@ use skep_storage::StateError;
 use crate::feed::KeptPlaces;
 use crate::metrics::seconds;
 use crate::partition::processor::{Partition, Step};
-use crate::partition::{Inbox, Processing, StateChanges};
+use crate::partition::{Committed, Inbox, Processing, StateChanges};
 use crate::replication::{EntryId, Replication};
 
 /// When a checkpoint is due, and who writes it.
@@ -57,16 +57,17 @@ pub(crate) enum CheckpointError {
 
 enum State {
     Idle,
-    /// Frozen; `entry` is known when the last round in it is committed.
+    /// Frozen; `at` is known when the last round in it is committed.
     Frozen {
         changes: Arc<dyn StateChanges>,
-        entry: Option<EntryId>,
+        at: Option<(EntryId, Committed)>,
         places: KeptPlaces,
         log_bytes: u64,
     },
     Writing {
         changes: Arc<dyn StateChanges>,
         entry: EntryId,
+        position: Committed,
         /// The first entry of the log that a reader needs.
         needed: u64,
         log_bytes: u64,
@@ -112,12 +113,12 @@ impl Checkpoints {
     }
 
     /// A round or replayed entry is committed: the state as of `position` is safe in the log.
-    pub(super) fn committed(&mut self, committed: EntryId, position: u64, bytes: usize) {
+    pub(super) fn committed(&mut self, committed: EntryId, position: Committed, bytes: usize) {
         self.log_bytes += bytes as u64;
-        if let State::Frozen { changes, entry: entry @ None, .. } = &mut self.state
-            && changes.position() == position
+        if let State::Frozen { changes, at: at @ None, .. } = &mut self.state
+            && position.is_at(changes.position())
         {
-            *entry = Some(committed);
+            *at = Some((committed, position));
         }
     }
 
@@ -170,8 +171,8 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             return Ok(());
         }
         match std::mem::replace(&mut self.checkpoints.state, State::Idle) {
-            State::Frozen { changes, entry: Some(entry), places, log_bytes } => {
-                self.write_checkpoint(changes, entry, places, log_bytes, now_us);
+            State::Frozen { changes, at: Some(at), places, log_bytes } => {
+                self.write_checkpoint(changes, at, places, log_bytes, now_us);
             }
             other => self.checkpoints.state = other,
         }
@@ -181,7 +182,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
     fn is_checkpoint_due(&self, now_us: u64) -> bool {
         let settings = &self.parts.checkpoints;
         let since_us = now_us.saturating_sub(self.checkpoints.last_us);
-        let news = self.applied.position > self.engine.stored_position();
+        let news = self.applied.position > Committed::stored(&self.engine);
         self.checkpoints.log_bytes >= settings.log_bytes
             || self.engine.dirty_bytes() >= settings.dirty_bytes
             || (news && since_us >= settings.interval_us)
@@ -200,18 +201,18 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             self.checkpoints.log_bytes = 0;
             return;
         };
-        let known = changes.position() == self.applied.position;
-        let entry = self.applied.entry.filter(|_| known);
+        let position = Some(self.applied.position).filter(|it| it.is_at(changes.position()));
+        let at = self.applied.entry.zip(position);
         // The state has more than is committed; until it is written it has not.
         let places = self.parts.feeds.keep(|| self.engine.readers());
         let log_bytes = std::mem::take(&mut self.checkpoints.log_bytes);
-        self.checkpoints.state = State::Frozen { changes, entry, places, log_bytes };
+        self.checkpoints.state = State::Frozen { changes, at, places, log_bytes };
     }
 
     fn write_checkpoint(
         &mut self,
         changes: Arc<dyn StateChanges>,
-        entry: EntryId,
+        (entry, position): (EntryId, Committed),
         places: KeptPlaces,
         log_bytes: u64,
         now_us: u64,
@@ -226,14 +227,15 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             inbox: self.parts.inbox.clone(),
         });
         self.checkpoints.state =
-            State::Writing { changes, entry, needed, log_bytes, started_us: now_us };
+            State::Writing { changes, entry, position, needed, log_bytes, started_us: now_us };
     }
 
     /// The store has the checkpoint, or has refused it.
     pub(super) async fn checkpoint_done(&mut self, result: Result<(), CheckpointError>) -> Step {
         let now_us = self.parts.clock.monotonic_us();
         let state = std::mem::replace(&mut self.checkpoints.state, State::Idle);
-        let State::Writing { changes, entry, needed, log_bytes, started_us } = state else {
+        let State::Writing { changes, entry, position, needed, log_bytes, started_us } = state
+        else {
             self.checkpoints.state = state;
             return Ok(());
         };
@@ -256,7 +258,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         if !self.needs_rebuild {
             self.engine.end_checkpoint()?;
         }
-        self.parts.feeds.stored(Some(entry), changes.position());
+        self.parts.feeds.stored(Some(entry), position);
         (self.parts.checkpoints.forget)(changes);
         self.parts.replication.checkpointed(entry, needed).await?;
         Ok(())
@@ -265,7 +267,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
     /// The store holds everything, or cannot at the moment.
     pub(super) fn is_checkpointed(&self) -> bool {
         match self.checkpoints.state {
-            State::Idle => self.applied.position <= self.engine.stored_position(),
+            State::Idle => self.applied.position <= Committed::stored(&self.engine),
             State::Frozen { .. } | State::Writing { .. } => false,
             State::Failed { .. } => true,
         }

@@ -9,12 +9,14 @@ use skep_engine::{
 };
 use skep_protocol::{Command, ErrorType, PartitionId, ReaderRecord, Record};
 
+use crate::partition::Processed;
+
 /// Makes the engine from what the store holds.
 pub(crate) type EngineFactory<E> = Box<dyn Fn() -> Result<E, BackingError> + Send>;
 
 /// The state that changed since the last checkpoint, as of one position.
 pub(crate) trait StateChanges: Send + Sync {
-    fn position(&self) -> u64;
+    fn position(&self) -> Processed;
     fn meta(&self) -> &[u8];
     fn visit(&self, visit: &mut dyn FnMut(u8, Vec<u8>, Option<Vec<u8>>));
 }
@@ -64,7 +66,7 @@ pub(crate) trait Processing {
     fn replay(&mut self, records: &[Record]) -> Result<(), ReplayError>;
     fn due(&mut self, now_ms: i64, effects: &mut Vec<Effect>) -> Vec<Command>;
     fn next_due_ms(&mut self) -> Option<i64>;
-    fn last_position(&self) -> u64;
+    fn last_position(&self) -> Processed;
     fn stored_position(&self) -> u64;
     fn dirty_bytes(&self) -> usize;
     fn begin_checkpoint(&mut self) -> Option<Arc<dyn StateChanges>>;
@@ -74,8 +76,8 @@ pub(crate) trait Processing {
 }
 
 impl StateChanges for Checkpoint {
-    fn position(&self) -> u64 {
-        Self::position(self)
+    fn position(&self) -> Processed {
+        Processed::new(Self::position(self))
     }
 
     fn meta(&self) -> &[u8] {
@@ -154,8 +156,8 @@ impl Processing for Engine {
         Self::next_due_ms(self)
     }
 
-    fn last_position(&self) -> u64 {
-        Self::last_position(self)
+    fn last_position(&self) -> Processed {
+        Processed::new(Self::last_position(self))
     }
 
     fn stored_position(&self) -> u64 {

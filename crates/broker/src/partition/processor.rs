@@ -23,8 +23,8 @@ use crate::partition::incident_log::IncidentLog;
 use crate::partition::reads::Reads;
 use crate::partition::turns::Turns;
 use crate::partition::{
-    Answer, Control, EngineFactory, Inbox, Limiter, Pending, Processing, ReplicaFailure, Reply,
-    Request, Room, Status, StoreError,
+    Answer, Committed, Control, EngineFactory, Inbox, Limiter, Pending, Processed, Processing,
+    ReplicaFailure, Reply, Request, Room, Status, StoreError,
 };
 use crate::replication::{EntryId, Replication, ReplicationEvent};
 use crate::topology::PartitionHealth;
@@ -71,7 +71,7 @@ pub(super) struct Round {
     /// Whether it has to wait for a commit of its own.
     pub(super) proposed: bool,
     pub(super) bytes: usize,
-    pub(super) last_position: u64,
+    pub(super) last_position: Processed,
     pub(super) proposed_us: u64,
     /// When it began, and when the last of its commands was done, monotonic microseconds.
     pub(super) began_us: u64,
@@ -94,7 +94,7 @@ pub(super) struct Taken {
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Applied {
     pub(super) entry: Option<EntryId>,
-    pub(super) position: u64,
+    pub(super) position: Committed,
 }
 
 /// A partition on its thread.
@@ -169,7 +169,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
     pub(crate) fn new(parts: Parts<E, R>) -> Result<Self, BackingError> {
         let engine_replaced = (parts.checkpoints.replaced)();
         let engine = (parts.factory)()?;
-        let applied = Applied { entry: parts.checkpoint, position: engine.last_position() };
+        let applied = Applied { entry: parts.checkpoint, position: Committed::stored(&engine) };
         // A replica that has nothing to replay is where its checkpoint is.
         parts.status.set_position(applied.position);
         parts.feeds.begin(applied.entry, applied.position);
@@ -323,7 +323,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         tracing::info!(
             partition = self.parts.id,
             term,
-            position = self.applied.position,
+            position = self.applied.position.get(),
             replay_us,
             "leading"
         );
@@ -476,7 +476,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
     }
 
     fn show(&self, inspector: Inspector) {
-        let (entry, position) = (self.applied.entry, self.engine.last_position());
+        let (entry, position) = (self.applied.entry, self.applied.position.get());
         match inspector {
             Inspector::Rows(reply) => {
                 let mut rows = Vec::new();
@@ -523,7 +523,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         metrics.requests_in_flight.set(figure(in_flight as u64));
         metrics.requests_limit.set(figure(limit as u64));
         metrics.rounds_in_flight.set(figure(self.held.len() as u64));
-        metrics.last_position.set(figure(self.applied.position));
+        metrics.last_position.set(figure(self.applied.position.get()));
         metrics.dirty_bytes.set(figure(self.engine.dirty_bytes() as u64));
     }
 }

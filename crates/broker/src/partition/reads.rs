@@ -8,8 +8,8 @@ use tokio::sync::oneshot;
 
 use crate::error::BrokerError;
 use crate::limits::{READ_SLICE_ROWS, READS_MAX};
-use crate::partition::Processing;
 use crate::partition::processor::{Partition, Step};
+use crate::partition::{Processed, Processing};
 use crate::replication::Replication;
 
 /// Where the answer to a question goes.
@@ -21,7 +21,7 @@ pub(super) struct Reads {
     /// They take turns.
     under_way: VecDeque<(Reading, ReadReply)>,
     /// Answers, and the position that has to be committed before they go out.
-    answered: VecDeque<(u64, Finding, ReadReply)>,
+    answered: VecDeque<(Processed, Finding, ReadReply)>,
 }
 
 impl Reads {
@@ -75,7 +75,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         }
         let committed = self.applied.position;
         while let Some((_, finding, reply)) =
-            self.reads.answered.pop_front_if(|(seen, ..)| *seen <= committed)
+            self.reads.answered.pop_front_if(|(seen, ..)| committed.covers(*seen))
         {
             let _ = reply.send(Ok(finding));
         }

@@ -8,7 +8,7 @@ use crate::limits;
 use crate::metrics::seconds;
 use crate::partition::captures::Wanted;
 use crate::partition::processor::{Partition, Round, Slot, Taken};
-use crate::partition::{Answer, Processing};
+use crate::partition::{Answer, Committed, Processing};
 use crate::replication::{EntryId, Replication};
 
 /// A command is about to leave for another partition.
@@ -36,8 +36,8 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             let proposed = round.proposed;
             if proposed {
                 self.held_bytes -= round.bytes;
-                self.applied.position = round.last_position;
-                self.parts.status.set_position(round.last_position);
+                self.applied.position = Committed::after_round(&round);
+                self.parts.status.set_position(self.applied.position);
                 self.metrics.commit.record(seconds(now_us.saturating_sub(round.proposed_us)));
             }
             self.release(round, now_us);

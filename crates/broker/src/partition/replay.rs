@@ -5,20 +5,27 @@ use skep_protocol::codec;
 
 use crate::limits;
 use crate::partition::processor::{Applied, Partition, Step};
-use crate::partition::{Processing, ReplicaFailure};
+use crate::partition::{Committed, Processing, ReplicaFailure};
 use crate::replication::{EntryId, Replication};
 
 impl<E: Processing, R: Replication> Partition<E, R> {
-    /// Applies a committed entry that this engine did not decide.
+    /// Applies a committed entry that this engine did not decide. On a leader these are Raft's own
+    /// entries, such as membership changes, and the engine may be ahead of them.
     pub(super) fn replay(&mut self, entry: EntryId, batch: Bytes) -> Step {
         let bytes = batch.len();
         if bytes > 0 {
             self.replay_batch(entry, batch)?;
             self.nothing_due_at_ms = None;
         }
-        self.applied = Applied { entry: Some(entry), position: self.engine.last_position() };
+        #[cfg(feature = "mutation")]
+        if skep_engine::mutation::is("uncommitted rounds count as committed") {
+            self.applied.position = Committed::by_mistake(self.engine.last_position());
+        }
+        self.applied.entry = Some(entry);
         self.parts.status.set_position(self.applied.position);
-        self.parts.status.set_backup_checkpoint(self.engine.last_checkpoint());
+        if self.applied.position.is_at(self.engine.last_position()) {
+            self.parts.status.set_backup_checkpoint(self.engine.last_checkpoint());
+        }
         self.checkpoints.committed(entry, self.applied.position, bytes);
         Ok(())
     }
@@ -31,6 +38,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         let records = codec::decode_entries(batch).map_err(|error| refused(&error))?;
         self.metrics.replayed.increment(records.len() as u64);
         self.engine.replay(&records).map_err(|error| refused(&error))?;
+        self.applied.position = self.applied.position.after_records(&records);
         Ok(())
     }
 
@@ -45,6 +53,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         self.engine = (self.parts.factory)()?;
         self.nothing_due_at_ms = None;
         self.incidents_counted = false;
+        self.applied.position = Committed::stored(&self.engine);
         let mut after = self.checkpoints.last();
         let up_to = self.applied.entry;
         while let Some(up_to) = up_to.filter(|up_to| after < Some(*up_to)) {
@@ -59,8 +68,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
                 }
             }
         }
-        self.applied.position = self.engine.last_position();
-        self.parts.feeds.stored(self.checkpoints.last(), self.engine.stored_position());
+        self.parts.feeds.stored(self.checkpoints.last(), Committed::stored(&self.engine));
         self.needs_rebuild = false;
         Ok(())
     }
@@ -68,7 +76,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
     /// The leader has sent its whole state, which is in the store now.
     pub(super) fn state_replaced(&mut self, entry: EntryId) {
         self.checkpoints.replaced(entry);
-        self.applied = Applied { entry: Some(entry), position: 0 };
+        self.applied = Applied { entry: Some(entry), position: Committed::default() };
         self.needs_rebuild = true;
     }
 }

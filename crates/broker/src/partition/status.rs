@@ -9,6 +9,7 @@ use skep_protocol::PartitionId;
 use tokio::sync::Notify;
 
 use crate::error::BrokerError;
+use crate::partition::Committed;
 use crate::topology::{DistributionStatus, PartitionHealth, PartitionRole, PartitionStatus};
 
 /// Role, health and progress; written by the partition, read by everybody.
@@ -102,8 +103,8 @@ impl Status {
         *self.leader.borrow()
     }
 
-    pub(crate) fn set_position(&self, position: u64) {
-        self.position.store(position, Ordering::Release);
+    pub(crate) fn set_position(&self, position: Committed) {
+        self.position.store(position.get(), Ordering::Release);
     }
 
     pub(crate) fn set_backup_checkpoint(&self, checkpoint: Option<(u64, u64)>) {

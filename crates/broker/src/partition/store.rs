@@ -250,6 +250,7 @@ mod tests {
     use skep_env::MemoryDisk;
     use skep_storage::MemoryStore;
 
+    use crate::partition::Processed;
     use crate::replication::EntryId;
 
     fn store() -> Store {
@@ -361,8 +362,8 @@ mod tests {
     struct NoChanges;
 
     impl StateChanges for NoChanges {
-        fn position(&self) -> u64 {
-            1
+        fn position(&self) -> Processed {
+            Processed::new(1)
         }
 
         fn meta(&self) -> &[u8] {

@@ -55,6 +55,12 @@ impl MemoryReplication {
         committed
     }
 
+    /// Commits an entry without a batch, such as a membership change, ahead of the held proposals.
+    #[cfg(test)]
+    pub(crate) fn commit_membership(&self) {
+        self.append(Bytes::new());
+    }
+
     /// Proposals that are held.
     pub fn proposals_held(&self) -> usize {
         self.state.lock().held.as_ref().map_or(0, VecDeque::len)
@@ -79,7 +85,8 @@ impl MemoryReplication {
         state.next_index += 1;
         state.log.push_back((entry, batch.clone()));
         drop(state);
-        self.events.push(ReplicationEvent::Committed { entry, batch, own: true });
+        let own = !batch.is_empty();
+        self.events.push(ReplicationEvent::Committed { entry, batch, own });
     }
 }
 

@@ -15,7 +15,7 @@ use skep_protocol::{
 };
 
 use crate::partition::tests::group::Look;
-use crate::partition::{Processing, StateChanges, Store};
+use crate::partition::{Processed, Processing, StateChanges, Store};
 
 /// State: how often each message name was published. Every third publication tells partition 2.
 pub(super) struct Counter {
@@ -118,8 +118,8 @@ struct Changes {
 }
 
 impl StateChanges for Changes {
-    fn position(&self) -> u64 {
-        self.position
+    fn position(&self) -> Processed {
+        Processed::new(self.position)
     }
 
     fn meta(&self) -> &[u8] {
@@ -204,8 +204,8 @@ impl Processing for Counter {
         None
     }
 
-    fn last_position(&self) -> u64 {
-        self.position
+    fn last_position(&self) -> Processed {
+        Processed::new(self.position)
     }
 
     fn stored_position(&self) -> u64 {

@@ -364,3 +364,27 @@ async fn a_checkpoint_that_fails_is_made_up_for_by_the_next_one() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn a_membership_entry_does_not_commit_the_rounds_in_flight() {
+    with_local(async {
+        let bench = Bench::start(1);
+        bench.settle().await;
+        let _kept = bench.publish("kept");
+        bench.settle().await;
+        let _lost = bench.publish("lost");
+        bench.settle().await;
+        bench.replication.commit(1);
+        bench.replication.commit_membership();
+        bench.settle().await;
+        assert_eq!(bench.status.read().last_position, 2);
+        assert_eq!(count_of(&bench.store, "lost"), 0);
+        bench.replication.lose_leadership();
+        bench.settle().await;
+        let _after = bench.publish("after");
+        bench.settle().await;
+        let store = bench.stop().await;
+        assert_eq!(["kept", "lost", "after"].map(|name| count_of(&store, name)), [1, 0, 1]);
+    })
+    .await;
+}

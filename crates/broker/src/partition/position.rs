@@ -1,0 +1,62 @@
+//! Processed and committed positions.
+//!
+//! A leader's engine is ahead of the committed log by the rounds in flight. The two positions are
+//! distinct types without a conversion: a [`Committed`] comes only from the store or from a
+//! committed entry, and checkpoints, log readers and the status accept nothing else.
+
+use skep_protocol::Record;
+
+use crate::partition::Processing;
+use crate::partition::processor::Round;
+
+/// Position of the last record in an engine's state. A leader change may still undo it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Processed(u64);
+
+impl Processed {
+    pub(crate) fn new(position: u64) -> Self {
+        Self(position)
+    }
+}
+
+/// Position of a record that is durable on a quorum.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Committed(u64);
+
+impl Committed {
+    /// Position of the engine's last checkpoint: the store holds committed state only.
+    pub(super) fn stored(engine: &impl Processing) -> Self {
+        Self(engine.stored_position())
+    }
+
+    /// Position after a round whose entry was committed.
+    pub(super) fn after_round(round: &Round) -> Self {
+        Self(round.last_position.0)
+    }
+
+    /// Position after the records of a committed entry. It never decreases: a checkpoint of an
+    /// earlier release may already contain them.
+    pub(super) fn after_records(self, records: &[Record]) -> Self {
+        records.last().map_or(self, |last| self.max(Self(last.position)))
+    }
+
+    /// Whether everything up to `processed` is committed.
+    pub(super) fn covers(self, processed: Processed) -> bool {
+        processed.0 <= self.0
+    }
+
+    /// Whether state as of `processed` is exactly the committed state.
+    pub(super) fn is_at(self, processed: Processed) -> bool {
+        processed.0 == self.0
+    }
+
+    pub(crate) fn get(self) -> u64 {
+        self.0
+    }
+
+    /// The conversion that must not exist, for the simulator to find.
+    #[cfg(feature = "mutation")]
+    pub(super) fn by_mistake(processed: Processed) -> Self {
+        Self(processed.0)
+    }
+}
