@@ -203,9 +203,9 @@ mod tests {
     }
 
     #[test]
-    fn an_own_dependency_has_its_text() {
+    fn a_licence_file_is_found() {
         let root = crate::workspace::root();
-        let files = licence_files(&root.join("vendor/base2histogram"), DEPTH_MAX).expect("listed");
-        assert_eq!(files, [root.join("vendor/base2histogram/LICENSE")]);
+        let files = licence_files(&root, 0).expect("listed");
+        assert_eq!(files, [root.join("LICENSE")]);
     }
 }

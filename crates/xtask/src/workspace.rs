@@ -8,8 +8,8 @@ use std::path::{Path, PathBuf};
 const GENERATED_DIRECTORIES: [&str; 8] =
     [".git", "target", "node_modules", "dist", "pack", "__pycache__", ".venv", ".idea"];
 
-/// The same, at the root only: where `skep serve` keeps its data by default, and what others wrote.
-const FOREIGN_AT_ROOT: [&str; 3] = ["data", "skep-data", "vendor"];
+/// The same, at the root only: where `skep serve` keeps its data by default.
+const FOREIGN_AT_ROOT: [&str; 2] = ["data", "skep-data"];
 
 /// The answer of `cargo metadata`, as far as the tasks look at it.
 #[derive(Deserialize)]
