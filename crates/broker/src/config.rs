@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use skep_engine::limits::RunawayLimits;
 use skep_env::fault::FaultPoints;
 use skep_env::{
     Clock, ControlledClock, Disk, Network, OsDisk, OsRandom, OsTasks, Random, SystemClock, Tasks,
@@ -46,6 +47,8 @@ pub struct BrokerConfig {
     /// Memory that the state of all partitions may take, in bytes. Beyond its share a partition
     /// writes a checkpoint at once, so that cold state can leave memory.
     pub memory_bytes: usize,
+    /// Limits on runaway models.
+    pub runaway: RunawayLimits,
     /// Size of a segment of the journal, in bytes; it is preallocated.
     pub journal_segment_bytes: u64,
     /// Log written since the last checkpoint that makes the next one due, in bytes per partition:
@@ -75,6 +78,7 @@ impl Default for BrokerConfig {
             node_id: 0,
             partitions: 1,
             memory_bytes: 1024 * 1024 * 1024,
+            runaway: RunawayLimits::default(),
             journal_segment_bytes: 64 * 1024 * 1024,
             checkpoint_log_bytes: limits::CHECKPOINT_LOG_BYTES,
             checkpoint_interval_ms: limits::CHECKPOINT_INTERVAL_MS,

@@ -38,6 +38,10 @@ pub const ROUNDS_IN_FLIGHT_BYTES_MAX: usize = 64 * 1024 * 1024;
 /// Commands that a round takes from due work before client commands have their turn again.
 pub const ROUND_DUE_COMMANDS_MAX: usize = 64;
 
+/// Time for the due work of one process before that of the others runs, in microseconds: one round, which is enough
+/// for a full list of ordinary timers.
+pub const DUE_QUANTUM_US: u64 = ROUND_TIME_US;
+
 /// Requests of clients that a partition accepts before earlier ones are committed, at most. 4096
 /// waiting commands take about 100 ms; more waiting would only be waiting.
 pub const REQUESTS_MAX: usize = 4096;

@@ -226,6 +226,7 @@ fn broker_config(
         cluster: config.cluster.clone(),
         client_address: client_address(config, addresses.grpc),
         memory_bytes: config.memory_bytes,
+        runaway: config.runaway,
         backup_dir: config.backup_dir.clone(),
         readers,
         view: config.has_view.then(|| {

@@ -14,7 +14,7 @@ use crate::command::batch_operation;
 use crate::definitions::{Definition, Definitions};
 use crate::distribute::Receivers;
 use crate::engine::Settings;
-use crate::limits::SLICE_STEPS_MAX;
+use crate::limits::{RunawayLimits, SLICE_STEPS_MAX};
 use crate::outcome::{Effect, Outcome, RequestId, Response};
 use crate::problem::Problem;
 use crate::state::State;
@@ -110,6 +110,9 @@ pub(crate) struct Context<'a> {
     pub(crate) operation_reference: u64,
     caller: Caller,
     pub(crate) steps: VecDeque<Queued>,
+    /// Steps that a runaway limit stopped, by root process instance.
+    pub(crate) parked: BTreeMap<Key, Vec<Queued>>,
+    pub(crate) limits: RunawayLimits,
     /// Commands for this partition itself that follow from this one.
     pub(crate) local_commands: VecDeque<Command>,
     /// The path of the step that runs.
@@ -137,6 +140,7 @@ impl<'a> Context<'a> {
         waiting: &'a mut Waiting,
         receivers: &'a mut Receivers,
         settings: Settings,
+        limits: RunawayLimits,
         now_ms: i64,
         request: Option<RequestId>,
         command: &Command,
@@ -154,6 +158,8 @@ impl<'a> Context<'a> {
             operation_reference: command.operation_reference,
             caller: command.caller.clone(),
             steps: VecDeque::new(),
+            parked: BTreeMap::new(),
+            limits,
             local_commands: VecDeque::new(),
             path: Path::default(),
             outcome,
@@ -317,15 +323,40 @@ impl<'a> Context<'a> {
 
     /// Puts the steps that are left into records that later commands take up again, one each: a step that
     /// waits for its turn is written once, however many are before it.
+    /// Steps of different root processes go to different lanes.
     pub(crate) fn spill(&mut self) {
-        while let Some(first) = self.steps.front() {
+        let mut lanes: BTreeMap<String, Vec<Queued>> = BTreeMap::new();
+        let mut lane = String::new();
+        for queued in std::mem::take(&mut self.steps) {
+            if let Step::SpreadSignal { name, .. } = &queued.step {
+                lane.clone_from(name);
+            } else if let Some(own) = self.state.lane_of(queued.step.key()) {
+                lane = own;
+            }
+            lanes.entry(lane.clone()).or_default().push(queued);
+        }
+        for (lane, steps) in lanes {
+            self.enqueue(steps, &lane, NO_KEY);
+        }
+    }
+
+    /// Writes the steps that a runaway limit stopped. They are due when the incident of their root is gone.
+    pub(crate) fn spill_parked(&mut self) {
+        for (root, steps) in std::mem::take(&mut self.parked) {
+            let lane = self.state.lane_of(root).unwrap_or_default();
+            self.enqueue(steps, &lane, root);
+        }
+    }
+
+    fn enqueue(&mut self, steps: Vec<Queued>, lane: &str, parked_by: Key) {
+        let mut rest = steps.into_iter().peekable();
+        while let Some(first) = rest.peek() {
             let process_instance_key = self
                 .state
                 .element_instances
                 .read(&first.step.key(), |instance| instance.record.process_instance_key)
                 .unwrap_or_default();
-            let count = self.steps.len().min(SLICE_STEPS_MAX);
-            let steps = self.steps.drain(..count).map(Queued::encode).collect();
+            let steps = Queued::encode_all(rest.by_ref().take(SLICE_STEPS_MAX), lane, parked_by);
             let key = self.next_key();
             let record = ProcessInstanceBatchRecord { process_instance_key, steps, is_held: false };
             self.event(

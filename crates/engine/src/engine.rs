@@ -18,7 +18,8 @@ use crate::context::{Context, Waiting};
 use crate::definitions::Definitions;
 use crate::distribute::Receivers;
 use crate::limits::{
-    OUTCOME_BYTES_MAX, SLICE_BYTES_MAX, SLICE_RECORDS_MAX, SLICE_STEPS_MAX, SLICE_WORK_MAX,
+    OUTCOME_BYTES_MAX, RunawayLimits, SLICE_BYTES_MAX, SLICE_RECORDS_MAX, SLICE_STEPS_MAX,
+    SLICE_WORK_MAX,
 };
 use crate::outcome::{Effect, Outcome, RequestId};
 use crate::problem::Problem;
@@ -47,6 +48,8 @@ pub struct Engine {
     waiting: Waiting,
     receivers: Receivers,
     resending: Resending,
+    limits: RunawayLimits,
+    scheduler: schedule::Scheduler,
     stored_position: u64,
     checkpoint: Option<Arc<Checkpoint>>,
 }
@@ -66,8 +69,15 @@ impl Engine {
             waiting: Waiting::default(),
             receivers: Receivers::default(),
             resending: Resending::default(),
+            limits: RunawayLimits::default(),
+            scheduler: schedule::Scheduler::default(),
             checkpoint: None,
         })
+    }
+
+    /// Replaces the default limits on runaway models.
+    pub fn set_limits(&mut self, limits: RunawayLimits) {
+        self.limits = limits;
     }
 
     /// Processes one command as of `now_ms` and adds what it gives to `outcome`, whose records must
@@ -151,6 +161,7 @@ impl Engine {
             &mut self.waiting,
             &mut self.receivers,
             self.settings,
+            self.limits,
             now_ms,
             request,
             command,
@@ -187,6 +198,7 @@ impl Engine {
                 context.path = Path::default();
                 command::process(&mut context, &command);
             } else {
+                context.spill_parked();
                 context.end();
                 return (context.bytes, steps);
             }
@@ -264,7 +276,7 @@ impl Engine {
             let (request, response) = (waiter.request, waiter.response);
             effects.push(Effect::Respond { request, response });
         }
-        schedule::due(&self.state, now_ms)
+        self.scheduler.due(&self.state, now_ms)
     }
 
     /// Why the state could not be read, if so, since the last command: what was asked of the engine meanwhile may lack

@@ -28,13 +28,40 @@ pub const DEPLOYMENT_WARNINGS_BYTES_MAX: usize = 64 * 1024;
 /// changing a variable before an incident stops it: it is in a loop that has no reason to end.
 pub const LOOP_STEPS_MAX: u32 = 100_000;
 
-/// Elements that one path may enter without waiting while it changes variables. A loop may count far, but a
-/// path that is still on its way after seconds never arrives.
-pub const CHANGING_LOOP_STEPS_MAX: u32 = 2_000_000;
+/// A path that changes variables may enter this many times more elements without waiting. A loop may count far,
+/// but a path that is still on its way after seconds never arrives.
+pub const CHANGING_LOOP_FACTOR: u32 = 20;
 
-/// Tokens in one scope beyond which those that enter an element are stopped: a loop that makes two of one
-/// fills any disk. A process that starts so much at once with reason waits for something in between.
-pub const TOKENS_MAX: u32 = 500_000;
+/// Tokens (active elements and taken sequence flows) of a root process instance and all that it calls. A parallel
+/// multi-instance of 300 000 call activities fits; exponential growth reaches it long before a disk is full.
+pub const TOKENS_MAX: u32 = 1_000_000;
+
+/// Product of the token counts of the scopes around a step from which the tokens of its instance are counted.
+/// Ordinary instances stay below it and never pay for the count.
+pub const TOKENS_COUNTED_FROM: u32 = 64;
+
+/// Cached counts at which the small ones are evicted: about 200 KB.
+pub const COUNTS_CACHED_MAX: usize = 4_096;
+
+/// Callers that a call activity checks for an interruption, besides the root. A recursion that branches reaches
+/// [`TOKENS_MAX`] at a smaller depth, and a check of all callers would make deep recursion quadratic.
+pub const CALLERS_CHECKED_MAX: u32 = 32;
+
+/// Queued steps, and active instances, that chained signals may cause in one process: as many instances as one
+/// batch operation cancels.
+pub const SIGNAL_BACKLOG_MAX: u32 = 100_000;
+
+/// Thrown signals, each caused by the one before, from which work counts towards [`SIGNAL_BACKLOG_MAX`]. A
+/// broadcast and the replies to it never count, however many there are.
+pub const SIGNAL_CHAIN_HOPS: u32 = 3;
+
+/// Queued slices of one process that one call of [`crate::Engine::due`] returns: more than a round has time for,
+/// unless they are very small.
+pub const DUE_SLICES_MAX: usize = 32;
+
+/// Overdue timers or jobs that one call of [`crate::Engine::due`] groups by process: a few milliseconds, and ten
+/// times as many as it returns, so that the scan soon passes a burst.
+pub const DUE_SCAN_MAX: usize = 10 * DUE_COMMANDS_MAX;
 
 /// Children that one step terminates before the next slice goes on.
 pub const TERMINATE_CHILDREN_MAX: usize = 100;
@@ -207,3 +234,28 @@ pub const RETOLD_RECORDS_MAX: usize = 1_000;
 
 /// Bytes of variables and files after which such a part ends: the reader holds it in memory.
 pub const RETOLD_BYTES_MAX: usize = 4 * 1024 * 1024;
+
+/// The configurable limits at which an incident stops a runaway model. Only the leader applies them, so replicas
+/// may have different values.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct RunawayLimits {
+    /// See [`TOKENS_MAX`].
+    pub instance_tokens: u32,
+    /// See [`SIGNAL_BACKLOG_MAX`].
+    pub signal_backlog: u32,
+    /// See [`CALL_DEPTH_MAX`].
+    pub call_depth: u32,
+    /// See [`LOOP_STEPS_MAX`].
+    pub loop_steps: u32,
+}
+
+impl Default for RunawayLimits {
+    fn default() -> Self {
+        Self {
+            instance_tokens: TOKENS_MAX,
+            signal_backlog: SIGNAL_BACKLOG_MAX,
+            call_depth: CALL_DEPTH_MAX,
+            loop_steps: LOOP_STEPS_MAX,
+        }
+    }
+}

@@ -1,5 +1,8 @@
 //! What becomes due: timers, deadlines, back-offs, expiries, queued slices.
 
+mod backlog;
+
+use self::backlog::Backlog;
 use std::ops::ControlFlow;
 
 use skep_protocol::{
@@ -13,45 +16,60 @@ use crate::distribute;
 use crate::limits::{BOOTSTRAP_PENDING_MAX, DUE_COMMANDS_MAX};
 use crate::state::{State, Table, TableKey, TableValue};
 
-/// Commands for everything that is due.
-pub(crate) fn due(state: &State, now_ms: i64) -> Vec<Command> {
-    let mut commands = Vec::new();
-    for key in first_keys(&state.batches, |_| true) {
-        let payload = Payload::ProcessInstanceBatch(
-            ProcessInstanceBatchIntent::Continue,
-            ProcessInstanceBatchRecord::default(),
-        );
-        commands.push(Command::new(key, payload));
+/// Selects due work so that every process gets a share. Holds no state of the partition.
+#[derive(Default)]
+pub(crate) struct Scheduler {
+    timers: Backlog,
+    deadlines: Backlog,
+    back_offs: Backlog,
+}
+
+impl Scheduler {
+    /// Commands for what is due; of a backlog, the oldest of each process.
+    pub(crate) fn due(&mut self, state: &State, now_ms: i64) -> Vec<Command> {
+        let mut commands = Vec::new();
+        for key in state.due_batches() {
+            let payload = Payload::ProcessInstanceBatch(
+                ProcessInstanceBatchIntent::Continue,
+                ProcessInstanceBatchRecord::default(),
+            );
+            commands.push(Command::new(key, payload));
+        }
+        let timers = self
+            .timers
+            .due(&state.timer_due_dates, now_ms, |key, element| state.lane_of_timer(*element, key));
+        let of_job = |key, (): &()| {
+            state.lane_of(state.jobs.read(&key, |job| job.record.process_instance_key)?)
+        };
+        for ((_, key), element_instance_key) in timers {
+            let record = TimerRecord { element_instance_key, ..TimerRecord::default() };
+            commands.push(Command::new(key, Payload::Timer(TimerIntent::Trigger, record)));
+        }
+        for ((deadline_ms, key), ()) in self.deadlines.due(&state.job_deadlines, now_ms, of_job) {
+            let record = JobRecord { deadline_ms, ..JobRecord::default() };
+            commands.push(Command::new(key, Payload::Job(JobIntent::TimeOut, record)));
+        }
+        for ((_, key), ()) in self.back_offs.due(&state.job_back_offs, now_ms, of_job) {
+            commands.push(Command::new(
+                key,
+                Payload::Job(JobIntent::RecurAfterBackoff, JobRecord::default()),
+            ));
+        }
+        for partition_id in bootstraps_to_go_on(state) {
+            let record = ScaleRecord { partition_id, ..ScaleRecord::default() };
+            commands.push(Command::new(NO_KEY, Payload::Scale(ScaleIntent::Bootstrap, record)));
+        }
+        for (_, key) in first_keys(&state.batch_operations_due, |(due_ms, _)| *due_ms <= now_ms) {
+            let intent = BatchOperationExecutionIntent::Execute;
+            let payload = Payload::BatchOperationExecution(intent, BatchOperationRecord::default());
+            commands.push(Command::new(key, payload));
+        }
+        if state.message_deadlines.first().is_some_and(|((due_ms, _), ())| due_ms <= now_ms) {
+            let payload = Payload::MessageBatch(MessageBatchIntent::Expire, MessageBatchRecord {});
+            commands.push(Command::new(NO_KEY, payload));
+        }
+        commands
     }
-    let timers = first_rows(&state.timer_due_dates, |(due_ms, _)| *due_ms <= now_ms);
-    for ((_, key), element_instance_key) in timers {
-        let record = TimerRecord { element_instance_key, ..TimerRecord::default() };
-        commands.push(Command::new(key, Payload::Timer(TimerIntent::Trigger, record)));
-    }
-    for (deadline_ms, key) in first_keys(&state.job_deadlines, |(due_ms, _)| *due_ms <= now_ms) {
-        let record = JobRecord { deadline_ms, ..JobRecord::default() };
-        commands.push(Command::new(key, Payload::Job(JobIntent::TimeOut, record)));
-    }
-    for (_, key) in first_keys(&state.job_back_offs, |(due_ms, _)| *due_ms <= now_ms) {
-        commands.push(Command::new(
-            key,
-            Payload::Job(JobIntent::RecurAfterBackoff, JobRecord::default()),
-        ));
-    }
-    for partition_id in bootstraps_to_go_on(state) {
-        let record = ScaleRecord { partition_id, ..ScaleRecord::default() };
-        commands.push(Command::new(NO_KEY, Payload::Scale(ScaleIntent::Bootstrap, record)));
-    }
-    for (_, key) in first_keys(&state.batch_operations_due, |(due_ms, _)| *due_ms <= now_ms) {
-        let intent = BatchOperationExecutionIntent::Execute;
-        let payload = Payload::BatchOperationExecution(intent, BatchOperationRecord::default());
-        commands.push(Command::new(key, payload));
-    }
-    if state.message_deadlines.first().is_some_and(|((due_ms, _), ())| due_ms <= now_ms) {
-        let payload = Payload::MessageBatch(MessageBatchIntent::Expire, MessageBatchRecord {});
-        commands.push(Command::new(NO_KEY, payload));
-    }
-    commands
 }
 
 /// New partitions that can take more of what is deployed.
@@ -90,7 +108,7 @@ fn first_rows<K: TableKey, V: TableValue>(
 /// When the next thing is due; the past when something is due already.
 pub(crate) fn next_due_ms(state: &State) -> Option<i64> {
     let bootstrap = bootstraps_to_go_on(state).first().map(|_| i64::MIN);
-    let batch = state.batches.first().map(|_| i64::MIN);
+    let batch = state.has_due_batches().then_some(i64::MIN);
     let timer = state.timer_due_dates.first().map(|((due_ms, _), _)| due_ms);
     let deadline = state.job_deadlines.first().map(|((due_ms, _), ())| due_ms);
     let back_off = state.job_back_offs.first().map(|((due_ms, _), ())| due_ms);

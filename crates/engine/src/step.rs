@@ -145,6 +145,8 @@ pub(crate) struct Path {
     pub(crate) elements: u32,
     /// Those of them that it entered since it last changed a variable.
     pub(crate) idle: u32,
+    /// Thrown signals that led to it, each caused by the one before.
+    pub(crate) hops: u32,
 }
 
 impl Path {
@@ -164,16 +166,28 @@ pub(crate) struct Queued {
 }
 
 impl Queued {
-    /// Encodes it for a batch record.
-    pub(crate) fn encode(self) -> Bytes {
-        let Path { elements, idle } = self.path;
-        StepRecord { elements, idle, ..self.step.into_record() }.encode_to_vec().into()
+    /// Encodes steps for a batch record. The first one carries the scheduling of the batch: releases that do not
+    /// know these fields still store them byte for byte.
+    pub(crate) fn encode_all(
+        steps: impl IntoIterator<Item = Self>,
+        lane: &str,
+        parked_by: Key,
+    ) -> Vec<Bytes> {
+        let mut header = Some((lane.to_owned(), parked_by));
+        let encode = |queued: Self| {
+            let Path { elements, idle, hops } = queued.path;
+            let (lane, parked_by) = header.take().unwrap_or_default();
+            StepRecord { elements, idle, hops, lane, parked_by, ..queued.step.into_record() }
+                .encode_to_vec()
+                .into()
+        };
+        steps.into_iter().map(encode).collect()
     }
 
     /// Reads it back; `None` when it is none that this version knows.
     pub(crate) fn decode(bytes: Bytes) -> Option<Self> {
         let record = StepRecord::decode(bytes).ok()?;
-        let path = Path { elements: record.elements, idle: record.idle };
+        let path = Path { elements: record.elements, idle: record.idle, hops: record.hops };
         Some(Self { step: Step::from_record(record)?, path })
     }
 }
@@ -203,6 +217,33 @@ struct StepRecord {
     elements: u32,
     #[prost(uint32, tag = "11")]
     idle: u32,
+    #[prost(uint32, tag = "12")]
+    hops: u32,
+    #[prost(string, tag = "13")]
+    lane: String,
+    #[prost(uint64, tag = "14")]
+    parked_by: Key,
+}
+
+/// The fields of an encoded step that the scheduler reads.
+#[derive(Clone, PartialEq, Message)]
+pub(crate) struct Scheduling {
+    /// See [`Path::hops`].
+    #[prost(uint32, tag = "12")]
+    pub(crate) hops: u32,
+    /// The queue of the batch: the id of the root process, or the name of a signal.
+    #[prost(string, tag = "13")]
+    pub(crate) lane: String,
+    /// The root process instance whose incident blocks the batch, 0 when none.
+    #[prost(uint64, tag = "14")]
+    pub(crate) parked_by: Key,
+}
+
+impl Scheduling {
+    /// The scheduling of the batch that begins with these steps. An unreadable step fails when it runs.
+    pub(crate) fn of(steps: &[Bytes]) -> Self {
+        steps.first().and_then(|step| Self::decode(step.as_ref()).ok()).unwrap_or_default()
+    }
 }
 
 impl Step {
@@ -421,8 +462,13 @@ mod tests {
             },
         ] {
             assert_eq!(Step::decode(step.clone().encode()), Some(step.clone()));
-            let queued = Queued { step, path: Path { elements: 7, idle: 3 } };
-            assert_eq!(Queued::decode(queued.clone().encode()), Some(queued));
+            let queued = Queued { step, path: Path { elements: 7, idle: 3, hops: 2 } };
+            let mut steps = Queued::encode_all([queued.clone()], "order", 5);
+            assert_eq!(
+                Scheduling::of(&steps),
+                Scheduling { hops: 2, lane: "order".into(), parked_by: 5 }
+            );
+            assert_eq!(steps.pop().and_then(Queued::decode), Some(queued));
         }
     }
 }

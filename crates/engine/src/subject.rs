@@ -3,7 +3,7 @@
 //! Whoever decides in which order commands have their turn asks this, so that one heavy process holds up its
 //! own commands and not those of others.
 
-use skep_protocol::{Command, Key, NO_KEY, Payload, Record};
+use skep_protocol::{Command, Key, Payload, Record};
 
 use crate::state::State;
 
@@ -14,6 +14,7 @@ pub fn subject(records: &[Record]) -> Option<&str> {
 }
 
 /// What a command is about that was not processed yet: the same as [`subject`] says of its records.
+/// Timers and queued slices belong to their root process.
 pub(crate) fn subject_of(state: &State, command: &Command) -> Option<String> {
     if let Some(name) = named(&command.payload) {
         return Some(name.to_owned());
@@ -30,15 +31,8 @@ pub(crate) fn subject_of(state: &State, command: &Command) -> Option<String> {
         Payload::ProcessInstance(..) => of_instance(key),
         Payload::VariableDocument(_, value) => of_instance(&value.scope_key),
         Payload::ProcessInstanceCreation(_, value) => of_definition(&value.process_definition_key),
-        Payload::ProcessInstanceBatch(..) => {
-            of_instance(&state.batches.read(key, |batch| batch.process_instance_key)?)
-        }
-        Payload::Timer(_, timer) if timer.element_instance_key != NO_KEY => {
-            of_instance(&timer.element_instance_key)
-        }
-        Payload::Timer(..) => {
-            of_definition(&state.timers.read(&(NO_KEY, *key), |it| it.process_definition_key)?)
-        }
+        Payload::ProcessInstanceBatch(..) => state.lane_of_batch(*key),
+        Payload::Timer(_, timer) => state.lane_of_timer(timer.element_instance_key, *key),
         _ => None,
     }
 }

@@ -174,6 +174,7 @@ impl SimCluster {
                     })
                     .collect(),
                 view: config.view.then(view),
+                runaway: skep_engine::limits::RunawayLimits::default(),
             }))
         })
     }

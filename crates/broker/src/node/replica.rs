@@ -5,6 +5,7 @@ use std::sync::{Arc, Weak};
 
 use bytes::Bytes;
 use futures::future::BoxFuture;
+use skep_engine::limits::RunawayLimits;
 use skep_engine::{Engine, Settings};
 use skep_env::fault::FaultPoints;
 use skep_env::task::{self, Dedicated, MakeBody};
@@ -308,7 +309,7 @@ async fn run_partition(seed: Seed) -> Result<(), ReplicaFailure> {
         hub: seed.hub,
         transport: seed.transport,
         replication,
-        factory: engine_factory(id, seed.partitions, seed.store.clone()),
+        factory: engine_factory(id, seed.partitions, seed.store.clone(), seed.config.runaway),
         checkpoints: checkpoint_settings(&seed.config, seed.dirty_bytes, seed.store, seed.writer),
         checkpoint: stored.map(|meta| meta.entry),
         backup: seed.backup,
@@ -375,10 +376,13 @@ fn engine_factory(
     partition_id: PartitionId,
     partitions: u32,
     store: Store,
+    runaway: RunawayLimits,
 ) -> EngineFactory<Engine> {
     Box::new(move || {
         let settings = Settings { partition_id, partitions };
-        Engine::new(settings, Arc::new(store.clone()))
+        let mut engine = Engine::new(settings, Arc::new(store.clone()))?;
+        engine.set_limits(runaway);
+        Ok(engine)
     })
 }
 

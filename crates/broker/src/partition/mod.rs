@@ -7,6 +7,7 @@
 mod captures;
 mod checkpoint;
 mod distributions;
+mod due_queue;
 mod engine;
 mod failure;
 mod inbox;

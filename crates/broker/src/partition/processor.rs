@@ -1,5 +1,6 @@
 //! The loop of a partition.
 
+use super::due_queue::DueQueue;
 use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
@@ -116,7 +117,7 @@ pub(crate) struct Partition<E, R> {
     /// Requests that wait for their turn.
     pub(super) turns: Turns,
     pub(super) commands: VecDeque<Command>,
-    pub(super) due: VecDeque<Command>,
+    pub(super) due: DueQueue,
     /// The engine had nothing due at this time, and nothing has changed since.
     pub(super) nothing_due_at_ms: Option<i64>,
     /// Job types whose streams have room again.
@@ -188,7 +189,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             held_bytes: 0,
             turns: Turns::new(parts.limiter.clone()),
             commands: VecDeque::new(),
-            due: VecDeque::new(),
+            due: DueQueue::default(),
             nothing_due_at_ms: None,
             stream_room: Vec::new(),
             checkpoints,

@@ -53,7 +53,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         let mut due = self.engine.due(now_ms, &mut round.effects);
         // What is left out is due the next time, too.
         due.retain(|command| self.room.admits.takes(&command.payload));
-        self.due.extend(self.turns.one_heavy_last(due, &|command| self.engine.subject_of(command)));
+        self.due.refill(due, &|command| self.engine.subject_of(command));
         if self.due.is_empty() && round.effects.len() == effects_before {
             self.nothing_due_at_ms = Some(now_ms);
         }
@@ -96,6 +96,9 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         self.turns.forget(round.at_us);
         while self.failure.is_none() && !self.is_full(round) {
             if self.turns.is_heavy_next() {
+                if self.turns.take_internal_slot() {
+                    self.process_internal(now_ms, &mut outcome, round);
+                }
                 if round.commands == 0 && self.held.is_empty() {
                     self.process_next_request(now_ms, &mut outcome, round);
                 }
@@ -104,16 +107,31 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             let own_turn = self.turns.is_even();
             let any_request = self.process_next_request(now_ms, &mut outcome, round);
             let command = if own_turn { self.commands.pop_front() } else { None };
-            let due = if own_turn && due_left > 0 { self.due.pop_front() } else { None };
-            if !any_request && command.is_none() && due.is_none() {
+            let has_due = own_turn && due_left > 0 && !self.due.is_empty();
+            if !any_request && command.is_none() && !has_due {
                 return;
             }
             if let Some(command) = command {
                 self.process(command, None, now_ms, &mut outcome, round);
             }
-            if let Some(due) = due {
+            if has_due && let Some(due) = self.due.pop() {
                 due_left -= 1;
                 self.process(due, None, now_ms, &mut outcome, round);
+            }
+        }
+    }
+
+    /// Fills a round with due work and commands of other partitions, which a queue of expensive requests would starve.
+    fn process_internal(&mut self, now_ms: i64, outcome: &mut Outcome, round: &mut Round) {
+        while self.failure.is_none()
+            && !self.is_full(round)
+            && !(self.commands.is_empty() && self.due.is_empty())
+        {
+            if let Some(command) = self.commands.pop_front() {
+                self.process(command, None, now_ms, outcome, round);
+            }
+            if let Some(due) = self.due.pop() {
+                self.process(due, None, now_ms, outcome, round);
             }
         }
     }
@@ -236,6 +254,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             spent_us = spent_us.min(worked_us.saturating_sub(before_us));
         }
         round.at_us = now_us;
+        self.due.charge(spent_us);
         let is_heavy = spent_us >= limits::HEAVY_COMMAND_US;
         let is_asked = is_heavy || self.turns.knows_heavy();
         let subject = if is_asked { skep_engine::subject(&outcome.records) } else { None };

@@ -3,12 +3,12 @@
 //! First come, first served, until a command takes longer than a whole round should. What is about the same
 //! process (message, signal, decision) waits in a line of its own from then on. The lines together get as much
 //! time as everybody else, and each as much as any other, so that heavy work is paid for by those who sent it.
-//! Commands about one process keep their order. A line whose commands have become light ends.
+//! Commands about one process keep their order, except cancellations. A line whose commands have become light ends.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use skep_protocol::Command;
+use skep_protocol::{Command, Payload, ProcessInstanceIntent};
 
 use crate::error::BrokerError;
 use crate::limits;
@@ -33,6 +33,8 @@ pub(super) struct Turns {
     ahead_us: u64,
     /// When the last heavy command was done.
     heavy_at_us: u64,
+    /// See [`Turns::take_internal_slot`].
+    has_internal_slot: bool,
 }
 
 /// Requests about something heavy.
@@ -57,6 +59,7 @@ impl Turns {
             current: None,
             ahead_us: 0,
             heavy_at_us: 0,
+            has_internal_slot: false,
         }
     }
 
@@ -92,7 +95,12 @@ impl Turns {
         request: Box<Request>,
         subject: Subject<'_>,
     ) -> Result<(), Refused> {
-        let line = match self.lines.is_empty() {
+        // A cancellation must not wait behind the work that it ends, or be rejected because of it.
+        let cancels = matches!(
+            request.command.payload,
+            Payload::ProcessInstance(ProcessInstanceIntent::Cancel, _)
+        );
+        let line = match cancels || self.lines.is_empty() {
             true => None,
             false => subject(&request.command).and_then(|name| self.lines.get_mut(&name)),
         };
@@ -119,6 +127,7 @@ impl Turns {
         let request = line.waiting.pop_front()?;
         self.current = Some(name.clone());
         self.aside -= 1;
+        self.has_internal_slot = true;
         self.limiter.take_back();
         Some(request)
     }
@@ -180,21 +189,9 @@ impl Turns {
         waiting.into_iter().filter_map(|request| self.add(request, subject).err()).collect()
     }
 
-    /// Of commands that can be had again at any time: those that are not known to be heavy, and behind them one
-    /// that is.
-    pub(super) fn one_heavy_last(
-        &self,
-        commands: Vec<Command>,
-        subject: Subject<'_>,
-    ) -> Vec<Command> {
-        if self.lines.is_empty() {
-            return commands;
-        }
-        let is_heavy =
-            |command: &Command| subject(command).is_some_and(|name| self.lines.contains_key(&name));
-        let (heavy, mut light): (Vec<_>, Vec<_>) = commands.into_iter().partition(is_heavy);
-        light.extend(heavy.into_iter().next());
-        light
+    /// Whether internal work runs before the next heavy request: true once after each.
+    pub(super) fn take_internal_slot(&mut self) -> bool {
+        std::mem::take(&mut self.has_internal_slot)
     }
 
     /// Forgets lines that nobody came to for a while.
@@ -335,13 +332,15 @@ mod tests {
     }
 
     #[test]
-    fn due_work_that_has_become_light_is_not_held_back() {
-        let mut turns = waiting([]);
-        let due = || [0, 1, 2].map(|at_us| request("a", at_us).command).to_vec();
-        assert!(turns.spent(limits::HEAVY_COMMAND_US, Some("a"), 1));
-        assert_eq!(turns.one_heavy_last(due(), &name_of).len(), 1);
-        (0..3).for_each(|_| assert!(!turns.spent(10, Some("a"), 2)));
-        assert_eq!(turns.one_heavy_last(due(), &name_of).len(), 3);
+    fn cancellations_and_internal_work_do_not_wait_for_a_heavy_queue() {
+        let mut turns = waiting(["a"; 4]);
+        run(&mut turns, &[("a", HEAVY_US)], 2);
+        assert!(turns.take_internal_slot() && !turns.take_internal_slot());
+        let mut cancel = request("a", 9);
+        cancel.command.payload =
+            Payload::ProcessInstance(ProcessInstanceIntent::Cancel, Default::default());
+        assert!(turns.add(cancel, &|_| Some("a".to_owned())).is_ok());
+        assert_eq!(turns.next().unwrap().accepted_us, 9);
     }
 
     #[test]

@@ -17,11 +17,13 @@ mod values;
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr};
+use std::num::NonZeroU32;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
 use clap::builder::BoolishValueParser;
 use skep_broker::{CLUSTER_ID_DEFAULT, ClusterSettings, Remembered};
+use skep_engine::limits::RunawayLimits;
 use skep_env::OsDisk;
 use skep_gateway::management::LogLevel;
 use skep_gateway::server::TrustedHosts;
@@ -123,6 +125,22 @@ pub(crate) struct ServerOptions {
     #[arg(long, value_name = "POLICY")]
     pub(crate) history_when_full: Option<WhenFull>,
 
+    /// Active elements and tokens of a process instance, with all that it calls, before an incident stops it [default: 1000000]
+    #[arg(long, value_name = "NUMBER")]
+    pub(crate) max_instance_tokens: Option<NonZeroU32>,
+
+    /// Queued steps or active instances that chained signals may cause in one process before incidents stop them [default: 100000]
+    #[arg(long, value_name = "NUMBER")]
+    pub(crate) max_signal_backlog: Option<NonZeroU32>,
+
+    /// Depth of nested call activities before an incident [default: 1000]
+    #[arg(long, value_name = "NUMBER")]
+    pub(crate) max_call_depth: Option<NonZeroU32>,
+
+    /// Elements that a token may pass without waiting before an incident; 20 times as many if it changes variables [default: 100000]
+    #[arg(long, value_name = "NUMBER")]
+    pub(crate) max_loop_steps: Option<NonZeroU32>,
+
     /// Let operators break this node on purpose: fault points on the management port; needs a token
     #[arg(long, value_name = "BOOL", num_args = 0..=1, default_missing_value = "true")]
     pub(crate) chaos: Option<bool>,
@@ -195,6 +213,10 @@ impl Options for ServerOptions {
         ("SKEP_VIEW", "view"),
         ("SKEP_HISTORY", "history"),
         ("SKEP_HISTORY_WHEN_FULL", "history-when-full"),
+        ("SKEP_MAX_INSTANCE_TOKENS", "max-instance-tokens"),
+        ("SKEP_MAX_SIGNAL_BACKLOG", "max-signal-backlog"),
+        ("SKEP_MAX_CALL_DEPTH", "max-call-depth"),
+        ("SKEP_MAX_LOOP_STEPS", "max-loop-steps"),
         ("SKEP_CHAOS", "chaos"),
         ("SKEP_CHAOS_TOKEN_FILE", "chaos-token-file"),
         ("SKEP_CHAOS_TOKEN", "chaos-token"),
@@ -226,6 +248,10 @@ impl Options for ServerOptions {
             "view" => self.view = parse_switch(text)?,
             "history" => self.history = parse(text)?,
             "history-when-full" => self.history_when_full = parse(text)?,
+            "max-instance-tokens" => self.max_instance_tokens = parse(text)?,
+            "max-signal-backlog" => self.max_signal_backlog = parse(text)?,
+            "max-call-depth" => self.max_call_depth = parse(text)?,
+            "max-loop-steps" => self.max_loop_steps = parse(text)?,
             "chaos" => self.chaos = parse_switch(text)?,
             "chaos-token-file" => self.chaos_token_file = Some(PathBuf::from(text)),
             "chaos-token" => self.chaos_token = Some(Secret(text.to_owned())),
@@ -235,6 +261,20 @@ impl Options for ServerOptions {
             other => return Err(format!("{other} is not an option")),
         }
         Ok(())
+    }
+}
+
+fn runaway_limits(layers: &Layers<ServerOptions>) -> RunawayLimits {
+    let default = RunawayLimits::default();
+    RunawayLimits {
+        instance_tokens: layers
+            .get(|it| &it.max_instance_tokens)
+            .map_or(default.instance_tokens, NonZeroU32::get),
+        signal_backlog: layers
+            .get(|it| &it.max_signal_backlog)
+            .map_or(default.signal_backlog, NonZeroU32::get),
+        call_depth: layers.get(|it| &it.max_call_depth).map_or(default.call_depth, NonZeroU32::get),
+        loop_steps: layers.get(|it| &it.max_loop_steps).map_or(default.loop_steps, NonZeroU32::get),
     }
 }
 
@@ -263,6 +303,8 @@ pub(crate) struct ServerConfig {
     pub(crate) history: skep_view::History,
     /// Or less long, when the disk is nearly full.
     pub(crate) history_when_full: WhenFull,
+    /// Limits on runaway models.
+    pub(crate) runaway: RunawayLimits,
     /// What fault points ask for, when the node has any.
     pub(crate) chaos_token: Option<Secret>,
     /// Where what is committed is written down, if anywhere.
@@ -319,6 +361,7 @@ impl ServerConfig {
         let is_alone = settings == ClusterSettings::default();
         let config = Self {
             data_dir,
+            runaway: runaway_limits(&layers),
             bind: layers.get(|it| &it.bind).unwrap_or(Address(IpAddr::V4(Ipv4Addr::LOCALHOST))).0,
             trusted_hosts: layers.get(|it| &it.trusted_hosts).unwrap_or_default().0,
             memory_bytes: layers.get(|it| &it.memory).unwrap_or(ByteSize(1 << 30)).0,

@@ -239,3 +239,16 @@ fn backups_need_data_on_a_disk() {
     assert!(text.contains("--backup-dir"), "{text}");
     assert_eq!(resolve(&both[..1]).unwrap().backup_dir, Some(PathBuf::from("/share")));
 }
+
+#[test]
+fn runaway_limits_are_positive_numbers() {
+    let file = file("max-instance-tokens: 1\nmax-signal-backlog: 2\nmax-call-depth: 3\n");
+    let resolve = |steps| {
+        let environment = environment(&[("SKEP_MAX_LOOP_STEPS", steps)]);
+        ServerConfig::resolve(&ServerOptions::default(), &environment, Some(file.path()))
+    };
+    let limits =
+        RunawayLimits { instance_tokens: 1, signal_backlog: 2, call_depth: 3, loop_steps: 4 };
+    assert_eq!(resolve("4").unwrap().runaway, limits);
+    assert!(resolve("0").is_err());
+}

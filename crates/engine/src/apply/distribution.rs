@@ -2,7 +2,7 @@
 
 use skep_protocol::{CommandDistributionIntent, CommandDistributionRecord, Key, key::partition_of};
 
-use crate::state::{PendingDistribution, State};
+use crate::state::{Count, PendingDistribution, State};
 
 pub(crate) fn apply(
     state: &mut State,
@@ -12,7 +12,10 @@ pub(crate) fn apply(
     timestamp_ms: i64,
 ) {
     match intent {
-        CommandDistributionIntent::Started => state.distributions.insert(key, value.clone()),
+        CommandDistributionIntent::Started => {
+            state.distributions.insert(key, value.clone());
+            state.adjust_count(Count::Distributions, 1, 0);
+        }
         CommandDistributionIntent::Distributing => {
             let row =
                 PendingDistribution { predecessor: value.predecessor, since_ms: timestamp_ms };
@@ -22,7 +25,10 @@ pub(crate) fn apply(
         CommandDistributionIntent::Acknowledged => {
             state.distributions_pending.remove(&(value.partition_id, key));
         }
-        CommandDistributionIntent::Finished => state.distributions.remove(&key),
+        CommandDistributionIntent::Finished => {
+            state.distributions.remove(&key);
+            state.adjust_count(Count::Distributions, 0, 1);
+        }
         // The receiver's side: everything up to this one is known here.
         CommandDistributionIntent::Received => {
             state.distributions_received.insert(partition_of(key), key);

@@ -35,6 +35,7 @@ pub(crate) fn apply(
             if value.job_key == NO_KEY {
                 if value.element_instance_key != NO_KEY {
                     state.incidents_by_element.remove(&value.element_instance_key);
+                    state.unpark_batches(value.element_instance_key);
                 }
                 return;
             }

@@ -103,8 +103,8 @@ pub(crate) fn apply(state: &mut State, partition_id: PartitionId, record: &Recor
             ProcessInstanceBatchIntent::Enqueued if value.is_held => {
                 state.batches_held.insert_new((value.process_instance_key, key), value.clone());
             }
-            ProcessInstanceBatchIntent::Enqueued => state.batches.insert_new(key, value.clone()),
-            ProcessInstanceBatchIntent::Continued => state.batches.remove(&key),
+            ProcessInstanceBatchIntent::Enqueued => state.insert_batch(key, value.clone()),
+            ProcessInstanceBatchIntent::Continued => state.remove_batch(key),
             ProcessInstanceBatchIntent::Terminate
             | ProcessInstanceBatchIntent::Activate
             | ProcessInstanceBatchIntent::Continue => {}

@@ -11,7 +11,7 @@ use skep_protocol::{
 
 use super::suspension;
 use crate::limits::OPERATION_REFERENCE_WINDOW_MS;
-use crate::state::{Creation, ElementInstance, Lifecycle, State};
+use crate::state::{Count, Creation, ElementInstance, Lifecycle, State};
 
 pub(crate) fn apply(
     state: &mut State,
@@ -96,6 +96,7 @@ fn activating(state: &mut State, key: Key, value: &ProcessInstanceRecord, now_ms
         ..ElementInstance::default()
     };
     state.element_instances.insert_new(key, instance);
+    state.adjust_tokens(value, 1, if value.loop_counter > 0 { 0 } else { value.tokens_taken });
     if value.flow_scope_key != NO_KEY {
         state.element_children.insert_new((value.flow_scope_key, key), ());
         state.element_instances.update(&value.flow_scope_key, |scope| {
@@ -110,6 +111,7 @@ fn activating(state: &mut State, key: Key, value: &ProcessInstanceRecord, now_ms
     }
     assert!(value.process_instance_key == key, "{key} has no scope and is no process instance");
     state.process_instances_by_definition.insert_new((value.process_definition_key, key), ());
+    state.adjust_count(Count::Instances(value.process_definition_key), 1, 0);
     if value.parent_element_instance_key != NO_KEY {
         state
             .element_instances
@@ -152,6 +154,7 @@ fn waiting(state: &State, scope_key: Key, gateway_id: Option<&str>) -> Vec<Waiti
 
 fn flow_taken(state: &mut State, value: &ProcessInstanceRecord) {
     state.element_instances.update(&value.flow_scope_key, |scope| scope.flows_active += 1);
+    state.adjust_tokens(value, 1, 0);
     if !value.join_element_id.is_empty() {
         let key = (value.flow_scope_key, value.join_element_id.clone(), value.element_id.clone());
         let count = state.flows_taken.get(&key).unwrap_or_default();
@@ -162,6 +165,7 @@ fn flow_taken(state: &mut State, value: &ProcessInstanceRecord) {
 /// A token that waits at a join leaves its flow.
 fn flow_deleted(state: &mut State, value: &ProcessInstanceRecord) {
     let scope_key = value.flow_scope_key;
+    state.adjust_tokens(value, 0, 1);
     state.element_instances.update(&scope_key, |scope| {
         take_from(&mut scope.flows_active, 1, "tokens", scope_key);
     });
@@ -181,7 +185,9 @@ fn migrated(state: &mut State, key: Key, value: &ProcessInstanceRecord) {
         return;
     }
     state.process_instances_by_definition.remove(&(before.process_definition_key, key));
+    state.adjust_count(Count::Instances(before.process_definition_key), 0, 1);
     state.process_instances_by_definition.insert((value.process_definition_key, key), ());
+    state.adjust_count(Count::Instances(value.process_definition_key), 1, 0);
     let business_id = (before.bpmn_process_id, value.business_id.clone());
     if state.business_ids.get(&business_id) == Some(key) {
         state.business_ids.remove(&business_id);
@@ -190,13 +196,15 @@ fn migrated(state: &mut State, key: Key, value: &ProcessInstanceRecord) {
 }
 
 fn ended(state: &mut State, key: Key, value: &ProcessInstanceRecord, last: Lifecycle) {
-    state.element_instances.take(&key, |instance| {
+    let flows = state.element_instances.take(&key, |instance| {
         assert!(instance.is(last), "element instance {key} ends in state {}", instance.lifecycle);
         assert!(
             instance.children_active == 0 && instance.called_instance_key == NO_KEY,
             "element instance {key} ends before what is in it"
         );
+        instance.flow_tokens()
     });
+    state.adjust_tokens(value, 0, 1 + flows);
     super::variable::remove_scope(state, key);
     remove_triggers(state, key);
     if value.element_type == ElementType::MultiInstanceBody as i32 {
@@ -215,6 +223,7 @@ fn ended(state: &mut State, key: Key, value: &ProcessInstanceRecord, last: Lifec
         return;
     }
     state.process_instances_by_definition.remove(&(value.process_definition_key, key));
+    state.adjust_count(Count::Instances(value.process_definition_key), 0, 1);
     if value.parent_element_instance_key != NO_KEY {
         state.element_instances.update(&value.parent_element_instance_key, |caller| {
             caller.called_instance_key = NO_KEY
@@ -252,6 +261,9 @@ fn forget_ends(state: &mut State, key: Key) {
 
 /// No token inside the scope goes on.
 pub(super) fn interrupt(state: &mut State, scope_key: Key) {
+    if let Some(scope) = state.element_instances.get(&scope_key) {
+        state.adjust_tokens(&scope.record, 0, scope.flow_tokens());
+    }
     state.element_instances.update(&scope_key, |scope| {
         scope.interrupted = true;
         scope.flows_active = 0;

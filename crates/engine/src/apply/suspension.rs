@@ -22,7 +22,7 @@ pub(super) fn resumed(state: &mut State, key: Key) {
     }
     for (batch, record) in held(state, key) {
         state.batches_held.remove(&(key, batch));
-        state.batches.insert_new(batch, ProcessInstanceBatchRecord { is_held: false, ..record });
+        state.insert_batch(batch, ProcessInstanceBatchRecord { is_held: false, ..record });
     }
 }
 

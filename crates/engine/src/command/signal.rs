@@ -3,6 +3,7 @@
 use skep_protocol::{Command, NO_KEY, Payload, RejectionType, SignalIntent, SignalRecord};
 
 use crate::context::Context;
+use crate::step::Path;
 use crate::{distribute, document};
 
 pub(super) fn broadcast(context: &mut Context<'_>, command: &Command, value: &SignalRecord) {
@@ -10,6 +11,8 @@ pub(super) fn broadcast(context: &mut Context<'_>, command: &Command, value: &Si
         return distribute::receive(context, command, |context| {
             let payload = Payload::Signal(SignalIntent::Broadcasted, value.clone());
             context.event(command.key, payload);
+            // A loop through several partitions enters at least one element for each signal.
+            context.path = Path { elements: value.hops, idle: value.hops, hops: value.hops };
             context.spread_signal(value, false);
         });
     }

@@ -2,7 +2,7 @@
 //! happens to it waits until it goes on. It can be changed and cancelled meanwhile.
 
 use skep_protocol::{
-    Command, Key, Payload, ProcessInstanceBatchIntent, ProcessInstanceBatchRecord,
+    Command, Key, NO_KEY, Payload, ProcessInstanceBatchIntent, ProcessInstanceBatchRecord,
     ProcessInstanceIntent, RejectionType,
 };
 
@@ -86,7 +86,8 @@ impl Context<'_> {
             .element_instances
             .read(&step.key(), |instance| instance.record.process_instance_key)
             .unwrap_or_default();
-        let steps = vec![Queued { step, path: self.path }.encode()];
+        let lane = self.state.lane_of(process_instance_key).unwrap_or_default();
+        let steps = Queued::encode_all([Queued { step, path: self.path }], &lane, NO_KEY);
         let record = ProcessInstanceBatchRecord { process_instance_key, steps, is_held: true };
         let key = self.next_key();
         let intent = ProcessInstanceBatchIntent::Enqueued;

@@ -8,7 +8,6 @@ use super::Current;
 use crate::behavior::creation::{NewInstance, none_start};
 use crate::behavior::variables;
 use crate::context::Context;
-use crate::limits::CALL_DEPTH_MAX;
 use crate::problem::{Outcome, Problem};
 
 fn called_element_error(message: String) -> Problem {
@@ -33,10 +32,11 @@ impl Context<'_> {
             .get(&current.instance.record.process_instance_key)
             .map_or(0, |root| root.record.call_depth)
             + 1;
-        if call_depth > CALL_DEPTH_MAX {
+        let depth_max = self.limits.call_depth;
+        if call_depth > depth_max {
             return Err(called_element_error(format!(
-                "Expected at most {CALL_DEPTH_MAX} process instances to call each other, but this would be one more. \
-                 Check whether the process calls itself without end."
+                "Expected at most {depth_max} process instances to call each other, but this would be one more. \
+                 Check whether the process calls itself without end, or raise --max-call-depth."
             )));
         }
         let waits = self.evaluate_waits(current, &[])?;

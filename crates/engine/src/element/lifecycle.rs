@@ -10,7 +10,7 @@ use skep_protocol::{
 };
 
 use super::Current;
-use super::runaway::runaway;
+
 use crate::behavior::variables;
 use crate::context::Context;
 use crate::limits::TERMINATE_CHILDREN_MAX;
@@ -27,6 +27,15 @@ impl Context<'_> {
         }
         let definition = Arc::clone(&scope.definition);
         let Some((index, element)) = definition.process.find(element_id) else { return };
+        let step = || Step::Enter {
+            scope_key,
+            element_id: element_id.to_owned(),
+            triggered: triggered.clone(),
+        };
+        // An interrupting event sub-process may have removed the token while this step was queued.
+        if scope.instance.flows_active == 0 || !self.admits(&scope, element, step) {
+            return;
+        }
         self.look_at_joins(&definition.process, scope_key);
         let tokens = if matches!(element.kind, ElementKind::InclusiveGateway(_)) {
             let Some(tokens) = self.tokens_of_inclusive_join(&scope, index) else { return };
@@ -51,7 +60,7 @@ impl Context<'_> {
         triggered: Option<Bytes>,
     ) {
         let definition = Arc::clone(&scope.definition);
-        let problem = runaway(self.path, &scope.instance);
+        let problem = self.endless_loop();
         self.path.enter();
         let around = (scope.key, &scope.instance.record);
         let key = self.write_activating(&definition, index, around, tokens, 0);

@@ -75,6 +75,11 @@ impl Context<'_> {
         if !body.instance.runs() || loop_counter > row.instances {
             return;
         }
+        if !self
+            .admits(&body, body.element(), || Step::NextInstance { key: body_key, loop_counter })
+        {
+            return;
+        }
         let around = (body_key, &body.instance.record);
         let key = self.write_activating(&body.definition, body.index, around, 1, loop_counter);
         let mut counter = Vec::new();

@@ -95,10 +95,14 @@ impl Context<'_> {
     /// Throws a signal with the variables that the event has of its own.
     fn throw_signal(&mut self, current: &Current, signal: &SignalEvent) -> Outcome {
         let signal_name = self.signal_name(signal, current.key)?;
+        self.check_signal_starts(current, &signal_name)?;
         self.write(current, ProcessInstanceIntent::ElementActivated);
         let variables = document::build(&variables::local(&self.state, current.key));
         let tenant_id = current.instance.record.tenant_id.clone();
-        self.broadcast_signal(&SignalRecord { signal_name, variables, tenant_id });
+        let hops = self.path.hops;
+        self.path.hops = hops.saturating_add(1);
+        self.broadcast_signal(&SignalRecord { signal_name, variables, tenant_id, hops: 0 });
+        self.path.hops = hops;
         self.attempt(current.key, |context| context.complete(current.key, Bytes::new()));
         Ok(())
     }

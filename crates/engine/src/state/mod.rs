@@ -4,15 +4,18 @@
 //! checkpoints and snapshots: they are never reused.
 
 mod backing;
+mod counts;
 mod decisions;
 mod incident_counts;
 mod job_heads;
 mod key;
+mod lanes;
 mod outputs;
 mod rows;
 mod table;
 mod tree;
 
+use std::cell::RefCell;
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -27,6 +30,7 @@ use skep_protocol::{
 };
 
 pub use backing::{Backing, BackingError, Checkpoint, NoBacking};
+pub(crate) use counts::Count;
 pub(crate) use incident_counts::IncidentCounts;
 pub(crate) use job_heads::JobHeads;
 pub(crate) use key::TableKey;
@@ -51,6 +55,8 @@ macro_rules! tables {
             /// How many incidents there are. Derived, never stored.
             pub(crate) incident_counts: IncidentCounts,
             incident_counts_undo: IncidentCounts,
+            counts: RefCell<counts::Counts>,
+            lanes: RefCell<Option<lanes::Lanes>>,
             $($(#[$doc])* pub(crate) $name: Table<$key, $value>,)*
         }
 
@@ -65,6 +71,8 @@ macro_rules! tables {
                     meta_undo: meta.clone(),
                     meta,
                     job_heads: JobHeads::default(),
+                    counts: RefCell::default(),
+                    lanes: RefCell::default(),
                     incident_counts: IncidentCounts::default(),
                     incident_counts_undo: IncidentCounts::default(),
                     $($name: Table::new($number, backing)?,)*
@@ -82,6 +90,8 @@ macro_rules! tables {
             pub(crate) fn rollback(&mut self) {
                 self.meta.clone_from(&self.meta_undo);
                 self.job_heads.forget();
+                self.counts.take();
+                self.lanes.take();
                 self.incident_counts = self.incident_counts_undo;
                 $(self.$name.rollback();)*
             }

@@ -89,7 +89,7 @@ impl Context<'_> {
     ) -> Outcome<Result<Catch, Vec<String>>> {
         let mut known = Vec::new();
         let (mut at, mut inside) = (key, false);
-        for _ in 0..SCOPE_DEPTH_MAX * CALL_DEPTH_MAX as usize {
+        for _ in 0..SCOPE_DEPTH_MAX * CALL_DEPTH_MAX.max(self.limits.call_depth) as usize {
             let Ok(current) = self.current(at) else { break };
             if !current.instance.is(Lifecycle::Terminating)
                 && let Some((event_id, interrupting)) =

@@ -89,7 +89,10 @@ impl Context<'_> {
         let payload = Payload::Signal(SignalIntent::Broadcasted, signal.clone());
         self.event(key, payload.clone());
         let others = self.others();
-        let to_others = Payload::Signal(SignalIntent::Broadcast, signal.clone());
+        let to_others = Payload::Signal(
+            SignalIntent::Broadcast,
+            SignalRecord { hops: self.path.hops, ..signal.clone() },
+        );
         distribute::start(self, key, &to_others, &others);
         self.spread_signal(signal, true);
         (key, payload)
@@ -131,6 +134,20 @@ impl Context<'_> {
             let (name, variables) = (signal.signal_name.clone(), signal.variables.clone());
             self.step(Step::SpreadSignal { name, variables, after, newest, starts });
         }
+    }
+
+    /// The process definitions that a signal starts.
+    pub(crate) fn started_by_signal(&self, signal_name: &str) -> Vec<Key> {
+        let mut started = Vec::new();
+        let (from, to) = ((signal_name.to_owned(), NO_KEY), (signal_name.to_owned(), Key::MAX));
+        self.state.signal_subscriptions.scan(&from, Some(&to), &mut |_, subscription| {
+            self.work.set(self.work.get() + 1);
+            if subscription.catch_event_instance_key == NO_KEY {
+                started.push(subscription.process_definition_key);
+            }
+            ControlFlow::Continue(())
+        });
+        started
     }
 
     fn who_waits_for(

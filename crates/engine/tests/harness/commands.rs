@@ -17,6 +17,8 @@
 //! | `scale N`, `scale-status` | more partitions, which are started first |
 //! | `advance PT1H` (stops wherever something is due), `jump PT1H` (as after a downtime), `restart`, `upgrade` (from the first released version), `downgrade` (from one to come) | time and restarts |
 //! | `hold-due`, `run-due` | timers, deadlines and queued slices wait, and go on |
+//! | `step-due` | one pass of what is held |
+//! | `limits [tokens=] [signals=] [depth=] [loop=]` | the limits on runaway models |
 //! | `partitions N`, `drop KIND INTENT`, `duplicate KIND INTENT`, `hold KIND INTENT`, `release`, `cut-off N`, `reconnect N` | the network |
 //! | `unreachable N`, `reachable N` | what brokers tell their engines |
 //! | `state`, `distributions`, `variables SCOPE`, `notifications`, `repeat N COMMAND` | looking at things |
@@ -153,6 +155,14 @@ fn run_control(world: &mut World, arguments: &Arguments<'_>) -> bool {
         "restart" => world.restart(),
         "upgrade" => world.upgrade(),
         "downgrade" => world.downgrade(),
+        "step-due" => world.step_due(),
+        "limits" => {
+            let limits = &mut world.limits;
+            limits.instance_tokens = arguments.number("tokens", limits.instance_tokens);
+            limits.signal_backlog = arguments.number("signals", limits.signal_backlog);
+            limits.call_depth = arguments.number("depth", limits.call_depth);
+            limits.loop_steps = arguments.number("loop", limits.loop_steps);
+        }
         "hold-due" => world.due_waits = true,
         "run-due" => {
             world.due_waits = false;

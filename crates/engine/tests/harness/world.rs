@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
+use skep_engine::limits::RunawayLimits;
 use skep_engine::state::NoBacking;
 use skep_engine::{Effect, Engine, Outcome, RequestId, Settings};
 use skep_protocol::{Command, PartitionId, Payload, Record};
@@ -48,6 +49,7 @@ pub(crate) enum Fate {
 pub(crate) struct World {
     mode: Mode,
     pub(crate) now_ms: i64,
+    pub(crate) limits: RunawayLimits,
     pub(crate) names: Names,
     /// Nothing after an upgrade: instances of released versions do not note their roots.
     roots: Option<Roots>,
@@ -86,6 +88,7 @@ impl World {
         let mut world = Self {
             mode,
             now_ms: START_MS,
+            limits: RunawayLimits::default(),
             names: Names::default(),
             roots: Some(Roots::default()),
             notifications: false,
@@ -184,6 +187,7 @@ impl World {
         let node = self.nodes.get_mut(&partition).expect("the partition exists");
         let asked = request.map(|_| kind_of(&command.payload));
         let mut outcome = Outcome::default();
+        node.engine.set_limits(self.limits);
         node.engine.process(command, request, self.now_ms, &mut outcome);
         assert_eq!(outcome.failure, None);
         let mut position = node.log.last().map_or(0, |record| record.position);
@@ -399,6 +403,13 @@ impl World {
             }
         }
         panic!("something is due for ever");
+    }
+
+    /// Runs one pass of the due work that is held.
+    pub(crate) fn step_due(&mut self) {
+        self.due_waits = false;
+        self.run_due();
+        self.due_waits = true;
     }
 
     /// Runs what is due on each partition; whether anything was.

@@ -17,6 +17,9 @@ pub struct SignalRecord {
     /// Tenant; empty means the default one.
     #[prost(string, tag = "3")]
     pub tenant_id: String,
+    /// BROADCAST between partitions: the length of the chain of thrown signals that ends in this one.
+    #[prost(uint32, tag = "4")]
+    pub hops: u32,
 }
 
 /// Value of SIGNAL_SUBSCRIPTION.
@@ -56,6 +59,8 @@ crate::fields::fields! {
         signal_name "signalName",
         variables "variables": Document,
         tenant_id "tenantId": Tenant,
+    } {
+        hops "hops",
     }
     SignalSubscriptionRecord {
         bpmn_process_id "bpmnProcessId",

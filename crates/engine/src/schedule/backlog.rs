@@ -1,0 +1,80 @@
+//! Overdue rows of a table of due dates, grouped by process, so that a burst does not hide the rows behind it.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::ControlFlow;
+
+use skep_protocol::Key;
+
+use super::first_rows;
+use crate::limits::{DUE_COMMANDS_MAX, DUE_SCAN_MAX};
+use crate::state::{Table, TableValue};
+
+/// Due date and key.
+type Id = (i64, Key);
+
+/// An index that exists only while more is due than one call returns. It may list rows that are gone.
+#[derive(Default)]
+pub(super) struct Backlog {
+    lanes: BTreeMap<String, BTreeSet<Id>>,
+    indexed: BTreeSet<Id>,
+    /// The last row that the scan has seen.
+    cursor: Option<Id>,
+}
+
+impl Backlog {
+    /// The oldest due rows of each lane, by due date.
+    pub(super) fn due<V: TableValue>(
+        &mut self,
+        table: &Table<Id, V>,
+        now_ms: i64,
+        lane_of: impl Fn(Key, &V) -> Option<String>,
+    ) -> Vec<(Id, V)> {
+        // The head is read each time: a row with a date in the past may appear behind the cursor.
+        let mut rows = first_rows(table, |(due_ms, _)| *due_ms <= now_ms);
+        let Some(&(last, _)) = rows.get(DUE_COMMANDS_MAX - 1) else {
+            *self = Self::default();
+            return rows;
+        };
+        if self.cursor.is_some_and(|(due_ms, _)| due_ms > now_ms) {
+            // The clock was set back.
+            *self = Self::default();
+        }
+        table.scan(&self.cursor.unwrap_or(last), Some(&(now_ms, Key::MAX)), &mut |id, value| {
+            self.cursor = Some(*id);
+            rows.push((*id, value.clone()));
+            if rows.len() < DUE_SCAN_MAX {
+                ControlFlow::Continue(())
+            } else {
+                ControlFlow::Break(())
+            }
+        });
+        for (id, value) in rows {
+            if self.indexed.insert(id) {
+                self.lanes.entry(lane_of(id.1, &value).unwrap_or_default()).or_default().insert(id);
+            }
+        }
+        self.heads(table)
+    }
+
+    fn heads<V: TableValue>(&mut self, table: &Table<Id, V>) -> Vec<(Id, V)> {
+        let share = (DUE_COMMANDS_MAX / self.lanes.len().max(1)).max(1);
+        let mut rows = Vec::new();
+        self.lanes.retain(|_, lane| {
+            let mut gone = Vec::new();
+            let live = lane.iter().filter_map(|id| {
+                let value = table.get(id);
+                gone.extend(value.is_none().then_some(*id));
+                Some((*id, value?))
+            });
+            rows.extend(live.take(share));
+            for id in gone {
+                lane.remove(&id);
+                self.indexed.remove(&id);
+            }
+            !lane.is_empty()
+        });
+        rows.sort_by_key(|(id, _)| *id);
+        rows.truncate(DUE_COMMANDS_MAX);
+        rows
+    }
+}
