@@ -213,6 +213,12 @@ pub const FEED_READ_BYTES: usize = 1024 * 1024;
 /// read again after a change of leaders.
 pub const FEED_TELL_MS: u64 = 1_000;
 
+/// Longest wait for the commit of a reader's values, in milliseconds: several slow flushes.
+pub const FEED_STORE_TIMEOUT_MS: u64 = 10_000;
+
+/// Values that a reader proposes at a time: a small part of the partition's queue of internal commands.
+pub const FEED_VALUES_IN_FLIGHT: usize = 256;
+
 /// Longest wait for readers of the log when a replica ends, in milliseconds.
 pub const FEED_END_MS: u64 = 5_000;
 

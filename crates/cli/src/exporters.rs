@@ -83,6 +83,7 @@ impl PullRecords for Pull {
         exporter: Option<&str>,
         partition: PartitionId,
         position: u64,
+        log_end: u64,
         wait: Duration,
     ) -> Pulled {
         let mut wanted = self.0.iter().filter(|(name, _)| exporter.is_none_or(|it| it == name));
@@ -95,6 +96,12 @@ impl PullRecords for Pull {
                 format!("Expected exporter= with one of these: {}", names.join(", "))
             });
         };
+        let Some(end) = records.export_position(partition, log_end) else {
+            return Pulled::LedElsewhere;
+        };
+        if position > end {
+            return Pulled::BeyondEnd(end);
+        }
         let lines = records.after(partition, position, wait).await;
         lines.map_or(Pulled::LedElsewhere, Pulled::Lines)
     }

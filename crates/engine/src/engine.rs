@@ -3,6 +3,7 @@
 mod checkpoints;
 mod facts;
 mod replay;
+mod restore_point;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
@@ -28,7 +29,9 @@ use crate::schedule;
 use crate::state::{Backing, BackingError, Checkpoint, Meta, State};
 use crate::step::{Path, Step};
 
+pub use facts::READER_VALUE_PREFIX;
 pub use replay::ReplayError;
+pub use restore_point::RestorePoint;
 
 /// What an engine has to know about its place in the cluster.
 #[derive(Clone, Copy, Debug)]

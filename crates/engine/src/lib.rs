@@ -39,7 +39,9 @@ mod trigger;
 
 pub use command::deployment::{Trial, try_deployment};
 pub use distribute::PendingDistributions;
-pub use engine::{Engine, ReplayError, Settings, position_of_meta};
+pub use engine::{
+    Engine, READER_VALUE_PREFIX, ReplayError, RestorePoint, Settings, position_of_meta,
+};
 pub use json_length::{job_length, json_length};
 pub use outcome::{ActivatedJob, Effect, Outcome, RequestId, Response};
 pub use retell::Retelling;

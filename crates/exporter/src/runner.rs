@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use crate::repeat::read_batch;
 use skep_env::watch;
-use skep_feed::{Entry, Feed, News, Place, Reader, Reading, RunsOn};
+use skep_feed::{Entry, Feed, News, Place, Reader, Reading, RunsOn, Timelines};
 use skep_protocol::{
     Caller, ErrorIntent, ErrorRecord, NO_KEY, PartitionId, Payload, Record, RecordType,
 };
@@ -57,7 +57,7 @@ impl<T: Target> Reader for Exporter<T> {
     }
 
     fn read(&self, feed: Box<dyn Feed>) -> Reading {
-        let sink = self.target.open(feed.partition());
+        let sink = self.target.open(feed.partition(), &feed.timelines());
         Box::pin(Run::new(self.plan.clone(), self.control.clone(), feed, sink).run())
     }
 }
@@ -69,6 +69,7 @@ struct Run<S> {
     teller: Teller,
     partition: PartitionId,
     feed: Box<dyn Feed>,
+    timelines: Timelines,
     sink: S,
     /// What is before it is in the batch, or needs nothing more.
     place: Place,
@@ -96,6 +97,7 @@ impl<S: Sink> Run<S> {
             sink,
             place: feed.acknowledged(),
             progress: Progress::read(&feed.noted()),
+            timelines: feed.timelines(),
             feed,
             plan,
             batch: Batch::default(),
@@ -192,7 +194,10 @@ impl<S: Sink> Run<S> {
             return;
         }
         let end = self.feed.committed();
-        let first = self.batch.first().map_or(self.place.position + 1, |record| record.position);
+        let first = self
+            .batch
+            .first()
+            .map_or(self.place.position + 1, |it| self.timelines.log_position(it.position));
         self.teller.missing(
             first,
             end.position,
@@ -300,9 +305,11 @@ impl<S: Sink> Run<S> {
         };
         self.teller.seen(entry, records.len());
         let plan = self.plan.clone();
-        for record in records.iter().filter(|record| plan.filter.lets(record)) {
+        for mut record in records.into_iter().filter(|record| plan.filter.lets(record)) {
+            record.position = self.timelines.export_position(record.position);
+            record.source_position = self.timelines.export_position(record.source_position);
             if record.position > self.skip_to {
-                self.push(record);
+                self.push(&record);
             } else {
                 self.teller.skipped(1);
             }
@@ -330,7 +337,8 @@ impl<S: Sink> Run<S> {
     /// Lets readers know what is missing, by an ERROR at the position of the last missing record.
     fn add_missing(&mut self) {
         let Some(missing) = self.progress.missing.take() else { return };
-        let (first, last) = (missing.first, missing.last);
+        let [first, last] =
+            [missing.first, missing.last].map(|it| self.timelines.export_position(it));
         let value = ErrorRecord {
             exception_message: format!(
                 "records {first} to {last} are missing: they were not exported"

@@ -72,8 +72,10 @@ impl Teller {
     /// Renews the report. `next` is the record that it sends next, if there is one.
     pub(crate) fn tell(&mut self, phase: Phase, feed: &dyn Feed, next: Option<&Encoded>) {
         let (acknowledged, end, now_ms) = (feed.acknowledged(), feed.committed(), self.now_ms());
+        let timelines = feed.timelines();
         let kept = end.position.saturating_sub(acknowledged.position);
-        let exported_to = next.map_or(acknowledged.position, |record| record.position - 1);
+        let exported_to = next
+            .map_or(acknowledged.position, |record| timelines.log_position(record.position) - 1);
         let lag_records = end.position.saturating_sub(exported_to.max(acknowledged.position));
         self.behind_since_ms = match next {
             Some(record) => Some(record.timestamp_ms),
@@ -83,7 +85,7 @@ impl Teller {
         let lag_ms = self.behind_since_ms.map_or(0, |since| now_ms.saturating_sub(since));
         let report = &mut self.report;
         report.phase = phase;
-        report.position = acknowledged.position;
+        report.position = timelines.export_position(acknowledged.position);
         report.sending = next.map_or(0, |record| record.position);
         report.lag_records = lag_records;
         report.lag_ms = u64::try_from(lag_ms).unwrap_or(0);

@@ -6,6 +6,9 @@
 //!
 //! Absent on purpose: how a log is kept and replicated. This crate knows no broker.
 
+mod timeline;
+
+use std::collections::BTreeMap;
 use std::fmt;
 use std::future::Future;
 use std::pin::Pin;
@@ -14,6 +17,8 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use bytes::Bytes;
 use skep_protocol::{PartitionId, Record};
+
+pub use timeline::{Timeline, Timelines};
 
 /// How far somebody has read. The beginning of the log is the default.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -72,6 +77,22 @@ pub trait Telling: Send {
 #[error("the state of the partition cannot be read: {0}")]
 pub struct StateError(pub String);
 
+/// Values are not known to be committed. They may still be.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum StoreError {
+    /// The next leader takes over.
+    #[error("this replica does not lead the partition")]
+    NotLeader,
+    /// The write can be repeated.
+    #[error(
+        "the partition did not commit the write in time; check its health, and that it is not paused"
+    )]
+    Timeout,
+    /// Log or state are damaged.
+    #[error("the partition's log cannot be read: {0}")]
+    Log(String),
+}
+
 /// The committed log of one replica, for one reader.
 #[async_trait]
 pub trait Feed: Send {
@@ -114,6 +135,39 @@ pub trait Feed: Send {
         self.acknowledge(place);
     }
 
+    /// The restores behind this log, for readers on leaders; equal on all replicas. Outside the cluster a record is
+    /// identified by its partition and `timelines().export_position(record.position)`.
+    fn timelines(&self) -> Timelines {
+        Timelines::default()
+    }
+
+    /// Bytes of log that this replica retains because the reader has not acknowledged them.
+    fn retained_bytes(&self) -> u64 {
+        0
+    }
+
+    /// What this reader had stored with [`Feed::store`] when this replica became the leader.
+    fn stored(&self) -> BTreeMap<u64, Bytes> {
+        BTreeMap::new()
+    }
+
+    /// Commits values of a reader on leaders to the partition's replicated state, by key. An empty value removes one.
+    /// A key keeps a small row for ever, so keys should be reused.
+    ///
+    /// # Errors
+    /// When not all of them are known to be committed.
+    async fn store(&mut self, _values: &[(u64, Bytes)]) -> Result<(), StoreError> {
+        Err(StoreError::NotLeader)
+    }
+
+    /// Replaces the file `READER.SUFFIX` in this replica's folder. It is for operators, and never read.
+    ///
+    /// # Errors
+    /// When the disk fails.
+    fn publish(&self, _suffix: &str, _content: &[u8]) -> std::io::Result<()> {
+        Ok(())
+    }
+
     /// Resolves when [`Feed::next`] would say that the reader has to end, for readers that are busy elsewhere.
     async fn ended(&mut self) {
         std::future::pending().await
@@ -142,6 +196,12 @@ pub trait Reader: Send + Sync + fmt::Debug {
 
     /// What it tells operators of itself, a JSON object; nothing when it is no exporter.
     fn report(&self) -> Option<String> {
+        None
+    }
+
+    /// Serves an operator's request about dead letters; request and response are JSON. `None` when the request is for
+    /// another reader.
+    fn dead_letters(&self, _request: &str) -> Option<String> {
         None
     }
 

@@ -140,6 +140,10 @@ impl Feed for FeedWhileAlive {
         news.filter(|_| self.life.is_alive())
     }
 
+    fn timelines(&self) -> skep_feed::Timelines {
+        self.feed.timelines()
+    }
+
     fn committed(&self) -> Place {
         self.feed.committed()
     }

@@ -25,6 +25,7 @@ mod manifest;
 mod part;
 mod request;
 mod restore;
+mod retained_log;
 mod running;
 mod status;
 mod store;

@@ -15,6 +15,7 @@ use crate::backup::manifest::{MANIFEST, checksum_text};
 use crate::backup::request::BackupRequest;
 use crate::backup::store::NewFile;
 use crate::backup::{BackupId, BackupStore, Part, StoredFile, log_file, part_folder};
+use crate::feed::Backlog;
 use crate::limits;
 use crate::partition::{Control, Inbox, PartStep, Wanted};
 use crate::replication::{EntryId, ReplicationError};
@@ -49,6 +50,8 @@ pub(crate) struct Captured {
     pub(crate) up_to: EntryId,
     pub(crate) view: Box<dyn StateView + Send>,
     pub(crate) read: ReadLog,
+    /// The entries up to `after` that exporters have not sent yet.
+    pub(crate) backlog: Option<Backlog>,
 }
 
 /// Tells the partition of a step, however it ends.
@@ -170,14 +173,14 @@ impl Place {
             || (self.is_repeated && !self.is_requested()?))
     }
 
-    async fn write_files(&self, captured: Captured, copied: Tell) -> Result<(), PartFailure> {
+    async fn write_files(&self, mut captured: Captured, copied: Tell) -> Result<(), PartFailure> {
         let failed = |error: io::Error| {
             PartFailure::new(format!("the backup store cannot be used: {error}"))
         };
         if self.is_known().map_err(failed)? {
             return Ok(());
         }
-        let log = self.write_log(&captured).await?;
+        let log = self.write_log(&mut captured).await?;
         drop(copied);
         // It is held for some time only, so it is asked for before the state is written.
         let moment = self.moment().await;
@@ -212,10 +215,19 @@ impl Place {
         Ok(())
     }
 
-    async fn write_log(&self, captured: &Captured) -> Result<StoredFile, PartFailure> {
+    async fn write_log(&self, captured: &mut Captured) -> Result<StoredFile, PartFailure> {
         let mut file = self.create(".log")?;
         file.append(&log_file::header())?;
         let (mut after, mut count) = (captured.after, 0);
+        while let Some((backlog, stored)) = captured.backlog.as_mut().zip(after)
+            && let Some(entries) = backlog.next(stored.index + 1).await.map_err(PartFailure::new)?
+        {
+            for skep_feed::Entry { term, index, batch, .. } in entries {
+                file.append(&log_file::entry(EntryId { term, index }, &batch))?;
+                count += 1;
+            }
+            tokio::task::yield_now().await;
+        }
         while after < Some(captured.up_to) {
             let entries = (captured.read)(after, captured.up_to, limits::BACKUP_READ_BYTES)
                 .map_err(PartFailure::new)?;

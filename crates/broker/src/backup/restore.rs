@@ -17,16 +17,18 @@ use skep_protocol::{PartitionId, codec};
 use skep_storage::journal::MarkOptions;
 use skep_storage::state::DiskStoreOptions;
 use skep_storage::{
-    DiskStore, Journal, JournalOptions, StateStore, StreamHandle, UnfinishedDataDir,
+    DiskStore, Journal, JournalOptions, StateStore, StreamHandle, UnfinishedDataDir, WriteBatch,
 };
 use skep_view::{VIEW_FOLDER, database_name};
 use tokio::sync::oneshot;
 
 use crate::backup::log_file::LogReader;
 use crate::backup::manifest::verify_file;
+use crate::backup::retained_log::retain;
 use crate::backup::{BackupError, BackupId, BackupStore, Manifest, Part, read_manifest};
 use crate::cluster::CLUSTER_ID_DEFAULT;
 use crate::config::{Environment, OpenState};
+use crate::feed::mark_restored;
 use crate::limits;
 use crate::metadata::{ClusterConfig, Identity, METADATA_PARTITION, MetadataStore};
 use crate::node::{CLUSTER_FOLDER, journal_name, write_partitions};
@@ -233,8 +235,11 @@ impl Target<'_> {
             if !members.contains(&u64::from(self.settings.node_id)) {
                 continue;
             }
-            let replica =
-                restored_replica(part.entry_index, &members).map_err(BackupError::target)?;
+            let log = self.store.open(self.manifest.backup_id, &part.log.name);
+            let log = log.and_then(LogReader::new).map_err(|error| self.unusable(part, &error))?;
+            let purged = retain(log, part, &journal).await.map_err(BackupError::target)?;
+            let replica = restored_replica(part.entry_index, purged, &members)
+                .map_err(BackupError::target)?;
             let position = self.fill_partition(folder, part, &replica).await?;
             self.fill_view(folder.path(), part)?;
             let stream = journal.stream(part.partition_id);
@@ -309,6 +314,7 @@ impl Target<'_> {
             ));
         }
         replay.store_state()?;
+        replay.mark_restored()?;
         self.check_stored(&replay, part)?;
         Ok(position)
     }
@@ -405,6 +411,17 @@ struct Replay<'a> {
 }
 
 impl Replay<'_> {
+    /// Marks the stored state, so that its first leader begins a new timeline.
+    fn mark_restored(&self) -> Result<(), BackupError> {
+        let stored = self.store.stored_meta().map_err(BackupError::target)?;
+        let Some(meta) = stored else { return Ok(()) };
+        let Some(engine) = mark_restored(&meta.engine, self.engine.reader_values()) else {
+            return Ok(());
+        };
+        let meta = StoredMeta { engine, ..meta }.encode();
+        self.store.tables.commit(WriteBatch::new(), &meta).map_err(BackupError::target)
+    }
+
     /// Moves what is in memory to the store.
     fn store_state(&mut self) -> Result<(), BackupError> {
         let Some(changes) = self.engine.begin_checkpoint() else { return Ok(()) };

@@ -1,23 +1,26 @@
 //! One reader's way through the log of one replica.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 use async_trait::async_trait;
 use bytes::Bytes;
-use skep_env::watch;
-use skep_feed::{Entry, Feed, News, Place, RunsOn, StateError, Telling};
+use skep_env::{replace_file, watch};
+use skep_feed::{Entry, Feed, News, Place, RunsOn, StateError, StoreError, Telling, Timelines};
 use skep_protocol::codec::{self, DecodeError};
 use skep_protocol::{PartitionId, Payload};
+use skep_storage::StreamHandle;
 use tokio::time::timeout;
 
 use crate::feed::log::{CommittedLog, Head};
 use crate::feed::outage::Outage;
 use crate::feed::places::Places;
 use crate::feed::stored::Stored;
+use crate::feed::values::Values;
 use crate::limits;
-use crate::partition::Store;
+use crate::partition::{Inbox, Store};
 use crate::replication::{EntryId, Replication, ReplicationError};
 
 /// The log behind the newest entries.
@@ -59,7 +62,7 @@ impl<R: Replication> OlderLog for R {
 
 /// The log cannot be read for a reader, who ends; it goes on where it stands when the node is started again.
 #[derive(Debug, thiserror::Error)]
-enum ReadError {
+pub(crate) enum ReadError {
     #[error(transparent)]
     Log(#[from] ReplicationError),
     #[error(transparent)]
@@ -78,6 +81,12 @@ pub(crate) struct Cursor {
     pub(super) places: Arc<Places>,
     pub(super) given: Arc<Given>,
     pub(super) outage: Outage,
+    pub(super) stream: StreamHandle,
+    pub(super) inbox: Arc<Inbox>,
+    /// The leadership that a reader on leaders was started for.
+    pub(super) leadership: u64,
+    pub(super) values: Values,
+    pub(super) timelines: Timelines,
 }
 
 /// What a reader was given.
@@ -112,6 +121,24 @@ fn is_news(entry: &Entry) -> bool {
     records.iter().any(|record| !matches!(record.payload, Payload::Reader(..)))
 }
 
+/// The journal's entries after a place, without the batches that the partition did not accept.
+pub(super) fn accepted(
+    after: Place,
+    read: Vec<(EntryId, Bytes)>,
+) -> Result<Vec<Entry>, DecodeError> {
+    let mut position = after.position;
+    let entry = |(id, mut batch): (EntryId, Bytes)| {
+        match codec::positions(&batch)? {
+            Some((first, last)) if first == position + 1 => position = last,
+            // It was proposed behind one that was refused, and was not taken either.
+            Some(_) => batch = Bytes::new(),
+            None => {}
+        }
+        Ok(Entry { term: id.term, index: id.index, position, batch })
+    };
+    read.into_iter().map(entry).collect()
+}
+
 impl Cursor {
     /// What comes after a place that is before `end`; nothing while a state is being taken over.
     async fn read(&self, after: Place, end: Place) -> Result<Option<News>, ReadError> {
@@ -120,31 +147,34 @@ impl Cursor {
         }
         // What a reader on leaders has not read is kept everywhere, but for a replica that came later.
         let asks_others = self.runs_on == RunsOn::Leaders;
-        let (from, to) = (after.next, end.next);
-        let read = self.journal.read(from, to, self.log.begins(), asks_others).await?;
+        let (begins, to) = (self.log.begins(), end.next);
+        let mut read = self.journal.read(after.next, to, begins, asks_others).await?;
+        if !asks_others {
+            // The log from before a restore is retained for exporters only.
+            read = read.filter(|read| !read.iter().any(|(id, _)| id.term == 0 && id.index > 0));
+        } else if read.is_none() && after.next == 0 && to > 1 {
+            // That log lacks entry 0, which has no records.
+            read = self.journal.read(1, to, begins, true).await?;
+            if let Some(read) = &mut read {
+                read.insert(0, (EntryId::default(), Bytes::new()));
+            }
+        }
         let Some(read) = read else {
             let stored = self.log.last_stored();
             return Ok((stored > after).then_some(News::Gap(stored)));
         };
-        let mut position = after.position;
-        let entry = |(id, mut batch): (EntryId, Bytes)| {
-            match codec::positions(&batch)? {
-                Some((first, last)) if first == position + 1 => position = last,
-                // It was proposed behind one that was refused, and was not taken either.
-                Some(_) => batch = Bytes::new(),
-                None => {}
-            }
-            Ok(Entry { term: id.term, index: id.index, position, batch })
-        };
-        let entries = read.into_iter().map(entry).collect::<Result<_, DecodeError>>()?;
-        Ok(Some(News::Entries(entries)))
+        Ok(Some(News::Entries(accepted(after, read)?)))
+    }
+
+    fn is_deposed(&self, head: Head) -> bool {
+        self.runs_on == RunsOn::Leaders && !(head.leads && head.leadership == self.leadership)
     }
 
     /// Nothing when the reader has to end.
-    async fn news(&mut self, after: Place) -> Result<Option<News>, ReadError> {
+    pub(super) async fn news(&mut self, after: Place) -> Result<Option<News>, ReadError> {
         loop {
             let head = *self.head.borrow_and_update();
-            if self.runs_on == RunsOn::Leaders && !head.leads {
+            if self.is_deposed(head) {
                 return Ok(None);
             }
             if self.outage.is_on() && !head.has_ended {
@@ -217,15 +247,38 @@ impl Feed for Cursor {
         self.places.acknowledge(&self.name, place, Some(note));
     }
 
+    fn timelines(&self) -> Timelines {
+        self.timelines.clone()
+    }
+
+    fn retained_bytes(&self) -> u64 {
+        self.stream.bytes_from(self.acknowledged().next)
+    }
+
+    fn stored(&self) -> BTreeMap<u64, Bytes> {
+        self.values.of(&self.name)
+    }
+
+    async fn store(&mut self, values: &[(u64, Bytes)]) -> Result<(), StoreError> {
+        if self.is_deposed(*self.head.borrow()) {
+            return Err(StoreError::NotLeader);
+        }
+        self.store_values(values).await
+    }
+
+    fn publish(&self, suffix: &str, content: &[u8]) -> std::io::Result<()> {
+        let (disk, folder) = (self.store.disk(), self.store.home());
+        disk.create_dir(folder)?;
+        let name = self.name.replace(std::path::is_separator, "_");
+        replace_file(disk, folder, &format!("{name}.{suffix}"), content)
+    }
+
     async fn ended(&mut self) {
         let mut head = self.log.head();
         loop {
             let now = *head.borrow_and_update();
-            if now.has_ended || (self.runs_on == RunsOn::Leaders && !now.leads) {
-                return;
-            }
-            if head.changed().await.is_err() {
-                return;
+            if now.has_ended || self.is_deposed(now) || head.changed().await.is_err() {
+                return self.given.is_over.store(true, Ordering::Relaxed);
             }
         }
     }

@@ -15,6 +15,8 @@ pub(crate) struct Head {
     pub(crate) end: Place,
     /// This replica leads.
     pub(crate) leads: bool,
+    /// Counts its leaderships. A reader on leaders runs within one: another leader may have written between two.
+    pub(crate) leadership: u64,
     /// The replica has ended: there will be no more.
     pub(crate) has_ended: bool,
 }
@@ -78,7 +80,10 @@ impl CommittedLog {
     }
 
     pub(crate) fn set_leading(&self, leads: bool) {
-        self.head.send_modify(|head| head.leads = leads);
+        self.head.send_modify(|head| {
+            head.leads = leads;
+            head.leadership += u64::from(leads);
+        });
     }
 
     /// No entry follows.

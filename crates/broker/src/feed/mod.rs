@@ -4,12 +4,17 @@
 //! behind them reads the journal. Readers run on threads of their own, so whatever they do costs the partition a
 //! push into a queue. The log is purged behind the place that the slowest reader has acknowledged.
 
+mod backlog;
 mod cursor;
 mod log;
 mod outage;
 mod places;
 mod run;
 mod stored;
+mod timelines;
+mod values;
 
+pub(crate) use backlog::Backlog;
 pub(crate) use places::KeptPlaces;
 pub(crate) use run::{FeedError, FeedParts, Feeds};
+pub(crate) use timelines::mark_restored;

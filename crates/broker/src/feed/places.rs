@@ -109,6 +109,16 @@ impl Places {
         }
     }
 
+    /// The place of the slowest reader on leaders in a state with these rows; `None` without such readers.
+    pub(super) fn slowest(&self, on_leaders: &[ReaderRecord]) -> Option<Place> {
+        let place = |(name, _): (&String, _)| {
+            let known = on_leaders.iter().find(|reader| reader.name == *name);
+            known
+                .map_or(Place::default(), |it| Place { next: it.next_entry, position: it.position })
+        };
+        self.0.lock().iter().filter(|(_, it)| it.runs_on == RunsOn::Leaders).map(place).min()
+    }
+
     /// The places to keep with a checkpoint whose state has these of readers on leaders.
     pub(crate) fn keep(&self, on_leaders: &[ReaderRecord]) -> KeptPlaces {
         let readers = self.0.lock();

@@ -7,16 +7,20 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use bytes::Bytes;
-use skep_env::Tasks;
+use parking_lot::Mutex;
 use skep_env::fault::FaultPoints;
-use skep_feed::{Entry, Place, Reader, Readers, RunsOn};
+use skep_env::{Clock, Tasks};
+use skep_feed::{Entry, Place, Reader, Readers, RunsOn, StoreError, Timelines};
 use skep_protocol::{Command, NO_KEY, PartitionId, Payload, ReaderIntent, ReaderRecord};
+use skep_storage::StreamHandle;
 use tokio::sync::mpsc;
 
+use crate::feed::Backlog;
 use crate::feed::cursor::{Cursor, Given, OlderLog};
 use crate::feed::log::CommittedLog;
 use crate::feed::outage::Outage;
 use crate::feed::places::{KeptPlaces, Places};
+use crate::feed::values::Values;
 use crate::limits;
 use crate::partition::{Committed, Inbox, Store};
 use crate::replication::EntryId;
@@ -28,6 +32,8 @@ pub(crate) struct FeedParts<'a> {
     /// Beside it their places are kept.
     pub(crate) store: &'a Store,
     pub(crate) journal: Arc<dyn OlderLog>,
+    pub(crate) stream: StreamHandle,
+    pub(crate) clock: Arc<dyn Clock>,
     pub(crate) inbox: Arc<Inbox>,
     pub(crate) tasks: &'a dyn Tasks,
     /// Fault points, when the node was started for chaos.
@@ -61,6 +67,8 @@ pub(crate) struct Feeds(Option<Running>);
 struct Running {
     log: Arc<CommittedLog>,
     places: Arc<Places>,
+    values: Arc<Mutex<Values>>,
+    journal: Arc<dyn OlderLog>,
     /// Closed when all readers have ended.
     ended: mpsc::Receiver<()>,
 }
@@ -83,12 +91,14 @@ impl Feeds {
     /// # Errors
     /// When their places cannot be read, or there is no thread to be had.
     pub(crate) fn start(parts: FeedParts<'_>) -> Result<Self, FeedError> {
-        let FeedParts { partition, readers, store, journal, inbox, tasks, faults } = parts;
+        let FeedParts { partition, readers, store, journal, stream, clock, inbox, tasks, faults } =
+            parts;
         if readers.is_empty() {
             return Ok(Self::none());
         }
         let log = Arc::new(CommittedLog::new());
         let places = Arc::new(Places::open(partition, readers, store)?);
+        let values = Arc::<Mutex<Values>>::default();
         let (alive, ended) = mpsc::channel(1);
         for reader in readers {
             let seat = Seat {
@@ -97,6 +107,9 @@ impl Feeds {
                 log: log.clone(),
                 places: places.clone(),
                 journal: journal.clone(),
+                values: values.clone(),
+                stream: stream.clone(),
+                clock: clock.clone(),
                 store: store.clone(),
                 inbox: inbox.clone(),
                 outage: Outage::of(&**reader, faults.as_ref()),
@@ -106,7 +119,7 @@ impl Feeds {
             let body = tasks.dedicated(&name, Box::new(move || Box::pin(seat.run())));
             body.map_err(|source| FeedError::Thread { name, source })?;
         }
-        Ok(Self(Some(Running { log, places, ended })))
+        Ok(Self(Some(Running { log, places, values, journal, ended })))
     }
 
     /// An entry is committed, and its last record is at this position.
@@ -133,10 +146,13 @@ impl Feeds {
         }
     }
 
-    /// This replica leads, and its state has these places.
-    pub(crate) fn lead(&self, on_leaders: impl FnOnce() -> Vec<ReaderRecord>) {
+    /// This replica leads, and its state has these places and these values.
+    pub(crate) fn lead(&self, state: impl FnOnce() -> (Vec<ReaderRecord>, Vec<ReaderRecord>)) {
         if let Some(running) = &self.0 {
-            running.places.take_over(&on_leaders());
+            let (places, rows) = state();
+            running.places.take_over(&places);
+            let as_of = running.log.head().borrow().end;
+            *running.values.lock() = Values { as_of, rows };
             running.log.set_leading(true);
         }
     }
@@ -152,6 +168,13 @@ impl Feeds {
     pub(crate) fn keep(&self, on_leaders: impl FnOnce() -> Vec<ReaderRecord>) -> KeptPlaces {
         let places = self.0.as_ref().map(|running| running.places.keep(&on_leaders()));
         places.unwrap_or_else(KeptPlaces::none)
+    }
+
+    /// The log that readers on leaders need when they are at these places.
+    pub(crate) fn backlog(&self, on_leaders: &[ReaderRecord]) -> Option<Backlog> {
+        let Running { log, places, journal, .. } = self.0.as_ref()?;
+        let place = places.slowest(on_leaders)?;
+        Some(Backlog { journal: journal.clone(), begins: log.begins(), place })
     }
 
     /// No entry follows: waits until readers have what there is, but not for one that stands still.
@@ -175,14 +198,18 @@ struct Seat {
     store: Store,
     inbox: Arc<Inbox>,
     outage: Outage,
+    values: Arc<Mutex<Values>>,
+    stream: StreamHandle,
+    clock: Arc<dyn Clock>,
     _alive: mpsc::Sender<()>,
 }
 
 impl Seat {
     async fn run(self) {
-        while self.may_read().await {
+        while let Some(leadership) = self.may_read().await {
             let given = Arc::new(Given::default());
-            let feed = Box::new(Cursor {
+            let values = self.values.lock().clone();
+            let mut feed = Box::new(Cursor {
                 partition: self.partition,
                 name: self.reader.name().to_owned(),
                 runs_on: self.reader.runs_on(),
@@ -193,13 +220,28 @@ impl Seat {
                 places: self.places.clone(),
                 given: given.clone(),
                 outage: self.outage.clone(),
+                stream: self.stream.clone(),
+                inbox: self.inbox.clone(),
+                leadership,
+                values,
+                timelines: Timelines::default(),
             });
+            let (partition, reader) = (self.partition, self.reader.name());
+            if self.reader.runs_on() == RunsOn::Leaders {
+                match feed.agree_on_timelines(&*self.clock).await {
+                    Ok(()) => {}
+                    Err(StoreError::NotLeader) => continue,
+                    Err(reason) => {
+                        tracing::error!(partition, reader, %reason, "a reader cannot start; restart this node");
+                        return;
+                    }
+                }
+            }
             tokio::select! {
                 () = self.reader.read(feed) => {}
                 () = self.tell(&given) => {}
             }
             if !given.is_over.load(Ordering::Relaxed) {
-                let (partition, reader) = (self.partition, self.reader.name());
                 tracing::warn!(
                     partition,
                     reader,
@@ -210,18 +252,16 @@ impl Seat {
         }
     }
 
-    /// Waits until it is this reader's turn; false when there will be no more.
-    async fn may_read(&self) -> bool {
+    /// Waits until it is this reader's turn, and returns the leadership; `None` when the replica has ended.
+    async fn may_read(&self) -> Option<u64> {
         let mut head = self.log.head();
         loop {
             let now = *head.borrow_and_update();
             let turn = self.reader.runs_on() == RunsOn::Replicas || now.leads;
             if now.has_ended || turn {
-                return !now.has_ended;
+                return (!now.has_ended).then_some(now.leadership);
             }
-            if head.changed().await.is_err() {
-                return false;
-            }
+            head.changed().await.ok()?;
         }
     }
 
@@ -231,21 +271,23 @@ impl Seat {
             return std::future::pending().await;
         }
         let name = self.reader.name();
-        let mut told = self.places.of(name);
+        let (mut told, mut told_note) = (self.places.of(name), self.places.note_of(name));
         loop {
             tokio::time::sleep(Duration::from_millis(limits::FEED_TELL_MS)).await;
-            let place = self.places.of(name);
+            let (place, note) = (self.places.of(name), self.places.note_of(name));
             // What readers told is in the log, too: telling that they have read it would never end.
-            if place > told && given.news_to.load(Ordering::Relaxed) > told.next {
+            let has_read_news = given.news_to.load(Ordering::Relaxed) > told.next;
+            // A reader that drops its backlog reads nothing, but notes the gap.
+            if place > told && (has_read_news || note != told_note) {
                 let value = ReaderRecord {
                     name: name.to_owned(),
                     next_entry: place.next,
                     position: place.position,
-                    note: self.places.note_of(name),
+                    note: note.clone(),
                 };
                 let payload = Payload::Reader(ReaderIntent::Acknowledge, value);
                 self.inbox.command(Command::new(NO_KEY, payload));
-                told = place;
+                (told, told_note) = (place, note);
             }
         }
     }

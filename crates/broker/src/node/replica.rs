@@ -275,7 +275,7 @@ async fn run_partition(seed: Seed) -> Result<(), ReplicaFailure> {
     let replication = RaftReplication::open(RaftSettings {
         node_id: u64::from(seed.config.node_id),
         name: format!("partition-{id}"),
-        stream: seed.stream,
+        stream: seed.stream.clone(),
         checkpoint_meta: stored.as_ref().map(|meta| meta.replication.clone()),
         snapshots: Arc::new(seed.store.clone()),
         wake: inbox.wake.clone(),
@@ -296,6 +296,8 @@ async fn run_partition(seed: Seed) -> Result<(), ReplicaFailure> {
         readers: &seed.config.readers,
         store: &seed.store,
         journal: replication.clone(),
+        stream: seed.stream,
+        clock: seed.clock.clone(),
         inbox: inbox.clone(),
         tasks: &*seed.tasks,
         faults: seed.faults,

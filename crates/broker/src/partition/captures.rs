@@ -116,7 +116,9 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             )));
         }
         let replication = self.parts.replication.clone();
+        let checkpointed = (self.parts.factory)().map_err(PartFailure::new)?;
         Ok(Captured {
+            backlog: self.parts.feeds.backlog(&checkpointed.readers()),
             position: wanted.position,
             after: self.checkpoints.last(),
             up_to,

@@ -41,6 +41,10 @@ pub(crate) trait Processing {
     fn readers(&self) -> Vec<ReaderRecord> {
         Vec::new()
     }
+    /// The data that those readers have stored.
+    fn reader_values(&self) -> Vec<ReaderRecord> {
+        Vec::new()
+    }
     /// What a command is about; see [`skep_engine::subject`].
     fn subject_of(&self, _: &Command) -> Option<String> {
         None
@@ -110,6 +114,10 @@ impl Processing for Engine {
 
     fn readers(&self) -> Vec<ReaderRecord> {
         Self::readers(self)
+    }
+
+    fn reader_values(&self) -> Vec<ReaderRecord> {
+        Self::reader_values(self)
     }
 
     fn subject_of(&self, command: &Command) -> Option<String> {

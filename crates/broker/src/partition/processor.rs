@@ -335,7 +335,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         self.parts.status.set_position(self.applied.position);
         self.parts.status.set_backup_checkpoint(self.engine.last_checkpoint());
         self.parts.status.set_leading(Some(term));
-        self.parts.feeds.lead(|| self.engine.readers());
+        self.parts.feeds.lead(|| (self.engine.readers(), self.engine.reader_values()));
     }
 
     /// Terms up to this one are not led any more: speculative state is worth nothing, and nobody

@@ -22,7 +22,7 @@ pub use queue::EventQueue;
 pub(crate) use raft::message_kind;
 pub use raft::{
     CheckpointView, OpenError, OpenSnapshot, RaftReplication, RaftSettings, ReplicaStatus,
-    RestoredReplica, SnapshotSink, SnapshotStore, restored_replica,
+    RestoredReplica, SnapshotSink, SnapshotStore, restored_entry, restored_replica,
 };
 
 /// Place of an entry in the replicated log.

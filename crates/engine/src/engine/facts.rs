@@ -10,6 +10,9 @@ use crate::distribute::{self, PendingDistributions};
 use crate::state::{RowVisitor, WrittenVisitor};
 use crate::subject;
 
+/// Begins the names of READER rows that hold a reader's data instead of its position. It sorts after every reader's name.
+pub const READER_VALUE_PREFIX: &str = "~";
+
 impl Engine {
     /// What other partitions have not acknowledged, ascending by partition; empty when all is well.
     #[must_use]
@@ -54,8 +57,18 @@ impl Engine {
     /// How far readers of the log have come that run on leaders.
     #[must_use]
     pub fn readers(&self) -> Vec<ReaderRecord> {
+        self.reader_rows(String::new(), Some(READER_VALUE_PREFIX.to_owned()))
+    }
+
+    /// The data that those readers have stored.
+    #[must_use]
+    pub fn reader_values(&self) -> Vec<ReaderRecord> {
+        self.reader_rows(READER_VALUE_PREFIX.to_owned(), None)
+    }
+
+    fn reader_rows(&self, from: String, to: Option<String>) -> Vec<ReaderRecord> {
         let mut readers = Vec::new();
-        self.state.readers.scan(&String::new(), None, &mut |_, reader| {
+        self.state.readers.scan(&from, to.as_ref(), &mut |_, reader| {
             readers.push(reader.clone());
             ControlFlow::Continue(())
         });

@@ -25,6 +25,12 @@ pub(crate) struct Meta {
     /// How many partitions there are; 0 while it is the number that the cluster began with.
     #[prost(uint32, tag = "5")]
     pub(crate) partition_count: u32,
+    /// `last_position` when the state was restored from a backup; 0 when it never was.
+    #[prost(uint64, tag = "14")]
+    pub(crate) restored_position: u64,
+    /// `key_counter` at that time.
+    #[prost(uint64, tag = "15")]
+    pub(crate) restored_key_counter: u64,
 }
 
 /// Lifecycle state of an element instance.

@@ -151,7 +151,7 @@ impl System {
 impl Target for System {
     type Sink = Self;
 
-    fn open(&self, _partition: PartitionId) -> Self {
+    fn open(&self, _partition: PartitionId, _timelines: &Timelines) -> Self {
         self.clone()
     }
 }

@@ -12,6 +12,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use http::{Method, StatusCode};
 use serde_json::Value;
+use skep_feed::Timelines;
 use skep_protocol::{PartitionId, Payload};
 use tokio::sync::Mutex;
 
@@ -42,7 +43,7 @@ pub(crate) struct Indexer {
 impl Target for Engine {
     type Sink = Indexer;
 
-    fn open(&self, _partition: PartitionId) -> Indexer {
+    fn open(&self, _partition: PartitionId, _timelines: &Timelines) -> Indexer {
         Indexer { engine: self.0.clone(), client: self.0.server.client() }
     }
 }
@@ -183,7 +184,9 @@ mod tests {
             arguments.add(name, argument);
         }
         let plan = Plan::take("es", "8.9.0", &mut arguments, "index.", Duration::ZERO).unwrap();
-        Engine::take(flavour, &mut arguments, &plan, Handle::current()).unwrap().open(1)
+        Engine::take(flavour, &mut arguments, &plan, Handle::current())
+            .unwrap()
+            .open(1, &Timelines::default())
     }
 
     async fn send(indexer: &mut Indexer) -> Result<Vec<Refused>, Trouble> {

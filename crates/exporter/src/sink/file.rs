@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use parking_lot::Mutex;
+use skep_feed::Timelines;
 use skep_protocol::PartitionId;
 
 use super::{Exported, Refused, Sink, Target, Trouble};
@@ -151,7 +152,7 @@ fn last_line_end(file: &mut File, length: u64) -> io::Result<u64> {
 impl Target for Files {
     type Sink = Self;
 
-    fn open(&self, _partition: PartitionId) -> Self {
+    fn open(&self, _partition: PartitionId, _timelines: &Timelines) -> Self {
         self.clone()
     }
 }

@@ -8,6 +8,7 @@ pub(crate) mod webhook;
 
 use std::future::Future;
 
+use skep_feed::Timelines;
 use skep_protocol::{PartitionId, Record};
 
 use crate::batch::Part;
@@ -73,5 +74,5 @@ pub(crate) trait Target: Send + Sync + 'static {
     type Sink: Sink;
 
     /// Opens one. What can fail is left to [`Sink::send`], which is tried again.
-    fn open(&self, partition: PartitionId) -> Self::Sink;
+    fn open(&self, partition: PartitionId, timelines: &Timelines) -> Self::Sink;
 }

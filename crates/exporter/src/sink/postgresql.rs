@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::SinkExt;
+use skep_feed::Timelines;
 use skep_protocol::PartitionId;
 use tokio::runtime::Handle;
 use tokio::task::JoinHandle;
@@ -95,7 +96,7 @@ impl Database {
 impl Target for Database {
     type Sink = Writer;
 
-    fn open(&self, partition: PartitionId) -> Writer {
+    fn open(&self, partition: PartitionId, _timelines: &Timelines) -> Writer {
         Writer { database: self.clone(), partition, open: None }
     }
 }

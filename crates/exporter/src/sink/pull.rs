@@ -8,6 +8,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use parking_lot::Mutex;
 use skep_env::watch;
+use skep_feed::Timelines;
 use skep_protocol::PartitionId;
 use tokio::time::timeout;
 
@@ -28,6 +29,7 @@ struct Stand {
     offer: Offer,
     /// Somebody has everything up to here.
     acknowledged: u64,
+    timelines: Timelines,
 }
 
 /// This node does not lead the partition, so that others have its records.
@@ -39,6 +41,13 @@ pub struct LedElsewhere;
 pub struct Records(Arc<Mutex<BTreeMap<PartitionId, watch::Sender<Stand>>>>);
 
 impl Records {
+    /// The export position of a log position; `None` when this node does not lead the partition.
+    #[must_use]
+    pub fn export_position(&self, partition: PartitionId, log_position: u64) -> Option<u64> {
+        let stand = self.0.lock().get(&partition).cloned()?;
+        Some(stand.borrow().timelines.export_position(log_position))
+    }
+
     /// Lines of JSON of what comes after a position, none when nothing comes in time. What is up to the position
     /// is not needed any more.
     ///
@@ -81,8 +90,8 @@ impl Drop for Offering {
 impl Target for Records {
     type Sink = Offering;
 
-    fn open(&self, partition: PartitionId) -> Offering {
-        let stand = watch::Sender::new(Stand::default());
+    fn open(&self, partition: PartitionId, timelines: &Timelines) -> Offering {
+        let stand = watch::Sender::new(Stand { timelines: timelines.clone(), ..Stand::default() });
         self.0.lock().insert(partition, stand.clone());
         Offering { partition, records: self.clone(), stand }
     }
@@ -135,7 +144,7 @@ mod tests {
         let records = Records::default();
         let wait = Duration::from_secs(5);
         assert_eq!(records.after(1, 0, wait).await, Err(LedElsewhere));
-        let mut offering = records.open(1);
+        let mut offering = records.open(1, &Timelines::default());
         assert_eq!(records.after(1, 0, wait).await, Ok(Bytes::new()));
         let run = tokio::spawn(async move {
             for positions in [&[3, 4, 7][..], &[9]] {

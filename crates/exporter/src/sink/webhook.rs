@@ -11,6 +11,7 @@ use http::header::{AUTHORIZATION, HeaderName, HeaderValue};
 use http::{Method, StatusCode};
 use ring::hmac;
 use skep_env::{Clock, SystemClock};
+use skep_feed::Timelines;
 use skep_protocol::PartitionId;
 use tokio::runtime::Handle;
 
@@ -74,7 +75,7 @@ fn signature(key: &hmac::Key, timestamp_ms: i64, body: &[u8]) -> String {
 impl Target for Hook {
     type Sink = Caller;
 
-    fn open(&self, _partition: PartitionId) -> Caller {
+    fn open(&self, _partition: PartitionId, _timelines: &Timelines) -> Caller {
         Caller { hook: self.clone(), client: self.server.client() }
     }
 }
@@ -142,7 +143,8 @@ mod tests {
             let argument = crate::Argument { place: name.to_owned(), value: value.to_owned() };
             arguments.add(name, argument);
         }
-        let mut caller = Hook::take(&mut arguments, Handle::current()).unwrap().open(2);
+        let mut caller =
+            Hook::take(&mut arguments, Handle::current()).unwrap().open(2, &Timelines::default());
         let mut batch = crate::batch::Batch::default();
         for position in [7, 9] {
             batch.push(position, 0, |out| out.extend_from_slice(b"{}\n"));

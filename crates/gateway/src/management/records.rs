@@ -22,6 +22,8 @@ const WAIT_MS_MAX: u64 = 55_000;
 pub enum Pulled {
     /// Lines of JSON, none when nothing came in time.
     Lines(Bytes),
+    /// The position is beyond this one, the export position of the last record.
+    BeyondEnd(u64),
     /// Another node leads the partition.
     LedElsewhere,
     /// Nothing is exported for such questions; why, and what to do.
@@ -37,6 +39,7 @@ pub trait PullRecords: Send + Sync {
         exporter: Option<&str>,
         partition: PartitionId,
         position: u64,
+        log_end: u64,
         wait: Duration,
     ) -> Pulled;
 }
@@ -61,16 +64,14 @@ pub(super) async fn after(
     let backend = management.gateway().backend();
     let replicas = backend.replicas();
     let last = replicas.iter().find(|replica| replica.status.id == partition);
-    let last = last.map_or(u64::MAX, |replica| replica.status.last_position);
-    if after > last {
-        return Err(Problem::bad_request(format!(
-            "Expected a position of partition {partition}, which ends at {last}, but found after={after}; \
-             everything up to there would count as received"
-        )));
-    }
+    let last = last.map_or(0, |replica| replica.status.last_position);
     let Some(records) = management.records() else { return Err(elsewhere(&management, partition)) };
     let wait = Duration::from_millis(wait_ms.min(WAIT_MS_MAX));
-    match records.after(exporter.as_deref(), partition, after, wait).await {
+    match records.after(exporter.as_deref(), partition, after, last, wait).await {
+        Pulled::BeyondEnd(last) => Err(Problem::bad_request(format!(
+            "Expected a position of partition {partition}, which ends at {last}, but found after={after}; \
+             everything up to there would count as received"
+        ))),
         Pulled::Lines(lines) => {
             Ok(([(header::CONTENT_TYPE, "application/x-ndjson")], lines).into_response())
         }

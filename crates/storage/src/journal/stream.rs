@@ -534,6 +534,19 @@ impl StreamHandle {
         self.stream.state.lock().frames_bytes
     }
 
+    /// [`StreamHandle::bytes`] of the frames that hold entries from this index on.
+    pub fn bytes_from(&self, index: u64) -> u64 {
+        let state = self.stream.state.lock();
+        let at = state.frames.partition_point(|frame| frame.end() <= index);
+        let bytes = |frame: &FramePlace| u64::from(frame.bytes);
+        // Readers are near one of the ends: sum the shorter side.
+        if at < state.frames.len() / 2 {
+            state.frames_bytes - state.frames.range(..at).map(bytes).sum::<u64>()
+        } else {
+            state.frames.range(at..).map(bytes).sum()
+        }
+    }
+
     /// Replaces the hard state of the stream: a small value that is durable on its own when `done`
     /// hears Ok. It does not wait for appends and they do not wait for it. Errors as for
     /// [`StreamHandle::append`]; `InvalidInput` when it is larger than

@@ -61,7 +61,7 @@ use inbox::Incoming;
 use log_storage::LogReader;
 pub use open::{OpenError, RaftSettings};
 use proposals::Proposal;
-pub use restored::{RestoredReplica, restored_replica};
+pub use restored::{RestoredReplica, restored_entry, restored_replica};
 pub use state_machine::{CheckpointView, OpenSnapshot, SnapshotSink, SnapshotStore};
 pub use status::ReplicaStatus;
 use types::Batch;

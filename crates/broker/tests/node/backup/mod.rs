@@ -1,5 +1,6 @@
 //! Backups and restores of one node.
 
+mod exports;
 mod restore;
 mod take;
 

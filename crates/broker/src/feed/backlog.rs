@@ -1,0 +1,35 @@
+//! The log before a checkpoint that readers on leaders still need. Backups include it.
+
+use std::sync::Arc;
+
+use skep_feed::{Entry, Place};
+
+use crate::feed::cursor::{OlderLog, ReadError, accepted};
+
+/// Reads the backlog from the slowest reader's position.
+pub(crate) struct Backlog {
+    pub(super) journal: Arc<dyn OlderLog>,
+    /// The first entry that may be read from this replica's journal.
+    pub(super) begins: u64,
+    pub(super) place: Place,
+}
+
+impl Backlog {
+    /// The next entries before this index; `None` at the end, and when no replica has them.
+    pub(crate) async fn next(
+        &mut self,
+        to_exclusive: u64,
+    ) -> Result<Option<Vec<Entry>>, ReadError> {
+        // Entry 0 holds the first membership and no records.
+        let from = self.place.next.max(1);
+        if from >= to_exclusive {
+            return Ok(None);
+        }
+        let Some(read) = self.journal.read(from, to_exclusive, self.begins, true).await? else {
+            return Ok(None);
+        };
+        let entries = accepted(self.place, read)?;
+        self.place = entries.last().map_or(self.place, Entry::end);
+        Ok(Some(entries))
+    }
+}
