@@ -16,7 +16,7 @@ use skep_xml::Violation;
 
 pub use activity::{
     AdHocSubProcess, Collected, EventSubProcess, Form, LinkedResource, Listener, Listening,
-    MultiInstance, UserTask, UserTaskDetails,
+    MultiInstance, Tool, UserTask, UserTaskDetails,
 };
 pub use event::{
     BoundaryEvent, ConditionalEvent, EventDefinition, MessageEvent, SignalEvent, TimerEvent,

@@ -18,6 +18,7 @@ mod rules;
 mod scope;
 mod tag;
 mod tasks;
+mod tools;
 mod user_tasks;
 mod value;
 

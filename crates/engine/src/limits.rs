@@ -63,6 +63,12 @@ pub const DUE_SLICES_MAX: usize = 32;
 /// times as many as it returns, so that the scan soon passes a burst.
 pub const DUE_SCAN_MAX: usize = 10 * DUE_COMMANDS_MAX;
 
+/// Elements in which a repeated termination looks for stuck user tasks: a few milliseconds.
+pub const STUCK_ELEMENTS_MAX: usize = 10_000;
+
+/// Compensation subscriptions from which a process instance has an index of them; fewer are scanned.
+pub const COMPENSATIONS_INDEXED_FROM: usize = 32;
+
 /// Children that one step terminates before the next slice goes on.
 pub const TERMINATE_CHILDREN_MAX: usize = 100;
 

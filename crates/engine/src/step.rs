@@ -138,6 +138,13 @@ pub(crate) enum Step {
     },
 }
 
+impl Step {
+    /// Continues behind the last listener of an event.
+    pub(crate) fn after_listeners(key: Key, event: skep_protocol::ListenerEvent) -> Self {
+        Self::Listened { key, event: event as i32, next: u32::MAX }
+    }
+}
+
 /// How far a path of an instance went since something from outside moved it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Path {

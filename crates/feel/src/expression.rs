@@ -76,6 +76,37 @@ impl Expression {
         &self.0.program.variables
     }
 
+    /// Whether it is a variable or a path into one, like `offer.price`.
+    pub fn is_path(&self) -> bool {
+        let mut node = &self.0.program.root;
+        while let Kind::Path(path) = &node.kind {
+            node = &path.target;
+        }
+        matches!(node.kind, Kind::Global(_))
+    }
+
+    /// The calls of a built-in function, in the order of the text. Each has the source text of its arguments in the
+    /// order of the parameters; an omitted named argument is `null`.
+    pub fn calls_of(&self, function: &str) -> Vec<Vec<&str>> {
+        let source = |node: &Node| match node.literal() {
+            Some(Value::Null) => "null",
+            _ => self
+                .text()
+                .get(node.span.start as usize..node.span.end as usize)
+                .unwrap_or_default(),
+        };
+        let (mut calls, mut open) = (Vec::new(), vec![&self.0.program.root]);
+        while let Some(node) = open.pop() {
+            if let Kind::Builtin(call) = &node.kind
+                && call.overload.name == function
+            {
+                calls.push(call.arguments.iter().map(source).collect());
+            }
+            open.extend(node.children().into_iter().rev());
+        }
+        calls
+    }
+
     /// The value, if it does not depend on anything.
     #[inline]
     pub fn as_literal(&self) -> Option<&Value> {

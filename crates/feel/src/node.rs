@@ -1,6 +1,7 @@
 //! The tree that parsing gives and evaluation walks: names are resolved to slots, functions to
 //! built-ins.
 
+use std::iter::once;
 use std::sync::Arc;
 
 use crate::builtin::{CompiledRegex, Overload};
@@ -248,6 +249,43 @@ pub(crate) struct Program {
 }
 
 impl Node {
+    /// The nodes directly below.
+    pub(crate) fn children(&self) -> Vec<&Node> {
+        fn iterated<'a>(iterators: &'a [Iterator], body: &'a Node) -> Vec<&'a Node> {
+            iterators.iter().flat_map(|it| once(&it.domain).chain(&it.end)).chain([body]).collect()
+        }
+        match &self.kind {
+            Kind::Literal(_)
+            | Kind::Global(_)
+            | Kind::Local(_)
+            | Kind::Captured(_)
+            | Kind::Invalid(_)
+            | Kind::UnknownFunction(_) => Vec::new(),
+            Kind::Scoped(it) => vec![&it.outside],
+            Kind::Negate(node) | Kind::UnaryRange(_, node) => vec![node],
+            Kind::Arithmetic(it) => {
+                once(&it.first).chain(it.rest.iter().map(|(_, node)| node)).collect()
+            }
+            Kind::Compare(_, nodes) => nodes.iter().collect(),
+            Kind::And(nodes) | Kind::Or(nodes) | Kind::List(nodes) => nodes.iter().collect(),
+            Kind::If(nodes) | Kind::Between(nodes) => nodes.iter().collect(),
+            Kind::For(it) => iterated(&it.iterators, &it.body),
+            Kind::Quantified(it) => iterated(&it.iterators, &it.condition),
+            Kind::Context(entries) => entries.iter().map(|entry| &entry.value).collect(),
+            Kind::Range(it) => vec![&it.start, &it.end],
+            Kind::Path(it) => vec![&it.target],
+            Kind::Filter(it) => vec![&it.target, &it.condition],
+            Kind::In(it) => vec![&it.value, &it.test],
+            Kind::Tests(it) => it.tests.iter().collect(),
+            Kind::TestCompare(_, it) => vec![&it.input, &it.bound],
+            Kind::TestValue(it) => vec![&it.input, &it.value],
+            Kind::InstanceOf(it) => vec![&it.value],
+            Kind::Builtin(it) => it.arguments.iter().collect(),
+            Kind::Invoke(it) => once(&it.target).chain(&it.arguments).collect(),
+            Kind::Function(it) => vec![&it.body.body],
+        }
+    }
+
     /// The value, if the node is a literal.
     pub(crate) fn literal(&self) -> Option<&Value> {
         match &self.kind {

@@ -1,6 +1,7 @@
 //! What activities may have beyond their job: instances for a collection, listeners, forms, sub-processes of their own
 //! kind.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use skep_feel::Expression;
@@ -57,6 +58,20 @@ pub struct AdHocSubProcess {
     pub cancel_remaining_instances: bool,
     /// What the paths inside give.
     pub output: Option<Collected>,
+    /// Descriptions of the elements directly inside, by id.
+    pub tools: BTreeMap<Arc<str>, Tool>,
+}
+
+/// Describes an element of an ad-hoc sub-process to the worker that chooses.
+#[derive(Clone, Debug)]
+pub struct Tool {
+    /// `bpmn:documentation`; may be empty.
+    pub documentation: String,
+    /// `zeebe:property`, by name.
+    pub properties: BTreeMap<String, String>,
+    /// One for each value that its input mappings tag with `fromAi()`: `name`, and those of `description`, `type`,
+    /// `schema` and `options` that are given.
+    pub parameters: Vec<Vec<(&'static str, skep_feel::Value)>>,
 }
 
 /// User task that the engine keeps.

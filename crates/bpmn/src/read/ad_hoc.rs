@@ -48,6 +48,7 @@ pub(crate) fn read<'a>(
         completion_condition,
         cancel_remaining_instances,
         output,
+        tools: super::tools::read(report, node),
     })))
 }
 

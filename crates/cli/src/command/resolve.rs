@@ -8,7 +8,7 @@ use skep_client::proto::ResolveIncidentRequest;
 use crate::connection::ConnectionArgs;
 use crate::failure::Failure;
 use crate::output::Format;
-use crate::search::search;
+use crate::search::{Found, search, search_history};
 
 /// Incidents of one instance that are resolved at once.
 const INCIDENTS_MAX: usize = 1_000;
@@ -25,7 +25,7 @@ pub(crate) enum ResolveCommand {
   skep resolve incident 2251799813685270
 All incidents of a process instance: its key instead.")]
 pub(crate) struct IncidentArgs {
-    /// Key of an incident, or of a process instance: then all its open incidents are resolved
+    /// Key of an incident, or of a process instance: then all its open incidents are resolved, in called processes too
     #[arg(value_name = "KEY")]
     incident_key: i64,
 
@@ -34,12 +34,29 @@ pub(crate) struct IncidentArgs {
     operation_reference: Option<u64>,
 }
 
-/// The open incidents of a process instance; none when the key is of something else.
+/// The open incidents of a process instance and of those that it called; none when the key is of something else.
 async fn incidents_of(client: &Client, key: i64) -> Vec<i64> {
-    let filter = json!({"processInstanceKey": key.to_string()});
-    let found = search(client, "incidents", &filter, "incidentKey", INCIDENTS_MAX).await;
-    let items = found.map(|found| found.items).unwrap_or_default();
-    items.iter().filter_map(|item| item["incidentKey"].as_str()?.parse().ok()).collect()
+    let keys = |found: Result<Found, Failure>, field: &str| -> Vec<i64> {
+        let items = found.map(|found| found.items).unwrap_or_default();
+        items.iter().filter_map(|item| item[field].as_str()?.parse().ok()).collect()
+    };
+    let (mut incidents, mut open) = (Vec::new(), vec![key]);
+    while incidents.len() < INCIDENTS_MAX
+        && let Some(key) = open.pop()
+    {
+        let own = json!({"processInstanceKey": key.to_string()});
+        incidents.extend(keys(
+            search(client, "incidents", &own, "incidentKey", INCIDENTS_MAX).await,
+            "incidentKey",
+        ));
+        let called = json!({"parentProcessInstanceKey": key.to_string(), "hasIncident": true});
+        let sort = json!([{"field": "processInstanceKey"}]);
+        open.extend(keys(
+            search_history(client, "process-instances", &called, sort, INCIDENTS_MAX).await,
+            "processInstanceKey",
+        ));
+    }
+    incidents
 }
 
 fn told(format: Format, keys: &[i64]) -> Result<(), Failure> {

@@ -16,12 +16,15 @@ pub(crate) fn apply_compensation(
     let id = (value.process_instance_key, key);
     match intent {
         CompensationSubscriptionIntent::Created => {
+            state.index_compensation(id, Some(value));
             state.compensation_subscriptions.insert_new(id, value.clone());
         }
         CompensationSubscriptionIntent::Triggered | CompensationSubscriptionIntent::Migrated => {
+            state.index_compensation(id, Some(value));
             state.compensation_subscriptions.update(&id, |row| *row = value.clone());
         }
         CompensationSubscriptionIntent::Completed | CompensationSubscriptionIntent::Deleted => {
+            state.index_compensation(id, None);
             state.compensation_subscriptions.remove(&id);
         }
     }

@@ -11,7 +11,9 @@ pub(super) fn suspended(state: &mut State, key: Key) {
         let record = state.jobs.expect(&job).record;
         state.remove_activatable(&record, job);
     }
-    state.suspended_instances.insert_new(key, ());
+    // Not a new key: it may have been suspended before.
+    assert!(!state.is_suspended(key), "{key} is suspended already");
+    state.suspended_instances.insert(key, ());
 }
 
 pub(super) fn resumed(state: &mut State, key: Key) {
@@ -50,4 +52,24 @@ fn waiting_jobs(state: &State, key: Key) -> Vec<Key> {
     let waits = |job: &Key| state.jobs.read(job, |job| job.is(JobState::Activatable)) == Some(true);
     let elements = state.elements_inside(key, usize::MAX);
     elements.iter().filter_map(of_element).filter(waits).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use super::*;
+    use crate::state::{Backing, NoBacking};
+
+    #[test]
+    fn an_instance_is_suspended_again_after_a_checkpoint() {
+        let backing: Arc<dyn Backing> = Arc::new(NoBacking);
+        let mut state = State::new(&backing).unwrap();
+        suspended(&mut state, 7);
+        state.commit();
+        let _checkpoint = state.freeze();
+        resumed(&mut state, 7);
+        suspended(&mut state, 7);
+        assert!(state.is_suspended(7));
+    }
 }

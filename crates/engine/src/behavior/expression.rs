@@ -24,12 +24,14 @@ pub(crate) struct ScopeVariables<'a> {
     scopes: Vec<Key>,
     /// Names that the innermost scope does not show.
     hidden: BTreeSet<&'a str>,
+    /// A variable that is not stored, and hides those of its name.
+    overlay: Option<(String, Bytes)>,
 }
 
 impl<'a> ScopeVariables<'a> {
     pub(crate) fn new(state: &'a State, scope_key: Key) -> Self {
         let scopes = variables::scopes(state, scope_key);
-        Self { state, scopes, hidden: BTreeSet::new() }
+        Self { state, scopes, hidden: BTreeSet::new(), overlay: None }
     }
 
     /// Without what the innermost scope has under these names.
@@ -37,8 +39,15 @@ impl<'a> ScopeVariables<'a> {
         Self { hidden, ..self }
     }
 
+    pub(crate) fn with(self, overlay: Option<(String, Bytes)>) -> Self {
+        Self { overlay, ..self }
+    }
+
     /// The bytes of a variable.
     pub(crate) fn stored(&self, name: &str) -> Option<Bytes> {
+        if let Some((_, value)) = self.overlay.as_ref().filter(|(other, _)| other == name) {
+            return Some(value.clone());
+        }
         let skipped = usize::from(self.hidden.contains(name));
         variables::find(self.state, self.scopes.get(skipped..).unwrap_or_default(), name)
     }

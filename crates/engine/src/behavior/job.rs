@@ -157,6 +157,24 @@ impl Context<'_> {
         self.effect(Effect::JobsAvailable { job_type: properties.job_type });
     }
 
+    /// Offers the work of a job again whose error was not caught. It is a new job: ERROR_THROWN is final, and replicas
+    /// of earlier releases stop at an event that leaves it.
+    pub(crate) fn replace_job(&mut self, job_key: Key) {
+        let Some(job) = self.state.jobs.get(&job_key) else { return };
+        let Some(instance) = self.state.element_instances.get(&job.record.element_instance_key)
+        else {
+            return;
+        };
+        self.cancel_job(job_key);
+        let (kind, old) = (job.record.kind(), job.record);
+        let properties = JobProperties {
+            kind,
+            priority: old.priority,
+            ..JobProperties::new(old.job_type, old.retries, old.headers)
+        };
+        self.create_job(old.element_instance_key, &instance, properties);
+    }
+
     /// Tags of a process instance.
     fn tags_of(&self, process_instance_key: Key) -> Vec<String> {
         let tags = |instance: &ElementInstance| instance.record.tags.clone();

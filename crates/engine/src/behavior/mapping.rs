@@ -48,8 +48,9 @@ impl Context<'_> {
         mappings: &[Mapping],
         scope_key: Key,
         flow_scope_key: Key,
+        collection: Option<(String, Bytes)>,
     ) -> Outcome {
-        let scope = ScopeVariables::new(&self.state, scope_key);
+        let scope = ScopeVariables::new(&self.state, scope_key).with(collection);
         let mapped = self.evaluate_mappings(mappings, scope_key, &scope)?;
         let scopes = variables::scopes(&self.state, flow_scope_key);
         let results = mapped.entries().map(|(name, mapped)| {

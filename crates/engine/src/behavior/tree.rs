@@ -74,10 +74,10 @@ impl Context<'_> {
         found
     }
 
-    /// The incidents of an element instance and of all inside it.
+    /// The incidents of an element instance and of all inside it, in called processes too.
     pub(crate) fn incidents_inside(&self, key: Key) -> Vec<Key> {
         let mut found = Vec::new();
-        for key in self.state.elements_inside(key, usize::MAX) {
+        for key in self.state.call_tree(key, usize::MAX) {
             let job = self.state.element_instances.read(&key, |instance| instance.job_key);
             found.extend(self.state.incidents_by_element.get(&key));
             found.extend(job.and_then(|job| self.state.incidents_by_job.get(&job)));

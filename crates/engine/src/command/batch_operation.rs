@@ -6,9 +6,10 @@ use std::ops::ControlFlow;
 use skep_protocol::{
     BatchOperationCreationIntent, BatchOperationExecutionIntent, BatchOperationLifecycleIntent,
     BatchOperationRecord, BatchOperationType, Command, IncidentIntent, IncidentRecord, JobIntent,
-    JobRecord, Key, NO_KEY, Payload, ProcessInstanceIntent, ProcessInstanceMigrationIntent,
-    ProcessInstanceMigrationRecord, ProcessInstanceModificationIntent,
-    ProcessInstanceModificationRecord, ProcessInstanceRecord, RejectionType, key::partition_of,
+    JobRecord, Key, MoveInstruction, NO_KEY, Payload, ProcessInstanceIntent,
+    ProcessInstanceMigrationIntent, ProcessInstanceMigrationRecord,
+    ProcessInstanceModificationIntent, ProcessInstanceModificationRecord, ProcessInstanceRecord,
+    RejectionType, key::partition_of,
 };
 
 use super::history_deletion::still_runs;
@@ -97,6 +98,7 @@ pub(super) fn execute(context: &mut Context<'_>, command: &Command) {
         let refused = match operation.record.batch_operation_type() {
             BatchOperationType::DeleteProcessInstance => still_runs(context, item),
             BatchOperationType::ResolveIncident => resolve_all(context, &operation.record, item),
+            BatchOperationType::ModifyProcessInstance => modify(context, &operation.record, item),
             _ => context.process_inside(&command_for(&operation.record, item)),
         };
         had_its_turn(context, &operation, item, refused.unwrap_or_default());
@@ -144,6 +146,28 @@ pub(crate) fn turn_failed(context: &mut Context<'_>, key: Key, reason: &str) {
     complete_if_done(context, key);
 }
 
+/// Applies those moves whose source is active in this instance. If none is, the item fails with that reason.
+fn modify(
+    context: &mut Context<'_>,
+    operation: &BatchOperationRecord,
+    item: Key,
+) -> Option<String> {
+    let mut command = command_for(operation, item);
+    if let Payload::ProcessInstanceModification(_, plan) = &mut command.payload
+        && let Ok(root) = context.current(item)
+    {
+        let process = &root.definition.process;
+        let applies = |one: &MoveInstruction| {
+            let source = one.source.as_ref().and_then(|source| process.find(&source.element_id));
+            source.is_none_or(|(index, _)| !context.instances_of(process, item, index).is_empty())
+        };
+        if plan.move_instructions.iter().any(applies) {
+            plan.move_instructions.retain(applies);
+        }
+    }
+    context.process_inside(&command)
+}
+
 /// An incident, or all that a process instance has.
 fn resolve_all(
     context: &mut Context<'_>,
@@ -155,7 +179,17 @@ fn resolve_all(
     }
     let mut refused = None;
     for incident in context.incidents_inside(item) {
-        refused = refused.or(resolve(context, operation, incident));
+        // A called instance that is an item itself is retried once, as that item.
+        let owner =
+            context.state.incidents.read(&incident, |it| it.process_instance_key).unwrap_or(item);
+        if owner == item
+            || !context
+                .state
+                .batch_operation_items
+                .contains(&(operation.batch_operation_key, owner))
+        {
+            refused = refused.or(resolve(context, operation, incident));
+        }
     }
     refused
 }

@@ -49,6 +49,7 @@ pub(super) fn resolve(context: &mut Context<'_>, command: &Command) {
     context.event(key, Payload::Incident(IncidentIntent::Resolved, incident.clone()));
     context.respond_accepted(key, Payload::Incident(IncidentIntent::Resolved, incident.clone()));
     match step {
+        Some(Step::ThrowError { job_key, .. }) if job_key != NO_KEY => context.replace_job(job_key),
         Some(step) => context.step(step),
         None if incident.element_instance_key == NO_KEY => context.resume_start_timer(key),
         None => repeat(context, &incident),

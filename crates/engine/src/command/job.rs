@@ -108,6 +108,16 @@ fn complete(context: &mut Context<'_>, command: &Command, job: Job, value: &JobR
     if let Err(reason) = check_result(&job.record, value) {
         return context.reject(command, RejectionType::InvalidArgument, reason);
     }
+    if kind == JobKind::AdHocSubProcess
+        && let Some(id) =
+            value.result.as_deref().and_then(|result| context.unknown_choice(key, result))
+    {
+        let reason = format!(
+            "Expected to activate elements of the ad-hoc sub-process without incoming flows, but '{id}' is none. \
+             Choose from adHocSubProcessElements"
+        );
+        return context.reject(command, RejectionType::NotFound, reason);
+    }
     context.event(command.key, Payload::Job(JobIntent::Completed, job.record.clone()));
     context.respond_accepted(command.key, Payload::Job(JobIntent::Completed, job.record));
     let variables = value.variables.clone();
@@ -139,6 +149,15 @@ fn check_result(job: &JobRecord, value: &JobRecord) -> Result<(), String> {
     let Some(result) = value.result.as_deref() else { return Ok(()) };
     match kind {
         JobKind::TaskListener => {}
+        JobKind::AdHocSubProcess
+            if result.completion_condition_fulfilled && !result.activate_elements.is_empty() =>
+        {
+            return Err(
+                "Expected the result to fulfil the completion condition or to activate elements, \
+                 but it does both; leave out one"
+                    .to_owned(),
+            );
+        }
         JobKind::AdHocSubProcess => return Ok(()),
         JobKind::BpmnElement | JobKind::ExecutionListener => {
             return Err(format!(
@@ -168,7 +187,10 @@ impl Context<'_> {
     /// Variables of a listener's worker: those before an element stay with it, those behind it go outward.
     fn take_from_listener(&mut self, key: Key, event: i32, document: &bytes::Bytes) {
         let Ok(entries) = variables::entries(document) else { return };
-        let around = self.state.element_instances.read(&key, |it| it.record.flow_scope_key);
+        let around = self.state.element_instances.read(&key, |it| {
+            // An iteration holds the variable of its output element itself.
+            if it.record.loop_counter > 0 { key } else { it.record.flow_scope_key }
+        });
         match around {
             Some(around) if event == ListenerEvent::End as i32 && around != NO_KEY => {
                 self.merge(around, entries);

@@ -8,6 +8,17 @@ use crate::step::Step;
 pub(super) fn cancel(context: &mut Context<'_>, command: &Command) {
     let key = command.key;
     let Some(instance) = context.process_instance(key) else {
+        let terminating = context
+            .state
+            .element_instances
+            .get(&key)
+            .filter(|it| it.record.flow_scope_key == NO_KEY);
+        if let Some(instance) = terminating
+            && context.end_stuck_user_tasks(key)
+        {
+            let payload = Payload::ProcessInstance(ProcessInstanceIntent::Cancel, instance.record);
+            return context.respond_accepted(key, payload);
+        }
         let reason = format!(
             "Expected to cancel a process instance with key '{key}', but no such process was found"
         );

@@ -81,6 +81,7 @@ impl Context<'_> {
 
     /// Keeps a step until its process instance goes on.
     pub(crate) fn hold(&mut self, step: Step) {
+        self.close_overtaken_messages(&step);
         let process_instance_key = self
             .state
             .element_instances

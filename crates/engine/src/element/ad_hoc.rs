@@ -10,11 +10,13 @@ use skep_protocol::{
     ProcessInstanceRecord,
 };
 
+use super::ad_hoc_tools::elements;
 use super::{AD_HOC_PATH, Current};
-use crate::behavior::expression;
+use crate::behavior::expression::{self, ScopeVariables};
 use crate::behavior::variables;
 use crate::context::Context;
 use crate::problem::{Outcome, Problem};
+use crate::step::Step;
 
 /// Variable of a worker that chooses: what it can choose from.
 const ELEMENTS: &str = "adHocSubProcessElements";
@@ -32,24 +34,30 @@ impl Context<'_> {
         current: &Current,
         ad_hoc: &AdHocSubProcess,
     ) -> Outcome {
+        // Start instructions and modifications make the first choice themselves.
+        let chooses = self.kept_start(current.key).is_none();
         let mut chosen = Vec::new();
-        if let (Some(active), None) = (&ad_hoc.active_elements, &ad_hoc.job) {
+        if chooses && let (Some(active), None) = (&ad_hoc.active_elements, &ad_hoc.job) {
             for item in self.evaluate_list(active, current.key)?.iter() {
                 chosen.push(self.chosen(current, &item)?);
             }
         }
         let properties = match &ad_hoc.job {
-            Some(job) => Some(self.job_properties(job, current)?),
-            None => None,
+            Some(job) if chooses => Some(self.job_properties(job, current)?),
+            _ => None,
         };
         let waits = self.evaluate_waits(current, &[])?;
         self.open_waits(current, waits);
+        self.set_local_all(current.key, vec![(ELEMENTS.to_owned(), elements(current, ad_hoc))]);
+        if let Some(output) = &ad_hoc.output {
+            self.set_local_all(current.key, vec![self.collected(current.key, output)]);
+        }
         if let Some(mut properties) = properties {
-            self.set_local_all(current.key, vec![(ELEMENTS.to_owned(), elements(current))]);
             properties.kind = JobKind::AdHocSubProcess;
             self.create_job(current.key, &current.instance, properties);
         }
         self.write(current, ProcessInstanceIntent::ElementActivated);
+        self.begin_kept(current);
         for index in chosen {
             self.activate_inside(current, index, Vec::new());
         }
@@ -59,8 +67,8 @@ impl Context<'_> {
     /// A worker chooses from the elements that there are since a migration.
     pub(crate) fn renew_choice(&mut self, current: &Current) {
         let knows = self.state.variables.contains(&(current.key, ELEMENTS.to_owned()));
-        if knows && model(current).is_ok_and(|ad_hoc| ad_hoc.job.is_some()) {
-            self.set_local_all(current.key, vec![(ELEMENTS.to_owned(), elements(current))]);
+        if knows && let Ok(ad_hoc) = model(current) {
+            self.set_local_all(current.key, vec![(ELEMENTS.to_owned(), elements(current, ad_hoc))]);
         }
     }
 
@@ -106,29 +114,59 @@ impl Context<'_> {
         self.attempt(element_key, |context| context.activate(element_key, false));
     }
 
-    /// A path inside has ended: what it gives is kept, and the condition is asked.
+    /// Removes from the result of a called process its copies of the output collections of enclosing ad-hoc
+    /// sub-processes. They would overwrite what other paths have added since the call.
+    pub(super) fn drop_copied_collections(call: &Current, entries: &mut Vec<(String, Bytes)>) {
+        let mut scope = call.element().scope;
+        while let Some(around) = scope.map(|index| call.definition.process.element(index)) {
+            if let ElementKind::AdHocSubProcess(ad_hoc) = &around.kind
+                && let Some(output) = &ad_hoc.output
+            {
+                entries.retain(|(name, _)| **name != *output.collection);
+            }
+            scope = around.scope;
+        }
+    }
+
+    /// Whether an element instance is an event sub-process directly in an ad-hoc sub-process.
+    pub(super) fn is_event_in_ad_hoc(&self, current: &Current) -> bool {
+        current.is_of(ElementType::EventSubProcess)
+            && self
+                .state
+                .element_instances
+                .read(&current.flow_scope_key(), |it| it.record.element_type())
+                == Some(ElementType::AdHocSubProcess)
+    }
+
+    /// A path or event sub-process inside has ended: its output is collected, and the condition or the worker decides.
+    /// All expressions are evaluated before anything is written, so that a retry collects nothing twice.
     pub(super) fn finish_ad_hoc_path(&mut self, path: &Current) -> Outcome {
         let ad_hoc_key = path.flow_scope_key();
         let Ok(around) = self.current(ad_hoc_key) else { return Ok(()) };
         let ad_hoc = model(&around)?;
-        if let Some(output) = &ad_hoc.output {
-            self.collect_from_path(path, ad_hoc_key, output)?;
-        }
+        let is_interrupted = around.instance.event_taken;
+        let output =
+            ad_hoc.output.as_ref().filter(|_| path.is_ad_hoc_path() || ad_hoc.job.is_some());
+        let collection =
+            output.map(|output| self.with_output_of(path, ad_hoc_key, output)).transpose()?;
         let is_enough = match &ad_hoc.completion_condition {
-            Some(condition) if ad_hoc.job.is_none() => {
-                self.evaluate_boolean(condition, ad_hoc_key)?
+            Some(condition) if ad_hoc.job.is_none() && !is_interrupted => {
+                let scope = ScopeVariables::new(&self.state, ad_hoc_key).with(collection.clone());
+                self.evaluate_boolean_over(condition, &scope, ad_hoc_key)?
             }
-            _ => false,
+            _ => is_interrupted,
         };
+        let job = ad_hoc.job.as_ref().filter(|_| !is_enough && !around.instance.is_done);
+        let properties = job.map(|job| self.job_properties(job, &around)).transpose()?;
+
+        self.set_local_all(ad_hoc_key, collection.into_iter().collect());
+        self.close_waits(path.key);
         self.note_compensable(path, path.element());
         self.write(path, ProcessInstanceIntent::ElementCompleted);
         if is_enough {
             self.end_ad_hoc(&around, ad_hoc.cancel_remaining_instances);
-        } else if let Some(job) = &ad_hoc.job
-            && !around.instance.is_done
-        {
+        } else if let Some(mut properties) = properties {
             // What the worker knows is not so any more: it is asked anew.
-            let mut properties = self.job_properties(job, &around)?;
             properties.kind = JobKind::AdHocSubProcess;
             self.cancel_job(around.instance.job_key);
             self.create_job(ad_hoc_key, &around.instance, properties);
@@ -137,12 +175,13 @@ impl Context<'_> {
         Ok(())
     }
 
-    fn collect_from_path(
-        &mut self,
+    /// The output collection with the output of a path appended.
+    fn with_output_of(
+        &self,
         path: &Current,
         ad_hoc_key: Key,
         output: &Collected,
-    ) -> Outcome {
+    ) -> Outcome<(String, Bytes)> {
         let value = self.evaluate(&output.element, path.key, ErrorType::ExtractValueError)?;
         let name = output.collection.to_string();
         let before = self.state.variables.get(&(ad_hoc_key, name.clone()));
@@ -156,15 +195,18 @@ impl Context<'_> {
             list.extend_from_slice(before.value.get(start..).unwrap_or_default());
         }
         list.extend_from_slice(&expression::encode(&value));
-        self.set_local_all(ad_hoc_key, vec![(name, list.into())]);
-        Ok(())
+        Ok((name, list.into()))
     }
 
-    /// What its paths gave goes to the scope around it.
+    /// Propagates the output collection like any result.
     pub(super) fn hand_out_collected(&mut self, current: &Current, ad_hoc: &AdHocSubProcess) {
         let Some(output) = &ad_hoc.output else { return };
+        self.merge(current.flow_scope_key(), vec![self.collected(current.key, output)]);
+    }
+
+    fn collected(&self, key: Key, output: &Collected) -> (String, Bytes) {
         let name = output.collection.to_string();
-        let collected = self.state.variables.get(&(current.key, name.clone()));
+        let collected = self.state.variables.get(&(key, name.clone()));
         let list = collected.map_or_else(
             || {
                 let mut empty = Vec::new();
@@ -173,7 +215,7 @@ impl Context<'_> {
             },
             |list| list.value,
         );
-        self.set_local_all(current.flow_scope_key(), vec![(name, list)]);
+        (name, list)
     }
 
     /// It is done: it completes when nothing runs in it any more.
@@ -228,38 +270,36 @@ impl Context<'_> {
             self.end_ad_hoc(&current, result.cancel_remaining_instances);
             return self.path_ended(key);
         }
-        if let Err(id) = self.activate_chosen(&current, &result.activate_elements) {
-            let message = format!(
-                "Expected the worker to choose elements of the ad-hoc sub-process without incoming flows, but '{id}' is none. \
-                 Change the worker, then resolve this incident."
-            );
-            self.stop_at(key, Problem::new(ErrorType::ExtractValueError, message));
+        if result.cancel_remaining_instances {
+            for key in self.state.children_of(key) {
+                self.step(Step::Terminate { key });
+            }
         }
+        if let Err(id) = self.activate_chosen(&current, &result.activate_elements) {
+            self.stop_at(key, Problem::internal(format!("the chosen element '{id}' is gone")));
+        }
+    }
+
+    /// The first element in a worker's result that cannot be activated.
+    pub(crate) fn unknown_choice(&mut self, key: Key, result: &JobResultRecord) -> Option<String> {
+        let current = self.current(key).ok()?;
+        result
+            .activate_elements
+            .iter()
+            .map(|element| &element.element_id)
+            .find(|id| find(&current, id).is_none())
+            .cloned()
     }
 }
 
 /// An element inside that nothing leads to.
-fn find(current: &Current, id: &str) -> Option<ElementIndex> {
-    let (index, element) = current.definition.process.find(id)?;
+pub(super) fn find(current: &Current, id: &str) -> Option<ElementIndex> {
+    let process = &current.definition.process;
+    let (index, element) = process.find(id)?;
     let can = element.scope == Some(current.index)
         && element.incoming.is_empty()
+        && !(process.has_compensation
+            && process.elements.iter().any(|it| it.compensation_handler == Some(index)))
         && !matches!(element.kind, ElementKind::EventSubProcess(_) | ElementKind::BoundaryEvent(_));
     can.then_some(index)
-}
-
-/// What a worker can choose from.
-fn elements(current: &Current) -> Bytes {
-    let process = &current.definition.process;
-    let all = current.element().children.iter().map(|index| process.element(*index));
-    let chosen: Vec<_> = all.filter(|element| find(current, &element.id).is_some()).collect();
-    let mut list = Vec::new();
-    msgpack::write_array(chosen.len(), &mut list);
-    for element in chosen {
-        msgpack::write_map(2, &mut list);
-        msgpack::write_text("elementId", &mut list);
-        msgpack::write_text(&element.id, &mut list);
-        msgpack::write_text("elementName", &mut list);
-        msgpack::write_text(&element.name, &mut list);
-    }
-    list.into()
 }

@@ -67,16 +67,16 @@ fn only_with_another(process: &Process, index: ElementIndex) -> Option<String> {
 /// Why nothing can be made between a scope and an element inside, if so.
 pub(crate) fn closed_between(process: &Process, way: &[ElementIndex]) -> Option<String> {
     let around = way.split_last().map_or(&[][..], |(_, around)| around);
-    around.iter().map(|index| process.element(*index)).find_map(|element| {
+    around.iter().find_map(|index| { let element = process.element(*index);
         if element.multi_instance.is_some() {
             Some(format!(
                 "it is inside the multi-instance activity '{}': name one of its instances as the ancestor, or the \
                  activity itself to begin all of it",
                 element.id
             ))
-        } else if matches!(element.kind, ElementKind::AdHocSubProcess(_)) {
+        } else if matches!(element.kind, ElementKind::AdHocSubProcess(_)) && around.last() != Some(index) {
             Some(format!(
-                "it is inside the ad-hoc sub-process '{}': name the ad-hoc sub-process, and choose from its elements",
+                "it is nested in the ad-hoc sub-process '{}': name an element directly inside that",
                 element.id
             ))
         } else {
@@ -148,7 +148,11 @@ impl Context<'_> {
         {
             return self.activate_inside(&scope, index, variables);
         }
-        let key = self.write_activating(definition, index, (room, &scope.instance.record), 0, 0);
+        // A join takes the tokens that wait at it: left behind, they would keep the scope from completing.
+        let mut tokens = 0;
+        self.each_waiting(room, |gateway, _, _| tokens += u32::from(*gateway == *element.id));
+        let key =
+            self.write_activating(definition, index, (room, &scope.instance.record), tokens, 0);
         self.set_local_all(key, variables);
         self.path.enter();
         if index != beginning.target {

@@ -1,5 +1,6 @@
 //! Compensation: completed activities that can be undone are remembered, and undone when an event asks for it.
 
+use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
 use bytes::Bytes;
@@ -13,21 +14,16 @@ use super::Current;
 use crate::behavior::variables;
 use crate::context::Context;
 use crate::document;
+use crate::limits::{SLICE_BYTES_MAX, SLICE_STEPS_MAX};
 use crate::problem::Outcome;
-use crate::state::ElementInstance;
+use crate::state::{Compensations, ElementInstance};
 use crate::step::Step;
 
 type Subscription = (Key, CompensationSubscriptionRecord);
 
 impl Context<'_> {
-    fn compensable(&self, process_instance_key: Key) -> Vec<Subscription> {
-        let mut found = Vec::new();
-        let (from, to) = ((process_instance_key, NO_KEY), (process_instance_key + 1, NO_KEY));
-        self.state.compensation_subscriptions.scan(&from, Some(&to), &mut |(_, key), record| {
-            found.push((*key, record.clone()));
-            ControlFlow::Continue(())
-        });
-        found
+    fn first_compensation(&self, current: &Current, query: Compensations) -> Option<Subscription> {
+        self.state.compensations(current.instance.record.process_instance_key, query, 1).pop()
     }
 
     fn write_subscription(
@@ -47,13 +43,10 @@ impl Context<'_> {
         let record = &current.instance.record;
         let is_whole = !current.is_one_of_many() && !current.is_ad_hoc_path();
         let handler = element.compensation_handler.filter(|_| is_whole);
-        let inside = |(_, other): &Subscription| {
-            other.compensable_activity_scope_key == current.key
-                && other.throw_event_instance_key == NO_KEY
-        };
         let has_inside = element.kind.scope().is_some() || current.is_body();
         if handler.is_none()
-            && !(has_inside && self.compensable(record.process_instance_key).iter().any(inside))
+            && !(has_inside
+                && self.first_compensation(current, Compensations::OpenIn(current.key)).is_some())
         {
             return;
         }
@@ -80,7 +73,7 @@ impl Context<'_> {
         activity: Option<&str>,
     ) -> Outcome {
         self.write(current, ProcessInstanceIntent::ElementActivated);
-        let all = self.compensable(current.instance.record.process_instance_key);
+        let instance = current.instance.record.process_instance_key;
         let mut scopes = vec![(current.flow_scope_key(), Bytes::new())];
         // An event sub-process compensates what is around it, too.
         let around = self.state.element_instances.read(&current.flow_scope_key(), |scope| {
@@ -93,19 +86,22 @@ impl Context<'_> {
         while let Some((scope, seen)) = scopes.pop() {
             let is_outermost = outermost > 0 && scopes.len() < outermost;
             outermost = outermost.min(scopes.len());
-            for (key, record) in &all {
+            for (key, record) in
+                self.state.compensations(instance, Compensations::OpenIn(scope), usize::MAX)
+            {
                 let is_other = is_outermost
                     && activity.is_some_and(|activity| activity != record.compensable_activity_id);
-                if record.compensable_activity_scope_key != scope
-                    || record.throw_event_instance_key != NO_KEY
-                    || is_other
-                {
+                if is_other {
                     continue;
                 }
                 // What was done in a sub-process is undone beside it, also when it has a handler of its own.
-                let inside = (record.compensable_activity_instance_key, record.variables.clone());
-                scopes.push(inside);
-                handlers.push(((*key, record.clone()), seen.clone()));
+                // Handlers inside see the variables of all ended scopes around them; inner ones hide outer ones.
+                let mut inside: BTreeMap<_, _> =
+                    variables::entries(&seen).unwrap_or_default().into_iter().collect();
+                inside.extend(variables::entries(&record.variables).unwrap_or_default());
+                let inside = document::build(&inside.into_iter().collect::<Vec<_>>());
+                scopes.push((record.compensable_activity_instance_key, inside));
+                handlers.push(((key, record), seen.clone()));
             }
         }
         let mut waits = false;
@@ -158,8 +154,7 @@ impl Context<'_> {
     pub(super) fn still_compensates(&self, current: &Current) -> bool {
         let asks =
             matches!(current.element().kind.event(), Some(EventDefinition::Compensation { .. }));
-        let waits = |(_, record): &Subscription| record.throw_event_instance_key == current.key;
-        asks && self.compensable(current.instance.record.process_instance_key).iter().any(waits)
+        asks && self.first_compensation(current, Compensations::ThrownBy(current.key)).is_some()
     }
 
     /// An element has ended: perhaps it undid something, and the event that asked for it waits for no other.
@@ -167,30 +162,38 @@ impl Context<'_> {
         if !current.definition.process.has_compensation {
             return;
         }
-        let all = self.compensable(current.instance.record.process_instance_key);
-        let Some((key, done)) = all
-            .iter()
-            .find(|(_, record)| record.compensation_handler_instance_key == current.key)
-            .cloned()
+        let Some((key, done)) =
+            self.first_compensation(current, Compensations::HandledBy(current.key))
         else {
             return;
         };
         let thrown = done.throw_event_instance_key;
         self.write_subscription(key, CompensationSubscriptionIntent::Completed, done);
-        let is_last = !all
-            .iter()
-            .any(|(other, record)| *other != key && record.throw_event_instance_key == thrown);
-        if is_last {
+        if self.first_compensation(current, Compensations::ThrownBy(thrown)).is_none() {
             self.step(Step::Complete { key: thrown, variables: Bytes::new() });
         }
     }
 
     /// A process instance ends: nothing of it can be compensated any more.
-    pub(super) fn forget_compensable(&mut self, current: &Current) {
-        if current.definition.process.has_compensation {
-            for (key, record) in self.compensable(current.key) {
-                self.write_subscription(key, CompensationSubscriptionIntent::Deleted, record);
-            }
+    /// `false`: there is more to delete than one step may write.
+    pub(super) fn forget_compensable(&mut self, current: &Current) -> bool {
+        if !current.definition.process.has_compensation {
+            return true;
         }
+        let (mut found, mut bytes, mut is_all) = (Vec::new(), 0, true);
+        let (from, to) = ((current.key, NO_KEY), (current.key + 1, NO_KEY));
+        self.state.compensation_subscriptions.scan(&from, Some(&to), &mut |(_, key), record| {
+            if found.len() >= SLICE_STEPS_MAX || bytes >= SLICE_BYTES_MAX {
+                is_all = false;
+                return ControlFlow::Break(());
+            }
+            bytes += record.variables.len();
+            found.push((*key, record.clone()));
+            ControlFlow::Continue(())
+        });
+        for (key, record) in found {
+            self.write_subscription(key, CompensationSubscriptionIntent::Deleted, record);
+        }
+        is_all
     }
 }

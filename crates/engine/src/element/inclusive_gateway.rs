@@ -129,15 +129,13 @@ impl Context<'_> {
             // So is one before a gateway that waits for nothing.
             return None;
         }
-        let before = leading_to(process, gateway, &missing);
+        // BPMN 2.0: a token that can also reach a flow that has a token belongs to a later activation.
+        let before =
+            &leading_to(process, gateway, &missing) - &leading_to(process, gateway, &there);
         // A token at a parallel gateway goes on only with others, which are looked at themselves. One at another inclusive
-        // gateway may go on by itself; but if it can as well come to a flow that has a token, both are in one loop, and
-        // each would wait for the other.
-        let again = leading_to(process, gateway, &there);
+        // gateway may go on by itself.
         let may_come = elsewhere().any(|(at, other)| {
-            matches!(other.kind, ElementKind::InclusiveGateway(_))
-                && before.contains(&at)
-                && !again.contains(&at)
+            matches!(other.kind, ElementKind::InclusiveGateway(_)) && before.contains(&at)
         });
         (!may_come && !self.any_child_is_at(scope, &before)).then_some(tokens)
     }

@@ -221,13 +221,16 @@ impl Context<'_> {
     }
 
     /// Without output mappings, variables of an event go outward from the element itself.
-    fn propagate(&mut self, current: &Current, entries: Vec<(String, Bytes)>) {
+    fn propagate(&mut self, current: &Current, mut entries: Vec<(String, Bytes)>) {
         if entries.is_empty() {
             return;
         }
         let kind = &current.element().kind;
         if matches!(kind, ElementKind::CallActivity(call) if !call.propagate_all_child_variables) {
             return;
+        }
+        if matches!(kind, ElementKind::CallActivity(_)) {
+            Self::drop_copied_collections(current, &mut entries);
         }
         // Variables of an error stay with the event that catches it, unless it maps them.
         if matches!(kind.event(), Some(EventDefinition::Error { .. })) {
@@ -244,7 +247,7 @@ impl Context<'_> {
             // One of many leaves its results to itself: what they become together, the activity says.
             let around =
                 if current.is_one_of_many() { current.key } else { current.flow_scope_key() };
-            self.map_outputs(&element.outputs, current.key, around)?;
+            self.map_outputs(&element.outputs, current.key, around, self.outputs_to_map(current))?;
         }
         self.end_behind_listeners(current, 0)
     }
@@ -259,6 +262,9 @@ impl Context<'_> {
             }
             self.complete_process(current);
             return Ok(());
+        }
+        if self.is_event_in_ad_hoc(current) {
+            return self.finish_ad_hoc_path(current);
         }
         let is_enough = current.is_one_of_many() && self.collect_output(current, element)?;
         if let ElementKind::AdHocSubProcess(ad_hoc) = &element.kind {
@@ -313,6 +319,7 @@ impl Context<'_> {
     pub(super) fn terminate(&mut self, key: Key) -> Outcome {
         let Ok(current) = self.current(key) else { return Ok(()) };
         if current.instance.is(Lifecycle::Terminating) {
+            self.end_stuck_user_tasks(key);
             return Ok(());
         }
         self.write(&current, ProcessInstanceIntent::ElementTerminating);
@@ -322,8 +329,9 @@ impl Context<'_> {
         }
         self.close_waits(key);
         self.cancel_job(current.instance.job_key);
-        self.cancel_user_task(&current);
+        // First, because a canceling listener may raise an incident of its own.
         self.resolve_incident_of(key);
+        self.cancel_user_task(&current);
         if current.instance.called_instance_key != NO_KEY {
             self.step(Step::Terminate { key: current.instance.called_instance_key });
         } else if current.instance.children_active > 0 {

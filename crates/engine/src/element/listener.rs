@@ -9,6 +9,7 @@ use super::Current;
 use crate::context::Context;
 use crate::problem::Outcome;
 use crate::state::Lifecycle;
+use crate::step::Step;
 
 /// What records call the event.
 pub(super) fn event_of(event: Listening) -> ListenerEvent {
@@ -83,7 +84,11 @@ impl Context<'_> {
         if next == 0 && current.element().listeners.iter().any(listens) {
             self.close_waits(current.key);
         }
-        if self.listen(current, Listening::End, next)? { Ok(()) } else { self.end_element(current) }
+        // Output mappings and earlier listeners are not repeated after an incident.
+        let retry = Step::Listened { key: current.key, event: ListenerEvent::End as i32, next };
+        self.listen(current, Listening::End, next)
+            .and_then(|waits| if waits { Ok(()) } else { self.end_element(current) })
+            .map_err(|problem| problem.retry_with(retry))
     }
 
     /// The job of a listener is done.
@@ -93,7 +98,7 @@ impl Context<'_> {
         if !of_element.iter().any(|one| *one as i32 == event) {
             return self.go_on_with_user_task(current.instance.user_task_key, next);
         }
-        if current.instance.is(Lifecycle::Completing) {
+        let outcome = if current.instance.is(Lifecycle::Completing) {
             self.end_behind_listeners(&current, next)
         } else if !current.instance.is(Lifecycle::Activating) {
             Ok(())
@@ -101,6 +106,7 @@ impl Context<'_> {
             self.begin_body(&current, next)
         } else {
             self.begin_behind_listeners(&current, next)
-        }
+        };
+        outcome.map_err(|problem| problem.retry_with(Step::Listened { key, event, next }))
     }
 }

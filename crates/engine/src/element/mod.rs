@@ -8,6 +8,7 @@
 
 mod activity;
 mod ad_hoc;
+mod ad_hoc_tools;
 mod begin;
 mod business_rule_task;
 mod call_activity;
@@ -31,8 +32,8 @@ use std::sync::Arc;
 use bytes::Bytes;
 use skep_bpmn::model::{Element, ElementIndex, ElementKind};
 use skep_protocol::{
-    ElementType, Key, NO_KEY, Payload, ProcessInstanceIntent, ProcessInstanceRecord, SignalRecord,
-    TimerRecord,
+    ElementType, Key, ListenerEvent, NO_KEY, Payload, ProcessInstanceIntent, ProcessInstanceRecord,
+    SignalRecord, TimerRecord,
 };
 
 use crate::context::Context;
@@ -158,6 +159,10 @@ impl Context<'_> {
             return Ok(());
         }
         match step {
+            // Canceling listeners are part of a termination, which does not overtake them.
+            Step::Listened { key, event, next } if event == ListenerEvent::Canceling as i32 => {
+                self.listened(key, event, next)
+            }
             Step::Activate { key, .. }
             | Step::Complete { key, .. }
             | Step::Listened { key, .. }

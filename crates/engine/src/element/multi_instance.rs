@@ -7,7 +7,7 @@
 use std::ops::ControlFlow;
 
 use bytes::Bytes;
-use skep_bpmn::model::{Element, Listening, MultiInstance};
+use skep_bpmn::model::{Element, Listening, Mapping, MultiInstance, Value as Source};
 use skep_feel::{Expression, Value, Variables, msgpack};
 use skep_protocol::{
     ErrorType, Key, MultiInstanceIntent, MultiInstanceRecord, Payload, ProcessInstanceIntent,
@@ -172,6 +172,20 @@ impl Context<'_> {
         self.evaluate_boolean_over(condition, &counted, current.key)
     }
 
+    /// The output collection so far, if an output mapping of this instance reads it.
+    pub(super) fn outputs_to_map(&self, current: &Current) -> Option<(String, Bytes)> {
+        let name = &current.element().multi_instance.as_ref()?.output.as_ref()?.collection;
+        let reads = |mapping: &Mapping| matches!(&mapping.source, Source::Expression(source) if source.variables().contains(name));
+        if !current.element().outputs.iter().any(reads)
+            || self.state.variables.contains(&(current.key, name.to_string()))
+        {
+            return None;
+        }
+        let body_key = current.flow_scope_key();
+        let instances = self.state.multi_instances.get(&body_key)?.instances;
+        Some((name.to_string(), self.outputs_of(body_key, instances)))
+    }
+
     /// What the instances gave, in the order of the collection; null for those that gave nothing.
     fn outputs_of(&self, body_key: Key, instances: u32) -> Bytes {
         let mut list = Vec::new();
@@ -214,16 +228,13 @@ impl Context<'_> {
         }
     }
 
-    /// All instances have ended: what they gave goes to the scope around the activity.
+    /// All instances have ended: their outputs propagate like any result.
     pub(super) fn complete_body(&mut self, body: &Current) -> Outcome {
         self.write(body, ProcessInstanceIntent::ElementCompleting);
         if let Some(output) = &marker(body)?.output {
             let instances = self.state.multi_instances.get(&body.key).unwrap_or_default().instances;
             let outputs = self.outputs_of(body.key, instances);
-            self.set_local_all(
-                body.flow_scope_key(),
-                vec![(output.collection.to_string(), outputs)],
-            );
+            self.merge(body.flow_scope_key(), vec![(output.collection.to_string(), outputs)]);
         }
         self.close_waits(body.key);
         self.note_compensable(body, body.element());
@@ -234,13 +245,13 @@ impl Context<'_> {
     }
 }
 
-/// The variable that the output element consists of: it is there from the start, so that results of the instances do not
+/// The variable that the output element is, or is a path into: it is there from the start, so that results of the instances do not
 /// overwrite each other outside.
 fn result_name(marker: &MultiInstance) -> Option<&str> {
     let element = &marker.output.as_ref()?.element;
     let [name] = element.variables() else { return None };
     let is_taken = **name == *LOOP_COUNTER || marker.input_element.as_ref() == Some(name);
-    (element.text().trim() == &**name && !is_taken).then_some(&**name)
+    (element.is_path() && !is_taken).then_some(&**name)
 }
 
 /// The variables of an instance with the numbers of its body.

@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use skep_bpmn::model::ElementKind;
 use skep_protocol::{
-    Key, NO_KEY, Payload, ProcessInstanceIntent, ProcessInstanceResultIntent,
+    Key, ListenerEvent, NO_KEY, Payload, ProcessInstanceIntent, ProcessInstanceResultIntent,
     ProcessInstanceResultRecord,
 };
 
@@ -18,6 +18,9 @@ impl Context<'_> {
     /// The last path ended: answer who awaits the result, complete the caller.
     pub(super) fn complete_process(&mut self, current: &Current) {
         let key = current.key;
+        if !self.forget_compensable(current) {
+            return self.step(Step::after_listeners(key, ListenerEvent::End));
+        }
         let awaited = self.waiting.take_result(key);
         let parent = current.instance.record.parent_element_instance_key;
         let for_parent =
@@ -27,7 +30,6 @@ impl Context<'_> {
             (awaited.request, result_record(current, variables))
         });
         let lock = self.state.message_locks_held.get(&key);
-        self.forget_compensable(current);
         self.write(current, ProcessInstanceIntent::ElementCompleted);
         if let Some((request, record)) = result {
             let payload =
@@ -60,10 +62,12 @@ impl Context<'_> {
 
     /// A process instance ended from outside: whoever called it may be ending too.
     pub(super) fn finish_process_termination(&mut self, current: &Current) {
+        if !self.forget_compensable(current) {
+            return self.step(Step::FinishTermination { key: current.key });
+        }
         self.waiting.take_result(current.key);
         let parent = current.instance.record.parent_element_instance_key;
         let lock = self.state.message_locks_held.get(&current.key);
-        self.forget_compensable(current);
         self.write(current, ProcessInstanceIntent::ElementTerminated);
         let caller = self.state.element_instances.get(&parent);
         if caller.is_some_and(|caller| caller.is(Lifecycle::Terminating)) {

@@ -5,7 +5,7 @@ use bytes::Bytes;
 use skep_bpmn::model::{ElementKind, Listener, Listening, UserTask as Model};
 use skep_bpmn::timer::Date;
 use skep_protocol::{
-    ErrorType, GlobalListenerRecord, JobKind, JobResultRecord, Key, NO_KEY, Payload,
+    ErrorType, GlobalListenerRecord, JobKind, JobResultRecord, Key, ListenerEvent, NO_KEY, Payload,
     ProcessInstanceIntent, Rejection, RejectionType, UserTaskIntent, UserTaskRecord,
     VariableDocumentIntent, VariableDocumentRecord,
 };
@@ -16,9 +16,10 @@ use crate::behavior::forms::FoundForm;
 use crate::behavior::job::{JobProperties, header, headers};
 use crate::behavior::variables;
 use crate::context::Context;
+use crate::limits::STUCK_ELEMENTS_MAX;
 use crate::outcome::{Effect, Response};
 use crate::problem::{Outcome, Problem};
-use crate::state::{UserTask, UserTaskState};
+use crate::state::{Lifecycle, UserTask, UserTaskState};
 use crate::step::Step;
 
 /// Priority of a task whose model names none.
@@ -57,13 +58,21 @@ impl Context<'_> {
         let record = self.user_task_record(current, task)?;
         let waits = self.evaluate_waits(current, &[])?;
         self.open_waits(current, waits);
+        self.create_user_task(record)
+    }
+
+    pub(crate) fn create_user_task(&mut self, record: UserTaskRecord) -> Outcome {
         let key = self.next_key();
         let record = UserTaskRecord { user_task_key: key, ..record };
         self.event(key, Payload::UserTask(UserTaskIntent::Creating, Box::new(record)));
         self.go_on_with_user_task(key, 0)
     }
 
-    fn user_task_record(&self, current: &Current, task: &Model) -> Outcome<UserTaskRecord> {
+    pub(crate) fn user_task_record(
+        &self,
+        current: &Current,
+        task: &Model,
+    ) -> Outcome<UserTaskRecord> {
         let (scope_key, details) = (current.key, &task.details);
         let text = |value: &Option<_>| match value {
             Some(value) => self.evaluate_string(value, scope_key),
@@ -282,7 +291,8 @@ impl Context<'_> {
         };
         let payload = Payload::UserTask(done, Box::new(record.clone()));
         self.event(key, payload.clone());
-        if state == UserTaskState::Creating {
+        // A task that replaces a job in a migration belongs to an element that is active already.
+        if state == UserTaskState::Creating && current.instance.is(Lifecycle::Activating) {
             self.write(current, ProcessInstanceIntent::ElementActivated);
         }
         let (answer_key, answer) = match task.document {
@@ -314,6 +324,25 @@ impl Context<'_> {
             | UserTaskState::Claiming
             | UserTaskState::Updating => {}
         }
+    }
+
+    /// Ends user tasks in a terminating element that wait for neither a listener nor an incident. Earlier releases
+    /// left them so when a canceling listener failed. `false`: there are none.
+    pub(crate) fn end_stuck_user_tasks(&mut self, key: Key) -> bool {
+        if self.state.user_tasks.is_unused() {
+            return false;
+        }
+        let mut stuck = self.state.call_tree(key, STUCK_ELEMENTS_MAX);
+        stuck.retain(|key| {
+            let is_idle = self.state.element_instances.read(key, |it| {
+                it.is(Lifecycle::Terminating) && it.user_task_key != NO_KEY && it.job_key == NO_KEY
+            });
+            is_idle == Some(true) && !self.state.incidents_by_element.contains(key)
+        });
+        for key in &stuck {
+            self.step(Step::after_listeners(*key, ListenerEvent::Canceling));
+        }
+        !stuck.is_empty()
     }
 
     /// The element of a task is ended from outside.

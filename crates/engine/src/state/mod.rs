@@ -4,6 +4,7 @@
 //! checkpoints and snapshots: they are never reused.
 
 mod backing;
+mod compensations;
 mod counts;
 mod decisions;
 mod incident_counts;
@@ -30,6 +31,7 @@ use skep_protocol::{
 };
 
 pub use backing::{Backing, BackingError, Checkpoint, NoBacking};
+pub(crate) use compensations::Compensations;
 pub(crate) use counts::Count;
 pub(crate) use incident_counts::IncidentCounts;
 pub(crate) use job_heads::JobHeads;
@@ -56,6 +58,7 @@ macro_rules! tables {
             pub(crate) incident_counts: IncidentCounts,
             incident_counts_undo: IncidentCounts,
             counts: RefCell<counts::Counts>,
+            compensation_indexes: RefCell<compensations::Indexes>,
             lanes: RefCell<Option<lanes::Lanes>>,
             $($(#[$doc])* pub(crate) $name: Table<$key, $value>,)*
         }
@@ -73,6 +76,7 @@ macro_rules! tables {
                     job_heads: JobHeads::default(),
                     counts: RefCell::default(),
                     lanes: RefCell::default(),
+                    compensation_indexes: RefCell::default(),
                     incident_counts: IncidentCounts::default(),
                     incident_counts_undo: IncidentCounts::default(),
                     $($name: Table::new($number, backing)?,)*
@@ -92,6 +96,7 @@ macro_rules! tables {
                 self.job_heads.forget();
                 self.counts.take();
                 self.lanes.take();
+                self.compensation_indexes.take();
                 self.incident_counts = self.incident_counts_undo;
                 $(self.$name.rollback();)*
             }

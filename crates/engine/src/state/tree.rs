@@ -18,6 +18,20 @@ impl State {
         children
     }
 
+    /// An element instance and all inside it, through call activities; at most `most`.
+    pub(crate) fn call_tree(&self, key: Key, most: usize) -> Vec<Key> {
+        let (mut found, mut open) = (Vec::new(), vec![key]);
+        while found.len() < most
+            && let Some(key) = open.pop()
+        {
+            found.push(key);
+            open.extend(self.children_of(key));
+            let called = self.element_instances.read(&key, |instance| instance.called_instance_key);
+            open.extend(called.filter(|called| *called != NO_KEY));
+        }
+        found
+    }
+
     /// An element instance and all inside it; of more than `most` only one more.
     pub(crate) fn elements_inside(&self, key: Key, most: usize) -> Vec<Key> {
         let (mut found, mut open) = (Vec::new(), vec![key]);

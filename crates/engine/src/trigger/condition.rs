@@ -1,4 +1,4 @@
-//! Conditions: an event fires when its condition holds after a variable that it can see has changed.
+//! Conditions: an event fires when its condition holds after a variable that it reads has changed.
 
 use std::ops::ControlFlow;
 
@@ -121,6 +121,7 @@ impl Context<'_> {
             };
             let matters = name.is_empty()
                 || (if created { event.on_create } else { event.on_update })
+                    && event.condition.variables().iter().any(|one| **one == *name)
                     && (event.variable_names.is_empty()
                         || event.variable_names.iter().any(|one| **one == *name));
             if !matters

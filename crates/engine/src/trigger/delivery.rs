@@ -102,6 +102,8 @@ impl Context<'_> {
         let starts: Vec<_> =
             scope.event_sub_processes().map(|event| event.start.id.clone()).collect();
         self.close_waits_of(scope.key, &|id| starts.iter().any(|start| **start == *id));
+        // The worker of an ad-hoc sub-process decides nothing any more.
+        self.cancel_job(scope.instance.job_key);
         // Also when nothing is in it: tokens that are between two elements have to end before the event sub-process begins.
         self.step(Step::TerminateChildren { scope_key: scope.key, after: NO_KEY });
     }

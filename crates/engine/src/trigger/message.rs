@@ -13,8 +13,10 @@ use skep_protocol::{
 use super::Place;
 use crate::context::Context;
 use crate::element::Current;
+use crate::limits::SUSPENDED_ELEMENTS_MAX;
 use crate::problem::{Outcome, Problem};
 use crate::state::{ProcessMessageSubscription, SubscriptionState};
+use crate::step::Step;
 
 /// The messages that an element will wait for.
 #[derive(Default)]
@@ -32,10 +34,6 @@ struct Wait {
 }
 
 impl Waits {
-    pub(super) fn leave_out(&mut self, is_there: &dyn Fn(&str) -> bool) {
-        self.waits.retain(|wait| !is_there(&wait.element_id));
-    }
-
     /// The event that will wait for a message.
     pub(super) fn who_waits_for(&self, name: &str) -> Option<&str> {
         self.waits.iter().find(|wait| wait.name == name).map(|wait| &*wait.element_id)
@@ -114,6 +112,35 @@ impl Context<'_> {
             partition_of_correlation_key(&record.correlation_key, self.settings.partitions);
         let command = to_message_side(record, intent);
         self.send(partition, command);
+    }
+
+    /// Closes the subscriptions that a step of a suspended instance will close when it runs. They would otherwise
+    /// consume messages that the instance can no longer take, and that a later event may need.
+    pub(crate) fn close_overtaken_messages(&mut self, step: &Step) {
+        let Ok(current) = self.current(step.key()) else { return };
+        let starts_inside =
+            |id: &str| current.event_sub_processes().any(|event| *event.start.id == *id);
+        let (ends, keeps_boundary) = if let Step::Trigger { element_id, .. } = step {
+            (
+                self.takes_trigger(&current, element_id) && current.is_interrupted_by(element_id),
+                starts_inside(element_id),
+            )
+        } else {
+            // A scope may not be ready to complete.
+            (
+                matches!(step, Step::Complete { .. })
+                    && !current.instance.record.element_type().is_scope(),
+                false,
+            )
+        };
+        if !ends {
+            return;
+        }
+        for key in self.state.elements_inside(current.key, SUSPENDED_ELEMENTS_MAX) {
+            self.close_messages(key, &|id| {
+                key != current.key || !keeps_boundary || starts_inside(id)
+            });
+        }
     }
 
     pub(super) fn close_messages(

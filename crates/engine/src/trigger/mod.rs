@@ -51,14 +51,31 @@ struct Place<'a> {
 impl Context<'_> {
     /// Evaluates everything that an element waits for: `own` events, and those at its boundary.
     pub(crate) fn evaluate_waits(&self, current: &Current, own: &[ElementIndex]) -> Outcome<Waits> {
+        self.evaluate_waits_except(current, own, &|_| false)
+    }
+
+    /// The same without the events whose ids are skipped: their expressions are not evaluated.
+    pub(crate) fn evaluate_waits_except(
+        &self,
+        current: &Current,
+        own: &[ElementIndex],
+        skips: &dyn Fn(&str) -> bool,
+    ) -> Outcome<Waits> {
         let mut waits = Waits::default();
+        let mut evaluate = |event: &EventDefinition, place: &Place<'_>| {
+            if skips(&place.element.id) {
+                Ok(())
+            } else {
+                self.evaluate_wait(&mut waits, event, place)
+            }
+        };
         let process = &current.definition.process;
         for index in own {
             let element = process.element(*index);
             let (scope_key, name_scope_key) = (current.key, current.key);
             let place = Place { element, interrupting: true, scope_key, name_scope_key };
             if let Some(event) = element.kind.event() {
-                self.evaluate_wait(&mut waits, event, &place)?;
+                evaluate(event, &place)?;
             }
         }
         for event in current.event_sub_processes() {
@@ -66,7 +83,7 @@ impl Context<'_> {
             let (element, interrupting) = (event.start, event.interrupting);
             let place = Place { element, interrupting, scope_key, name_scope_key };
             if let Some(event) = element.kind.event() {
-                self.evaluate_wait(&mut waits, event, &place)?;
+                evaluate(event, &place)?;
             }
         }
         for index in current.boundary_events() {
@@ -75,7 +92,7 @@ impl Context<'_> {
             let (scope_key, name_scope_key) = (current.key, current.flow_scope_key());
             let interrupting = boundary.interrupting;
             let place = Place { element, interrupting, scope_key, name_scope_key };
-            self.evaluate_wait(&mut waits, &boundary.definition, &place)?;
+            evaluate(&boundary.definition, &place)?;
         }
         Ok(waits)
     }

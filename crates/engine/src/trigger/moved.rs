@@ -19,16 +19,6 @@ use crate::state::SubscriptionState;
 /// The events that an element waits for, by their ids in the old definition, with those in the new one.
 pub(crate) type MovedEvents = BTreeMap<String, String>;
 
-impl Waits {
-    /// Leaves out events that wait already.
-    pub(crate) fn leave_out(&mut self, is_there: &dyn Fn(&str) -> bool) {
-        self.messages.leave_out(is_there);
-        self.timers.retain(|wait| !is_there(&wait.element_id));
-        self.signals.retain(|wait| !is_there(&wait.element_id));
-        self.conditions.retain(|wait| !is_there(&wait.element_id));
-    }
-}
-
 impl Context<'_> {
     /// Whether the partition of a message has not heard yet that an element waits for it.
     pub(crate) fn opens_messages(&self, element_instance_key: Key) -> bool {
@@ -36,16 +26,15 @@ impl Context<'_> {
         rows.iter().any(|row| row.state == SubscriptionState::Opening as i32)
     }
 
-    /// An event that would be closed and another one that would be opened for the same message: the two cannot be told
+    /// An event that has a subscription and another one that would be opened for the same message: the two cannot be told
     /// apart while they are on their way to the partition of the message.
     pub(crate) fn same_message(
         &self,
         element_instance_key: Key,
-        events: &MovedEvents,
         opened: &Waits,
     ) -> Option<(String, String)> {
         let open = self.message_subscriptions_of(element_instance_key);
-        open.iter().filter(|row| !events.contains_key(&row.record.element_id)).find_map(|row| {
+        open.iter().find_map(|row| {
             let other = opened.messages.who_waits_for(&row.record.message_name)?;
             Some((row.record.element_id.clone(), other.to_owned()))
         })

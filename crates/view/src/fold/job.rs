@@ -29,7 +29,8 @@ pub(super) fn fold(batch: &mut Batch, key: Key, now: i64, intent: JobIntent, val
         }
         JobIntent::Canceled => {
             row.ended = Some(now);
-            JobState::Canceled
+            // The engine removes a job that threw an error by cancelling it.
+            if value.error_code.is_empty() { JobState::Canceled } else { JobState::ErrorThrown }
         }
         JobIntent::ErrorThrown => {
             row.failed = Some(now);

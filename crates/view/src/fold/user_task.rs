@@ -36,7 +36,10 @@ pub(super) fn fold(
         | UserTaskIntent::Update => return,
     };
     let row = batch.user_tasks.entry(key).or_default();
-    row.state = Some(state.number());
+    // A migration may come while listeners run.
+    if intent != UserTaskIntent::Migrated {
+        row.state = Some(state.number());
+    }
     match state {
         TaskState::Creating => row.created = Some(now),
         TaskState::Completed | TaskState::Canceled => row.ended = Some(now),

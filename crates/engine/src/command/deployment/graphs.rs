@@ -8,7 +8,6 @@ use skep_protocol::ResourceRecord;
 use super::refusal::{Reason, Refusal};
 use crate::decision_graphs;
 use crate::parsed::text_of;
-use crate::state::State;
 
 /// A decision requirements graph of a deployment.
 pub(super) struct Graph<'a> {
@@ -75,8 +74,8 @@ fn read_one<'a>(
     Ok(Graph { resource: file, model, imports })
 }
 
-/// Ids that something else has already: another file of the deployment, or another graph.
-pub(super) fn conflicts<'a>(state: &State, graphs: &[Graph<'a>]) -> Vec<Refusal<'a>> {
+/// Ids that another file of the deployment has already.
+pub(super) fn conflicts<'a>(graphs: &[Graph<'a>]) -> Vec<Refusal<'a>> {
     let mut refusals = Vec::new();
     let mut graph_ids: BTreeMap<&str, &'a ResourceRecord> = BTreeMap::new();
     let mut decision_ids: BTreeMap<&str, &'a ResourceRecord> = BTreeMap::new();
@@ -90,16 +89,6 @@ pub(super) fn conflicts<'a>(state: &State, graphs: &[Graph<'a>]) -> Vec<Refusal<
         for decision in graph.model.decisions() {
             if let Some(other) = decision_ids.insert(&decision.id, file) {
                 refuse(Reason::SameId { what: "decision", id: decision.id.to_string(), other });
-            }
-            let owner =
-                state.latest_decision(&decision.id).and_then(|key| state.decisions.get(&key));
-            if let Some(owner) = owner
-                && owner.decision_requirements_id != graph.model.id()
-            {
-                refuse(Reason::File(format!(
-                    "the decision id '{}' belongs to the decision requirements graph '{}' already; choose another id",
-                    decision.id, owner.decision_requirements_id
-                )));
             }
         }
     }

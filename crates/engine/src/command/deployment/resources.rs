@@ -119,7 +119,7 @@ pub(super) fn read<'a>(
     refusals.extend(used_twice("resource", ids(&resources.others)));
     refusals.extend(used_twice("process", processes.collect()));
     refusals.extend(too_large(&resources));
-    refusals.extend(graphs::conflicts(&context.state, &resources.graphs));
+    refusals.extend(graphs::conflicts(&resources.graphs));
     (resources, refusals)
 }
 

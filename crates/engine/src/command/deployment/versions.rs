@@ -139,7 +139,11 @@ fn known_graph(context: &Context<'_>, graph: &Graph<'_>) -> Option<DecisionRequi
     let same = latest.resource == graph.resource.content
         && latest.resource_name == graph.resource.name
         && latest.imports.iter().eq(graph.imports.iter().copied());
-    same.then_some(latest)
+    // A graph takes back the decisions that another one has defined since.
+    let is_latest = |decision: &DecisionMetadata| {
+        context.state.latest_decision(&decision.decision_id) == Some(decision.decision_key)
+    };
+    (same && known_decisions(context, key).iter().all(is_latest)).then_some(latest)
 }
 
 /// A changed graph is a new version of itself and of all its decisions.

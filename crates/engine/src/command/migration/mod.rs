@@ -2,9 +2,11 @@
 //! anything changes; keys, variables, jobs and due dates stay.
 
 mod compensation;
+mod held;
 mod joins;
 mod plan;
 mod starts;
+mod user_tasks;
 
 use std::sync::Arc;
 
@@ -71,7 +73,7 @@ pub(super) fn migrate(
 
 impl Context<'_> {
     fn move_element(&mut self, moved: Moved) {
-        let Moved { next, events, waits, tokens, starts } = moved;
+        let Moved { next, events, waits, tokens, starts, user_task } = moved;
         self.move_waits(&next, &events);
         let record = next.instance.record.clone();
         let intent = ProcessInstanceIntent::ElementMigrated;
@@ -79,6 +81,9 @@ impl Context<'_> {
         self.move_tokens(&next, tokens);
         self.move_starts(starts);
         self.renew_choice(&next);
+        if user_task.is_some() {
+            self.cancel_job(next.instance.job_key);
+        }
         self.move_job(&next);
         self.move_user_task(&next);
         let incidents = [
@@ -90,6 +95,12 @@ impl Context<'_> {
         }
         if let Some(waits) = waits {
             self.open_waits(&next, waits);
+        }
+        if let Some(record) = user_task {
+            // The response is that of the migration, not of the new task.
+            let request = self.request.take();
+            self.attempt(next.key, |context| context.create_user_task(record));
+            self.request = request;
         }
     }
 

@@ -36,6 +36,8 @@ pub(super) struct Moved {
     pub(super) tokens: Vec<MovedToken>,
     /// Events that have begun it, while a listener comes first.
     pub(super) starts: Vec<MovedStart>,
+    /// The native user task that replaces its job.
+    pub(super) user_task: Option<skep_protocol::UserTaskRecord>,
 }
 
 pub(super) struct Planner<'a, 'context> {
@@ -78,6 +80,7 @@ pub(super) fn plan(
     }
     if planner.blockers.is_empty() {
         let compensation = planner.place_compensation(&root, &moved);
+        planner.check_held(root_key, &moved);
         if planner.blockers.is_empty() {
             return Ok(Plan { elements: moved, compensation });
         }
@@ -139,11 +142,6 @@ impl<'a> Planner<'a, '_> {
             works |= batch.process_instance_key == key;
             if works { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
         });
-        let (from, to) = ((key, NO_KEY), (key + 1, NO_KEY));
-        self.context.state.batches_held.scan(&from, Some(&to), &mut |_, _| {
-            works = true;
-            ControlFlow::Break(())
-        });
         if works {
             self.block("it is still at work: try again when it waits for something".to_owned());
         }
@@ -186,17 +184,14 @@ impl<'a> Planner<'a, '_> {
         let mut waits = None;
         if current.instance.is(Lifecycle::Activated) {
             let own = own_events(&next);
-            match self.context.evaluate_waits(&next, &own) {
-                Ok(mut all) => {
-                    let taken = current.instance.event_taken;
-                    let starts = next.event_sub_processes().filter(|_| taken);
-                    let starts: Vec<_> = starts.map(|event| event.start.id.clone()).collect();
-                    all.leave_out(&|id| {
-                        events.values().any(|there| there == id)
-                            || starts.iter().any(|start| **start == *id)
-                    });
-                    if let Some((old, new)) = self.context.same_message(current.key, &events, &all)
-                    {
+            let skips = |id: &str| {
+                events.values().any(|there| there == id)
+                    || current.instance.event_taken
+                        && next.event_sub_processes().any(|event| *event.start.id == *id)
+            };
+            match self.context.evaluate_waits_except(&next, &own, &skips) {
+                Ok(all) => {
+                    if let Some((old, new)) = self.context.same_message(current.key, &all) {
                         self.block(format!(
                             "'{old}' and '{new}' wait for the same message: map the one to the other"
                         ));
@@ -209,7 +204,8 @@ impl<'a> Planner<'a, '_> {
                 }
             }
         }
-        Some(Moved { next, events, waits, tokens, starts })
+        let user_task = self.place_user_task(current, &next);
+        Some(Moved { next, events, waits, tokens, starts, user_task })
     }
 
     /// The element that takes the place of one at which the instance is; `why` says so.
@@ -226,7 +222,12 @@ impl<'a> Planner<'a, '_> {
         };
         let (index, target) = self.target.process.find(target_id)?;
         let target = target.clone();
-        if std::mem::discriminant(&element.kind) != std::mem::discriminant(&target.kind)
+        let becomes_native = matches!(
+            (&element.kind, &target.kind),
+            (ElementKind::UserTaskJob(_), ElementKind::UserTask(_))
+        );
+        if !becomes_native
+            && std::mem::discriminant(&element.kind) != std::mem::discriminant(&target.kind)
             || types::of(element) != types::of(&target)
         {
             let (old, new) = (name_of(element), name_of(&target));

@@ -4,10 +4,11 @@
 mod plan;
 
 use skep_protocol::{
-    Command, NO_KEY, Payload, ProcessInstanceModificationIntent, ProcessInstanceModificationRecord,
-    RejectionType,
+    Command, NO_KEY, Payload, ProcessInstanceIntent, ProcessInstanceModificationIntent,
+    ProcessInstanceModificationRecord, RejectionType,
 };
 
+use crate::behavior::flow::token;
 use crate::context::Context;
 use crate::element::{Beginning, variables_for};
 use crate::step::Step;
@@ -41,6 +42,9 @@ pub(super) fn modify(
         context.respond_accepted(key, done);
         return context.forget_command();
     }
+    for ((scope_key, flow_id), count) in &plan.tokens {
+        context.delete_tokens(*scope_key, flow_id, *count);
+    }
     for begin in &plan.begins {
         context.begin_planned(key, begin, &plan);
     }
@@ -64,6 +68,21 @@ pub(super) fn refusal(expected: &str, blockers: &[String]) -> String {
 }
 
 impl Context<'_> {
+    fn delete_tokens(&mut self, scope_key: u64, flow_id: &str, count: u32) {
+        let Ok(scope) = self.current(scope_key) else { return };
+        let process = &scope.definition.process;
+        let Some(flow) = process.flows.iter().find(|flow| *flow.id == *flow_id) else { return };
+        for _ in 0..count {
+            let (key, record) =
+                (self.next_key(), token(process, flow, &scope.instance.record, scope_key));
+            self.event(
+                key,
+                Payload::ProcessInstance(ProcessInstanceIntent::SequenceFlowDeleted, record),
+            );
+        }
+        self.look_at_joins(process, scope_key);
+    }
+
     fn begin_planned(&mut self, root_key: u64, begin: &Begin, plan: &Plan) {
         let Ok(scope) = self.current(begin.scope_key) else { return };
         // Scopes that are there already get their variables, too.

@@ -29,6 +29,8 @@ pub(super) struct Plan {
     pub(super) ending: BTreeSet<Key>,
     /// Those that will: scopes in which nothing would be left end with them.
     pub(super) ends: BTreeSet<Key>,
+    /// (scope, flow) to the number of tokens that wait at a join and are removed.
+    pub(super) tokens: BTreeMap<(Key, String), u32>,
 }
 
 struct Planner<'a, 'context> {
@@ -48,7 +50,12 @@ impl Plan {
     ) -> Result<Self, Vec<String>> {
         let root =
             context.current(root_key).map_err(|problem| vec![format!("{}", problem.message)])?;
-        let plan = Self { begins: Vec::new(), ending: BTreeSet::new(), ends: BTreeSet::new() };
+        let plan = Self {
+            begins: Vec::new(),
+            ending: BTreeSet::new(),
+            ends: BTreeSet::new(),
+            tokens: BTreeMap::new(),
+        };
         let process = &root.definition.process;
         let mut planner = Planner { context, process, root_key, plan, blockers: Vec::new() };
         planner.read(value);
@@ -61,6 +68,9 @@ impl Planner<'_, '_> {
     fn read(&mut self, value: &ProcessInstanceModificationRecord) {
         let mut moves = Vec::new();
         for instruction in &value.terminate_instructions {
+            if self.remove_tokens(instruction) {
+                continue;
+            }
             let ends = self.named(instruction);
             self.plan.ending.extend(ends);
         }
@@ -89,6 +99,32 @@ impl Planner<'_, '_> {
                 }
             }
         }
+    }
+
+    /// Plans to terminate a join at which tokens wait; `false`: the instruction names none.
+    fn remove_tokens(&mut self, instruction: &TerminateInstruction) -> bool {
+        let found = self
+            .process
+            .find(&instruction.element_id)
+            .filter(|(_, it)| it.kind.joins() && instruction.element_instance_key == NO_KEY);
+        let Some((index, join)) = found else { return false };
+        let context = self.context;
+        let scopes = context.instances_of(
+            self.process,
+            self.root_key,
+            join.scope.unwrap_or(ElementIndex::PROCESS),
+        );
+        let mut any = false;
+        for scope in scopes.into_iter().flat_map(|key| context.rooms_of(key)) {
+            context.each_waiting(scope, |gateway, flow, count| {
+                if *gateway == *join.id {
+                    any = true;
+                    self.plan.tokens.insert((scope, flow.to_owned()), count);
+                }
+            });
+        }
+        self.plan.ending.extend(context.instances_of(self.process, self.root_key, index));
+        any
     }
 
     /// The element instances that an instruction ends.
@@ -263,8 +299,15 @@ impl Planner<'_, '_> {
             stay.insert(begin.scope_key);
             stay.extend(context.around(begin.scope_key));
         }
+        let mut removed: BTreeMap<Key, u32> = BTreeMap::new();
+        for ((scope, _), count) in &self.plan.tokens {
+            if !named.contains(scope) && !is_inside(scope) {
+                *removed.entry(*scope).or_default() += count;
+            }
+        }
         loop {
-            let mut by_scope: BTreeMap<Key, Vec<Key>> = BTreeMap::new();
+            let mut by_scope: BTreeMap<Key, Vec<Key>> =
+                removed.keys().map(|scope| (*scope, Vec::new())).collect();
             for key in &ends {
                 let scope = context
                     .state
@@ -279,11 +322,12 @@ impl Planner<'_, '_> {
                     && !stay.contains(&scope)
                     && context.state.element_instances.read(&scope, |instance| {
                         instance.children_active as usize == inside.len()
-                            && instance.flows_active == 0
+                            && instance.flows_active == removed.get(&scope).copied().unwrap_or(0)
                     }) == Some(true);
                 if is_empty {
                     ends.retain(|key| !inside.contains(key));
                     ends.insert(scope);
+                    removed.remove(&scope);
                     goes_on = true;
                 }
             }
