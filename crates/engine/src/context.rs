@@ -113,6 +113,9 @@ pub(crate) struct Context<'a> {
     /// Steps that a runaway limit stopped, by root process instance.
     pub(crate) parked: BTreeMap<Key, Vec<Queued>>,
     pub(crate) limits: RunawayLimits,
+    /// Running callers and scopes around them: tokens, flow scope, call activity. The steps of a slice share most of
+    /// them. An entry may be stale for the rest of this command, which delays a stop by one slice.
+    pub(crate) callers: BTreeMap<Key, (u32, Key, Key)>,
     /// Commands for this partition itself that follow from this one.
     pub(crate) local_commands: VecDeque<Command>,
     /// The path of the step that runs.
@@ -159,6 +162,7 @@ impl<'a> Context<'a> {
             caller: command.caller.clone(),
             steps: VecDeque::new(),
             parked: BTreeMap::new(),
+            callers: BTreeMap::new(),
             limits,
             local_commands: VecDeque::new(),
             path: Path::default(),

@@ -19,6 +19,13 @@ impl Context<'_> {
         if stands_in_process && !is_called {
             return None;
         }
+        let depth = self
+            .state
+            .element_instances
+            .read(&record.process_instance_key, |it| it.record.call_depth);
+        if depth.unwrap_or(record.call_depth) as usize > PATH_CALLS_MAX {
+            return None;
+        }
         let caller = self.caller_of(record);
         let calls = self.calls_down_to(caller, PATH_CALLS_MAX)?;
         let scope_keys = if stands_in_process { Vec::new() } else { self.inside(scope_key) };

@@ -57,7 +57,7 @@ impl Context<'_> {
 
     /// The product of the token counts of a scope and of those around it, through so many callers. `None` when one
     /// of them, or the root, no longer runs.
-    fn fan_out(&self, scope: &Current, mut callers: u32) -> Option<u32> {
+    fn fan_out(&mut self, scope: &Current, mut callers: u32) -> Option<u32> {
         let look = |it: &ElementInstance| {
             let tokens = it.children_active.saturating_add(it.flow_tokens()).max(1);
             it.runs().then_some((
@@ -66,7 +66,7 @@ impl Context<'_> {
                 it.record.parent_element_instance_key,
             ))
         };
-        let mut product = 1u32;
+        let (mut product, mut is_caller) = (1u32, false);
         let mut level = look(&scope.instance)?;
         loop {
             product = product.saturating_mul(level.0);
@@ -79,7 +79,15 @@ impl Context<'_> {
                 }
                 (_, around, _) => around,
             };
-            level = self.state.element_instances.read(&outer, look)??;
+            is_caller |= level.1 == NO_KEY;
+            level = match self.callers.get(&outer).filter(|_| is_caller) {
+                Some(known) => *known,
+                None => {
+                    let read = self.state.element_instances.read(&outer, look)??;
+                    self.callers.extend(is_caller.then_some((outer, read)));
+                    read
+                }
+            };
         }
     }
 
