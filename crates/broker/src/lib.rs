@@ -32,7 +32,8 @@ pub use error::BrokerError;
 pub use inspection::{Inspection, StateSummary};
 pub use jobs::{ActivatedJobs, JobStream, JobStreamSpec, JobStreamStatus, JobsAvailable};
 pub use node::{
-    DiskRoom, Portrait, Remembered, ReplicaControl, ReplicaReport, RunningNode, Steering, ViewState,
+    DiskRoom, Portrait, Remembered, ReplicaControl, ReplicaReport, RunningNode, Steering,
+    ViewState, keeps_history_by_default,
 };
 #[cfg(feature = "mutation")]
 pub use skep_engine::mutation;

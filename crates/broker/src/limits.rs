@@ -308,7 +308,7 @@ pub(crate) const STATE_CACHE_BYTES_MIN: usize = 1024 * 1024;
 /// Longest wait for a view that has not seen yet what a search has to see. Beyond it another replica is asked.
 pub(crate) const VIEW_PATIENCE: std::time::Duration = std::time::Duration::from_secs(3);
 
-/// Longest wait of a backup for a view that has not come to the checkpoint yet. Beyond it the backup has no history.
+/// Longest wait of a backup for a view that makes no progress towards the checkpoint. Beyond it the backup fails.
 pub const BACKUP_VIEW_PATIENCE: std::time::Duration = std::time::Duration::from_secs(60);
 
 /// How long a search waits for the leader to say what is committed: as long as it takes to notice that a node is gone.

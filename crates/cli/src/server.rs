@@ -16,7 +16,7 @@ use skep_gateway::server::{
     BoundAddresses, ListenAddresses, Listeners, RunningServers, TrustedHosts,
 };
 use skep_gateway::{Address, Gateway};
-use skep_view::{Keeping, Place, VIEW_FOLDER, View};
+use skep_view::{Keeping, Place, RetentionTime, VIEW_FOLDER, View};
 use tokio::task::JoinHandle;
 
 use crate::config::{GatewaySettings, Secret, ServerConfig, WhenFull};
@@ -231,6 +231,12 @@ fn broker_config(
         readers,
         view: config.has_view.then(|| {
             let keeping = Keeping {
+                time: match (config.virtual_time, config.is_history_set) {
+                    (false, _) => RetentionTime::Wall(Arc::new(SystemClock)),
+                    (true, true) => RetentionTime::Log,
+                    // A test moves the clock for its timers, and then asserts on what has ended.
+                    (true, false) => RetentionTime::Stopped,
+                },
                 forgets_when_full: config.history_when_full == WhenFull::Delete,
                 ..Keeping::new(config.history.clone(), &place)
             };

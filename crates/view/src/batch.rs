@@ -38,7 +38,9 @@ pub(crate) struct Batch {
     pub(crate) user_tasks: Rows<UserTask>,
     /// Process instances that somebody deleted.
     pub(crate) deleted: BTreeSet<Key>,
-    /// Times of its first record and of its newest.
+    /// It ends in the middle of the entry that follows this position.
+    pub(crate) entry_after: Option<u64>,
+    /// Times of its first record and of its last.
     pub(crate) times: Option<(i64, i64)>,
     pub(crate) decision_requirements: Rows<DecisionRequirements>,
     pub(crate) decision_definitions: Rows<DecisionDefinition>,
@@ -99,8 +101,7 @@ impl Batch {
 
     /// It has a record of this time.
     pub(crate) fn note_time(&mut self, time: i64) {
-        let (first, newest) = self.times.unwrap_or((time, time));
-        self.times = Some((first, newest.max(time)));
+        self.times = Some((self.times.map_or(time, |(first, _)| first), time));
     }
 
     /// Writes everything.

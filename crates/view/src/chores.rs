@@ -7,15 +7,16 @@ use skep_protocol::PartitionId;
 use tokio::time::Instant;
 
 use crate::batch::Batch;
+use crate::clock::RetentionClock;
 use crate::erase;
 use crate::error::ViewError;
 use crate::limits::{
-    CHORES_PAUSE, INSTANCES_EXPIRED_MAX, MORE_CHORES_PAUSE, PAGES_GIVEN_BACK,
-    REMOVED_PER_TERM_PAGE, ROWS_REMOVED_MIN, SPACE_LOW_BYTES,
+    CHORES_PAUSE, GIVE_BACK_STEPS, INSTANCES_EXPIRED_MAX, MORE_CHORES_PAUSE, REMOVED_PER_TERM_PAGE,
+    ROWS_REMOVED_MIN, SPACE_LOW_BYTES, WAL_BYTES_KEPT,
 };
 use crate::partition::Partition;
 use crate::retention::{History, Retention};
-use crate::view::{FreeBytes, Keeping};
+use crate::view::View;
 use crate::{states, term};
 
 /// Instances are listed by their start. A large database of schema 1 gets it when it can be searched already: it takes a
@@ -27,11 +28,9 @@ const LATE_INDEX: &str =
 pub(crate) struct Chores {
     partition: Arc<Partition>,
     retention: Retention,
-    forgets_when_full: bool,
-    free_bytes: FreeBytes,
+    view: View,
+    clock: RetentionClock,
     due: Instant,
-    /// The newest time of the log, and when it came: the log's clock may be another one than this machine's.
-    time: Option<(i64, Instant)>,
     /// Rows that were written since the last time.
     rows_written: usize,
     /// Rows that were removed since terms were looked through, and the last page of them.
@@ -40,7 +39,8 @@ pub(crate) struct Chores {
     /// The index that schema 1 did not have is there.
     is_indexed: bool,
     /// People know that history goes before its time.
-    is_low: bool,
+    is_warned: bool,
+    incomplete: Gauge,
     bytes: Gauge,
 }
 
@@ -48,22 +48,23 @@ impl Chores {
     pub(crate) fn new(
         partition: Arc<Partition>,
         number: PartitionId,
-        keeping: &Keeping,
+        view: &View,
     ) -> Result<Self, ViewError> {
-        let now = Instant::now();
-        let newest = partition.database().times()?.newest;
+        let keeping = view.kept();
         Ok(Self {
+            clock: partition
+                .database()
+                .change(|it| RetentionClock::load(it, keeping.time.clone()))?,
             partition,
             retention: Retention::new(keeping.history.clone()),
-            forgets_when_full: keeping.forgets_when_full,
-            free_bytes: keeping.free_bytes.clone(),
-            due: now,
-            time: newest.map(|time| (time, now)),
+            view: view.clone(),
+            due: Instant::now(),
             rows_written: 0,
             rows_removed: 0,
             terms_seen: 0,
             is_indexed: false,
-            is_low: false,
+            is_warned: false,
+            incomplete: gauge!("skep_view_incomplete", "partition" => number.to_string()),
             bytes: gauge!("skep_view_bytes", "partition" => number.to_string()),
         })
     }
@@ -76,55 +77,83 @@ impl Chores {
     /// So much is new.
     pub(crate) fn written(&mut self, batch: &Batch) {
         self.rows_written += batch.len();
-        if let Some((_, newest)) = batch.times {
-            self.time = Some((newest, Instant::now()));
+        if let Some((_, last)) = batch.times {
+            self.clock.observe(last);
         }
     }
 
     /// Does some of them.
     pub(crate) fn run(&mut self) -> Result<(), ViewError> {
-        if self.partition.is_damaged() {
+        if self.partition.database().is_damaged() {
             return Err(ViewError::Found);
         }
-        self.partition.let_go();
-        let is_low = self.forgets_when_full && (self.free_bytes)() < SPACE_LOW_BYTES;
-        let now = self.now_ms();
+        self.view.replenish_ballast();
+        self.view.release_snapshots(&self.partition);
+        let is_more = match self.maintain() {
+            // Maintenance that finds no room must not keep the log from being read.
+            Err(error) if error.is_no_space() => {
+                self.retention = Retention::new(self.view.kept().history.clone());
+                self.view.release_ballast()
+            }
+            done => done?,
+        };
+        self.report()?;
+        self.due = Instant::now() + if is_more { MORE_CHORES_PAUSE } else { CHORES_PAUSE };
+        Ok(())
+    }
+
+    /// True when there is more to do.
+    fn maintain(&mut self) -> Result<bool, ViewError> {
         // As much as came, and a little more: so it never falls behind.
         let rows_max = ROWS_REMOVED_MIN + std::mem::take(&mut self.rows_written);
         let partition = self.partition.clone();
         let database = partition.database();
-        let retention = &mut self.retention;
-        let (is_more, removed) = database.change(|transaction| {
-            let Some(now) = now else { return Ok((false, erase::sweep(transaction, rows_max)?)) };
-            let is_more = if is_low {
-                erase::expire(transaction, i64::MAX, INSTANCES_EXPIRED_MAX)? > 0
-            } else {
-                retention.expire(transaction, now)?
+        let (is_expiring, removed) = database.change(|transaction| {
+            let Some(now) = self.clock.now(transaction)? else {
+                return Ok((false, erase::sweep(transaction, rows_max)?));
             };
-            let old = History::begins(retention.usual(), now);
+            let is_more = self.retention.expire(transaction, now)?;
+            let old = History::begins(self.retention.usual(), now);
             let removed = erase::expire_others(transaction, old, rows_max)?;
             Ok((is_more, removed + erase::sweep(transaction, rows_max)?))
         })?;
         self.clean_terms(removed)?;
-        if is_low {
-            database.give_back(PAGES_GIVEN_BACK)?;
+        let is_removing = is_expiring || removed >= rows_max;
+        let is_freeing = self.free_space(is_removing)?;
+        if database.wal_bytes() > WAL_BYTES_KEPT {
+            database.settle()?;
         }
-        if is_low && !self.is_low && is_more {
-            tracing::warn!(
-                least_mb = SPACE_LOW_BYTES / 1_000_000,
-                "the disk is nearly full: what has ended is forgotten before its time, the oldest first"
-            );
-        }
-        self.is_low = is_low;
-        self.report()?;
         let is_counting = database.change(states::count_older)?;
         if !is_counting && !self.is_indexed {
             database.change(|it| it.execute_batch(LATE_INDEX))?;
             self.is_indexed = true;
         }
-        let is_more = is_counting || is_more || removed >= rows_max;
-        self.due = Instant::now() + if is_more { MORE_CHORES_PAUSE } else { CHORES_PAUSE };
-        Ok(())
+        Ok(is_counting || is_removing || is_freeing)
+    }
+
+    /// On a nearly full disk returns free pages to it. Evicts only when that is done and was not enough.
+    fn free_space(&mut self, is_removing: bool) -> Result<bool, ViewError> {
+        if self.view.free_bytes() >= SPACE_LOW_BYTES {
+            self.is_warned = false;
+            return Ok(false);
+        }
+        let database = self.partition.database();
+        let mut has_free_pages = true;
+        for _ in 0..GIVE_BACK_STEPS {
+            has_free_pages = has_free_pages && database.give_back()?;
+        }
+        if is_removing || has_free_pages || !self.view.must_evict() {
+            return Ok(has_free_pages);
+        }
+        let has_evicted = database.change(|it| erase::evict(it, INSTANCES_EXPIRED_MAX))? > 0;
+        if has_evicted && !std::mem::replace(&mut self.is_warned, true) {
+            tracing::warn!(
+                least_mb = SPACE_LOW_BYTES / 1_000_000,
+                "the disk is nearly full: ended instances are deleted before their time, the oldest first; \
+                 --history-when-full keep rejects new work instead"
+            );
+        }
+        Ok(has_evicted)
     }
 
     /// Forgets terms of variables that are gone, as fast as variables go.
@@ -142,7 +171,14 @@ impl Chores {
 
     fn report(&self) -> Result<(), ViewError> {
         let database = self.partition.database();
-        let (since_ms, bytes) = (database.times()?.since, database.bytes());
+        let (since_ms, bytes) = (database.since()?, database.bytes());
+        let was_complete = self.partition.coverage().is_complete();
+        self.partition.reload_coverage()?;
+        let is_complete = self.partition.coverage().is_complete();
+        if was_complete && !is_complete {
+            self.view.doubt(&self.partition);
+        }
+        self.incomplete.set(u8::from(!is_complete || self.partition.is_outdone()));
         #[allow(clippy::cast_precision_loss, reason = "a gauge")]
         self.bytes.set(bytes as f64);
         self.partition.note(|progress| {
@@ -150,11 +186,5 @@ impl Chores {
             progress.bytes = bytes;
         });
         Ok(())
-    }
-
-    /// The time by the clock of the log; nothing while it has told none.
-    fn now_ms(&self) -> Option<i64> {
-        let (time, since) = self.time?;
-        Some(time.saturating_add(i64::try_from(since.elapsed().as_millis()).unwrap_or(i64::MAX)))
     }
 }

@@ -1,16 +1,24 @@
 //! One SQLite database: a connection that writes, and some that read beside it.
 
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
 
 use parking_lot::Mutex;
+use rusqlite::backup::Backup;
 use rusqlite::{Connection, OpenFlags, Transaction};
 use tokio::time::Instant;
 
 use crate::batch::Batch;
+use crate::coverage::Coverage;
 use crate::error::ViewError;
-use crate::limits::{CACHE_KIB, LOG_PAGES, READERS_KEPT, SEARCH_TIME_MAX, STEPS_BETWEEN_LOOKS};
-use crate::moment::Moment;
-use crate::{erase, functions, schema, states};
+use crate::limits::{
+    BUSY_TIMEOUT, CACHE_KIB, LOG_PAGES, PAGES_GIVEN_BACK, SEARCH_TIME_MAX, STEPS_BETWEEN_LOOKS,
+    WAL_BYTES_KEPT,
+};
+use crate::snapshot::Snapshot;
+use crate::{checksum, erase, files, functions, schema, states};
 
 /// See the module.
 #[derive(Debug)]
@@ -20,6 +28,9 @@ pub(crate) struct Database {
     writer: Mutex<Connection>,
     /// None: in memory, where only one connection sees the database.
     path: Option<PathBuf>,
+    has_checksums: bool,
+    /// A search or a snapshot found damage.
+    is_damaged: Arc<AtomicBool>,
 }
 
 /// How far the log is in a database.
@@ -31,43 +42,84 @@ pub(crate) struct Written {
     pub(crate) is_seeding: bool,
 }
 
-/// What times a database is of, in epoch milliseconds of the log.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Times {
-    /// Of the newest record.
-    pub(crate) newest: Option<i64>,
-    /// What ended before is not in there, or not all of it.
-    pub(crate) since: Option<i64>,
-}
-
 impl Database {
     /// Opens or makes the database in this file.
     pub(crate) fn open(path: &Path) -> Result<Self, ViewError> {
-        let mut connection = Connection::open(path)?;
+        Self::open_verified(path).map_err(|error| {
+            // A newer release may have other checksums.
+            let flags = OpenFlags::SQLITE_OPEN_READ_ONLY;
+            if matches!(error, ViewError::Checksum)
+                && let Ok(plain) = Connection::open_with_flags(path, flags)
+                && let Err(newer @ ViewError::Newer { .. }) =
+                    schema::version(&plain, &path.display().to_string())
+            {
+                return newer;
+            }
+            error
+        })
+    }
+
+    fn open_verified(path: &Path) -> Result<Self, ViewError> {
+        let mut connection = checksum::open(path, OpenFlags::default())?;
         let version = schema::version(&connection, &path.display().to_string())?;
         if version == 0 {
             connection.pragma_update(None, "page_size", 8_192)?;
+            checksum::request_checksums(&connection)?;
             // What rows leave can be given back to a full disk.
             connection.pragma_update(None, "auto_vacuum", "INCREMENTAL")?;
         }
         connection.pragma_update(None, "journal_mode", "WAL")?;
         connection.pragma_update(None, "synchronous", "NORMAL")?;
         connection.pragma_update(None, "wal_autocheckpoint", LOG_PAGES)?;
+        connection.pragma_update(None, "journal_size_limit", WAL_BYTES_KEPT)?;
         connection.pragma_update(None, "cache_size", -CACHE_KIB)?;
         prepare(&mut connection, version)?;
         check_length(&connection, path)?;
-        Ok(Self {
-            writer: Mutex::new(connection),
-            path: Some(path.to_owned()),
-            readers: Mutex::default(),
-        })
+        let mut header = [0; 100];
+        checksum::read_page(&connection, 0, &mut header)?;
+        let has_checksums = checksum::is_enabled(&header);
+        Ok(Self { path: Some(path.to_owned()), has_checksums, ..Self::of(connection) })
+    }
+
+    fn of(writer: Connection) -> Self {
+        let (readers, is_damaged) = Default::default();
+        Self { readers, writer: Mutex::new(writer), path: None, has_checksums: false, is_damaged }
     }
 
     /// One that ends with the process.
     pub(crate) fn in_memory() -> Result<Self, ViewError> {
         let mut connection = Connection::open_in_memory()?;
         prepare(&mut connection, 0)?;
-        Ok(Self { writer: Mutex::new(connection), path: None, readers: Mutex::default() })
+        Ok(Self::of(connection))
+    }
+
+    /// The same from the bytes of a database file.
+    pub(crate) fn from_image(mut image: Vec<u8>) -> Result<Self, ViewError> {
+        // These bytes of the header announce a WAL, which cannot be in memory.
+        image.iter_mut().skip(18).take(2).for_each(|byte| *byte = 1);
+        let mut source = Connection::open_in_memory()?;
+        source.deserialize_read_exact("main", &*image, image.len(), true)?;
+        drop(image);
+        // A deserialized database could not grow beyond 1 GiB.
+        let mut connection = Connection::open_in_memory()?;
+        Backup::new(&source, &mut connection)?.step(-1)?;
+        let version = schema::version(&connection, "the copy")?;
+        prepare(&mut connection, version)?;
+        Ok(Self::of(connection))
+    }
+
+    pub(crate) fn has_checksums(&self) -> bool {
+        self.has_checksums
+    }
+
+    /// Whether a search or a snapshot found damage.
+    pub(crate) fn is_damaged(&self) -> bool {
+        self.is_damaged.load(Ordering::Relaxed)
+    }
+
+    /// What it lacks.
+    pub(crate) fn coverage(&self) -> Result<Coverage, ViewError> {
+        Ok(Coverage::load(&self.writer.lock())?)
     }
 
     /// How far the log is in it.
@@ -80,20 +132,23 @@ impl Database {
         Ok(written?)
     }
 
-    /// What times it is of.
-    pub(crate) fn times(&self) -> Result<Times, ViewError> {
-        let connection = self.writer.lock();
-        let times = connection.query_row("SELECT time, since FROM place", [], |row| {
-            Ok(Times { newest: row.get(0)?, since: row.get(1)? })
-        });
-        Ok(times?)
+    /// The position before the entry that is written only in part.
+    pub(crate) fn entry_after(&self) -> Result<Option<u64>, ViewError> {
+        Ok(self.writer.lock().query_row("SELECT entry_after FROM place", [], |row| row.get(0))?)
+    }
+
+    /// What ended before this time is not in there, or not all of it; epoch milliseconds.
+    pub(crate) fn since(&self) -> Result<Option<i64>, ViewError> {
+        Ok(self.writer.lock().query_row("SELECT since FROM place", [], |row| row.get(0))?)
     }
 
     /// Bytes of its files; 0 in memory.
     pub(crate) fn bytes(&self) -> u64 {
-        let Some(path) = &self.path else { return 0 };
-        let length = |path: &Path| std::fs::metadata(path).map_or(0, |file| file.len());
-        length(path) + length(&path.with_extension("sqlite-wal"))
+        self.path.as_deref().map_or(0, files::size) + self.wal_bytes()
+    }
+
+    pub(crate) fn wal_bytes(&self) -> u64 {
+        self.path.as_ref().map_or(0, |path| files::size(&files::with_suffix(path, "-wal")))
     }
 
     /// Writes a batch and how far the log is in it, both or nothing.
@@ -102,12 +157,12 @@ impl Database {
             states::write(transaction, batch, written.is_seeding)?;
             batch.write(transaction)?;
             let mut place = transaction.prepare_cached(
-                "UPDATE place SET next_entry = ?1, position = ?2, is_seeding = ?3,
-                 time = max(coalesce(time, ?4), coalesce(?4, time)), since = coalesce(since, ?5)",
+                "UPDATE place SET next_entry = ?1, position = ?2, is_seeding = ?3, entry_after = ?6,
+                 time = coalesce(?4, time), since = coalesce(since, ?5)",
             )?;
             let Written { next_entry, position, is_seeding } = written;
-            let (first, newest) = batch.times.unzip();
-            place.execute((next_entry, position, is_seeding, newest, first))?;
+            let (first, last) = batch.times.unzip();
+            place.execute((next_entry, position, is_seeding, last, first, batch.entry_after))?;
             Ok(())
         })
     }
@@ -124,32 +179,44 @@ impl Database {
         Ok(done)
     }
 
-    /// Gives space that rows left back to the disk.
-    pub(crate) fn give_back(&self, pages: usize) -> Result<(), ViewError> {
+    /// Returns some free pages to the disk; false when there were none.
+    pub(crate) fn give_back(&self) -> Result<bool, ViewError> {
         let connection = self.writer.lock();
-        erase::give_back(&connection, pages)?;
-        // The file gets shorter when its log is moved into it.
-        connection.query_row("PRAGMA wal_checkpoint(TRUNCATE)", [], |_| Ok(()))?;
-        Ok(())
+        let free =
+            || connection.pragma_query_value(None, "freelist_count", |row| row.get::<_, u64>(0));
+        let before = free()?;
+        if before == 0 {
+            return Ok(false);
+        }
+        // The file shrinks only with a checkpoint. While a reader blocks that, moving pages would just grow the WAL.
+        if !truncate_wal(&connection)? {
+            return Ok(true);
+        }
+        erase::give_back(&connection, PAGES_GIVEN_BACK)?;
+        truncate_wal(&connection)?;
+        Ok(free()? < before)
     }
 
-    /// What it has now, however it goes on; nothing in memory.
-    pub(crate) fn moment(&self, checkpoint: u64) -> Result<Option<Moment>, ViewError> {
-        let Some(path) = &self.path else { return Ok(None) };
-        Moment::of(checkpoint, open_reader(path)?, path).map(Some)
+    /// What it has now, however it goes on.
+    pub(crate) fn snapshot(&self) -> Result<Snapshot, ViewError> {
+        let writer = self.writer.lock();
+        let Some(path) = &self.path else { return Snapshot::of_memory(&writer) };
+        let reader = open_reader(path)?;
+        reader.execute_batch("BEGIN")?;
+        reader.query_row("SELECT position FROM place", [], |_| Ok(()))?;
+        // Both are -1, which is an error here, while another program checkpoints.
+        let (frames, moved): (u64, u64) =
+            writer.query_row("PRAGMA wal_checkpoint(PASSIVE)", [], |row| {
+                Ok((row.get(1)?, row.get(2)?))
+            })?;
+        drop(writer);
+        let overlaid = if frames == moved { 0 } else { frames };
+        Snapshot::of_file(reader, path, overlaid, self.has_checksums, self.is_damaged.clone())
     }
 
     /// Makes durable what was written; false when readers hold some of it up.
     pub(crate) fn settle(&self) -> Result<bool, ViewError> {
-        if self.path.is_none() {
-            return Ok(true);
-        }
-        let connection = self.writer.lock();
-        let settled = connection.query_row("PRAGMA wal_checkpoint(PASSIVE)", [], |row| {
-            let (log, moved): (i64, i64) = (row.get(1)?, row.get(2)?);
-            Ok(log == moved)
-        });
-        Ok(settled?)
+        Ok(self.path.is_none() || truncate_wal(&self.writer.lock())?)
     }
 
     /// Runs a search, and ends it when it takes too long.
@@ -161,17 +228,27 @@ impl Database {
             return in_time(&self.writer.lock(), search);
         };
         let kept = self.readers.lock().pop();
-        let connection = match kept {
-            Some(connection) => connection,
-            None => open_reader(path)?,
-        };
-        let found = in_time(&connection, search);
-        let mut readers = self.readers.lock();
-        if readers.len() < READERS_KEPT {
-            readers.push(connection);
+        let found = kept.map_or_else(|| open_reader(path), Ok).and_then(|connection| {
+            let found = in_time(&connection, search);
+            self.readers.lock().push(connection);
+            found
+        });
+        if found.as_ref().is_err_and(ViewError::is_damage) {
+            self.is_damaged.store(true, Ordering::Relaxed);
         }
         found
     }
+}
+
+/// Checkpoints and empties the WAL, as far as readers allow. True when the database file has everything.
+fn truncate_wal(connection: &Connection) -> Result<bool, ViewError> {
+    connection.busy_timeout(Duration::ZERO)?;
+    let done = connection.query_row("PRAGMA wal_checkpoint(TRUNCATE)", [], |row| {
+        let (frames, moved): (i64, i64) = (row.get(1)?, row.get(2)?);
+        Ok(frames >= 0 && frames == moved)
+    });
+    connection.busy_timeout(BUSY_TIMEOUT)?;
+    Ok(done?)
 }
 
 fn prepare(connection: &mut Connection, version: i64) -> Result<(), ViewError> {
@@ -182,11 +259,11 @@ fn prepare(connection: &mut Connection, version: i64) -> Result<(), ViewError> {
 
 /// A file that lost its end looks whole until somebody needs the end.
 fn check_length(connection: &Connection, path: &Path) -> Result<(), ViewError> {
-    let is_busy: bool =
-        connection.query_row("PRAGMA wal_checkpoint(TRUNCATE)", [], |row| row.get(0))?;
-    if is_busy {
-        // Somebody reads it with a tool: its end may be in the write-ahead log.
-        return Ok(());
+    match truncate_wal(connection) {
+        Ok(true) => {}
+        // Its end may be in the WAL.
+        Ok(false) | Err(ViewError::NoSpace) => return Ok(()),
+        Err(error) => return Err(error),
     }
     let pages: u64 = connection.pragma_query_value(None, "page_count", |row| row.get(0))?;
     let page_bytes: u64 = connection.pragma_query_value(None, "page_size", |row| row.get(0))?;
@@ -199,9 +276,9 @@ fn check_length(connection: &Connection, path: &Path) -> Result<(), ViewError> {
     Ok(())
 }
 
-fn open_reader(path: &Path) -> Result<Connection, ViewError> {
+pub(crate) fn open_reader(path: &Path) -> Result<Connection, ViewError> {
     let flags = OpenFlags::SQLITE_OPEN_READ_ONLY | OpenFlags::SQLITE_OPEN_NO_MUTEX;
-    let connection = Connection::open_with_flags(path, flags)?;
+    let connection = checksum::open(path, flags)?;
     functions::add(&connection)?;
     Ok(connection)
 }

@@ -42,6 +42,7 @@ const OF_THEMSELVES: &[&str] = &[
 #[cfg(test)]
 const OTHERS: &[&str] = &[
     "place",
+    "gap",
     "doomed",
     "process_definition",
     "element",
@@ -82,24 +83,22 @@ pub(crate) fn doom(transaction: &Transaction<'_>, instance: Key) -> rusqlite::Re
     Ok(())
 }
 
-/// Instances that ended before this time go, the oldest first and at most so many. Gives how many.
-pub(crate) fn expire(
-    transaction: &Transaction<'_>,
-    before: i64,
-    count: usize,
-) -> rusqlite::Result<usize> {
+/// Deletes the oldest ended instances before their time, at most so many, and records the loss. Gives how many.
+pub(crate) fn evict(transaction: &Transaction<'_>, count: usize) -> rusqlite::Result<usize> {
     let mut oldest = transaction.prepare_cached(
         "SELECT key, ended FROM process_instance
-         WHERE ended IS NOT NULL AND coalesce(parent, 0) = 0 AND ended < ? ORDER BY ended LIMIT ?",
+         WHERE ended IS NOT NULL AND coalesce(parent, 0) = 0 ORDER BY ended LIMIT ?",
     )?;
     let expired = oldest
-        .query_map((before, count), |row| Ok((row.get(0)?, row.get(1)?)))?
+        .query_map([count], |row| Ok((row.get(0)?, row.get(1)?)))?
         .collect::<rusqlite::Result<Vec<(Key, i64)>>>()?;
     for (instance, _) in &expired {
         doom(transaction, *instance)?;
     }
     if let Some((_, ended)) = expired.last() {
         note_since(transaction, *ended)?;
+        transaction
+            .execute("UPDATE place SET evicted = max(coalesce(evicted, ?1), ?1)", [ended])?;
     }
     Ok(expired.len())
 }

@@ -1,11 +1,17 @@
 //! What can go wrong.
 
+use std::path::Path;
+
+use rusqlite::ffi;
+
+use crate::limits::SEARCHES_RUNNING_MAX;
+
 /// Why the view cannot answer or go on.
 #[derive(Debug, thiserror::Error)]
 pub enum ViewError {
     /// SQLite says so.
     #[error("the view's database: {0}")]
-    Database(#[from] rusqlite::Error),
+    Database(#[source] rusqlite::Error),
     /// The end of the file is missing.
     #[error("the file has {bytes} bytes, and should have {expected}")]
     Torn {
@@ -14,19 +20,32 @@ pub enum ViewError {
         /// What it says itself.
         expected: u64,
     },
-    /// A search met bytes that nobody wrote.
-    #[error("a search found a part of it unreadable")]
+    /// A reader met bytes that nobody wrote.
+    #[error("a search, a backup or a transfer found a damaged page")]
     Found,
-    /// Too little space is left on the disk.
+    /// A page is not what was written.
+    #[error("the view's database is damaged: the checksum of a page is wrong")]
+    Checksum,
+    /// The content is inconsistent.
+    #[error("the view's database is damaged: {0}")]
+    Corrupt(String),
+    /// The view cannot write.
+    #[error("the disk is full; free some space, and the view catches up from the log by itself")]
+    NoSpace,
+    /// The database was replaced or removed meanwhile.
+    #[error("the view's database was closed; try again")]
+    Closed,
+    /// Another replica has history that this one lacks.
     #[error(
-        "the disk has {free_mb} MB left, and the view leaves the last {least_mb} MB to the engine"
+        "the view of partition {0} lacks history and is fetching it from another replica; try again"
     )]
-    NoSpace {
-        /// What is left, in megabytes.
-        free_mb: u64,
-        /// What the view does not touch.
-        least_mb: u64,
-    },
+    Incomplete(u32),
+    /// Too many searches at once.
+    #[error(
+        "too many searches: this broker runs {SEARCHES_RUNNING_MAX} at a time and its queue is too long; send fewer or \
+         narrower ones, and try again"
+    )]
+    Overloaded,
     /// The state of the partition cannot be told.
     #[error(transparent)]
     State(#[from] skep_feed::StateError),
@@ -39,10 +58,8 @@ pub enum ViewError {
         reason: String,
     },
     /// A backup comes too late, or the view does.
-    #[error(
-        "the view of partition {partition} does not have what it was at checkpoint {checkpoint}"
-    )]
-    NoMoment {
+    #[error("the view of partition {partition} has no snapshot as of checkpoint {checkpoint}")]
+    NoSnapshot {
         /// The partition.
         partition: u32,
         /// The checkpoint.
@@ -115,18 +132,34 @@ pub enum ViewError {
     },
 }
 
+impl From<rusqlite::Error> for ViewError {
+    fn from(error: rusqlite::Error) -> Self {
+        match error.sqlite_error().map(|it| it.extended_code) {
+            Some(ffi::SQLITE_IOERR_DATA) => Self::Checksum,
+            Some(ffi::SQLITE_FULL | ffi::SQLITE_IOERR_SHMSIZE) => Self::NoSpace,
+            _ => Self::Database(error),
+        }
+    }
+}
+
 impl ViewError {
+    /// Names the file of an IO error.
+    pub(crate) fn disk(path: impl AsRef<Path>) -> impl FnOnce(std::io::Error) -> Self {
+        move |source| Self::Disk { path: path.as_ref().display().to_string(), source }
+    }
+
     /// The database is not what was written, and no second attempt makes it better.
-    pub(crate) fn is_damage(&self) -> bool {
+    #[must_use]
+    pub fn is_damage(&self) -> bool {
         use rusqlite::ErrorCode::{DatabaseCorrupt, NotADatabase};
         matches!(self.sqlite_code(), Some(DatabaseCorrupt | NotADatabase))
-            || matches!(self, Self::Torn { .. } | Self::Found)
+            || matches!(self, Self::Torn { .. } | Self::Found | Self::Checksum | Self::Corrupt(_))
     }
 
     /// The disk has no room for it.
     pub(crate) fn is_no_space(&self) -> bool {
-        matches!(self, Self::NoSpace { .. })
-            || self.sqlite_code() == Some(rusqlite::ErrorCode::DiskFull)
+        matches!(self, Self::NoSpace)
+            || matches!(self, Self::Disk { source, .. } if source.kind() == std::io::ErrorKind::StorageFull)
     }
 
     fn sqlite_code(&self) -> Option<rusqlite::ErrorCode> {

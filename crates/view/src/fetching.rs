@@ -1,67 +1,81 @@
-//! The database of another replica on its way here, for a view that lacks a part of the log: it has all that happened,
-//! while the state of the partition only has what goes on.
-//!
-//! It comes in pieces into a file beside the database. A link that breaks costs nothing but time; when the copy there is
-//! gone, it begins anew.
+//! Fetches the database of another replica, piece by piece. A broken link only costs time; when the snapshot there is gone,
+//! the transfer starts again.
 
-use std::fs::{File, OpenOptions};
-use std::io::{self, Write};
-use std::path::{Path, PathBuf};
+use std::fs::OpenOptions;
+use std::io::Write;
+use std::path::PathBuf;
+use std::sync::Arc;
 
 use skep_protocol::PartitionId;
 use tokio::time::{Instant, sleep};
 
-use crate::damaged;
+use crate::audit;
+use crate::coverage::Coverage;
 use crate::database::Database;
 use crate::error::ViewError;
+use crate::files::{FETCHED, StagedFile};
 use crate::limits::{
-    COPY_ANSWER_TIMEOUT, COPY_MADE_MAX, COPY_PATIENCE, COPY_PAUSE, SPACE_BACK_BYTES,
+    COPY_ANSWER_TIMEOUT, COPY_MADE_MAX, COPY_PATIENCE, COPY_PAUSE, SPACE_LOW_BYTES,
 };
 use crate::others::Others;
-use crate::question::{Asked, Copied, Copying, ProblemKind, Question};
+use crate::question::{Answer, Asked, Copied, Copying, ProblemKind, Question};
 use crate::sending::copy_number;
-use crate::view::FreeBytes;
+use crate::view::View;
+
+/// Whether a copy of this size fits, without making the disk nearly full.
+pub(crate) fn has_room(free_bytes: u64, copy_bytes: u64) -> bool {
+    free_bytes >= copy_bytes.saturating_add(SPACE_LOW_BYTES)
+}
 
 /// What is to be fetched.
 pub(crate) struct Fetching<'a> {
-    pub(crate) others: &'a dyn Others,
+    pub(crate) view: &'a View,
+    pub(crate) others: Arc<dyn Others>,
     pub(crate) partition: PartitionId,
-    /// The log of this replica goes on behind it.
+    /// The copy has to reach it: the log of this replica continues there.
     pub(crate) position: u64,
-    /// Where the file is to be.
-    pub(crate) path: &'a Path,
-    pub(crate) free_bytes: &'a FreeBytes,
+    /// The copy has to include it, or replacing the local database would lose history.
+    pub(crate) coverage: Coverage,
+    /// The copy has to include its rows.
+    pub(crate) audited: Option<&'a Database>,
 }
 
 /// Why there is no copy of a replica.
-enum Without {
-    /// It has none to give, or none that helps here.
-    History(String),
-    /// It does not answer, or not yet.
-    Answer,
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum FetchError {
+    #[error("{0}")]
+    Failed(String),
+    #[error("it lacks history that this replica has")]
+    Lacking,
+    #[error("it is not reachable, or not ready")]
+    Unavailable,
+}
+
+impl From<ViewError> for FetchError {
+    fn from(error: ViewError) -> Self {
+        Self::Failed(format!("its copy cannot be used here: {error}"))
+    }
+}
+
+/// A verified database that is to replace the current one.
+#[derive(Debug)]
+pub(crate) enum Replacement {
+    File(StagedFile),
+    Memory(Box<Database>),
 }
 
 impl Fetching<'_> {
-    /// The copy, whole and looked at; nothing when no replica has one.
-    pub(crate) async fn run(&self) -> Option<Fetched> {
+    /// A copy of any replica; nothing when none has one.
+    pub(crate) async fn run(&self) -> Option<Replacement> {
         let (partition, begun) = (self.partition, Instant::now());
         loop {
             let mut is_hopeless = true;
             for node in self.others.nodes(partition) {
                 match self.fetch(node).await {
-                    Ok(fetched) => {
-                        let bytes = fetched.bytes;
-                        tracing::info!(
-                            partition,
-                            node,
-                            bytes,
-                            "the history came from another replica"
-                        );
-                        return Some(fetched);
-                    }
-                    Err(Without::Answer) => is_hopeless = false,
-                    Err(Without::History(reason)) => {
-                        tracing::info!(partition, node, reason, "no history comes from this node");
+                    Ok(fetched) => return Some(fetched),
+                    Err(FetchError::Unavailable) => is_hopeless = false,
+                    Err(reason) => {
+                        tracing::info!(partition, node, %reason, "no history comes from this node");
                     }
                 }
             }
@@ -72,129 +86,136 @@ impl Fetching<'_> {
         }
     }
 
-    async fn fetch(&self, node: u32) -> Result<Fetched, Without> {
-        let mut fetched = Fetched::begin(self.path)?;
-        let mut heard = Instant::now();
+    /// A copy of one replica, which may have to reach the position first.
+    pub(crate) async fn fetch_when_ready(&self, node: u32) -> Result<Replacement, FetchError> {
+        let begun = Instant::now();
         loop {
-            match self.ask(node, &fetched).await {
-                // It is being written there.
-                Ok(copied) if copied.copy == 0 && heard.elapsed() < COPY_MADE_MAX => {}
-                Ok(copied) => {
-                    heard = Instant::now();
-                    self.check_room(&fetched, &copied)?;
-                    fetched.take(&copied)?;
-                    if fetched.bytes >= copied.bytes {
-                        fetched.check(self.position)?;
-                        return Ok(fetched);
-                    }
-                    continue;
-                }
-                Err(Without::Answer) if fetched.copy != 0 && heard.elapsed() < COPY_PATIENCE => {}
-                Err(without) => return Err(without),
+            let answer = self.query(node, Question::Inventory(())).await?;
+            let is_behind = answer.position < self.position;
+            if !is_behind || begun.elapsed() >= COPY_PATIENCE {
+                return self.fetch(node).await;
             }
             sleep(COPY_PAUSE).await;
         }
     }
 
-    async fn ask(&self, node: u32, fetched: &Fetched) -> Result<Copied, Without> {
-        let copying = Copying { copy: fetched.copy, offset: fetched.bytes };
-        let asked = Asked { position: self.position, question: Some(Question::Copy(copying)) };
-        let answer = self.others.ask(node, self.partition, asked, COPY_ANSWER_TIMEOUT).await;
-        let answer = answer.ok_or(Without::Answer)?;
-        match (answer.problem, answer.copied) {
-            (Some(problem), _) if problem.kind() == ProblemKind::Unavailable => {
-                Err(Without::Answer)
+    async fn fetch(&self, node: u32) -> Result<Replacement, FetchError> {
+        // An earlier release has no inventory.
+        if let Some(inventory) = self.query(node, Question::Inventory(())).await?.inventory {
+            if !inventory.coverage.includes(&self.coverage) {
+                return Err(FetchError::Lacking);
             }
-            (Some(problem), _) => Err(Without::History(problem.reason)),
-            (None, Some(copied)) => Ok(copied),
-            (None, None) => Err(Without::History("its answer has nothing".to_owned())),
+            self.check_room(inventory.bytes)?;
+        }
+        let mut download = Download::new(self.view.path(self.partition));
+        let mut heard = Instant::now();
+        loop {
+            match self.next_piece(node, &download).await {
+                // The snapshot is being verified there.
+                Ok(copied) if copied.copy == 0 && heard.elapsed() < COPY_MADE_MAX => {}
+                Ok(copied) => {
+                    heard = Instant::now();
+                    self.check_room(copied.bytes.saturating_sub(copied.offset))?;
+                    download.take(&copied)?;
+                    if download.bytes >= copied.bytes {
+                        return self.finish(node, download);
+                    }
+                    continue;
+                }
+                Err(FetchError::Unavailable)
+                    if download.copy != 0 && heard.elapsed() < COPY_PATIENCE => {}
+                Err(error) => return Err(error),
+            }
+            sleep(COPY_PAUSE).await;
         }
     }
 
-    fn check_room(&self, fetched: &Fetched, copied: &Copied) -> Result<(), Without> {
-        let free = (self.free_bytes)();
-        if free < copied.bytes.saturating_sub(fetched.bytes) + SPACE_BACK_BYTES {
-            let (has_mb, free_mb) = (copied.bytes / 1_000_000, free / 1_000_000);
-            let reason = format!("it has {has_mb} MB, and the disk here has room for {free_mb}");
-            return Err(Without::History(reason));
+    async fn query(&self, node: u32, question: Question) -> Result<Answer, FetchError> {
+        let asked = Asked { position: self.position, question: Some(question) };
+        let answer = self.others.ask(node, self.partition, asked, COPY_ANSWER_TIMEOUT).await;
+        let is_ready = |it: &Answer| {
+            it.problem.as_ref().is_none_or(|it| it.kind() != ProblemKind::Unavailable)
+        };
+        answer.filter(is_ready).ok_or(FetchError::Unavailable)
+    }
+
+    async fn next_piece(&self, node: u32, download: &Download) -> Result<Copied, FetchError> {
+        let copying = Copying { copy: download.copy, offset: download.bytes };
+        let Answer { copied, problem, .. } = self.query(node, Question::Copy(copying)).await?;
+        let reason = problem.map_or_else(|| "its response is empty".to_owned(), |it| it.reason);
+        copied.ok_or(FetchError::Failed(reason))
+    }
+
+    fn check_room(&self, bytes: u64) -> Result<(), FetchError> {
+        let free = self.view.free_bytes();
+        if has_room(free, bytes) {
+            return Ok(());
         }
-        Ok(())
+        let missing_mb = (bytes.saturating_add(SPACE_LOW_BYTES) - free).div_ceil(1_000_000);
+        Err(FetchError::Failed(format!("the disk here needs {missing_mb} MB more for its copy")))
+    }
+
+    fn finish(&self, node: u32, download: Download) -> Result<Replacement, FetchError> {
+        let Download { file, image, copy, bytes, sum, .. } = download;
+        if copy_number(sum) != copy {
+            return Err(FetchError::Failed("the checksum of its copy is wrong".to_owned()));
+        }
+        let database = match &file {
+            Some(file) => Database::open(file.path())?,
+            None => Database::from_image(image)?,
+        };
+        let written = database.written()?;
+        if written.position < self.position || written.is_seeding {
+            return Err(FetchError::Unavailable);
+        }
+        if !database.coverage()?.includes(&self.coverage)
+            || !self.audited.map_or(Ok(true), |local| audit::includes(&database, local))?
+        {
+            return Err(FetchError::Lacking);
+        }
+        database.settle()?;
+        let partition = self.partition;
+        tracing::info!(partition, node, bytes, "the history came from another replica");
+        Ok(file.map_or_else(|| Replacement::Memory(Box::new(database)), Replacement::File))
     }
 }
 
-/// A copy that has come, or a part of it. Its file is removed with it, unless it has another place by then.
-///
-/// The file is not held open: closing it would take the locks away that SQLite has on it.
-#[derive(Debug)]
-pub(crate) struct Fetched {
-    path: PathBuf,
+/// The pieces that have arrived: in a file beside the database, or in memory when that has no file.
+#[derive(Default)]
+struct Download {
+    database: Option<PathBuf>,
+    file: Option<StagedFile>,
+    image: Vec<u8>,
     copy: u64,
     bytes: u64,
     sum: u32,
 }
 
-impl Fetched {
-    fn begin(path: &Path) -> Result<Self, Without> {
-        File::create(path).map_err(unusable)?;
-        Ok(Self { path: path.to_owned(), copy: 0, bytes: 0, sum: 0 })
+impl Download {
+    fn new(database: Option<PathBuf>) -> Self {
+        Self { database, ..Self::default() }
     }
 
-    /// Adds a piece; the first one of another copy begins anew.
-    fn take(&mut self, copied: &Copied) -> Result<(), Without> {
+    /// Adds a piece; the first one of another snapshot starts again.
+    fn take(&mut self, copied: &Copied) -> Result<(), FetchError> {
         if copied.copy != self.copy {
-            File::create(&self.path).map_err(unusable)?;
-            (self.copy, self.bytes, self.sum) = (copied.copy, 0, 0);
+            *self = Self { copy: copied.copy, ..Self::new(self.database.take()) };
+            self.file =
+                self.database.as_ref().map(|it| StagedFile::create(it, FETCHED)).transpose()?;
         }
         if copied.offset != self.bytes || copied.piece.is_empty() {
-            return Err(Without::History("it sends other pieces than it is asked for".to_owned()));
+            return Err(FetchError::Failed("it sends other pieces than requested".to_owned()));
         }
-        let file = OpenOptions::new().append(true).open(&self.path);
-        file.and_then(|mut file| file.write_all(&copied.piece)).map_err(unusable)?;
+        match self.file.as_ref().map(StagedFile::path) {
+            Some(path) => {
+                let file = OpenOptions::new().append(true).open(path);
+                file.and_then(|mut it| it.write_all(&copied.piece))
+                    .map_err(ViewError::disk(path))?;
+            }
+            None => self.image.extend_from_slice(&copied.piece),
+        }
         self.sum = crc32c::crc32c_append(self.sum, &copied.piece);
         self.bytes += copied.piece.len() as u64;
         Ok(())
     }
-
-    /// Looks at all of it: it must be what was sent, of a known format, and go far enough.
-    fn check(&self, position: u64) -> Result<(), Without> {
-        if copy_number(self.sum) != self.copy {
-            return Err(Without::History("what came is not what was sent".to_owned()));
-        }
-        File::open(&self.path).and_then(|file| file.sync_all()).map_err(unusable)?;
-        let written = Database::open(&self.path).and_then(|database| database.written());
-        match written {
-            Ok(written) if written.position >= position && !written.is_seeding => Ok(()),
-            Ok(_) => Err(Without::Answer),
-            Err(error) => Err(Without::History(error.to_string())),
-        }
-    }
-
-    /// Puts it in the place of a database that is closed.
-    pub(crate) fn replace(self, path: &Path) -> Result<(), ViewError> {
-        // What belongs to the one before must not be taken for a part of this one.
-        for suffix in damaged::BESIDE {
-            match std::fs::remove_file(damaged::with_suffix(path, suffix)) {
-                Err(error) if error.kind() != io::ErrorKind::NotFound => {
-                    return Err(failed(path, error));
-                }
-                _ => {}
-            }
-        }
-        std::fs::rename(&self.path, path).map_err(|source| failed(path, source))
-    }
-}
-
-impl Drop for Fetched {
-    fn drop(&mut self) {
-        // It is in its place, or was not needed.
-        let _ = std::fs::remove_file(&self.path);
-    }
-}
-
-fn unusable(error: io::Error) -> Without {
-    Without::History(format!("its copy cannot be kept here: {error}"))
-}
-
-fn failed(path: &Path, source: io::Error) -> ViewError {
-    ViewError::Disk { path: path.display().to_string(), source }
 }

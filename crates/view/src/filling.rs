@@ -1,6 +1,9 @@
 //! The log on its way into the database of one partition.
 
+use std::pin::Pin;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
 
 use skep_feed::{Entry, Feed, News, Place};
 use skep_protocol::codec::Unread;
@@ -12,15 +15,20 @@ use crate::changes::Touched;
 use crate::chores::Chores;
 use crate::database::Written;
 use crate::error::ViewError;
-use crate::fetching::Fetched;
+use crate::fetching::{FetchError, Fetching, Replacement, has_room};
+use crate::files::StagedFile;
 use crate::fold::{fold, is_told};
 use crate::lag::Lag;
 use crate::limits::{
-    ACKNOWLEDGE_PAUSE, BYTES_WAITING_MAX, ROWS_WAITING_MAX, SPACE_OUT_BYTES, WRITE_PAUSE,
+    ACKNOWLEDGE_PAUSE, BYTES_WAITING_MAX, ROWS_WAITING_MAX, SPACE_TIGHT_BYTES, WRITE_PAUSE,
 };
 use crate::partition::Partition;
-use crate::seeding;
-use crate::view::{FreeBytes, View};
+use crate::repair::{Donor, Repair};
+use crate::view::View;
+use crate::{audit, seeding, upgrade};
+
+/// Work that runs beside the reading of the log.
+type Task<T> = Pin<Box<dyn Future<Output = T> + Send>>;
 
 /// See the module.
 pub(crate) struct Filling<'a> {
@@ -28,13 +36,22 @@ pub(crate) struct Filling<'a> {
     feed: &'a mut dyn Feed,
     batch: Batch,
     place: Place,
+    /// The place is in the middle of the entry that follows this position. The feed only knows whole entries.
+    entry_after: Option<u64>,
     /// When the first entry came that is not written.
     since: Option<Instant>,
     /// When the log heard last what it may forget, and of which place.
     acknowledged: (Instant, Place),
     chores: Chores,
     lag: Lag,
-    free_bytes: FreeBytes,
+    acknowledge_pause: Duration,
+    /// Bytes and records that were read lately; their ratio estimates the size of the backlog.
+    sample: (u64, u64),
+    repair: Task<(Repair, Donor)>,
+    /// The database has no checksums, and no attempt to add them was made yet.
+    needs_upgrade: bool,
+    /// While it runs nothing is acknowledged: the rewritten database continues at an earlier place.
+    upgrade: Option<Task<Result<StagedFile, ViewError>>>,
     view: &'a View,
 }
 
@@ -42,8 +59,8 @@ pub(crate) struct Filling<'a> {
 pub(crate) enum End {
     /// The feed has ended.
     Feed,
-    /// Another replica's has all that this one lacks.
-    Fetched(Fetched),
+    /// There is a better database.
+    Replaced(Replacement),
 }
 
 impl<'a> Filling<'a> {
@@ -54,10 +71,13 @@ impl<'a> Filling<'a> {
     ) -> Result<Self, ViewError> {
         let Written { next_entry, position, .. } = partition.database().written()?;
         let place = Place { next: next_entry, position };
-        let keeping = view.kept();
         let lag = Lag::new(partition.clone(), feed.partition());
-        let chores = Chores::new(partition.clone(), feed.partition(), &keeping)?;
+        let chores = Chores::new(partition.clone(), feed.partition(), view)?;
         Ok(Self {
+            repair: start_repair(view, &partition)?,
+            needs_upgrade: !view.is_in_memory() && !partition.database().has_checksums(),
+            upgrade: None,
+            entry_after: partition.database().entry_after()?,
             partition,
             feed,
             batch: Batch::default(),
@@ -66,7 +86,8 @@ impl<'a> Filling<'a> {
             acknowledged: (Instant::now(), Place::default()),
             chores,
             lag,
-            free_bytes: keeping.free_bytes,
+            acknowledge_pause: ACKNOWLEDGE_PAUSE,
+            sample: (0, 0),
             view,
         })
     }
@@ -76,42 +97,95 @@ impl<'a> Filling<'a> {
         let mut wanted = self.partition.wanted();
         loop {
             wanted.borrow_and_update();
+            if self.partition.is_closed() {
+                return Err(ViewError::Closed);
+            }
             if self.is_due() {
                 self.write()?;
             }
             let write_at = self.since.map_or_else(far, |since| since + WRITE_PAUSE);
             let acknowledge_at = match self.acknowledged {
                 (_, place) if place == self.place => far(),
-                (last, _) => last + ACKNOWLEDGE_PAUSE,
+                (last, _) => last + self.acknowledge_pause,
             };
-            tokio::select! {
-                           biased;
-                           () = sleep_until(write_at) => {}
-                           () = sleep_until(acknowledge_at) => self.acknowledge()?,
-                           () = sleep_until(self.chores.due()) => self.chores.run()?,
-                           news = self.feed.next(self.place) => match news {
-                               Some(News::Entries(entries)) => {
-                                   for entry in &entries {
-                                       self.take(entry)?;
-                                   }
-                               }
-                               // Entries without records are gone, and nobody lacks them.
-                               Some(News::Gap(place)) if place.position <= self.place.position => {
-                                   self.place.next = place.next;
-                                   self.since.get_or_insert_with(Instant::now);
-                               }
-                               Some(News::Gap(place)) => {
-            if let Some(end) = self.begin_anew(place).await? { return Ok(end); }
+            let position = self.entry_after.unwrap_or(self.place.position);
+            let upgraded = async {
+                match &mut self.upgrade {
+                    Some(upgrade) => upgrade.await,
+                    None => std::future::pending().await,
+                }
+            };
+            let end = tokio::select! {
+                biased;
+                () = sleep_until(write_at) => None,
+                () = sleep_until(acknowledge_at) => self.acknowledge().map(|()| None)?,
+                () = sleep_until(self.chores.due()) => self.maintain().map(|()| None)?,
+                (repair, donor) = &mut self.repair => self.repair_from(repair, donor).await?,
+                staged = upgraded => self.upgraded(staged),
+                news = self.feed.next(Place { position, ..self.place }) => match news {
+                    Some(news) => self.take_news(news).await?,
+                    None => break,
+                },
+                _ = wanted.changed() => None,
+            };
+            if let Some(end) = end {
+                return Ok(end);
             }
-                               None => break,
-                           },
-                           _ = wanted.changed() => {}
-                       }
-            self.lag.look(self.feed.committed().position, self.place.position);
+            self.measure_backlog();
         }
-        self.write()?;
         self.acknowledge()?;
         Ok(End::Feed)
+    }
+
+    fn measure_backlog(&mut self) {
+        let committed = self.feed.committed().position;
+        self.lag.look(committed, self.place.position);
+        let (bytes, records) = self.sample;
+        let unwritten = committed.saturating_sub(self.partition.position());
+        let backlog = unwritten.saturating_mul(bytes / records.max(1));
+        self.partition.backlog_bytes.store(backlog, Ordering::Relaxed);
+        if records > ROWS_WAITING_MAX as u64 {
+            self.sample = (bytes / 2, records / 2);
+        }
+    }
+
+    fn maintain(&mut self) -> Result<(), ViewError> {
+        self.chores.run()?;
+        let free = self.view.free_bytes();
+        self.acknowledge_pause =
+            if free < SPACE_TIGHT_BYTES { WRITE_PAUSE } else { ACKNOWLEDGE_PAUSE };
+        if self.needs_upgrade
+            && has_room(free, self.partition.database().bytes())
+            && let Some(path) = self.view.path(self.partition.number())
+        {
+            tracing::info!(partition = self.partition.number(), "adding checksums to the view");
+            self.needs_upgrade = false;
+            self.upgrade =
+                Some(Box::pin(async move { upgrade::rewrite_in_background(&path).await }));
+        }
+        Ok(())
+    }
+
+    fn upgraded(&mut self, staged: Result<StagedFile, ViewError>) -> Option<End> {
+        self.upgrade = None;
+        let partition = self.partition.number();
+        let staged = staged.inspect_err(|reason| {
+            tracing::warn!(partition, %reason, "the view stays without checksums until the next start");
+        });
+        Some(End::Replaced(Replacement::File(staged.ok()?)))
+    }
+
+    async fn take_news(&mut self, news: News) -> Result<Option<End>, ViewError> {
+        match news {
+            News::Entries(entries) => entries.iter().try_for_each(|entry| self.take(entry))?,
+            // Entries without records are gone, and nobody lacks them.
+            News::Gap(place) if place.position <= self.place.position => {
+                (self.place.next, self.entry_after) = (place.next, None);
+                self.since.get_or_insert_with(Instant::now);
+            }
+            News::Gap(place) => return self.begin_anew(place).await,
+        }
+        Ok(None)
     }
 
     fn is_due(&self) -> bool {
@@ -124,6 +198,9 @@ impl<'a> Filling<'a> {
         if self.since.is_none() && self.partition.changes.are_wanted() {
             self.batch.touched = Some(Touched::default());
         }
+        self.sample.0 += entry.batch.len() as u64;
+        self.sample.1 += entry.position.saturating_sub(self.place.position);
+        let entry_after = self.entry_after.take().unwrap_or(self.place.position);
         let mut unread = Unread::of(entry.batch.clone());
         loop {
             let (batch, place) = (&mut self.batch, self.place);
@@ -137,12 +214,12 @@ impl<'a> Filling<'a> {
             })?;
             let Some(record) = record else { break };
             fold(&mut self.batch, &record);
-            if let Payload::Checkpoint(CheckpointIntent::Created, value) = &record.payload {
+            if let Payload::Checkpoint(CheckpointIntent::Created, _) = &record.payload {
                 // A backup has everything up to here, and nothing of what follows in the same entry.
                 self.place = Place { next: entry.index, position: record.position };
-                self.since.get_or_insert_with(Instant::now);
-                self.write()?;
-                self.partition.hold(value.checkpoint_id)?;
+                self.batch.entry_after = Some(entry_after);
+                let (batch, written) = self.take_batch();
+                self.partition.write_and_hold(&batch, written)?;
             }
         }
         self.place = entry.end();
@@ -155,18 +232,29 @@ impl<'a> Filling<'a> {
     async fn begin_anew(&mut self, place: Place) -> Result<Option<End>, ViewError> {
         self.write()?;
         self.partition.note_gap(true);
-        let number = self.feed.partition();
-        let fetched = tokio::select! {
-            biased;
-            () = self.feed.ended() => return Ok(Some(End::Feed)),
-            fetched = self.view.fetch(number, place.position) => fetched,
-        };
-        if let Some(fetched) = fetched {
-            return Ok(Some(End::Fetched(fetched)));
+        self.upgrade = None;
+        if let Some(others) = self.view.others() {
+            let mut coverage = self.partition.coverage_with_gap(place.position)?;
+            if self.partition.database().since()?.is_none() {
+                // An empty database has nothing to lose.
+                coverage.evicted_ms = Some(i64::MAX);
+            }
+            let (view, partition, position) = (self.view, self.partition.number(), place.position);
+            let fetching = Fetching { view, others, partition, position, coverage, audited: None };
+            let end = tokio::select! {
+                biased;
+                () = self.feed.ended() => Some(End::Feed),
+                fetched = fetching.run() => fetched.map(End::Replaced),
+            };
+            if end.is_some() {
+                return Ok(end);
+            }
         }
         match seeding::run(&self.partition, self.feed).await? {
             Some(place) => {
-                self.place = place;
+                (self.place, self.entry_after) = (place, None);
+                self.view.doubt(&self.partition);
+                self.repair = start_repair(self.view, &self.partition)?;
                 self.partition.note_gap(false);
             }
             // Another replica's state is being taken over.
@@ -175,27 +263,57 @@ impl<'a> Filling<'a> {
         Ok(None)
     }
 
-    fn write(&mut self) -> Result<(), ViewError> {
-        if self.since.take().is_none() {
-            return Ok(());
-        }
-        let free = (self.free_bytes)();
-        if free < SPACE_OUT_BYTES {
-            return Err(ViewError::NoSpace {
-                free_mb: free / 1_000_000,
-                least_mb: SPACE_OUT_BYTES / 1_000_000,
-            });
-        }
+    /// Fetches the database of a replica that has more history. The log waits meanwhile.
+    async fn repair_from(
+        &mut self,
+        mut repair: Repair,
+        donor: Donor,
+    ) -> Result<Option<End>, ViewError> {
+        self.write()?;
+        let partition = self.partition.number();
+        let fetching = Fetching {
+            view: self.view,
+            others: self.view.others().ok_or(ViewError::NoHistory)?,
+            partition,
+            position: self.place.position,
+            coverage: self.partition.coverage(),
+            audited: donor.by_audit.then(|| self.partition.database()),
+        };
+        let reason = tokio::select! {
+            biased;
+            () = self.feed.ended() => return Ok(Some(End::Feed)),
+            fetched = fetching.fetch_when_ready(donor.node) => match fetched {
+                Ok(replacement) => return Ok(Some(End::Replaced(replacement))),
+                Err(reason) => reason,
+            },
+        };
+        tracing::warn!(partition, node = donor.node, %reason, "missing history cannot be fetched from this node");
+        repair.failed(donor, donor.by_audit && matches!(reason, FetchError::Lacking));
+        self.repair = Box::pin(repair.find_donor());
+        Ok(None)
+    }
+
+    fn take_batch(&mut self) -> (Batch, Written) {
+        self.since = None;
         let batch = std::mem::take(&mut self.batch);
         self.chores.written(&batch);
         let Place { next: next_entry, position } = self.place;
-        self.partition.write(&batch, Written { next_entry, position, is_seeding: false })
+        (batch, Written { next_entry, position, is_seeding: false })
+    }
+
+    fn write(&mut self) -> Result<(), ViewError> {
+        if self.since.is_none() {
+            return Ok(());
+        }
+        self.view.release_snapshots(&self.partition);
+        let (batch, written) = self.take_batch();
+        self.partition.write(&batch, written)
     }
 
     /// Tells the log what it may forget: what is in the database for good.
     fn acknowledge(&mut self) -> Result<(), ViewError> {
         self.write()?;
-        if self.partition.database().settle()? {
+        if self.upgrade.is_none() && self.partition.database().settle()? {
             self.feed.acknowledge(self.place);
             self.acknowledged = (Instant::now(), self.place);
         } else {
@@ -205,8 +323,16 @@ impl<'a> Filling<'a> {
     }
 }
 
+fn start_repair(
+    view: &View,
+    partition: &Arc<Partition>,
+) -> Result<Task<(Repair, Donor)>, ViewError> {
+    let unaudited = audit::pending(partition.database())?;
+    Ok(Box::pin(Repair::new(view.clone(), partition.clone(), unaudited).find_donor()))
+}
+
 /// A time that does not come.
 fn far() -> Instant {
-    const DAY: std::time::Duration = std::time::Duration::from_secs(24 * 60 * 60);
+    const DAY: Duration = Duration::from_secs(24 * 60 * 60);
     Instant::now() + DAY
 }

@@ -41,24 +41,31 @@ pub(crate) const ROWS_REMOVED_MIN: usize = 2_000;
 /// Process instances whose time is over that are taken at a time.
 pub(crate) const INSTANCES_EXPIRED_MAX: usize = 500;
 
-/// Bytes on the disk, beside what the engine is about to need, below which what has ended goes before its time, the oldest
-/// first.
+/// Bytes on the disk, beside what the engine is about to need, below which it is nearly full: free pages go back to it, and
+/// the policy `delete` evicts. A new journal segment and the reserve still fit.
 pub const SPACE_LOW_BYTES: u64 = 96 * 1024 * 1024;
 
-/// Bytes below which the view writes nothing and lets go of the log. The engine refuses new work when it has 8 MiB.
-pub const SPACE_OUT_BYTES: u64 = 32 * 1024 * 1024;
+/// Bytes that new work leaves to the view, its ballast included: room to index what finishes, cancels and deletes instances.
+pub const SPACE_RESERVE_BYTES: u64 = 32 * 1024 * 1024;
 
-/// Bytes that have to be free before it goes on: what it writes first is the state of its partition.
-pub const SPACE_BACK_BYTES: u64 = 64 * 1024 * 1024;
+/// The last bytes of that reserve, which are only for cancelling and deleting: two full WALs.
+pub const SPACE_OUT_BYTES: u64 = 8 * 1024 * 1024;
 
-/// Pages that are given back to a full disk at a time: 16 MiB.
-pub(crate) const PAGES_GIVEN_BACK: usize = 2_000;
+/// The part of the reserve that is held in a file, so that neither the journal nor another program takes it.
+pub(crate) const BALLAST_BYTES: u64 = 16 * 1024 * 1024;
+
+/// Free bytes below which the log is acknowledged after every write: under load it grows by about as much in
+/// [`ACKNOWLEDGE_PAUSE`].
+pub(crate) const SPACE_TIGHT_BYTES: u64 = 256 * 1024 * 1024;
+
+/// Pages that are given back to a full disk at a time: 2 MiB. They pass through the WAL, which needs room for them.
+pub(crate) const PAGES_GIVEN_BACK: usize = 256;
 
 /// Time before a view goes on that stopped for a reason which nobody knows: each attempt is an error in the log.
 pub(crate) const RETRY_PAUSE: Duration = Duration::from_secs(60);
 
-/// Time between two looks of a view that has stopped at whether it can go on.
-pub(crate) const STOPPED_PAUSE: Duration = Duration::from_secs(5);
+/// Time between two attempts to write to a full disk: each reads a batch from the log again.
+pub(crate) const NO_SPACE_PAUSE: Duration = Duration::from_secs(1);
 
 /// From here on a view that is behind the log warns.
 pub(crate) const LAG_WARNED: Duration = Duration::from_secs(10);
@@ -71,16 +78,29 @@ pub(crate) const LAG_MARKS_MAX: usize = 3_600;
 
 /// How long the state of a database at a checkpoint is kept for a backup that nobody has asked for yet. Meanwhile what is
 /// written stays in the write-ahead log.
-pub(crate) const MOMENT_KEPT: Duration = Duration::from_secs(120);
+pub(crate) const SNAPSHOT_KEPT: Duration = Duration::from_secs(120);
 
-/// Pages of a database that are copied at a time: 8 MiB.
-pub(crate) const COPIED_PAGES: i32 = 1_000;
+/// Time between two looks of a backup for its snapshot: little beside the time that writing it takes.
+pub(crate) const SNAPSHOT_POLL_PAUSE: Duration = Duration::from_millis(20);
+
+/// Size to which a WAL is cut back, and beyond which a follower drops its snapshot for a backup: twice [`LOG_PAGES`].
+pub(crate) const WAL_BYTES_KEPT: u64 = 8 * 1024 * 1024;
+
+/// How long the writer waits for a lock. Only another program that has opened the file can hold one.
+pub(crate) const BUSY_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Steps of SQLite's machine between two looks at the time: some tens of microseconds.
 pub(crate) const STEPS_BETWEEN_LOOKS: i32 = 10_000;
 
-/// Connections that wait for searches, for each database; more are opened and closed as needed.
-pub(crate) const READERS_KEPT: usize = 8;
+/// Searches that run at a time on a node, one for each partition that a request covers. Each takes a thread and a connection;
+/// more would only take CPU time from the engine.
+pub(crate) const SEARCHES_RUNNING_MAX: usize = 8;
+
+/// Searches that wait for a slot; more are rejected at once. A burst of some hundred requests over several partitions fits.
+pub(crate) const SEARCHES_QUEUED_MAX: usize = 2_048;
+
+/// Longest wait for a slot: with the wait for a position and the search itself a request ends within ten seconds.
+pub(crate) const SEARCH_QUEUE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Bytes of rows in one answer: it travels between nodes in one frame. The rest is asked for.
 pub(crate) const ANSWER_BYTES_MAX: usize = 2 * 1024 * 1024;
@@ -121,16 +141,20 @@ pub(crate) const COPY_PIECE_BYTES: u64 = 1024 * 1024;
 /// How long a copy that nobody takes pieces of is kept: longer than a link is away that breaks.
 pub(crate) const COPY_KEPT: Duration = Duration::from_secs(60);
 
+/// The same after its last piece was sent: a second replica that is in the middle of it requests its next piece sooner.
+pub(crate) const COPY_KEPT_AFTER_END: Duration = Duration::from_secs(3);
+
 /// Pause before a replica is asked again that has no piece yet.
 pub(crate) const COPY_PAUSE: Duration = Duration::from_millis(500);
 
-/// How long a view without history waits for replicas that cannot be reached. Then the state of the partition has to do.
+/// How long a view without history waits for replicas that cannot be reached. Then it starts from the state of the
+/// partition, and is repaired when they are back.
 pub(crate) const COPY_PATIENCE: Duration = Duration::from_secs(30);
 
 /// How long a replica may take to answer with a piece.
 pub(crate) const COPY_ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// How long a replica may take to write a copy before it gives the first piece: some 100 GB.
+/// How long a replica may take to verify its snapshot before it gives the first piece: some 100 GB.
 pub(crate) const COPY_MADE_MAX: Duration = Duration::from_secs(30 * 60);
 
 /// Keys of what has changed that are remembered and told, for each partition: a page shows at most half as many rows.
@@ -138,3 +162,28 @@ pub(crate) const KEYS_CHANGED_MAX: usize = 10_000;
 
 /// How long changes are noted after somebody asked for them last: those who look ask four times a second.
 pub(crate) const CHANGES_KEPT_FOR: Duration = Duration::from_secs(10);
+
+/// Time between two queries of an incomplete view for a replica that has more: so long it may serve incomplete results after
+/// that replica is back.
+pub(crate) const REPAIR_PAUSE: Duration = Duration::from_secs(1);
+
+/// Timeout of such a query: searches wait for the first one.
+pub(crate) const REPAIR_QUERY_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// Time before a failed repair is repeated: each attempt may transfer a whole database.
+pub(crate) const REPAIR_RETRY_PAUSE: Duration = Duration::from_secs(10);
+
+/// Bytes up to which a database gets its checksums before it is served. A larger one would delay the first search noticeably.
+pub(crate) const UPGRADED_AT_START_BYTES: u64 = 16 * 1024 * 1024;
+
+/// A step of the wall clock that retention does not follow at once. Corrections by NTP and restarts are shorter.
+pub(crate) const CLOCK_JUMP_MIN: Duration = Duration::from_secs(60 * 60);
+
+/// Uptime after which retention follows such a step: an operator has had a day to correct the clock.
+pub(crate) const CLOCK_JUMP_PROBATION: Duration = Duration::from_secs(24 * 60 * 60);
+
+/// Time between two writes of the retention clock: far below [`CLOCK_JUMP_MIN`], so that a restart is no jump.
+pub(crate) const CLOCK_STORE_PAUSE: Duration = Duration::from_secs(5 * 60);
+
+/// Steps of [`PAGES_GIVEN_BACK`] between two reads of the log: 16 MiB.
+pub(crate) const GIVE_BACK_STEPS: usize = 8;

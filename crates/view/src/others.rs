@@ -14,6 +14,9 @@ pub trait Others: Send + Sync + fmt::Debug {
     /// The nodes that are to have another replica of a partition, those first that are asked first.
     fn nodes(&self, partition: PartitionId) -> Vec<u32>;
 
+    /// Whether this node leads a partition, and so writes its backups.
+    fn is_leader(&self, partition: PartitionId) -> bool;
+
     /// Asks the view of a partition on a node; nothing when the node cannot be reached, or does not answer in time.
     async fn ask(
         &self,

@@ -1,23 +1,25 @@
 //! The view of one partition, between the log that fills it and the searches.
 
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use parking_lot::Mutex;
 use skep_protocol::PartitionId;
 use tokio::sync::watch;
+use tokio::time::Instant;
 
 use crate::batch::Batch;
 use crate::changes::Changes;
+use crate::coverage::{Coverage, Gap, Inventory};
 use crate::database::{Database, Written};
 use crate::error::ViewError;
-use crate::moment::Moment;
+use crate::limits::{SNAPSHOT_KEPT, WAL_BYTES_KEPT};
 use crate::question::{Answer, Asked, Copying, Question, Searched};
 use crate::report::{Phase, Progress, Report};
 use crate::sending::Sending;
-use crate::view::FreeBytes;
-use crate::{count, search};
+use crate::snapshot::Snapshot;
+use crate::{audit, count, search};
 
 /// See the module.
 #[derive(Debug)]
@@ -28,12 +30,18 @@ pub(crate) struct Partition {
     written: watch::Sender<Option<u64>>,
     /// What was committed when the first search came.
     first_seen: OnceLock<u64>,
-    /// A search found that the database is damaged.
-    is_damaged: AtomicBool,
+    /// A copy of what the database says, which is read without waiting for the writer.
+    coverage: Mutex<Coverage>,
+    /// Another replica has history that this one lacks.
+    is_outdone: AtomicBool,
+    /// The last write found the disk full.
+    is_blocked: AtomicBool,
+    /// Its files were replaced or removed.
+    is_closed: AtomicBool,
+    /// Estimated size of the log that is committed and not written here.
+    pub(crate) backlog_bytes: AtomicU64,
     /// For a backup.
-    moment: Mutex<Option<Moment>>,
-    /// The last checkpoint of the partition that is in the database.
-    checkpoint: watch::Sender<u64>,
+    held: Mutex<Option<Held>>,
     /// For operators.
     progress: Mutex<Progress>,
     /// The highest position that a search waits for.
@@ -46,17 +54,28 @@ pub(crate) struct Partition {
     pub(crate) changes: Changes,
 }
 
+/// A snapshot as of a checkpoint, until the backup takes it.
+#[derive(Debug)]
+struct Held {
+    position: u64,
+    since: Instant,
+    snapshot: Result<Snapshot, ViewError>,
+}
+
 impl Partition {
     pub(crate) fn new(number: PartitionId, database: Database) -> Result<Self, ViewError> {
         let written = database.written()?;
         Ok(Self {
             number,
+            coverage: Mutex::new(database.coverage()?),
             database,
             written: watch::Sender::new(searchable(written)),
             first_seen: OnceLock::new(),
-            is_damaged: AtomicBool::new(false),
-            moment: Mutex::default(),
-            checkpoint: watch::Sender::new(0),
+            is_outdone: AtomicBool::new(false),
+            is_blocked: AtomicBool::new(false),
+            is_closed: AtomicBool::new(false),
+            backlog_bytes: AtomicU64::new(0),
+            held: Mutex::default(),
             progress: Mutex::default(),
             wanted: watch::Sender::new(0),
             has_gap: watch::Sender::new(false),
@@ -70,13 +89,92 @@ impl Partition {
         &self.database
     }
 
+    pub(crate) fn number(&self) -> PartitionId {
+        self.number
+    }
+
+    /// The position up to which everything is written; 0 while it is rebuilt.
+    pub(crate) fn position(&self) -> u64 {
+        self.written.borrow().unwrap_or_default()
+    }
+
     /// How it is.
     pub(crate) fn report(&self) -> Report {
         let phase = match *self.written.borrow() {
-            Some(position) if !self.has_gap() => Phase::Searchable(position),
+            _ if self.is_blocked() => Phase::Stopped(ViewError::NoSpace.to_string()),
+            Some(position) if !self.has_gap() && !self.is_outdone() => Phase::Searchable(position),
             Some(_) | None => Phase::Seeding,
         };
-        Report { partition: self.number, phase, progress: *self.progress.lock() }
+        let is_incomplete = !self.coverage().is_complete() || self.is_outdone();
+        let progress = Progress { is_incomplete, ..*self.progress.lock() };
+        Report { partition: self.number, phase, progress }
+    }
+
+    pub(crate) fn coverage(&self) -> Coverage {
+        self.coverage.lock().clone()
+    }
+
+    pub(crate) fn reload_coverage(&self) -> Result<(), ViewError> {
+        *self.coverage.lock() = self.database.coverage()?;
+        Ok(())
+    }
+
+    /// Its coverage if it skipped the log up to a position.
+    pub(crate) fn coverage_with_gap(&self, last: u64) -> Result<Coverage, ViewError> {
+        let (written, coverage) = (self.database.written()?, self.coverage());
+        let interrupted = coverage.gaps.last().filter(|_| written.is_seeding);
+        let after = interrupted.map_or(written.position, |gap| gap.after);
+        Ok(coverage.with_gap(Gap { after, last }))
+    }
+
+    /// The response to [`Question::Inventory`].
+    pub(crate) fn inventory(&self) -> Answer {
+        // First the position: a gap is recorded before the position passes it.
+        let written = *self.written.borrow();
+        let inventory = Inventory {
+            coverage: self.coverage(),
+            bytes: self.progress.lock().bytes,
+            is_rebuilding: written.is_none() || self.has_gap() || self.database.is_damaged(),
+            is_outdone: self.is_outdone(),
+        };
+        Answer {
+            position: written.unwrap_or_default(),
+            inventory: Some(inventory),
+            ..Answer::default()
+        }
+    }
+
+    pub(crate) fn is_outdone(&self) -> bool {
+        self.is_outdone.load(Ordering::SeqCst)
+    }
+
+    pub(crate) fn set_outdone(&self, is_outdone: bool) {
+        self.is_outdone.store(is_outdone, Ordering::SeqCst);
+    }
+
+    pub(crate) fn is_blocked(&self) -> bool {
+        self.is_blocked.load(Ordering::Relaxed)
+    }
+
+    /// A write found the disk full, while the log is committed up to this position.
+    pub(crate) fn block(&self, committed: u64) {
+        self.release_snapshots(false);
+        let behind_records = committed.saturating_sub(self.position());
+        self.note(|progress| progress.behind_records = behind_records);
+        if behind_records > 0 && !self.is_blocked.swap(true, Ordering::Relaxed) {
+            tracing::error!(partition = self.number, reason = %ViewError::NoSpace, "the view cannot write");
+        }
+    }
+
+    pub(crate) fn is_closed(&self) -> bool {
+        self.is_closed.load(Ordering::SeqCst)
+    }
+
+    /// Its files are about to be replaced or removed. Searches that wait or run fail, and are repeated.
+    pub(crate) fn close(&self) {
+        self.is_closed.store(true, Ordering::SeqCst);
+        self.note_gap(true);
+        *self.held.lock() = None;
     }
 
     /// Something of it is known anew.
@@ -84,16 +182,43 @@ impl Partition {
         note(&mut self.progress.lock());
     }
 
-    /// Holds on to what is written now, which is everything up to a checkpoint.
-    pub(crate) fn hold(&self, checkpoint: u64) -> Result<(), ViewError> {
-        *self.moment.lock() = self.database.moment(checkpoint)?;
-        self.checkpoint.send_replace(checkpoint);
+    /// Writes the batch that ends with a checkpoint, and keeps a snapshot for its backup.
+    pub(crate) fn write_and_hold(&self, batch: &Batch, written: Written) -> Result<(), ViewError> {
+        let mut held = self.held.lock();
+        *held = None;
+        self.write(batch, written)?;
+        let snapshot = self.database.snapshot();
+        *held = Some(Held { position: written.position, since: Instant::now(), snapshot });
         Ok(())
     }
 
-    /// Lets go of what nobody asks for.
-    pub(crate) fn let_go(&self) {
-        self.moment.lock().take_if(|moment| moment.is_old());
+    /// Takes the snapshot as of a checkpoint; nothing while the view has not reached its position.
+    pub(crate) fn take_snapshot(
+        &self,
+        checkpoint: u64,
+        position: u64,
+    ) -> Option<Result<Snapshot, ViewError>> {
+        let mut held = self.held.lock();
+        if self.is_closed() || self.position() < position {
+            return None;
+        }
+        // Replicas that all evict are never equal, and their backups must not fail for that.
+        let coverage = self.coverage();
+        let has_only_evicted = coverage.gaps.is_empty() && coverage.evicted_ms.is_some();
+        Some(match held.take_if(|held| held.position == position) {
+            _ if self.is_outdone() && !has_only_evicted => Err(ViewError::Incomplete(self.number)),
+            Some(held) => held.snapshot,
+            None => Err(ViewError::NoSnapshot { partition: self.number, checkpoint }),
+        })
+    }
+
+    /// Drops snapshots that nobody takes, because the WAL grows while they exist. A follower needs its snapshot only if it
+    /// becomes the leader during the backup, so it keeps it only while that is cheap.
+    pub(crate) fn release_snapshots(&self, is_leader: bool) {
+        self.held.lock().take_if(|held| {
+            held.since.elapsed() > SNAPSHOT_KEPT
+                || (!is_leader && self.database.wal_bytes() > WAL_BYTES_KEPT)
+        });
         self.sending.let_go();
     }
 
@@ -117,7 +242,6 @@ impl Partition {
         self: &Arc<Self>,
         copying: Copying,
         position: u64,
-        free_bytes: &FreeBytes,
     ) -> Result<Answer, ViewError> {
         if self.has_gap() {
             return Err(ViewError::NoHistory);
@@ -129,26 +253,13 @@ impl Partition {
             }
             None => return Err(ViewError::NoHistory),
         }
-        let copied = self.sending.piece(self, copying, position, free_bytes)?;
+        let copied = self.sending.piece(self, copying, position)?;
         Ok(Answer { copied: Some(copied), ..Answer::default() })
-    }
-
-    /// What it had at a checkpoint, as soon as it has come so far; nothing when it has gone on since.
-    pub(crate) async fn moment(&self, checkpoint: u64, patience: Duration) -> Option<Moment> {
-        let mut reached = self.checkpoint.subscribe();
-        let reached = reached.wait_for(|reached| *reached >= checkpoint);
-        tokio::time::timeout(patience, reached).await.ok()?.ok()?;
-        self.moment.lock().take_if(|moment| moment.checkpoint == checkpoint)
     }
 
     /// What was committed when the first search came.
     pub(crate) fn first_seen(&self, committed: u64) -> u64 {
         *self.first_seen.get_or_init(|| committed)
-    }
-
-    /// Whether a search found damage.
-    pub(crate) fn is_damaged(&self) -> bool {
-        self.is_damaged.load(Ordering::Relaxed)
     }
 
     /// Tells when a search waits for a position.
@@ -164,6 +275,7 @@ impl Partition {
     /// Makes a batch searchable.
     pub(crate) fn write(&self, batch: &Batch, written: Written) -> Result<(), ViewError> {
         self.database.write(batch, written)?;
+        self.is_blocked.store(false, Ordering::Relaxed);
         self.changes.written(written.position, batch.touched.clone());
         self.written.send_replace(searchable(written));
         Ok(())
@@ -176,6 +288,9 @@ impl Partition {
         let before = *written.borrow_and_update();
         if has(&before) {
             return Ok(());
+        }
+        if self.is_blocked() {
+            return Err(ViewError::NoSpace);
         }
         self.wanted.send_if_modified(|wanted| {
             let is_more = position > *wanted;
@@ -202,7 +317,7 @@ impl Partition {
 
     /// Answers a question; takes as long as the database does.
     pub(crate) fn answer(&self, asked: &Asked) -> Result<Answer, ViewError> {
-        let position = self.written.borrow().unwrap_or_default();
+        let position = self.position();
         let answer = self.database.read(|connection| match &asked.question {
             Some(Question::Search(searched)) => search::run(connection, searched),
             Some(Question::File(filed)) => search::file(connection, filed),
@@ -214,14 +329,17 @@ impl Partition {
                 let changed = self.changes.since(*position, connection)?;
                 Ok(Answer { changed: Some(changed), ..Answer::default() })
             }
-            // It is answered in pieces.
-            Some(Question::Copy(_)) | None => Err(ViewError::Unknown),
+            Some(Question::Usage(minute)) => audit::total(connection, *minute),
+            // These need no query.
+            Some(Question::Copy(_) | Question::Inventory(())) | None => Err(ViewError::Unknown),
         });
-        if answer.as_ref().is_err_and(ViewError::is_damage) {
-            self.is_damaged.store(true, Ordering::Relaxed);
+        if self.is_closed() || self.database.is_damaged() || self.written.borrow().is_none() {
             return Err(ViewError::Seeding(self.number));
         }
-        answer.map(|answer| Answer { position, ..answer })
+        if self.is_outdone() && asked.question.as_ref().is_some_and(Question::is_search) {
+            return Err(ViewError::Incomplete(self.number));
+        }
+        answer.map(|answer| Answer { position: position.max(answer.position), ..answer })
     }
 }
 

@@ -3,6 +3,7 @@
 use prost::Message;
 use skep_search::{Cell, Order, Row, Search, Value};
 
+use crate::coverage::Inventory;
 use crate::error::ViewError;
 
 /// A question to the view of one partition.
@@ -12,7 +13,7 @@ pub struct Asked {
     #[prost(uint64, tag = "1")]
     pub position: u64,
     /// The question.
-    #[prost(oneof = "Question", tags = "2, 3, 10, 11, 12, 20")]
+    #[prost(oneof = "Question", tags = "2, 3, 10, 11, 12, 20, 21, 22")]
     pub question: Option<Question>,
 }
 
@@ -37,6 +38,12 @@ pub enum Question {
     /// What has changed behind this position; 0 by those who did not ask before.
     #[prost(uint64, tag = "12")]
     Changes(u64),
+    /// What the database lacks. The response does not wait for a position.
+    #[prost(message, tag = "21")]
+    Inventory(()),
+    /// The sum of all usage up to this minute, in `total`.
+    #[prost(int64, tag = "22")]
+    Usage(i64),
 }
 
 impl Question {
@@ -45,7 +52,7 @@ impl Question {
     pub fn is_search(&self) -> bool {
         match self {
             Self::Search(_) | Self::File(_) | Self::Count(_) | Self::Keys(_) => true,
-            Self::Copy(_) | Self::Changes(_) => false,
+            Self::Copy(_) | Self::Changes(_) | Self::Inventory(()) | Self::Usage(_) => false,
         }
     }
 }
@@ -162,6 +169,12 @@ pub struct Answer {
     /// To a question for changes.
     #[prost(message, optional, tag = "13")]
     pub changed: Option<Changed>,
+    /// To a query for the inventory.
+    #[prost(message, optional, tag = "21")]
+    pub inventory: Option<Inventory>,
+    /// The problem is overload: repeating the search at once makes it worse.
+    #[prost(bool, tag = "22")]
+    pub is_overloaded: bool,
 }
 
 /// What has changed.
@@ -225,14 +238,19 @@ impl Answer {
             ViewError::NoPartition(_)
             | ViewError::Behind { .. }
             | ViewError::Seeding(_)
-            | ViewError::NoMoment { .. }
+            | ViewError::NoSnapshot { .. }
+            | ViewError::Closed
+            | ViewError::Incomplete(_)
+            | ViewError::Overloaded
+            | ViewError::NoSpace
             | ViewError::Stopped { .. } => ProblemKind::Unavailable,
             ViewError::TooWide { .. } | ViewError::TooManyGroups { .. } => ProblemKind::TooWide,
             ViewError::Database(_)
             | ViewError::Newer { .. }
             | ViewError::Torn { .. }
             | ViewError::Found
-            | ViewError::NoSpace { .. }
+            | ViewError::Checksum
+            | ViewError::Corrupt(_)
             | ViewError::State(_)
             | ViewError::Disk { .. }
             | ViewError::Entry(_)
@@ -240,7 +258,8 @@ impl Answer {
             | ViewError::Unknown => ProblemKind::Broken,
         };
         let problem = Problem { kind: kind.into(), reason: error.to_string() };
-        Self { problem: Some(problem), ..Self::default() }
+        let is_overloaded = matches!(error, ViewError::Overloaded);
+        Self { problem: Some(problem), is_overloaded, ..Self::default() }
     }
 }
 

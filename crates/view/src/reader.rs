@@ -1,14 +1,19 @@
 //! The view as a reader of the log: from its beginning on a replica to its end, whatever happens to its database.
+//!
+//! It acknowledges only what its database holds durably. While it cannot write, the log is retained for it.
 
 use std::ops::ControlFlow;
+use std::sync::Arc;
+use std::time::Duration;
 
 use skep_feed::{Feed, Place, Reader, Reading, RunsOn};
-use tokio::time::{Instant, sleep};
+use tokio::time::sleep;
 
 use crate::error::ViewError;
 use crate::filling::{End, Filling};
-use crate::limits::{RETRY_PAUSE, SPACE_BACK_BYTES, SPACE_OUT_BYTES, STOPPED_PAUSE};
-use crate::view::View;
+use crate::limits::{NO_SPACE_PAUSE, RETRY_PAUSE};
+use crate::partition::Partition;
+use crate::view::{Seat, View};
 
 impl Reader for View {
     fn name(&self) -> &str {
@@ -23,76 +28,89 @@ impl Reader for View {
         let view = self.clone();
         Box::pin(async move {
             // In a simulation this is everybody's thread.
-            if !view.is_in_memory() {
+            if !view.is_in_memory() && !skep_env::simulation::is_active() {
                 skep_env::give_way();
             }
-            while let Err(error) = fill(&view, &mut *feed).await {
-                if get_over(&view, &mut *feed, error).await.is_break() {
+            let mut open = None;
+            while let Err(error) = fill(&view, &mut open, &mut *feed).await {
+                let pause = recover(&view, &mut open, &*feed, error);
+                if wait(&mut *feed, pause).await.is_break() {
                     break;
                 }
             }
-            view.close(feed.partition());
+            // The seat of a closed database may belong to the next replica already.
+            if open.is_none_or(|partition| !partition.is_closed()) {
+                view.set_seat(feed.partition(), None);
+            }
         })
     }
 }
 
 /// Fills the database until the feed has ended.
-async fn fill(view: &View, feed: &mut dyn Feed) -> Result<(), ViewError> {
+async fn fill(
+    view: &View,
+    open: &mut Option<Arc<Partition>>,
+    feed: &mut dyn Feed,
+) -> Result<(), ViewError> {
+    let mut partition = match open.take().filter(|it| !it.is_closed()) {
+        Some(partition) => partition,
+        None => view.open(feed.partition())?,
+    };
     loop {
-        let partition = view.open(feed.partition())?;
-        match Filling::new(partition, view, feed)?.run().await? {
+        *open = Some(partition.clone());
+        match Filling::new(partition.clone(), view, feed)?.run().await? {
             End::Feed => return Ok(()),
-            End::Fetched(fetched) => view.replace(feed.partition(), fetched)?,
+            End::Replaced(replacement) => {
+                open.take_if(|it| !it.is_closed());
+                partition = view.replace(partition, replacement)?;
+            }
         }
     }
 }
 
-/// Does what helps against an error, or waits until it is over. Breaks when the feed has ended.
-async fn get_over(view: &View, feed: &mut dyn Feed, error: ViewError) -> ControlFlow<()> {
+/// Does what helps against an error. Returns the pause before the next attempt.
+fn recover(
+    view: &View,
+    open: &mut Option<Arc<Partition>>,
+    feed: &dyn Feed,
+    mut error: ViewError,
+) -> Duration {
     let partition = feed.partition();
-    view.stop(partition, error.to_string());
-    let error = match error.is_damage().then(|| view.move_aside(partition, &error)) {
-        Some(Ok(())) => return ControlFlow::Continue(()),
-        Some(Err(error)) => error,
-        None => error,
-    };
-    let is_no_space = error.is_no_space();
-    let reason = if is_no_space {
-        format!("{error}: free some, and it goes on by itself, without what ended meanwhile")
-    } else {
-        error.to_string()
-    };
-    tracing::error!(partition, %reason, "the view has stopped; the engine goes on");
-    view.stop(partition, reason);
-    // Another version of the format does not change by itself, everything else may.
-    let is_final = matches!(error, ViewError::Newer { .. });
-    let (stopped, keeping) = (Instant::now(), view.kept());
-    loop {
-        if wait(feed).await.is_break() {
-            return ControlFlow::Break(());
+    if open.as_ref().is_some_and(|it| it.is_closed()) {
+        return Duration::ZERO;
+    }
+    let stop = |reason| view.set_seat(partition, Some(Seat::Stopped(reason)));
+    if error.is_no_space() {
+        if view.release_ballast() {
+            return Duration::ZERO;
         }
-        let free = (keeping.free_bytes)();
-        if free < SPACE_OUT_BYTES {
-            // The log goes on without the view: the engine needs the room.
-            feed.acknowledge(feed.committed());
+        match open {
+            // It still serves what it has.
+            Some(open) => open.block(feed.committed().position),
+            None => stop(ViewError::NoSpace.to_string()),
         }
-        let has_room = free >= SPACE_BACK_BYTES;
-        if has_room && !is_final && (is_no_space || stopped.elapsed() >= RETRY_PAUSE) {
-            tracing::info!(partition, "the view goes on");
-            return ControlFlow::Continue(());
+        return NO_SPACE_PAUSE;
+    }
+    *open = None;
+    stop(error.to_string());
+    if error.is_damage() {
+        match view.set_aside_damaged(partition, &error) {
+            Ok(()) => return Duration::ZERO,
+            Err(other) => error = other,
         }
     }
+    tracing::error!(partition, reason = %error, "the view has stopped; the engine goes on");
+    stop(error.to_string());
+    RETRY_PAUSE
 }
 
-/// Waits a little, or for the end of the feed.
-async fn wait(feed: &mut dyn Feed) -> ControlFlow<()> {
+/// Waits for a time. Breaks when the feed has ended.
+async fn wait(feed: &mut dyn Feed, pause: Duration) -> ControlFlow<()> {
     /// Nothing comes after it but the end.
     const NOWHERE: Place = Place { next: u64::MAX, position: u64::MAX };
     tokio::select! {
-        news = feed.next(NOWHERE) => match news {
-            Some(_) => ControlFlow::Continue(()),
-            None => ControlFlow::Break(()),
-        },
-        () = sleep(STOPPED_PAUSE) => ControlFlow::Continue(()),
+        biased;
+        None = feed.next(NOWHERE) => ControlFlow::Break(()),
+        () = sleep(pause) => ControlFlow::Continue(()),
     }
 }

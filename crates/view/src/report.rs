@@ -20,7 +20,7 @@ pub struct Report {
 pub enum Phase {
     /// Up to this position.
     Searchable(u64),
-    /// It is being made anew from the state of the partition.
+    /// It waits for the database of another replica, or is rebuilt from the state of the partition.
     Seeding,
     /// It does not go on, for this reason.
     Stopped(String),
@@ -37,4 +37,6 @@ pub struct Progress {
     pub since_ms: Option<i64>,
     /// Bytes of its files.
     pub bytes: u64,
+    /// It has a gap, or has deleted instances early to free space.
+    pub is_incomplete: bool,
 }

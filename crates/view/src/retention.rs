@@ -8,6 +8,7 @@ use skep_protocol::Key;
 
 use crate::erase;
 use crate::limits::{HISTORY_DEFAULT, INSTANCES_EXPIRED_MAX};
+use crate::tally::MINUTE_MS;
 
 /// How long after its end a process instance that nobody called is kept, with all that it called.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -42,6 +43,8 @@ pub(crate) struct Retention {
     history: History,
     /// For each time: the last instance that was looked at and has another one, so that none is looked at again and again.
     passed: BTreeMap<String, (i64, Key)>,
+    /// The time of the last look.
+    last_ms: i64,
 }
 
 /// An instance that is old enough.
@@ -53,7 +56,7 @@ struct Old {
 
 impl Retention {
     pub(crate) fn new(history: History) -> Self {
-        Self { history, passed: BTreeMap::new() }
+        Self { history, passed: BTreeMap::new(), last_ms: i64::MIN }
     }
 
     /// The time for all.
@@ -67,6 +70,15 @@ impl Retention {
         transaction: &Transaction<'_>,
         now_ms: i64,
     ) -> rusqlite::Result<bool> {
+        // After the clock was set back, instances end before those that were passed.
+        if std::mem::replace(&mut self.last_ms, now_ms).saturating_sub(now_ms) > MINUTE_MS {
+            self.passed.clear();
+        }
+        // What was evicted is not missing any more when it would have expired.
+        let longest = self.history.of_processes.values().copied().fold(self.usual(), Duration::max);
+        let mut forget =
+            transaction.prepare_cached("UPDATE place SET evicted = NULL WHERE evicted < ?")?;
+        forget.execute([History::begins(longest, now_ms)])?;
         let usual = (String::new(), self.history.usual);
         let others = self.history.of_processes.iter().map(|(id, time)| (id.clone(), *time));
         let mut is_more = false;

@@ -2,7 +2,7 @@
 //! over the state of another one, and after the database was lost.
 //!
 //! What the state of the partition has is told as events and folded like all others; what has ended and was known
-//! before stays.
+//! before stays. The gap is recorded, so that it is repaired as soon as a replica has it.
 
 use skep_feed::{Feed, Place};
 
@@ -21,6 +21,9 @@ pub(crate) async fn run(
 ) -> Result<Option<Place>, ViewError> {
     let Some(mut telling) = feed.state()? else { return Ok(None) };
     let place = telling.place();
+    let coverage = partition.coverage_with_gap(place.position)?;
+    partition.database().change(|it| coverage.store_gaps(it))?;
+    partition.reload_coverage()?;
     let under_way = Written { next_entry: 0, position: 0, is_seeding: true };
     partition.write(&Batch::default(), under_way)?;
     partition.database().change(erase::doom_open)?;
@@ -39,7 +42,7 @@ pub(crate) async fn run(
     }
     let Place { next: next_entry, position } = place;
     partition.write(&Batch::default(), Written { next_entry, position, is_seeding: false })?;
-    tracing::info!(
+    tracing::warn!(
         partition = feed.partition(),
         position,
         events = told,

@@ -2,24 +2,28 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use parking_lot::Mutex;
 use skep_env::{Disk, OsDisk};
 use skep_protocol::PartitionId;
+use tokio::time::Instant;
 
-use crate::damaged;
-use crate::database::Database;
+use crate::ballast::Ballast;
+use crate::blocking::{self, SearchSlots};
+use crate::clock::RetentionTime;
 use crate::error::ViewError;
-use crate::fetching::{Fetched, Fetching};
-use crate::moment::Moment;
+use crate::files::{self, database_name};
+use crate::limits::{SNAPSHOT_POLL_PAUSE, SPACE_LOW_BYTES};
 use crate::others::Others;
 use crate::partition::Partition;
 use crate::question::{Answer, Asked, Question};
 use crate::report::{Phase, Progress, Report};
 use crate::retention::History;
+use crate::snapshot::Snapshot;
 
 /// Where databases are.
 #[derive(Clone, Debug)]
@@ -35,6 +39,8 @@ pub enum Place {
 pub struct Keeping {
     /// How long.
     pub history: History,
+    /// By which clock.
+    pub time: RetentionTime,
     /// What has ended goes before its time when the disk is nearly full.
     pub forgets_when_full: bool,
     /// How many bytes are free where it is.
@@ -45,7 +51,7 @@ pub struct Keeping {
 pub type FreeBytes = Arc<dyn Fn() -> u64 + Send + Sync>;
 
 impl Keeping {
-    /// For this time, as long as there is room.
+    /// For this time of the log, also on a full disk.
     #[must_use]
     pub fn new(history: impl Into<History>, place: &Place) -> Self {
         let free_bytes: FreeBytes = match place {
@@ -56,7 +62,12 @@ impl Keeping {
                 Arc::new(move || OsDisk.free_bytes(&folder).unwrap_or(u64::MAX))
             }
         };
-        Self { history: history.into(), forgets_when_full: true, free_bytes }
+        Self {
+            history: history.into(),
+            time: RetentionTime::Log,
+            forgets_when_full: false,
+            free_bytes,
+        }
     }
 }
 
@@ -64,6 +75,15 @@ impl fmt::Debug for Keeping {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Keeping").field("history", &self.history).finish_non_exhaustive()
     }
+}
+
+/// What the view needs of the disk, for the admission of new work.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct SpaceDemand {
+    /// Estimated bytes that it has yet to write for the committed log.
+    pub backlog_bytes: u64,
+    /// Bytes of its reserve that it holds in a file.
+    pub ballast_bytes: u64,
 }
 
 /// See the module; clones are the same view.
@@ -74,6 +94,9 @@ struct Inner {
     place: Place,
     keeping: Keeping,
     needed_bytes: Mutex<Option<FreeBytes>>,
+    transient_bytes: Mutex<Option<FreeBytes>>,
+    ballast: Option<Ballast>,
+    searches: SearchSlots,
     others: Mutex<Option<Arc<dyn Others>>>,
     partitions: Mutex<BTreeMap<PartitionId, Seat>>,
 }
@@ -86,7 +109,7 @@ impl fmt::Debug for Inner {
 
 /// What there is of a partition.
 #[derive(Clone, Debug)]
-enum Seat {
+pub(crate) enum Seat {
     Open(Arc<Partition>),
     /// Nothing, for this reason.
     Stopped(String),
@@ -103,23 +126,90 @@ impl View {
     /// The same, with a say in what it keeps.
     #[must_use]
     pub fn keeping(place: Place, keeping: Keeping) -> Self {
-        let (needed_bytes, others, partitions) = Default::default();
-        Self(Arc::new(Inner { place, keeping, needed_bytes, others, partitions }))
-    }
-
-    /// What it keeps. Free is what the engine does not need.
-    pub(crate) fn kept(&self) -> Keeping {
-        let view = self.clone();
-        let free_bytes = move || {
-            let needed = view.0.needed_bytes.lock().clone().map_or(0, |needed| needed());
-            (view.0.keeping.free_bytes)().saturating_sub(needed)
+        let ballast = match &place {
+            // The disk of a simulation is not the one that this folder is on.
+            Place::Folder(folder) if !skep_env::simulation::is_active() => {
+                Some(Ballast::new(folder))
+            }
+            Place::Folder(_) | Place::Memory => None,
         };
-        Keeping { free_bytes: Arc::new(free_bytes), ..self.0.keeping.clone() }
+        let (needed_bytes, transient_bytes, others, partitions) = Default::default();
+        let searches = SearchSlots::new();
+        Self(Arc::new(Inner {
+            place,
+            keeping,
+            needed_bytes,
+            transient_bytes,
+            ballast,
+            searches,
+            others,
+            partitions,
+        }))
     }
 
-    /// The engine is about to need so many bytes of the disk, which the view leaves to it.
-    pub fn leave(&self, needed_bytes: FreeBytes) {
+    /// What it keeps.
+    pub(crate) fn kept(&self) -> &Keeping {
+        &self.0.keeping
+    }
+
+    pub(crate) fn folder(&self) -> Option<&Path> {
+        match &self.0.place {
+            Place::Folder(folder) => Some(folder),
+            Place::Memory => None,
+        }
+    }
+
+    /// The file of a partition's database.
+    pub(crate) fn path(&self, number: PartitionId) -> Option<PathBuf> {
+        self.folder().map(|folder| folder.join(database_name(number)))
+    }
+
+    /// Tells the view how the broker uses the disk: the bytes that it is about to need, and those that it holds only for a
+    /// while. History is never evicted to make room for the latter.
+    pub fn share_disk(&self, needed_bytes: FreeBytes, transient_bytes: FreeBytes) {
         *self.0.needed_bytes.lock() = Some(needed_bytes);
+        *self.0.transient_bytes.lock() = Some(transient_bytes);
+    }
+
+    /// Free bytes on the disk that the engine is not about to need.
+    pub(crate) fn free_bytes(&self) -> u64 {
+        let needed = self.0.needed_bytes.lock().clone();
+        (self.0.keeping.free_bytes)().saturating_sub(needed.map_or(0, |needed| needed()))
+    }
+
+    /// Whether the policy allows eviction, and the disk would be nearly full even without Skep's temporary files.
+    pub(crate) fn must_evict(&self) -> bool {
+        let of_broker = self.0.transient_bytes.lock().clone();
+        let transient = || {
+            of_broker.as_ref().map_or(0, |bytes| bytes())
+                + self.folder().map_or(0, files::overhead_bytes)
+        };
+        self.0.keeping.forgets_when_full && {
+            // Measured twice, because such a file may come or go in between.
+            let (before, free) = (transient(), self.free_bytes());
+            free.saturating_add(before.max(transient())) < SPACE_LOW_BYTES
+        }
+    }
+
+    /// What it needs of the disk; nothing when it is not on the broker's disk.
+    #[must_use]
+    pub fn space_demand(&self) -> Option<SpaceDemand> {
+        let ballast_bytes = self.0.ballast.as_ref()?.bytes();
+        let backlog = |seat: &Seat| match seat {
+            Seat::Open(partition) => partition.backlog_bytes.load(Ordering::Relaxed),
+            Seat::Stopped(_) => 0,
+        };
+        let backlog_bytes = self.0.partitions.lock().values().map(backlog).sum();
+        Some(SpaceDemand { backlog_bytes, ballast_bytes })
+    }
+
+    pub(crate) fn replenish_ballast(&self) {
+        self.0.ballast.iter().for_each(|ballast| ballast.replenish(self.free_bytes()));
+    }
+
+    /// See [`Ballast::release`].
+    pub(crate) fn release_ballast(&self) -> bool {
+        self.0.ballast.as_ref().is_some_and(Ballast::release)
     }
 
     /// There are other replicas, which may have what this view lacks.
@@ -127,98 +217,68 @@ impl View {
         *self.0.others.lock() = Some(others);
     }
 
-    /// The database of another replica that goes at least to this position; nothing when there is none to be had.
-    pub(crate) async fn fetch(&self, number: PartitionId, position: u64) -> Option<Fetched> {
-        let others = self.0.others.lock().clone()?;
-        let Place::Folder(folder) = &self.0.place else { return None };
-        let path = folder.join(database_name(number) + FETCHED_SUFFIX);
-        let free_bytes = self.kept().free_bytes;
-        let fetching = Fetching {
-            others: &*others,
-            partition: number,
-            position,
-            path: &path,
-            free_bytes: &free_bytes,
-        };
-        fetching.run().await
+    pub(crate) fn others(&self) -> Option<Arc<dyn Others>> {
+        self.0.others.lock().clone()
     }
 
-    /// The database of a partition, which nobody writes any more, makes way for one that was fetched.
-    pub(crate) fn replace(&self, number: PartitionId, fetched: Fetched) -> Result<(), ViewError> {
-        self.close(number);
-        match &self.0.place {
-            Place::Memory => Ok(()),
-            Place::Folder(folder) => fetched.replace(&folder.join(database_name(number))),
+    /// Changes what there is of a partition, and closes the database that was there.
+    pub(crate) fn set_seat(&self, number: PartitionId, seat: Option<Seat>) {
+        let before = match seat {
+            Some(seat) => self.0.partitions.lock().insert(number, seat),
+            None => self.0.partitions.lock().remove(&number),
+        };
+        if let Some(Seat::Open(partition)) = before {
+            partition.close();
         }
     }
 
-    /// Opens the database of a partition, or makes it. One that is damaged is moved aside.
-    pub(crate) fn open(&self, number: PartitionId) -> Result<Arc<Partition>, ViewError> {
-        let database = match &self.0.place {
-            Place::Memory => Database::in_memory()?,
-            Place::Folder(folder) => {
-                std::fs::create_dir_all(folder).map_err(|source| ViewError::Disk {
-                    path: folder.display().to_string(),
-                    source,
-                })?;
-                let path = folder.join(database_name(number));
-                match Database::open(&path) {
-                    Err(damage) if damage.is_damage() => {
-                        damaged::move_aside(number, &path, &damage)?;
-                        Database::open(&path)?
-                    }
-                    opened => opened?,
-                }
-            }
-        };
-        let partition = Arc::new(Partition::new(number, database)?);
-        self.0.partitions.lock().insert(number, Seat::Open(partition.clone()));
-        Ok(partition)
-    }
-
-    /// The database of a partition turned out to be damaged. It is closed.
-    pub(crate) fn move_aside(
-        &self,
-        number: PartitionId,
-        damage: &ViewError,
-    ) -> Result<(), ViewError> {
-        match &self.0.place {
-            Place::Memory => Ok(()),
-            Place::Folder(folder) => {
-                damaged::move_aside(number, &folder.join(database_name(number)), damage)
-            }
-        }
-    }
-
-    /// The replica of a partition has ended.
-    pub(crate) fn close(&self, number: PartitionId) {
-        self.0.partitions.lock().remove(&number);
-    }
-
-    /// The view of a partition does not go on, and who asks hears why.
-    pub(crate) fn stop(&self, number: PartitionId, reason: String) {
-        self.0.partitions.lock().insert(number, Seat::Stopped(reason));
-    }
-
-    /// Whether this node has a view of a partition that lacks nothing.
+    /// Whether this node's view of a partition serves searches.
     #[must_use]
     pub fn has(&self, number: PartitionId) -> bool {
-        matches!(self.0.partitions.lock().get(&number), Some(Seat::Open(it)) if !it.has_gap())
+        self.seat(number).is_ok_and(|it| !it.has_gap() && !it.is_outdone())
     }
 
-    /// What the view of a partition had at a checkpoint, for a backup. It waits for a view that is behind.
+    /// The view of a partition as of the checkpoint at this position, for a backup. It waits for a view that is behind, until
+    /// that has made no progress for `timeout`.
     ///
     /// # Errors
-    /// When there is nothing to be had, with the reason.
-    pub async fn moment(
+    /// When there is no such snapshot, or another replica has more history.
+    pub async fn snapshot(
         &self,
         number: PartitionId,
         checkpoint: u64,
-        patience: Duration,
-    ) -> Result<Moment, ViewError> {
-        let partition = self.seat(number)?;
-        let moment = partition.moment(checkpoint, patience).await;
-        moment.ok_or(ViewError::NoMoment { partition: number, checkpoint })
+        position: u64,
+        timeout: Duration,
+    ) -> Result<Snapshot, ViewError> {
+        let (mut has, mut since) = (0, Instant::now());
+        loop {
+            let error = match self.seat(number) {
+                Ok(partition) => {
+                    if let Some(snapshot) = partition.take_snapshot(checkpoint, position) {
+                        return snapshot;
+                    }
+                    if partition.is_blocked() {
+                        return Err(ViewError::NoSpace);
+                    }
+                    if partition.position() != has {
+                        (has, since) = (partition.position(), Instant::now());
+                    }
+                    ViewError::Behind { partition: number, has, wanted: position }
+                }
+                Err(stopped @ ViewError::Stopped { .. }) => return Err(stopped),
+                Err(error) => error,
+            };
+            if since.elapsed() >= timeout {
+                return Err(error);
+            }
+            tokio::time::sleep(SNAPSHOT_POLL_PAUSE).await;
+        }
+    }
+
+    /// See [`Partition::release_snapshots`].
+    pub(crate) fn release_snapshots(&self, partition: &Partition) {
+        partition
+            .release_snapshots(self.others().is_none_or(|it| it.is_leader(partition.number())));
     }
 
     fn seat(&self, number: PartitionId) -> Result<Arc<Partition>, ViewError> {
@@ -263,7 +323,7 @@ impl View {
         answer.unwrap_or_else(|error| Answer::failed(&error))
     }
 
-    async fn answer(
+    pub(crate) async fn answer(
         &self,
         number: PartitionId,
         asked: Asked,
@@ -271,37 +331,25 @@ impl View {
         patience: Duration,
     ) -> Result<Answer, ViewError> {
         let partition = self.seat(number)?;
-        let copying = match asked.question {
-            Some(Question::Copy(copying)) => Some(copying),
-            _ => None,
+        let position = match &asked.question {
+            Some(Question::Inventory(())) => return Ok(partition.inventory()),
+            Some(Question::Copy(copying)) => {
+                let (copying, position) = (*copying, asked.position);
+                return blocking::run(move || partition.copy(copying, position)).await;
+            }
+            Some(Question::Usage(_)) => asked.position,
+            _ if partition.is_outdone() => return Err(ViewError::Incomplete(number)),
+            _ => asked.position.max(partition.first_seen(committed)),
         };
-        if copying.is_none() {
-            partition.reach(asked.position.max(partition.first_seen(committed)), patience).await?;
+        partition.reach(position, patience).await?;
+        if self.is_in_memory() {
+            return partition.answer(&asked);
         }
-        let free_bytes = self.kept().free_bytes;
-        let answer = move || match copying {
-            Some(copying) => partition.copy(copying, asked.position, &free_bytes),
-            None => partition.answer(&asked),
-        };
-        match self.0.place {
-            // Quick, and simulations have one thread.
-            Place::Memory => answer(),
-            Place::Folder(_) => match tokio::task::spawn_blocking(answer).await {
-                Ok(answer) => answer,
-                Err(_) => Err(ViewError::NoPartition(number)),
-            },
-        }
+        let slot = self.0.searches.acquire().await?;
+        blocking::run(move || {
+            let _slot = slot;
+            partition.answer(&asked)
+        })
+        .await
     }
-}
-
-/// Ends the name of a database that comes from another replica.
-const FETCHED_SUFFIX: &str = ".fetched";
-
-/// The folder of the view in the data folder of a node.
-pub const VIEW_FOLDER: &str = "view";
-
-/// What the database of a partition is called.
-#[must_use]
-pub fn database_name(number: PartitionId) -> String {
-    format!("partition-{number}.sqlite")
 }

@@ -262,6 +262,7 @@ impl Driver {
 
     fn status(&self, id: BackupId) -> Result<BackupStatus, BackupError> {
         status_of(&*self.settings.store, id, self.asker())
+            .map(|status| BackupStatus { backup_dir: self.settings.store.location(), ..status })
             .map_err(|error| BackupError::store(&error))
     }
 

@@ -52,7 +52,7 @@ pub struct Part {
     pub snapshot: Option<StoredFile>,
     /// The entries from there on.
     pub log: StoredFile,
-    /// What the view had at the cut; none without a view, and when it did not come so far in time.
+    /// What the view had at the cut; none without a view. Earlier releases also left it out after a failure.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub history: Option<StoredFile>,
     /// When it was complete, epoch milliseconds.

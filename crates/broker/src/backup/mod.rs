@@ -29,6 +29,7 @@ mod retained_log;
 mod running;
 mod status;
 mod store;
+mod verify;
 
 use std::io;
 
@@ -42,6 +43,7 @@ pub use manifest::{FORMAT_VERSION, Manifest, Part, StoredFile, read_manifest};
 pub(crate) use part::{Captured, PartFailure, PartSettings, write_part};
 pub use restore::{RestoreSettings, Restored, restore};
 pub use store::{BackupStore, FolderStore, NewFile};
+pub use verify::verify;
 
 /// Number of a backup; higher than that of every earlier one.
 pub type BackupId = u64;
@@ -90,6 +92,9 @@ pub struct BackupStatus {
     pub created_at_ms: Option<i64>,
     /// The release that takes it.
     pub skep_version: Option<String>,
+    /// The folder of the store, as the responding broker sees it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub backup_dir: Option<String>,
     /// The parts, by partition.
     pub partitions: Vec<PartStatus>,
 }

@@ -1,6 +1,6 @@
 //! A partition's part of a backup: snapshot and log, written beside the work of the partition.
 
-use std::io::{self, Read};
+use std::io;
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -9,7 +9,7 @@ use skep_env::{Clock, Tasks};
 use skep_protocol::PartitionId;
 use skep_storage::snapshot;
 use skep_storage::{StateError, StateView};
-use skep_view::{Cut, Moment, View};
+use skep_view::{Snapshot, View, ViewError};
 
 use crate::backup::manifest::{MANIFEST, checksum_text};
 use crate::backup::request::BackupRequest;
@@ -183,12 +183,9 @@ impl Place {
         let log = self.write_log(&mut captured).await?;
         drop(copied);
         // It is held for some time only, so it is asked for before the state is written.
-        let moment = self.moment().await;
+        let history = self.history(captured.position).await?;
         let snapshot = self.write_snapshot(&*captured.view)?;
-        let history = match moment {
-            Some(moment) => self.write_history(moment, &captured)?,
-            None => None,
-        };
+        let history = history.map(|it| self.write_history(&it)).transpose()?;
         let others = [&snapshot, &history].into_iter().flatten();
         let bytes = log.bytes + others.map(|file| file.bytes).sum::<u64>();
         let part = Part {
@@ -256,48 +253,30 @@ impl Place {
         file.finish().map(Some)
     }
 
-    /// What the view had at the checkpoint. A backup without it is one all the same: the view is made anew from the state.
-    async fn moment(&self) -> Option<Moment> {
-        let view = self.history.as_ref().filter(|view| !view.is_in_memory())?;
-        let moment = view.moment(self.partition, self.id, limits::BACKUP_VIEW_PATIENCE).await;
-        moment.map_err(|error| self.lacks_history(&error)).ok()
+    /// The view as of the checkpoint; nothing on a node that keeps none on its disk.
+    async fn history(&self, position: u64) -> Result<Option<Snapshot>, PartFailure> {
+        let Some(view) = self.history.as_ref().filter(|it| !it.is_in_memory()) else {
+            return Ok(None);
+        };
+        let snapshot =
+            view.snapshot(self.partition, self.id, position, limits::BACKUP_VIEW_PATIENCE);
+        snapshot.await.map(Some).map_err(|error| self.lacks_history(&error))
     }
 
-    fn lacks_history(&self, reason: &dyn std::fmt::Display) {
-        let (partition, backup) = (self.partition, self.id);
-        tracing::warn!(partition, backup, %reason, "the backup has no history of this partition");
+    fn lacks_history(&self, error: &ViewError) -> PartFailure {
+        PartFailure::new(format!(
+            "its history cannot be copied ({error}); take another backup when /actuator/view of broker {} shows it \
+             as searchable",
+            self.node_id
+        ))
     }
 
-    fn write_history(
-        &self,
-        moment: Moment,
-        captured: &Captured,
-    ) -> Result<Option<StoredFile>, PartFailure> {
-        let cut = Cut {
-            checkpoint: self.id,
-            position: captured.position,
-            next_entry: captured.up_to.index + 1,
-        };
-        let copied = moment.copy(cut).map_err(|error| error.to_string());
-        let opened = copied.and_then(|copy| {
-            let bytes = std::fs::File::open(copy.path()).map_err(|error| error.to_string())?;
-            Ok((copy, bytes))
-        });
-        let (_copy, mut bytes) = match opened {
-            Ok(opened) => opened,
-            Err(reason) => {
-                self.lacks_history(&reason);
-                return Ok(None);
-            }
-        };
+    fn write_history(&self, snapshot: &Snapshot) -> Result<StoredFile, PartFailure> {
         let mut file = self.create(HISTORY_SUFFIX)?;
-        let mut piece = vec![0; limits::SNAPSHOT_PIECE_BYTES];
-        loop {
-            match bytes.read(&mut piece).map_err(PartFailure::new)? {
-                0 => return file.finish().map(Some),
-                length => file.append(&piece[..length])?,
-            }
+        for piece in snapshot.pieces() {
+            file.append(&piece.map_err(|error| self.lacks_history(&error))?)?;
         }
+        file.finish()
     }
 
     fn create(&self, suffix: &str) -> Result<MeasuredFile, PartFailure> {

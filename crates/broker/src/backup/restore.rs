@@ -19,7 +19,7 @@ use skep_storage::state::DiskStoreOptions;
 use skep_storage::{
     DiskStore, Journal, JournalOptions, StateStore, StreamHandle, UnfinishedDataDir, WriteBatch,
 };
-use skep_view::{VIEW_FOLDER, database_name};
+use skep_view::{RestoredHistory, VIEW_FOLDER, ViewError, adopt_restored, database_name};
 use tokio::sync::oneshot;
 
 use crate::backup::log_file::LogReader;
@@ -31,7 +31,7 @@ use crate::config::{Environment, OpenState};
 use crate::feed::mark_restored;
 use crate::limits;
 use crate::metadata::{ClusterConfig, Identity, METADATA_PARTITION, MetadataStore};
-use crate::node::{CLUSTER_FOLDER, journal_name, write_partitions};
+use crate::node::{CLUSTER_FOLDER, journal_name, keep_history_by_default, write_partitions};
 use crate::partition::{Store, StoredMeta};
 use crate::replication::{RestoredReplica, SnapshotStore, restored_replica};
 
@@ -72,6 +72,8 @@ pub struct Restored {
     pub replication_factor: u32,
     /// The partitions that the node has, and the position of each.
     pub partitions: BTreeMap<PartitionId, u64>,
+    /// Those of them that have a history.
+    pub histories: BTreeMap<PartitionId, RestoredHistory>,
 }
 
 /// Makes a data folder from a backup.
@@ -98,10 +100,10 @@ pub async fn restore(
     let replication_factor = shape.replication_factor();
     let target = Target { store, settings, env, manifest, shape };
     let filled = target.fill(&folder).await;
-    match filled {
-        Ok(partitions) => {
+    match filled.and_then(|it| Ok((target.adopt_views(folder.path(), &it)?, it))) {
+        Ok((histories, partitions)) => {
             folder.finish(&*env.disk).map_err(BackupError::target)?;
-            Ok(Restored { manifest: target.manifest, replication_factor, partitions })
+            Ok(Restored { manifest: target.manifest, replication_factor, partitions, histories })
         }
         Err(error) => {
             folder.abandon(&*env.disk);
@@ -268,6 +270,7 @@ impl Target<'_> {
             let cluster = folder.join(CLUSTER_FOLDER);
             MetadataStore::open(disk.clone(), cluster, METADATA_PARTITION)?.remember(config)?;
         }
+        keep_history_by_default(&**disk, folder)?;
         write_partitions(&**disk, folder, self.manifest.partition_count)
     }
 
@@ -319,7 +322,38 @@ impl Target<'_> {
         Ok(position)
     }
 
-    /// The database of the view knows the place behind the cut: it goes on there.
+    /// Verifies the databases that were copied, and points each to the entry behind the cut.
+    fn adopt_views(
+        &self,
+        folder: &Path,
+        restored: &BTreeMap<PartitionId, u64>,
+    ) -> Result<BTreeMap<PartitionId, RestoredHistory>, BackupError> {
+        // SQLite cannot read a simulated disk.
+        if self.settings.without_history || skep_env::simulation::is_active() {
+            return Ok(BTreeMap::new());
+        }
+        let adopt = |part: &Part| {
+            let path = folder.join(VIEW_FOLDER).join(database_name(part.partition_id));
+            let cut =
+                skep_feed::Place { next: part.entry_index + 1, position: part.checkpoint_position };
+            match adopt_restored(&path, cut) {
+                Ok(history) => Ok((part.partition_id, history)),
+                Err(error) if error.is_damage() || matches!(error, ViewError::Newer { .. }) => {
+                    let reason =
+                        format!("{error}; `skep restore --without-history` restores the rest");
+                    Err(self.unusable(part, &reason))
+                }
+                Err(error) => Err(BackupError::target(error)),
+            }
+        };
+        let parts = self.manifest.partitions.iter();
+        parts
+            .filter(|it| it.history.is_some() && restored.contains_key(&it.partition_id))
+            .map(adopt)
+            .collect()
+    }
+
+    /// Copies the database of the view.
     fn fill_view(&self, folder: &Path, part: &Part) -> Result<(), BackupError> {
         let history = part.history.as_ref().filter(|_| !self.settings.without_history);
         let Some(file) = history else { return Ok(()) };

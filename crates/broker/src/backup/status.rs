@@ -76,6 +76,7 @@ pub(crate) fn status_of(
         partitions.push(part_status(partition_id, part_of(store, id, partition_id)?, state));
     }
     Ok(BackupStatus {
+        backup_dir: None,
         backup_id: id,
         state,
         failure_reason: reason,
@@ -93,6 +94,7 @@ fn completed(manifest: Manifest) -> BackupStatus {
         part: Some(part),
     });
     BackupStatus {
+        backup_dir: None,
         backup_id: manifest.backup_id,
         state: BackupState::Completed,
         failure_reason: None,
@@ -104,6 +106,7 @@ fn completed(manifest: Manifest) -> BackupStatus {
 
 fn bare(id: BackupId, state: BackupState, reason: &str) -> BackupStatus {
     BackupStatus {
+        backup_dir: None,
         backup_id: id,
         state,
         failure_reason: Some(reason.to_owned()),

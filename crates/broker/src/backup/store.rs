@@ -43,6 +43,9 @@ pub trait BackupStore: Send + Sync {
     /// `NotFound` when there is nothing; or the store cannot be written.
     fn delete(&self, id: BackupId, first: &str) -> io::Result<()>;
 
+    /// Its absolute path, when it is a folder.
+    fn location(&self) -> Option<String>;
+
     /// Writes a small file in one go.
     ///
     /// # Errors
@@ -114,6 +117,10 @@ impl FolderStore {
 }
 
 impl BackupStore for FolderStore {
+    fn location(&self) -> Option<String> {
+        Some(std::path::absolute(&self.folder).ok()?.display().to_string())
+    }
+
     fn list(&self) -> io::Result<Vec<BackupId>> {
         let names = match self.disk.list(&self.folder) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),

@@ -225,6 +225,10 @@ impl ReplicaHost for FakeCluster {
         self.state.lock().connected.contains(&node).then(|| format!("node-{node}:26502"))
     }
 
+    async fn history(&self, _: u64, _: PartitionId, _: u32) -> super::ReplicaHistory {
+        super::ReplicaHistory::Off
+    }
+
     async fn status(&self, partition: PartitionId) -> Result<GroupStatus, HostError> {
         if self.goes_wrong() {
             return Err(HostError("lost".to_owned()));

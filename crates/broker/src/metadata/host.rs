@@ -8,6 +8,7 @@ use skep_protocol::PartitionId;
 
 use crate::cluster::NoAnswer;
 use crate::metadata::config::{ClusterConfig, Member, MemberState};
+use crate::metadata::history::ReplicaHistory;
 
 /// A partition as its leader sees it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -70,6 +71,10 @@ pub trait ReplicaHost: Send + Sync {
         partition: PartitionId,
         change: &Reconfiguration,
     ) -> Result<(), HostError>;
+
+    /// Queries a broker's view of a partition. It is current when it has what was committed at the first query for the
+    /// configuration `as_of`.
+    async fn history(&self, as_of: u64, partition: PartitionId, node: u32) -> ReplicaHistory;
 
     /// Tells partition 1 that there are so many partitions.
     async fn scale_up(&self, partition_count: u32) -> Result<(), HostError>;

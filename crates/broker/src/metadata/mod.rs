@@ -12,6 +12,7 @@ mod exporting;
 #[cfg(test)]
 mod fake;
 mod group;
+mod history;
 mod host;
 mod identity;
 mod known;
@@ -32,6 +33,7 @@ pub use config::{
 pub use coordinator::Coordinator;
 pub use exporting::{ExporterChange, ExporterWish, Exporting};
 pub use group::{MetadataGroup, MetadataSettings, ProposeError};
+pub use history::ReplicaHistory;
 pub use host::{
     GroupStatus, HostError, LocalReplicas, Reconfiguration, ReplicaHost, ReplicaStart, follow,
     replicas_of, start_of,

@@ -10,7 +10,9 @@ use std::collections::BTreeSet;
 use skep_protocol::PartitionId;
 
 use crate::limits::LEARNER_LAG_MAX;
+use crate::metadata::METADATA_PARTITION;
 use crate::metadata::config::ClusterConfig;
+use crate::metadata::history;
 use crate::metadata::host::{GroupStatus, HostError, Reconfiguration, ReplicaHost};
 use crate::metadata::operation::Operation;
 use crate::metadata::transition::{self, Finding};
@@ -190,6 +192,9 @@ async fn leave(
             rest.len()
         ));
     }
+    if let Some(reason) = history_obstacle(config, partition, node, &status, host).await {
+        return not_yet(reason);
+    }
     if status.leader == node {
         let heir = first_choice(config, partition, &status, Some(node));
         let Some(heir) = heir else { return not_yet("nobody could lead instead") };
@@ -198,6 +203,31 @@ async fn leave(
     }
     reconfigure(Reconfiguration::ChangeVoters(rest)).await?;
     not_yet(format!("broker {node} stops to vote in partition {partition}"))
+}
+
+/// Why history would be lost if this voter left now.
+async fn history_obstacle(
+    config: &ClusterConfig,
+    partition: PartitionId,
+    node: u32,
+    status: &GroupStatus,
+    host: &dyn ReplicaHost,
+) -> Option<String> {
+    #[cfg(feature = "mutation")]
+    if skep_engine::mutation::is("replica leaves before history is copied") {
+        return None;
+    }
+    if partition == METADATA_PARTITION {
+        return None;
+    }
+    let leaving = host.history(config.version, partition, node).await;
+    let mut staying = Vec::new();
+    for &other in status.voters.iter().filter(|it| **it != node) {
+        staying.push((other, host.history(config.version, partition, other).await));
+    }
+    // One of two voters has to come back anyway: its removal needs its vote.
+    let is_lost = staying.len() > 1 && node != status.leader && !status.lag.contains_key(&node);
+    history::obstacle(partition, (node, &leaving), is_lost, &staying)
 }
 
 /// Has all that matters.

@@ -14,6 +14,7 @@ use crate::config::{BrokerConfig, DataLocation, Environment};
 use crate::error::BrokerError;
 use crate::limits;
 use crate::metadata::{Identity, METADATA_PARTITION, MetadataStore};
+use crate::node::keep_history_by_default;
 use crate::node::slots::Slots;
 use crate::partition::Store;
 
@@ -71,10 +72,14 @@ impl Data {
         if disk.free_bytes(&folder).is_ok_and(|free| free < limits::SMALL_DISK_BYTES) {
             options.segment_bytes = options.segment_bytes.min(limits::SMALL_SEGMENT_BYTES);
         }
+        let has_partitions = dir.has_partitions(&*disk).map_err(|error| failed(&error))?;
+        if !has_partitions {
+            keep_history_by_default(&*disk, &folder).map_err(|error| failed(&error))?;
+        }
         options.mark = Some(MarkOptions {
             path: dir.journal_mark(),
             name: journal_name(identity, &*clock),
-            is_expected: dir.has_partitions(&*disk).map_err(|error| failed(&error))?,
+            is_expected: has_partitions,
         });
         let started_us = clock.monotonic_us();
         let (journal, report) =

@@ -115,10 +115,7 @@ impl Replicas {
         let (data, clock) = (&parts.data, parts.clock.clone());
         let space = Space::new(data.disk.clone(), data.folder.clone(), data.journal.clone(), clock);
         if let Some(view) = &parts.config.view {
-            // The view may outlive the node.
-            let space = Arc::downgrade(&space);
-            let needed = move || space.upgrade().map_or(0, |space| space.pending_bytes());
-            view.leave(Arc::new(needed));
+            space.share_with(view, &parts.config.readers);
             if let Some(cluster) = &parts.cluster {
                 view.know(Arc::new(OtherViews(cluster.clone())));
             }

@@ -14,6 +14,7 @@ use crate::cluster::limits::{LEADER_WAIT_MAX, RETRY_PAUSE};
 use crate::cluster::{Cluster, NoAnswer, NodeName};
 use crate::error::BrokerError;
 use crate::limits::{COMMITTED_PATIENCE, VIEW_PATIENCE};
+use crate::metadata::ReplicaHistory;
 use crate::node::control::request::{NodeRequest, decode, encode};
 use crate::node::{Inner, RunningNode};
 
@@ -44,7 +45,8 @@ impl RunningNode {
                 let timeout_ms = u64::try_from(timeout.as_millis()).unwrap_or(u64::MAX);
                 Err(BrokerError::Timeout { timeout_ms })
             });
-            if !wants_another(&answer) || Instant::now() >= give_up {
+            let is_overloaded = answer.as_ref().is_ok_and(|it| it.is_overloaded);
+            if !wants_another(&answer) || is_overloaded || Instant::now() >= give_up {
                 return answer;
             }
             tokio::time::sleep(RETRY_PAUSE).await;
@@ -134,6 +136,35 @@ impl Inner {
         }
     }
 
+    /// Whether a broker's view of a partition has reached a position, and what it lacks.
+    pub(super) async fn history_at(
+        &self,
+        node: u32,
+        partition: PartitionId,
+        position: u64,
+    ) -> ReplicaHistory {
+        let asked = Asked { position, question: Some(Question::Inventory(())) };
+        let deadline = Instant::now() + 2 * VIEW_PATIENCE;
+        let answer = match self.cluster.as_ref().filter(|_| Some(node) != self.shape.node_id) {
+            Some(cluster) => search_at(cluster, node, partition, &asked, deadline).await,
+            None => Ok(self.search_here(partition, asked).await),
+        };
+        let Ok(answer) = answer else { return ReplicaHistory::Unreachable };
+        let problem = answer.problem.unwrap_or_default();
+        match (answer.inventory, problem.kind()) {
+            (Some(it), _) if it.is_rebuilding || answer.position < position => {
+                ReplicaHistory::NotReady("its view is catching up".to_owned())
+            }
+            (Some(inventory), _) => ReplicaHistory::Current(inventory),
+            (None, ProblemKind::Off) => ReplicaHistory::Off,
+            // An earlier release waits for the position, and then rejects the query.
+            (None, ProblemKind::Broken) => ReplicaHistory::Legacy,
+            (None, ProblemKind::Unavailable | ProblemKind::TooWide) => {
+                ReplicaHistory::NotReady(problem.reason)
+            }
+        }
+    }
+
     /// Answers a question that another node brings.
     pub(super) async fn search_for_node(
         &self,
@@ -174,7 +205,15 @@ pub(super) struct OtherViews(pub(super) Weak<Cluster>);
 #[async_trait]
 impl Others for OtherViews {
     fn nodes(&self, partition: PartitionId) -> Vec<u32> {
+        #[cfg(feature = "mutation")]
+        if skep_engine::mutation::is("view does not fetch missing history") {
+            return Vec::new();
+        }
         self.0.upgrade().map_or_else(Vec::new, |cluster| others(&cluster, partition))
+    }
+
+    fn is_leader(&self, partition: PartitionId) -> bool {
+        self.0.upgrade().is_some_and(|cluster| cluster.parts.members.leads(partition))
     }
 
     async fn ask(

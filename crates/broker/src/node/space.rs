@@ -4,15 +4,20 @@
 //! at once, and in the state with the next checkpoint, before the log can be purged. So that is set aside, and
 //! a reserve behind it for what frees space. A state store that has deleted much has room in its own file, which
 //! the disk does not know of.
+//!
+//! The view never skips the log, so new work also leaves room for what the view has yet to write, and for its reserve.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use parking_lot::Mutex;
-use skep_env::{Clock, Disk};
+use skep_env::{Clock, Disk, OpenMode};
+use skep_feed::{Readers, RunsOn};
 use skep_protocol::PartitionId;
 use skep_storage::{Journal, StateStore};
+use skep_view::limits as view_limits;
+use skep_view::{SpaceDemand, View};
 
 use crate::limits;
 use crate::partition::{Admits, Pending, Room};
@@ -24,6 +29,7 @@ pub(crate) struct Space {
     journal: Arc<Journal>,
     clock: Arc<dyn Clock>,
     shared: Mutex<Shared>,
+    view: OnceLock<View>,
 }
 
 #[derive(Default)]
@@ -44,6 +50,7 @@ pub(crate) struct Watch {
     /// What was free then, on the disk and in the partition's own store.
     free_bytes: u64,
     store_bytes: u64,
+    view: Option<SpaceDemand>,
 }
 
 impl Space {
@@ -53,11 +60,42 @@ impl Space {
         journal: Arc<Journal>,
         clock: Arc<dyn Clock>,
     ) -> Arc<Self> {
-        Arc::new(Self { disk, folder, journal, clock, shared: Mutex::default() })
+        Arc::new(Self {
+            disk,
+            folder,
+            journal,
+            clock,
+            shared: Mutex::default(),
+            view: OnceLock::new(),
+        })
+    }
+
+    /// The view is on this disk, too.
+    pub(crate) fn share_with(self: &Arc<Self>, view: &View, readers: &Readers) {
+        self.view.get_or_init(|| view.clone());
+        let has_exporters = readers.iter().any(|reader| reader.runs_on() == RunsOn::Leaders);
+        // The view may outlive the node.
+        let (needed, transient) = (Arc::downgrade(self), Arc::downgrade(self));
+        view.share_disk(
+            Arc::new(move || needed.upgrade().map_or(0, |it| it.pending_bytes())),
+            Arc::new(move || transient.upgrade().map_or(0, |it| it.transient_bytes(has_exporters))),
+        );
+    }
+
+    /// Bytes of snapshots in transit, and of log that exporters may hold: all but the current segment.
+    fn transient_bytes(&self, has_exporters: bool) -> u64 {
+        let children = |folder: PathBuf| {
+            let names = self.disk.list(&folder).unwrap_or_default();
+            names.into_iter().map(move |name| folder.join(name))
+        };
+        let snapshots = children(self.folder.clone()).flat_map(|it| children(it.join("snapshots")));
+        let sizes = snapshots.flat_map(|path| self.disk.open(&path, OpenMode::Read)?.len_bytes());
+        let log = self.journal.disk_bytes().saturating_sub(self.journal.segment_bytes());
+        sizes.sum::<u64>() + if has_exporters { log } else { 0 }
     }
 
     /// How much the partitions are about to take, in bytes.
-    pub(crate) fn pending_bytes(&self) -> u64 {
+    fn pending_bytes(&self) -> u64 {
         let shared = self.shared.lock();
         shared.growth.values().sum::<u64>() + shared.log.values().sum::<u64>()
     }
@@ -75,6 +113,7 @@ impl Space {
             looked_us: None,
             free_bytes: 0,
             store_bytes: 0,
+            view: None,
         }
     }
 }
@@ -105,7 +144,15 @@ impl Watch {
         let state_has = self.free_bytes.saturating_add(space.journal.ballast_bytes());
         let log_has = if is_log_free { u64::MAX } else { space.journal.room_bytes() };
         let (state, log) = (state.met_by(state_has), log.met_by(log_has));
-        let (admits, missing) = (state.0.min(log.0), state.1.max(log.1));
+        let view = self.view.map_or((Admits::Everything, 0), |view| {
+            let reserve = view_limits::SPACE_RESERVE_BYTES;
+            let need = Need {
+                bytes: growth + view.backlog_bytes + reserve,
+                reserve: 2 * (reserve - view_limits::SPACE_OUT_BYTES),
+            };
+            need.met_by(self.free_bytes.saturating_add(view.ballast_bytes))
+        });
+        let (admits, missing) = (state.0.min(log.0).min(view.0), state.1.max(log.1).max(view.1));
         if admits == Admits::Everything {
             return Room::default();
         }
@@ -123,6 +170,7 @@ impl Watch {
         // Whoever cannot be asked has no limit: the disk itself still refuses.
         self.free_bytes = self.space.disk.free_bytes(&self.space.folder).unwrap_or(u64::MAX);
         self.store_bytes = self.tables.room_bytes().unwrap_or(0);
+        self.view = self.space.view.get().and_then(View::space_demand);
     }
 
     fn reason(&self, missing: u64) -> String {
@@ -130,8 +178,8 @@ impl Watch {
         let megabytes = missing.div_ceil(SHOWN_STEP_BYTES) * SHOWN_STEP_BYTES / 1_000_000;
         format!(
             "the disk is full: {} needs {megabytes} MB more before new work is taken. Cancelling, completing, \
-             failing, resolving and deleting go on, and give space back; or free some there, or move the data \
-             folder to a larger disk",
+             failing, resolving and deleting go on, and give space back, as does a shorter --history; or free some \
+             there, or move the data folder to a larger disk",
             self.space.folder.display()
         )
     }
@@ -266,6 +314,19 @@ mod tests {
         assert_eq!(room(50 * MB, 0), Admits::Freeing, "partitions share the disk");
         drop(other);
         assert_eq!(room(50 * MB, 0), Admits::Everything);
+    }
+
+    #[test]
+    fn new_work_leaves_the_view_its_reserve() {
+        let folder = tempfile::tempdir().unwrap();
+        let view = View::new(skep_view::Place::Folder(folder.path().to_owned()));
+        for (free, admits) in
+            [(33, Admits::Everything), (20, Admits::Finishing), (5, Admits::Freeing)]
+        {
+            let space = space(free * MB);
+            space.share_with(&view, &Readers::new());
+            assert_eq!(space.watch(1, Arc::new(Stored(90 * MB))).room(of(0)).admits, admits);
+        }
     }
 
     #[test]

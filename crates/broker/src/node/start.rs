@@ -20,7 +20,7 @@ use crate::node::data::Data;
 use crate::node::local::LocalTransport;
 use crate::node::members::Members;
 use crate::node::replica::{Beginning, Replicas, ReplicasParts};
-use crate::node::{Inner, Shape, exporting};
+use crate::node::{Inner, Shape, exporting, history};
 use crate::partition::Control;
 use crate::transport::Transport;
 
@@ -144,6 +144,9 @@ async fn start_member(
     let transport: Arc<dyn Transport> =
         Arc::new(ClusterTransport { members: members.clone(), cluster: Arc::downgrade(&cluster) });
     let document = cluster.config();
+    if let (Some(view), Some(document)) = (&config.view, &document) {
+        history::remove_orphaned_views(view, document, node_id);
+    }
     let mine: Vec<_> = document
         .iter()
         .flat_map(|document| {

@@ -5,8 +5,8 @@
 //! for what finishes or frees some; the checkpoints of that give the space back, and new work goes on.
 
 use skep_protocol::{
-    IncidentIntent, JobBatchIntent, JobIntent, MessageBatchIntent, NO_KEY, Payload,
-    ProcessInstanceIntent, ResourceDeletionIntent, TimerIntent,
+    BatchOperationType, IncidentIntent, JobBatchIntent, JobIntent, MessageBatchIntent, NO_KEY,
+    Payload, ProcessInstanceIntent, ResourceDeletionIntent, TimerIntent,
 };
 
 use crate::error::BrokerError;
@@ -37,7 +37,17 @@ impl Admits {
             | Payload::ResourceDeletion(ResourceDeletionIntent::Delete, _)
             | Payload::ProcessInstanceBatch(..)
             | Payload::MessageBatch(MessageBatchIntent::Expire, _)
+            | Payload::HistoryDeletion(..)
+            // An operation was admitted when it was created.
+            | Payload::BatchOperationExecution(..)
+            | Payload::BatchOperationLifecycle(..)
             | Payload::CommandDistribution(..) => Self::Freeing,
+            Payload::BatchOperationCreation(_, batch) => match batch.batch_operation_type() {
+                BatchOperationType::CancelProcessInstance
+                | BatchOperationType::DeleteProcessInstance => Self::Freeing,
+                BatchOperationType::ResolveIncident | BatchOperationType::UpdateJob => Self::Finishing,
+                _ => Self::Everything,
+            },
             // What a worker found out is small beside what it ends.
             Payload::Job(
                 JobIntent::Complete
@@ -131,5 +141,32 @@ impl<E: Processing, R: Replication> Partition<E, R> {
 
     pub(super) fn is_space_low(&self) -> bool {
         self.room.admits < Admits::Everything
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use skep_protocol::{
+        BatchOperationCreationIntent, BatchOperationExecutionIntent, BatchOperationRecord,
+    };
+
+    use super::*;
+
+    #[test]
+    fn a_full_disk_admits_cancelling_and_deleting_by_filter() {
+        let admits = |kind: BatchOperationType| {
+            let batch =
+                BatchOperationRecord { batch_operation_type: kind as i32, ..Default::default() };
+            let create = Payload::BatchOperationCreation(
+                BatchOperationCreationIntent::Create,
+                batch.clone(),
+            );
+            let execute =
+                Payload::BatchOperationExecution(BatchOperationExecutionIntent::Execute, batch);
+            Admits::Freeing.takes(&create) && Admits::Freeing.takes(&execute)
+        };
+        assert!(admits(BatchOperationType::CancelProcessInstance));
+        assert!(admits(BatchOperationType::DeleteProcessInstance));
+        assert!(!admits(BatchOperationType::ModifyProcessInstance));
     }
 }

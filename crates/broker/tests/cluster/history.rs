@@ -5,11 +5,14 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use serde_json::Value;
+use skep_broker::metadata::{ManageRequest, Wanted};
 use skep_broker::{BrokerConfig, DataLocation, Environment, RunningNode, Topology};
+use skep_feed::RunsOn;
 use skep_protocol::Key;
 use skep_search::{Order, Search};
 use skep_view::{Asked, Place, Question, Searched, VIEW_FOLDER, Values, View, database_name};
 
+use crate::noting::Noting;
 use crate::support::*;
 
 const PARTITION: u32 = 1;
@@ -21,6 +24,7 @@ const PATIENCE: Duration = Duration::from_millis(100);
 struct Broker {
     node: RunningNode,
     view: View,
+    reader: Noting,
 }
 
 /// Three brokers in folders; the gateway is told of the first one.
@@ -52,16 +56,17 @@ impl Cluster {
     async fn start_broker(&self, id: u32, in_memory: bool) -> Broker {
         let data = self.data(id);
         let place = if in_memory { Place::Memory } else { Place::Folder(data.join(VIEW_FOLDER)) };
-        let view = View::new(place);
+        let (view, reader) = (View::new(place), Noting::on(RunsOn::Replicas));
         let config = BrokerConfig {
             data: DataLocation::Folder(data),
             journal_segment_bytes: 1024 * 1024,
             checkpoint_log_bytes: 20_000,
+            readers: vec![std::sync::Arc::new(reader.clone())],
             view: Some(view.clone()),
             ..config(id, &self.peers, 3)
         };
         let node = RunningNode::start(config, Environment::system()).await.unwrap();
-        Broker { node, view }
+        Broker { node, view, reader }
     }
 
     /// Stops a broker, does something to its folder, and starts it.
@@ -72,6 +77,18 @@ impl Cluster {
         change(&self.data(id));
         self.brokers[at] = self.start_broker(id, in_memory).await;
         until(&self.gateway, |it| it.brokers.len() == 3 && it.is_led()).await;
+    }
+
+    /// Changes the cluster, and waits for the end of the change.
+    async fn change(&self, wanted: Wanted) {
+        let is_idle = async || {
+            let cluster = self.gateway.manage(ManageRequest::Cluster).await;
+            cluster.is_ok_and(|it| it["pendingChange"].is_null())
+        };
+        eventually(is_idle).await;
+        let request = ManageRequest::Change { wanted, dry_run: false, force: false };
+        self.gateway.manage(request).await.unwrap();
+        eventually(is_idle).await;
     }
 
     /// Creates instances and completes them.
@@ -88,7 +105,8 @@ impl Cluster {
     async fn found(&self, id: u32) -> BTreeSet<Key> {
         let mut position = 0;
         for broker in &self.brokers {
-            position = position.max(broker.node.inspect(PARTITION).await.unwrap().position);
+            position =
+                position.max(broker.node.inspect(PARTITION).await.map_or(0, |it| it.position));
         }
         let order = vec![Order { field: 0, descending: false }];
         let search = Search { order, limit: 10_000, ..Search::default() };
@@ -114,6 +132,15 @@ impl Cluster {
     }
 }
 
+async fn eventually(is_so: impl AsyncFn() -> bool) {
+    let looking = async {
+        while !is_so().await {
+            tokio::time::sleep(Duration::from_millis(20)).await;
+        }
+    };
+    tokio::time::timeout(TIMEOUT, looking).await.expect("it happens");
+}
+
 fn wipe(data: &Path) {
     std::fs::remove_dir_all(data).unwrap();
 }
@@ -135,7 +162,9 @@ async fn a_replica_that_lost_its_view_gets_the_history_from_another_one() {
     let forgetting = async {
         loop {
             cluster.restart(2, true, wipe).await;
-            if cluster.found(2).await.len() < ended.len() {
+            assert_eq!(cluster.found(2).await, ended);
+            let read = cluster.brokers[2].reader.entries(PARTITION);
+            if read.first().is_none_or(|entry| entry.index > 0) {
                 break;
             }
             ended.extend(cluster.work(30).await);
@@ -149,6 +178,16 @@ async fn a_replica_that_lost_its_view_gets_the_history_from_another_one() {
     assert_eq!(cluster.found(2).await, ended, "it goes on from there");
 
     cluster.restart(2, false, damage).await;
+    assert_eq!(cluster.found(2).await, ended);
+
+    // The only replica moves: its history goes with it, and nothing stays behind.
+    for broker in [1, 2] {
+        cluster.change(Wanted::Leave { broker, partition: PARTITION }).await;
+        let file = cluster.data(broker).join(VIEW_FOLDER).join(database_name(PARTITION));
+        eventually(async || !file.exists()).await;
+    }
+    cluster.change(Wanted::Join { broker: 2, partition: PARTITION, priority: 1 }).await;
+    cluster.change(Wanted::Leave { broker: 0, partition: PARTITION }).await;
     assert_eq!(cluster.found(2).await, ended);
     cluster.gateway.shutdown().await;
     for broker in &cluster.brokers {

@@ -5,8 +5,10 @@ use std::path::Path;
 use std::sync::Arc;
 
 use serde_json::Value;
-use skep_broker::backup::{BackupState, FolderStore, RestoreSettings, restore};
-use skep_broker::{BrokerConfig, DataLocation, Environment, Response, RunningNode};
+use skep_broker::backup::{BackupState, FolderStore, RestoreSettings, restore, verify};
+use skep_broker::{
+    BrokerConfig, DataLocation, Environment, Response, RunningNode, keeps_history_by_default,
+};
 use skep_env::{MemoryDisk, OsDisk};
 use skep_protocol::{
     Command, JobIntent, JobRecord, Key, Payload, ProcessInstanceIntent, ProcessInstanceRecord,
@@ -166,11 +168,20 @@ async fn a_backup_has_the_history_up_to_its_cut() {
     assert_eq!(found(&broker, "process-instances").await.len(), before.len() + 1);
     broker.shutdown().await;
 
+    let store = FolderStore::new(Arc::new(OsDisk), &backups);
+    let scratch = folder.path().join("scratch");
+    let verified = verify(&store, 5, &scratch, &Environment::system()).await.unwrap();
+    assert_eq!(verified.histories[&1].instances, before.len() as u64);
+    assert!(
+        keeps_history_by_default(&OsDisk, &data) && keeps_history_by_default(&OsDisk, &scratch)
+    );
+    std::fs::remove_file(data.join("history-kept")).unwrap();
+    assert!(!keeps_history_by_default(&OsDisk, &data), "as an earlier release left it");
+
     for (without_history, count) in [(false, before.len()), (true, before.len() - 1)] {
         let restored = folder.path().join(format!("restored-{without_history}"));
         let settings =
             RestoreSettings { without_history, ..super::backup::settings(5, restored.clone()) };
-        let store = FolderStore::new(Arc::new(OsDisk), &backups);
         restore(&store, &settings, &Environment::system()).await.unwrap();
         let config = in_folder(&restored, &backups);
         let broker = RunningNode::start(config, Environment::system()).await.unwrap();
@@ -183,4 +194,31 @@ async fn a_backup_has_the_history_up_to_its_cut() {
         assert_eq!(found(&broker, "process-instances").await.len(), count + 1);
         broker.shutdown().await;
     }
+}
+
+#[tokio::test]
+async fn a_backup_of_a_damaged_view_fails() {
+    let folder = tempfile::tempdir().unwrap();
+    let [data, backups] = ["data", "backups"].map(|name| folder.path().join(name));
+    let start = || RunningNode::start(in_folder(&data, &backups), Environment::system());
+    let broker = start().await.unwrap();
+    mixed_work(&broker).await;
+    assert_eq!(found(&broker, "incidents").await.len(), 1);
+    broker.shutdown().await;
+    let path = data.join(VIEW_FOLDER).join(skep_view::database_name(1));
+    let mut bytes = std::fs::read(&path).unwrap();
+    let at = bytes.windows(8).position(|it| it == b"no paper").unwrap();
+    bytes[at] ^= 1;
+    std::fs::write(&path, bytes).unwrap();
+
+    let broker = start().await.unwrap();
+    let backups = broker.backups().unwrap();
+    backups.take(1).await.unwrap();
+    while backups.get(1).await.unwrap().state == BackupState::InProgress {
+        tokio::task::yield_now().await;
+    }
+    let status = backups.get(1).await.unwrap();
+    assert_eq!(status.state, BackupState::Failed);
+    assert!(status.failure_reason.unwrap().contains("checksum"));
+    broker.shutdown().await;
 }

@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 use skep_env::{Clock, SystemClock};
 use skep_terminal::http;
 
+use super::backup_verify::VerifyArgs;
 use crate::duration;
 use crate::failure::Failure;
 use crate::output::Format;
@@ -26,13 +27,15 @@ pub(crate) enum BackupCommand {
     List(ListArgs),
     /// Show a backup, partition by partition
     Show(ShowArgs),
+    /// Prove that a backup restores, by a trial restore
+    Verify(VerifyArgs),
     /// Remove a backup from the store
     Delete(DeleteArgs),
 }
 
 /// Whom to ask.
 #[derive(Debug, Args)]
-struct TargetArgs {
+pub(super) struct TargetArgs {
     /// Management port of any node of the cluster
     #[arg(
         long,
@@ -99,6 +102,7 @@ impl BackupCommand {
             Self::Create(args) => args.run(format),
             Self::List(args) => args.run(format),
             Self::Show(args) => args.run(format),
+            Self::Verify(args) => args.run(format),
             Self::Delete(args) => args.run(format),
         }
     }
@@ -110,7 +114,7 @@ impl TargetArgs {
         http::ask(&addresses, (method, path), body, PATIENCE, advice)
     }
 
-    fn show(&self, id: u64) -> Result<Value, Failure> {
+    pub(super) fn show(&self, id: u64) -> Result<Value, Failure> {
         self.ask("GET", &format!("/actuator/backups/{id}"), None)
     }
 }

@@ -5,6 +5,7 @@ mod announce;
 mod assign;
 #[cfg(target_os = "linux")]
 mod backup;
+mod backup_verify;
 mod bench;
 mod broadcast;
 mod cancel;

@@ -60,8 +60,16 @@ impl StatusArgs {
         print_line(&rows_as_table(&columns, &rows))?;
         if let Some(view) = view.as_ref().and_then(Value::as_array).filter(|view| !view.is_empty())
         {
-            let columns =
-                ["partitionId", "state", "lagRecords", "lagMs", "historySince", "bytes", "reason"];
+            let columns = [
+                "partitionId",
+                "state",
+                "lagRecords",
+                "lagMs",
+                "historySince",
+                "historyComplete",
+                "bytes",
+                "reason",
+            ];
             print_line(&format!("\nview of that node:\n{}", rows_as_table(&columns, view)))?;
         }
         match distributions.as_ref().and_then(Value::as_array) {

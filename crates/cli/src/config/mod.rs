@@ -22,7 +22,7 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use clap::builder::BoolishValueParser;
-use skep_broker::{CLUSTER_ID_DEFAULT, ClusterSettings, Remembered};
+use skep_broker::{CLUSTER_ID_DEFAULT, ClusterSettings, Remembered, keeps_history_by_default};
 use skep_engine::limits::RunawayLimits;
 use skep_env::OsDisk;
 use skep_gateway::management::LogLevel;
@@ -121,7 +121,7 @@ pub(crate) struct ServerOptions {
     #[arg(long, value_name = "DURATION")]
     pub(crate) history: Option<History>,
 
-    /// What becomes of history when the disk is nearly full: delete the oldest before its time, or keep it, and then nothing new can be found [default: delete]
+    /// What becomes of history when the disk is nearly full: delete the oldest before its time, or keep it and reject new work [default: keep; delete in data folders of earlier releases]
     #[arg(long, value_name = "POLICY")]
     pub(crate) history_when_full: Option<WhenFull>,
 
@@ -301,6 +301,8 @@ pub(crate) struct ServerConfig {
     pub(crate) has_view: bool,
     /// How long a process instance is kept there after its end.
     pub(crate) history: skep_view::History,
+    /// Somebody has set it.
+    pub(crate) is_history_set: bool,
     /// Or less long, when the disk is nearly full.
     pub(crate) history_when_full: WhenFull,
     /// Limits on runaway models.
@@ -342,6 +344,8 @@ impl ServerConfig {
             replication_factor: 1,
             brokers: BTreeMap::new(),
         });
+        let keeps = keeps_history_by_default(&OsDisk, &data_dir);
+        let when_full = if keeps { WhenFull::Keep } else { WhenFull::Delete };
         let node_id = layers.get(|it| &it.node_id).unwrap_or(known.node_id);
         // A cluster that has not added this broker yet, or not any more.
         let is_away = !known.brokers.is_empty() && !known.brokers.contains_key(&node_id);
@@ -376,7 +380,8 @@ impl ServerConfig {
             in_memory,
             has_view: layers.get(|it| &it.view).unwrap_or(true),
             history: layers.get(|it| &it.history).unwrap_or_default().0,
-            history_when_full: layers.get(|it| &it.history_when_full).unwrap_or(WhenFull::Delete),
+            is_history_set: layers.get(|it| &it.history).is_some(),
+            history_when_full: layers.get(|it| &it.history_when_full).unwrap_or(when_full),
             chaos_token: chaos::token(
                 layers.get(|it| &it.chaos),
                 layers.get(|it| &it.chaos_token_file),

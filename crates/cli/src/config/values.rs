@@ -92,7 +92,7 @@ impl FromStr for History {
 pub(crate) enum WhenFull {
     /// What has ended goes before its time.
     Delete,
-    /// It stays, and nothing new can be found until there is room.
+    /// It stays, and new work is rejected until there is room.
     Keep,
 }
 

@@ -98,6 +98,9 @@ fn backup_json(backup: &BackupStatus) -> String {
     let created = backup.created_at_ms.map(rfc3339).unwrap_or_default();
     json.string_or_null("createdAt", &created);
     let version = backup.skep_version.as_deref().unwrap_or("");
+    if let Some(folder) = &backup.backup_dir {
+        json.string("backupDir", folder);
+    }
     json.list("details", backup.partitions.iter().map(|part| part_json(part, version)));
     json.end()
 }

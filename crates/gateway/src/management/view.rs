@@ -35,6 +35,10 @@ fn of_partition(report: &Report) -> String {
     json.integer("lagRecords", number(progress.behind_records));
     json.integer("lagMs", i64::try_from(progress.behind.as_millis()).unwrap_or(i64::MAX));
     json.string_or_null("historySince", &progress.since_ms.map(rfc3339).unwrap_or_default());
+    json.boolean(
+        "historyComplete",
+        !progress.is_incomplete && !matches!(report.phase, Phase::Seeding),
+    );
     json.integer("bytes", number(progress.bytes));
     json.end()
 }

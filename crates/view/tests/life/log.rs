@@ -117,7 +117,12 @@ impl Feed for Reading {
                 let content = self.log.0.content.lock();
                 return Some(match &content.state {
                     Some((place, _)) if next < content.begins => News::Gap(*place),
-                    _ => News::Entries(content.entries[next..].to_vec()),
+                    _ => {
+                        // The broker's feed drops an entry that does not continue the position.
+                        let before = content.entries[..next].last().map_or(0, |it| it.position);
+                        assert_eq!(after.position, before);
+                        News::Entries(content.entries[next..].to_vec())
+                    }
                 });
             }
             self.length.changed().await.ok()?;

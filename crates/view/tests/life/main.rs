@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used, reason = "the helpers of a test may fail as it may")]
 
 mod log;
+mod replicas;
 mod schema;
 
 use std::path::Path;
@@ -12,9 +13,7 @@ use std::time::Duration;
 use skep_feed::{Place as LogPlace, Reader};
 use skep_protocol::*;
 use skep_search::{Order, Search};
-use skep_view::{
-    Answer, Asked, Keeping, Phase, Place, ProblemKind, Question, Searched, Values, View,
-};
+use skep_view::{Answer, Asked, Keeping, Place, ProblemKind, Question, Searched, Values, View};
 
 use log::Log;
 
@@ -249,45 +248,63 @@ async fn a_database_of_a_newer_version_is_left_alone() {
     assert!(std::fs::read(&path).unwrap() == before, "nothing is written there");
 }
 
-#[tokio::test(start_paused = true)]
-async fn a_view_makes_room_for_the_engine_and_comes_back() {
-    let log = Log::new();
-    let free = Arc::new(AtomicU64::new(1_000 * MB));
+/// A view, and the free bytes of its disk.
+fn on_disk_with(folder: &Path, forgets_when_full: bool, free: u64) -> (View, Arc<AtomicU64>) {
+    let (place, free) = (Place::Folder(folder.to_owned()), Arc::new(AtomicU64::new(free)));
     let asked = free.clone();
     let keeping = Keeping {
-        history: Duration::from_secs(30 * 24 * 60 * 60).into(),
-        forgets_when_full: true,
+        forgets_when_full,
         free_bytes: Arc::new(move || asked.load(Ordering::Relaxed)),
+        ..Keeping::new(skep_view::History::default(), &place)
     };
-    let folder = tempfile::tempdir().unwrap();
-    let view = View::keeping(Place::Folder(folder.path().to_owned()), keeping);
-    let work = Work::begin(view, &log).await;
-    log.commit(0, [begun(100, 0), begun(200, 0)].concat());
-    let position = log.commit(1, completed(100));
+    (View::keeping(place, keeping), free)
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_full_disk_evicts_only_by_policy_and_never_for_temporary_files_or_held_log() {
+    for (deletes, held_mb, copy_mb, left) in [
+        (false, 0, 0, &[100, 200, 300][..]),
+        (true, 200, 0, &[100, 200, 300]),
+        (true, 0, 200, &[100, 200, 300]),
+        (true, 10, 10, &[200, 300]),
+    ] {
+        let (log, folder) = (Log::new(), tempfile::tempdir().unwrap());
+        let copy = std::fs::File::create(folder.path().join("partition-2.sqlite.fetched"));
+        copy.unwrap().set_len(copy_mb * MB).unwrap();
+        let (view, _) = on_disk_with(folder.path(), deletes, MB);
+        view.share_disk(Arc::new(|| 0), Arc::new(move || held_mb * MB));
+        let work = Work::begin(view, &log).await;
+        log.commit(0, [begun(100, 0), begun(200, 0), completed(100)].concat());
+        let position = log.commit(1, begun(300, 0));
+        tokio::time::sleep(Duration::from_secs(10)).await;
+        assert_eq!(work.keys("process-instances", position).await, left);
+        assert_eq!(log.acknowledged(), LogPlace { next: 2, position });
+        work.end().await;
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_record_from_the_future_does_not_expire_later_history() {
+    let (log, folder) = (Log::new(), tempfile::tempdir().unwrap());
+    log.commit(90 * DAY_MS, begun(100, 0));
+    let position = log.commit(0, [begun(200, 0), completed(200)].concat());
+    for _start in 0..2 {
+        let work = Work::on(Place::Folder(folder.path().to_owned()), &log).await;
+        tokio::time::sleep(Duration::from_secs(10)).await;
+        assert_eq!(work.keys("process-instances", position).await, [100, 200]);
+        work.end().await;
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_database_as_of_a_checkpoint_continues_in_the_middle_of_its_entry() {
+    let (log, folder) = (Log::new(), tempfile::tempdir().unwrap());
+    let checkpoint = Payload::Checkpoint(CheckpointIntent::Created, CheckpointRecord::default());
+    let position = log.commit(0, [begun(100, 0), vec![(0, checkpoint)], begun(200, 0)].concat());
+    let work = Work::on(Place::Memory, &log).await;
+    let snapshot = work.view.snapshot(1, 0, 6, PATIENCE).await.unwrap();
+    let pieces: Vec<_> = snapshot.pieces().map(Result::unwrap).collect();
+    std::fs::write(folder.path().join("partition-1.sqlite"), pieces.concat()).unwrap();
+    let work = Work::on(Place::Folder(folder.path().to_owned()), &log).await;
     assert_eq!(work.keys("process-instances", position).await, [100, 200]);
-
-    // Little is left: what has ended goes before its time.
-    free.store(80 * MB, Ordering::Relaxed);
-    assert_only(&work, &[200]).await;
-
-    // Next to nothing: the log does not wait for the view any more.
-    free.store(20 * MB, Ordering::Relaxed);
-    log.commit(2, begun(300, 0));
-    let end = LogPlace { next: 3, position: position + 5 };
-    while log.acknowledged() != end {
-        tokio::time::sleep(Duration::from_secs(1)).await;
-    }
-    let problem = work.ask("process-instances", 0).await.problem.unwrap();
-    assert!(problem.reason.contains("free some"), "{problem:?}");
-    let [report] = &work.view.reports()[..] else { panic!() };
-    assert!(matches!(report.phase, Phase::Stopped(_)), "{report:?}");
-
-    free.store(1_000 * MB, Ordering::Relaxed);
-    log.purge(2, [begun(200, 0), begun(300, 0)].concat());
-    let position = log.commit(3, begun(400, 0));
-    while !work.view.has(1) {
-        tokio::time::sleep(Duration::from_secs(1)).await;
-    }
-    assert_eq!(work.keys("process-instances", position).await, [200, 300, 400]);
-    work.end().await;
 }

@@ -11,7 +11,7 @@ use skep_view::{Place, database_name};
 use super::*;
 
 /// The newest schema.
-const NEWEST: u32 = 2;
+const NEWEST: u32 = 3;
 
 /// Packed, as text.
 fn packed(schema: u32) -> PathBuf {
@@ -54,6 +54,39 @@ async fn a_database_of_schema_2_is_opened_and_goes_on() {
     is_opened_and_goes_on(2).await;
 }
 
+#[tokio::test(start_paused = true)]
+async fn a_database_of_schema_3_is_opened_and_goes_on() {
+    is_opened_and_goes_on(3).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_earlier_database_gets_checksums_as_soon_as_there_is_room() {
+    let (log, folder) = (Log::new(), tempfile::tempdir().unwrap());
+    commit(&log);
+    let database = unpack(2, folder.path());
+    let (view, free) = on_disk_with(folder.path(), false, 50 * MB);
+    let work = Work::begin(view, &log).await;
+    assert!(!has_checksums(&database));
+    free.store(1_000 * MB, Ordering::Relaxed);
+    let position = log.commit(3, begun(300, 0));
+    tokio::time::sleep(Duration::from_secs(10)).await;
+    assert_eq!(work.keys("process-instances", position).await, [100, 200, 300]);
+    work.end().await;
+    assert!(has_checksums(&database));
+}
+
+/// Its pages have reserved bytes.
+fn has_checksums(database: &Path) -> bool {
+    std::fs::read(database).unwrap()[20] != 0
+}
+
+/// Puts the database of a schema into a folder.
+pub(super) fn unpack(schema: u32, folder: &Path) -> PathBuf {
+    let database = folder.join(database_name(1));
+    shell("base64 -d | gunzip", &packed(schema), &database);
+    database
+}
+
 async fn is_opened_and_goes_on(schema: u32) {
     let log = Log::new();
     let position = commit(&log);
@@ -65,7 +98,7 @@ async fn is_opened_and_goes_on(schema: u32) {
         work.end().await;
         shell("gzip -9n | base64", &database, &packed(schema));
     }
-    shell("base64 -d | gunzip", &packed(schema), &database);
+    unpack(schema, folder.path());
 
     // The log of what it knows is gone.
     log.forget();
@@ -80,4 +113,5 @@ async fn is_opened_and_goes_on(schema: u32) {
     let completed = rows.iter().filter(|row| row.json.contains(r#""state":"COMPLETED""#));
     assert_eq!(completed.count(), 2);
     work.end().await;
+    assert!(has_checksums(&database));
 }

@@ -129,7 +129,8 @@ impl Measured<'_> {
             cost.catching_up = ended.elapsed();
             // Those of the warm-up are in there, too.
             let instances = count(&mut Http::to(ports.rest)?)?;
-            cost.bytes = size(&data.join("view"))? / instances;
+            let ballast = std::fs::metadata(data.join("view/ballast")).map_or(0, |it| it.len());
+            cost.bytes = (size(&data.join("view"))? - ballast as f64) / instances;
         }
         Ok(cost)
     }

@@ -6,11 +6,12 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use bytes::Bytes;
+use parking_lot::Mutex;
 use skep_engine::Response;
 use skep_protocol::{Command, NO_KEY, PartitionId, Payload, ScaleIntent, ScaleRecord};
 
 use super::request::{NodeRequest, decode, encode};
-use crate::metadata::{GroupStatus, HostError, Reconfiguration, ReplicaHost};
+use crate::metadata::{GroupStatus, HostError, Reconfiguration, ReplicaHistory, ReplicaHost};
 use crate::node::{Inner, RunningNode};
 
 /// Longest wait for a leader's answer: a hand-over lets the other side catch up first.
@@ -20,11 +21,29 @@ const ANSWER_TIMEOUT: Duration = Duration::from_secs(15);
 const COMMAND_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// See the module.
-pub(super) struct Nodes(pub(super) Weak<Inner>);
+pub(super) struct Nodes {
+    inner: Weak<Inner>,
+    /// A configuration, and the position that views have to reach for it. Under load they would never reach a moving one.
+    history_target: Mutex<Option<(u64, u64)>>,
+}
 
 impl Nodes {
+    pub(super) fn new(inner: Weak<Inner>) -> Self {
+        Self { inner, history_target: Mutex::default() }
+    }
+
+    async fn history_target(&self, as_of: u64, partition: PartitionId) -> Result<u64, HostError> {
+        let known = *self.history_target.lock();
+        if let Some((_, position)) = known.filter(|(version, _)| *version == as_of) {
+            return Ok(position);
+        }
+        let position = decode(&self.ask(partition, NodeRequest::Committed { partition }).await?)?;
+        *self.history_target.lock() = Some((as_of, position));
+        Ok(position)
+    }
+
     fn inner(&self) -> Result<Arc<Inner>, HostError> {
-        self.0.upgrade().ok_or_else(|| HostError("this node is stopping".to_owned()))
+        self.inner.upgrade().ok_or_else(|| HostError("this node is stopping".to_owned()))
     }
 
     /// Asks the leader of a partition.
@@ -68,7 +87,7 @@ impl Nodes {
 #[async_trait]
 impl ReplicaHost for Nodes {
     fn broker_address(&self, node: u32) -> Option<String> {
-        let inner = self.0.upgrade()?;
+        let inner = self.inner.upgrade()?;
         let cluster = inner.cluster.as_ref()?;
         if inner.shape.node_id == Some(node) {
             return Some(cluster.parts.address.clone());
@@ -90,6 +109,13 @@ impl ReplicaHost for Nodes {
         let change = change.clone();
         self.ask(partition, NodeRequest::Reconfigure { as_of, partition, change }).await?;
         Ok(())
+    }
+
+    async fn history(&self, as_of: u64, partition: PartitionId, node: u32) -> ReplicaHistory {
+        match (self.history_target(as_of, partition).await, self.inner()) {
+            (Ok(position), Ok(inner)) => inner.history_at(node, partition, position).await,
+            (Err(error), _) | (_, Err(error)) => ReplicaHistory::NotReady(error.to_string()),
+        }
     }
 
     async fn scale_up(&self, partition_count: u32) -> Result<(), HostError> {

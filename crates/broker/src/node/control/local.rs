@@ -62,6 +62,8 @@ impl LocalReplicas for Hosted<'_> {
         self.inner.members.remove(partition);
         let replicas = self.inner.replicas.lock();
         let Some(replicas) = replicas.as_ref() else { return Ok(()) };
-        replicas.parts.data.forget(partition).map_err(failed)
+        let forgotten = replicas.parts.data.forget(partition).map_err(failed);
+        let view = self.inner.view.as_ref();
+        forgotten.and(view.map_or(Ok(()), |view| view.remove(|it| it == partition).map_err(failed)))
     }
 }

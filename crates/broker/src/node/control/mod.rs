@@ -195,7 +195,7 @@ impl Inner {
             random: replicas.parts.random.clone(),
         };
         let (group, body) = MetadataGroup::start(settings).map_err(failed)?;
-        let host = Arc::new(Nodes(Arc::downgrade(self)));
+        let host = Arc::new(Nodes::new(Arc::downgrade(self)));
         let coordinator = Coordinator::new(group.clone(), host, self.clock.clock());
         let tasks = vec![
             task::spawn(coordinator.clone().run()).abort_handle(),

@@ -25,6 +25,7 @@ fn backup() -> BackupStatus {
     let part_status =
         |partition_id, state, part| PartStatus { partition_id, state, failure_reason: None, part };
     BackupStatus {
+        backup_dir: None,
         backup_id: 7,
         state: BackupState::InProgress,
         failure_reason: None,

@@ -1,0 +1,35 @@
+//! Proves that a backup restores, by restoring all of its partitions into a scratch folder.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use crate::backup::{BackupError, BackupId, BackupStore, RestoreSettings, Restored, restore};
+use crate::config::Environment;
+use crate::limits;
+
+/// Restores a backup into an empty folder, which the caller removes.
+///
+/// # Errors
+/// Those of [`restore`].
+pub async fn verify(
+    store: &dyn BackupStore,
+    backup_id: BackupId,
+    scratch: &Path,
+    env: &Environment,
+) -> Result<Restored, BackupError> {
+    let settings = RestoreSettings {
+        backup_id,
+        data_dir: scratch.to_owned(),
+        node_id: 0,
+        // A cluster of one broker can hold every backup. It is never started.
+        brokers: BTreeMap::from([(0, "127.0.0.1:26502".to_owned())]),
+        replication_factor: Some(1),
+        partitions: None,
+        cluster_id: None,
+        rename_cluster: false,
+        journal_segment_bytes: limits::SMALL_SEGMENT_BYTES.into(),
+        state: None,
+        without_history: false,
+    };
+    restore(store, &settings, env).await
+}

@@ -1,0 +1,117 @@
+//! `skep backup verify`: a trial restore, without a running cluster.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use clap::Args;
+use serde_json::{Value, json};
+use skep_broker::Environment;
+use skep_broker::backup::{BackupError, FolderStore, Restored, verify};
+use skep_env::OsDisk;
+
+use super::backup::TargetArgs;
+use crate::failure::Failure;
+use crate::output::Format;
+use crate::server;
+
+#[derive(Debug, Args)]
+#[command(after_help = AFTER_HELP)]
+pub(crate) struct VerifyArgs {
+    /// Its number
+    #[arg(value_name = "ID")]
+    id: u64,
+
+    /// Folder of the backups [default: the --backup-dir of the node at --management]
+    #[arg(long, env = "SKEP_BACKUP_DIR", value_name = "FOLDER")]
+    backup_dir: Option<PathBuf>,
+
+    #[command(flatten)]
+    target: TargetArgs,
+
+    /// Where the trial restore is written; needs room for the backup [default: the system's temporary folder]
+    #[arg(long, value_name = "FOLDER")]
+    scratch_dir: Option<PathBuf>,
+
+    /// Accept partitions without history, as brokers with --view off write them
+    #[arg(long)]
+    allow_missing_history: bool,
+}
+
+const AFTER_HELP: &str = "\
+Restores every partition into a scratch folder on this machine and removes it again: compares all
+checksums, replays the log up to the cut, and reads every page of the history.
+
+Examples:
+  skep backup verify 42
+  skep backup verify 42 --backup-dir /share --scratch-dir /var/tmp";
+
+impl VerifyArgs {
+    pub(super) fn run(self, format: Format) -> Result<(), Failure> {
+        let store = FolderStore::new(Arc::new(OsDisk), self.folder()?);
+        let parent = self.scratch_dir.clone().unwrap_or_else(std::env::temp_dir);
+        let scratch = tempfile::Builder::new().prefix("skep-verify-").tempdir_in(parent);
+        let scratch =
+            scratch.map_err(|error| failed(BackupError::Target { reason: error.to_string() }))?;
+        let (id, machine) = (self.id, Environment::system());
+        let verifying = verify(&store, id, scratch.path(), &machine);
+        let restored = server::runtime()?.block_on(verifying).map_err(failed)?;
+        let Restored { partitions, histories, .. } = &restored;
+        let missing: Vec<_> = partitions.keys().filter(|it| !histories.contains_key(it)).collect();
+        if !missing.is_empty() && !self.allow_missing_history {
+            return Err(Failure::guided(
+                3,
+                format!("backup {id} restores, but has no history of partition(s) {missing:?}"),
+                "Take another backup. If the brokers run with --view off, add --allow-missing-history.",
+            ));
+        }
+        let instances: u64 = histories.values().map(|it| it.instances).sum();
+        let mut sentence = format!(
+            "Backup {id} restores: {} partition(s), {instances} process instance(s) in its history.",
+            partitions.len()
+        );
+        for (partition, _) in histories.iter().filter(|(_, it)| !it.is_complete) {
+            sentence += &format!(
+                " Partition {partition} had lost a part of its history before the backup."
+            );
+        }
+        format.done(&sentence, &outcome(&restored))
+    }
+
+    fn folder(&self) -> Result<PathBuf, Failure> {
+        if let Some(folder) = &self.backup_dir {
+            return Ok(folder.clone());
+        }
+        let told = self.target.show(self.id)?["backupDir"].as_str().map(PathBuf::from);
+        told.filter(|folder| folder.join(self.id.to_string()).is_dir()).ok_or_else(|| {
+            Failure::guided(
+                2,
+                format!("the folder of backup {} was not found on this machine", self.id),
+                "Run the command where the backups are mounted, with --backup-dir FOLDER.",
+            )
+        })
+    }
+}
+
+fn outcome(restored: &Restored) -> Value {
+    let partitions = restored.partitions.iter().map(|(id, position)| {
+        let history = restored.histories.get(id);
+        json!({
+            "partitionId": id,
+            "position": position,
+            "processInstances": history.map(|it| it.instances),
+            "historyComplete": history.is_some_and(|it| it.is_complete),
+        })
+    });
+    json!({ "backupId": restored.manifest.backup_id, "partitions": partitions.collect::<Value>() })
+}
+
+fn failed(error: BackupError) -> Failure {
+    let (code, advice) = match &error {
+        BackupError::NotFound { .. } => (4, "Check the number and --backup-dir."),
+        BackupError::Unusable { .. } => (3, "Take another backup."),
+        _ => {
+            (1, "The backup was not verified. Check --backup-dir, and that --scratch-dir has room.")
+        }
+    };
+    Failure::guided(code, error.to_string(), advice)
+}

@@ -1,0 +1,74 @@
+//! Blocking work off the async threads, and the bound on concurrent searches.
+
+use std::sync::Arc;
+
+use skep_env::simulation;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+
+use crate::error::ViewError;
+use crate::limits::{SEARCH_QUEUE_TIMEOUT, SEARCHES_QUEUED_MAX, SEARCHES_RUNNING_MAX};
+
+/// Runs work on a blocking thread. A simulation has only one thread.
+pub(crate) async fn run<T: Send + 'static>(
+    work: impl FnOnce() -> Result<T, ViewError> + Send + 'static,
+) -> Result<T, ViewError> {
+    if simulation::is_active() {
+        return work();
+    }
+    tokio::task::spawn_blocking(work).await.unwrap_or(Err(ViewError::Closed))
+}
+
+/// The same without waiting for it.
+pub(crate) fn spawn(work: impl FnOnce() + Send + 'static) {
+    if simulation::is_active() {
+        work();
+    } else {
+        tokio::task::spawn_blocking(work);
+    }
+}
+
+/// Admission control for the searches of a node, first come first served.
+pub(crate) struct SearchSlots {
+    running: Arc<Semaphore>,
+    queued: Semaphore,
+}
+
+impl SearchSlots {
+    pub(crate) fn new() -> Self {
+        let running = Arc::new(Semaphore::new(SEARCHES_RUNNING_MAX));
+        Self { running, queued: Semaphore::new(SEARCHES_QUEUED_MAX) }
+    }
+
+    /// Waits for a slot. The search keeps it until it ends, also when its caller has left.
+    pub(crate) async fn acquire(&self) -> Result<OwnedSemaphorePermit, ViewError> {
+        let _queued = self.queued.try_acquire().map_err(|_| ViewError::Overloaded)?;
+        let slot = tokio::time::timeout(SEARCH_QUEUE_TIMEOUT, self.running.clone().acquire_owned());
+        slot.await.ok().and_then(Result::ok).ok_or(ViewError::Overloaded)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn searches_queue_for_a_slot_and_are_rejected_beyond_the_queue() {
+        let slots = Arc::new(SearchSlots::new());
+        let mut running = Vec::new();
+        for _ in 0..SEARCHES_RUNNING_MAX {
+            running.push(slots.acquire().await.unwrap());
+        }
+        let mut queued = tokio::task::JoinSet::new();
+        for _ in 0..SEARCHES_QUEUED_MAX {
+            let slots = slots.clone();
+            queued.spawn(async move { slots.acquire().await });
+        }
+        while slots.queued.available_permits() > 0 {
+            tokio::task::yield_now().await;
+        }
+        assert!(matches!(slots.acquire().await, Err(ViewError::Overloaded)));
+        running.pop();
+        let admitted = queued.join_all().await.into_iter().flatten().count();
+        assert_eq!(admitted, 1, "the others time out");
+    }
+}

@@ -1,0 +1,141 @@
+//! Page checksums. SQLite has none, and returns a flipped bit as data.
+//!
+//! Every page ends with reserved bytes that hold a CRC-32C of its content and its offset. A VFS shim writes and verifies
+//! them. Other SQLite tools ignore reserved bytes, so they can read the file. Pages in the WAL are verified with the
+//! checksum of their frame, which SQLite itself uses only for recovery.
+
+mod vfs;
+
+pub(crate) use vfs::{open, read_page, request_checksums};
+
+/// Reserved bytes of a page. Two bits are set, so that one flipped bit in the header cannot turn verification off.
+const RESERVED_BYTES: u8 = 12;
+
+/// Offset of the number of reserved bytes in the database header.
+const RESERVED_AT: usize = 20;
+
+/// Size of the header of a WAL file.
+pub(crate) const WAL_HEADER_BYTES: usize = 32;
+
+/// Size of the header of a WAL frame.
+pub(crate) const FRAME_HEADER_BYTES: usize = 24;
+
+/// Whether the database with this header has checksums. Those created with schema 1 or 2 have none.
+pub(crate) fn is_enabled(header: &[u8]) -> bool {
+    header.get(RESERVED_AT).is_some_and(|reserved| *reserved != 0)
+}
+
+/// Writes the checksum into the page at this offset of a database file.
+pub(crate) fn seal(page: &mut [u8], offset: u64) {
+    if let Some((content, stored)) = page.split_last_chunk_mut() {
+        *stored = page_sum(content, offset);
+    }
+}
+
+fn is_sealed(page: &[u8], offset: u64) -> bool {
+    page.split_last_chunk().is_some_and(|(content, stored)| *stored == page_sum(content, offset))
+}
+
+fn page_sum(content: &[u8], offset: u64) -> [u8; 4] {
+    crc32c::crc32c_append(crc32c::crc32c(&offset.to_le_bytes()), content).to_le_bytes()
+}
+
+/// Verifies the page at this offset of a WAL file, which `read` reads. A frame's checksum continues that of the frame
+/// before it, or of the file header.
+pub(crate) fn is_frame_intact<E>(
+    page: &[u8],
+    offset: u64,
+    read: impl Fn(u64, &mut [u8]) -> Result<(), E>,
+) -> Result<bool, E> {
+    let frame = offset.saturating_sub(FRAME_HEADER_BYTES as u64);
+    let (mut header, mut seed) = ([0; FRAME_HEADER_BYTES], [0; 8]);
+    read(frame, &mut header)?;
+    let page_before = if frame == WAL_HEADER_BYTES as u64 { 0 } else { page.len() };
+    read(frame.saturating_sub((page_before + seed.len()) as u64), &mut seed)?;
+    let matches = |word: fn([u8; 4]) -> u32| {
+        let [a, b, c, d, e, f, g, h] = seed;
+        let (mut first, mut second) =
+            (u32::from_be_bytes([a, b, c, d]), u32::from_be_bytes([e, f, g, h]));
+        for bytes in [&header[..8], page] {
+            for &[a, b, c, d, e, f, g, h] in bytes.as_chunks().0 {
+                first = first.wrapping_add(word([a, b, c, d])).wrapping_add(second);
+                second = second.wrapping_add(word([e, f, g, h])).wrapping_add(first);
+            }
+        }
+        header[16..20] == first.to_be_bytes() && header[20..] == second.to_be_bytes()
+    };
+    // The byte order is that of the machine which created the file.
+    Ok(matches(u32::from_le_bytes) || matches(u32::from_be_bytes))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::path::Path;
+
+    use crate::database::Database;
+    use crate::error::ViewError;
+    use crate::files::with_suffix;
+
+    /// The marker lands on an overflow page, which SQLite would read past its page cache.
+    const INSERT: &str = "INSERT INTO variable_row (key, value)
+        VALUES (1, printf('%.*c', 20000, 'a') || 'EUR 1' || '000' || printf('%.*c', 20000, 'z'))";
+
+    fn value(database: &Database) -> Result<String, ViewError> {
+        database.read(|it| Ok(it.query_row("SELECT value FROM variable_row", [], |it| it.get(0))?))
+    }
+
+    fn flip(path: &Path) {
+        let mut bytes = std::fs::read(path).unwrap();
+        let at = bytes.windows(8).rposition(|it| it == b"EUR 1000").unwrap();
+        bytes[at + 4] ^= 8;
+        std::fs::write(path, bytes).unwrap();
+    }
+
+    #[test]
+    fn a_flipped_bit_is_detected_in_the_database_and_in_the_wal() {
+        for suffix in ["", "-wal"] {
+            let folder = tempfile::tempdir().unwrap();
+            let path = folder.path().join("db");
+            let database = Database::open(&path).unwrap();
+            database.change(|it| it.execute_batch(INSERT)).unwrap();
+            // An older snapshot keeps the pages in the WAL.
+            let _pin = (suffix == "-wal").then(|| database.snapshot().unwrap());
+            database.change(|it| it.execute_batch("DELETE FROM variable_row")).unwrap();
+            database.change(|it| it.execute_batch(&INSERT.replace("'a'", "'b'"))).unwrap();
+            assert_eq!(database.settle().unwrap(), suffix.is_empty());
+            flip(&with_suffix(&path, suffix));
+            assert!(value(&database).unwrap_err().is_damage(), "{suffix}");
+            assert!(database.snapshot().unwrap().verify().unwrap_err().is_damage(), "{suffix}");
+        }
+    }
+
+    #[test]
+    fn a_flipped_bit_in_the_header_is_detected() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("db");
+        drop(Database::open(&path).unwrap());
+        let bytes = std::fs::read(&path).unwrap();
+        for bit in 16 * 8..32 * 8 {
+            let mut flipped = bytes.clone();
+            flipped[bit / 8] ^= 1 << (bit % 8);
+            std::fs::write(&path, flipped).unwrap();
+            assert!(Database::open(&path).is_err_and(|it| it.is_damage()), "bit {bit}");
+        }
+    }
+
+    #[test]
+    fn a_transaction_that_spills_its_cache_raises_no_false_alarm() {
+        let folder = tempfile::tempdir().unwrap();
+        let database = Database::open(&folder.path().join("db")).unwrap();
+        let spill = "PRAGMA cache_size = 5;
+            WITH RECURSIVE n (n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM n WHERE n < 300)
+            INSERT OR REPLACE INTO variable_row (key, value) SELECT n * 7919 % 301, hex(randomblob(900)) FROM n;
+            UPDATE variable_row SET value = lower(value); UPDATE variable_row SET value = upper(value);";
+        for end in ["", "SELECT no_such_column", ""] {
+            let done = database.change(|it| it.execute_batch(&format!("{spill}{end}")));
+            assert_eq!(done.map_err(|it| it.is_damage()).err(), (!end.is_empty()).then_some(false));
+            assert_eq!(value(&database).unwrap().len(), 1800);
+        }
+        database.snapshot().unwrap().verify().unwrap();
+    }
+}

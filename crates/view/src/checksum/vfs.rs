@@ -1,0 +1,299 @@
+//! The SQLite VFS shim that writes and verifies page checksums. The only unsafe code of this crate.
+#![allow(unsafe_code, reason = "rusqlite has no safe interface for a VFS or for file controls")]
+
+use std::ffi::{CStr, c_char, c_int, c_void};
+use std::path::Path;
+use std::sync::OnceLock;
+use std::sync::atomic::{AtomicPtr, Ordering};
+use std::{ptr, slice};
+
+use rusqlite::ffi::{self, SQLITE_OK, sqlite3_file, sqlite3_io_methods, sqlite3_vfs};
+use rusqlite::{Connection, OpenFlags};
+
+use super::{FRAME_HEADER_BYTES, RESERVED_BYTES, is_enabled, is_frame_intact, is_sealed, seal};
+
+const NAME: &CStr = c"skep-checksums";
+
+/// SQLite's default VFS, which does the IO.
+static BASE: AtomicPtr<sqlite3_vfs> = AtomicPtr::new(ptr::null_mut());
+
+/// Opens a database file through the shim. A new one needs [`request_checksums`] before its first write.
+pub(crate) fn open(path: &Path, flags: OpenFlags) -> rusqlite::Result<Connection> {
+    static REGISTERED: OnceLock<c_int> = OnceLock::new();
+    result(*REGISTERED.get_or_init(register))?;
+    Connection::open_with_flags_and_vfs(path, flags, NAME)
+}
+
+/// Enables checksums for a database that is still empty, or for the output of the next `VACUUM INTO`.
+pub(crate) fn request_checksums(connection: &Connection) -> rusqlite::Result<()> {
+    let mut bytes = c_int::from(RESERVED_BYTES);
+    // SAFETY: this file control takes a pointer to an int.
+    unsafe { control(connection, ffi::SQLITE_FCNTL_RESERVE_BYTES, (&raw mut bytes).cast()) }
+}
+
+/// Reads and verifies a page of the database file, ignoring the WAL. It uses SQLite's descriptor, because closing another
+/// one would drop all POSIX locks of this process on the file.
+pub(crate) fn read_page(
+    connection: &Connection,
+    offset: u64,
+    page: &mut [u8],
+) -> rusqlite::Result<()> {
+    let mut file: *mut sqlite3_file = ptr::null_mut();
+    // SAFETY: this file control stores a pointer to the connection's file, which no other thread uses meanwhile.
+    unsafe {
+        control(connection, ffi::SQLITE_FCNTL_FILE_POINTER, (&raw mut file).cast())?;
+        result(read_from(file, offset, page))
+    }
+}
+
+unsafe fn control(connection: &Connection, op: c_int, data: *mut c_void) -> rusqlite::Result<()> {
+    // SAFETY: the handle lives as long as the connection; the caller vouches for `data`.
+    result(unsafe { ffi::sqlite3_file_control(connection.handle(), c"main".as_ptr(), op, data) })
+}
+
+unsafe fn read_from(file: *mut sqlite3_file, offset: u64, buffer: &mut [u8]) -> c_int {
+    // SAFETY: the caller passes null or a valid file, and the length is that of the buffer.
+    unsafe {
+        let read = file.as_ref().and_then(|file| file.pMethods.as_ref()?.xRead);
+        let Some((read, length)) = read.zip(c_int::try_from(buffer.len()).ok()) else {
+            return ffi::SQLITE_MISUSE;
+        };
+        read(file, buffer.as_mut_ptr().cast(), length, offset.cast_signed())
+    }
+}
+
+fn result(code: c_int) -> rusqlite::Result<()> {
+    match code {
+        SQLITE_OK => Ok(()),
+        code => Err(rusqlite::Error::SqliteFailure(ffi::Error::new(code), None)),
+    }
+}
+
+fn register() -> c_int {
+    // SAFETY: the default VFS is never freed, nor is its copy. The copy keeps `pAppData` for the inherited methods.
+    unsafe {
+        let base = ffi::sqlite3_vfs_find(ptr::null());
+        if base.is_null() {
+            return ffi::SQLITE_ERROR;
+        }
+        BASE.store(base, Ordering::Release);
+        let shim = sqlite3_vfs {
+            szOsFile: (*base).szOsFile + size_of::<File>() as c_int,
+            pNext: ptr::null_mut(),
+            zName: NAME.as_ptr(),
+            xOpen: Some(open_file),
+            ..*base
+        };
+        ffi::sqlite3_vfs_register(Box::into_raw(Box::new(shim)), 0)
+    }
+}
+
+/// A database file or a WAL. The file of the default VFS follows it in the same allocation.
+#[repr(C, align(8))]
+struct File {
+    base: sqlite3_file,
+    is_wal: bool,
+    is_writable: bool,
+    /// Database: its header announces checksums.
+    has_checksums: bool,
+    /// Database: SQLite has opened its WAL.
+    has_wal: bool,
+    /// WAL: the offset behind the frame header that was written last.
+    header_end: u64,
+    /// WAL: the open transaction has overwritten a page at this offset. From there on SQLite computes frame checksums only
+    /// at the commit.
+    stale_from: u64,
+}
+
+fn inner(file: *mut sqlite3_file) -> *mut sqlite3_file {
+    file.cast::<File>().wrapping_add(1).cast()
+}
+
+/// SQLite reads and writes nothing else of such a size.
+fn is_page(bytes: &[u8]) -> bool {
+    bytes.len() >= 512 && bytes.len().is_power_of_two()
+}
+
+unsafe extern "C" fn open_file(
+    _: *mut sqlite3_vfs,
+    name: *const c_char,
+    file: *mut sqlite3_file,
+    flags: c_int,
+    out_flags: *mut c_int,
+) -> c_int {
+    let base = BASE.load(Ordering::Acquire);
+    // SAFETY: `base` was set before the registration; `file` has `szOsFile` bytes, aligned to 8, for both files.
+    unsafe {
+        (*file).pMethods = ptr::null();
+        let Some(open) = (*base).xOpen else { return ffi::SQLITE_CANTOPEN };
+        if flags & (ffi::SQLITE_OPEN_MAIN_DB | ffi::SQLITE_OPEN_WAL) == 0 {
+            return open(base, name, file, flags, out_flags);
+        }
+        (*inner(file)).pMethods = ptr::null();
+        let code = open(base, name, inner(file), flags, out_flags);
+        if !(*inner(file)).pMethods.is_null() {
+            // A new file has checksums from its first write, which need not be the header.
+            let mut size = -1;
+            if let (SQLITE_OK, Some(measure)) = (code, (*(*inner(file)).pMethods).xFileSize) {
+                measure(inner(file), &raw mut size);
+            }
+            file.cast::<File>().write(File {
+                base: sqlite3_file { pMethods: &raw const METHODS },
+                is_wal: flags & ffi::SQLITE_OPEN_WAL != 0,
+                has_checksums: size == 0,
+                has_wal: false,
+                is_writable: flags & ffi::SQLITE_OPEN_READWRITE != 0,
+                header_end: 0,
+                stale_from: u64::MAX,
+            });
+        }
+        code
+    }
+}
+
+/// Calls a method of the file that a [`File`] wraps.
+macro_rules! call {
+    ($file:ident.$method:ident($($argument:expr),*)) => {
+        (*(*inner($file)).pMethods).$method.map(|method| method(inner($file), $($argument),*))
+    };
+}
+
+/// A method that the shim leaves unchanged.
+macro_rules! forward {
+    ($method:ident($($argument:ident: $type:ty),*)) => {{
+        unsafe extern "C" fn method(file: *mut sqlite3_file, $($argument: $type),*) -> c_int {
+            // SAFETY: SQLite passes a file from `open_file`, and arguments that are valid for this method.
+            unsafe { call!(file.$method($($argument),*)) }.unwrap_or(ffi::SQLITE_IOERR)
+        }
+        Some(method)
+    }};
+}
+
+/// Version 2 has no memory-mapped reads, which would bypass verification.
+static METHODS: sqlite3_io_methods = sqlite3_io_methods {
+    iVersion: 2,
+    xClose: forward!(xClose()),
+    xRead: Some(read),
+    xWrite: Some(write),
+    xTruncate: forward!(xTruncate(size: i64)),
+    xSync: forward!(xSync(flags: c_int)),
+    xFileSize: forward!(xFileSize(size: *mut i64)),
+    xLock: forward!(xLock(level: c_int)),
+    xUnlock: forward!(xUnlock(level: c_int)),
+    xCheckReservedLock: forward!(xCheckReservedLock(out: *mut c_int)),
+    xFileControl: forward!(xFileControl(op: c_int, data: *mut c_void)),
+    xSectorSize: forward!(xSectorSize()),
+    xDeviceCharacteristics: Some(characteristics),
+    xShmMap: Some(shm_map),
+    xShmLock: forward!(xShmLock(offset: c_int, count: c_int, flags: c_int)),
+    xShmBarrier: Some(shm_barrier),
+    xShmUnmap: forward!(xShmUnmap(delete: c_int)),
+    xFetch: None,
+    xUnfetch: None,
+};
+
+unsafe extern "C" fn read(
+    file: *mut sqlite3_file,
+    buffer: *mut c_void,
+    length: c_int,
+    offset: i64,
+) -> c_int {
+    // SAFETY: SQLite passes a file from `open_file`, and a buffer of this length.
+    let code = unsafe { call!(file.xRead(buffer, length, offset)) }.unwrap_or(ffi::SQLITE_IOERR);
+    if code != SQLITE_OK && code != ffi::SQLITE_IOERR_SHORT_READ {
+        return code;
+    }
+    // SAFETY: one thread uses a file at a time. The read has filled the buffer, a short one with zeros.
+    let (state, bytes) = unsafe {
+        (&mut *file.cast::<File>(), slice::from_raw_parts(buffer.cast::<u8>(), length as usize))
+    };
+    let offset = offset.cast_unsigned();
+    if !is_page(bytes) {
+        if !state.is_wal && offset == 0 {
+            state.has_checksums |= is_enabled(bytes);
+        }
+        return code;
+    }
+    let is_intact = if !state.is_wal {
+        state.has_checksums |= offset == 0 && is_enabled(bytes);
+        // SQLite reads page 1 to learn of the WAL, and then again. The first read may meet a torn write that the WAL repairs.
+        let is_probe = offset == 0 && !state.has_wal && (bytes[19] == 2 || code != SQLITE_OK);
+        // A transaction that extends the file may read a page that was never written.
+        let is_new = state.is_writable && code != SQLITE_OK;
+        Ok(!state.has_checksums || is_new || is_probe || is_sealed(bytes, offset))
+    } else if offset >= state.stale_from {
+        Ok(true)
+    } else {
+        // SAFETY: the inner file is open.
+        is_frame_intact(bytes, offset, |at, to| match unsafe { read_from(inner(file), at, to) } {
+            SQLITE_OK | ffi::SQLITE_IOERR_SHORT_READ => Ok(()),
+            code => Err(code),
+        })
+    };
+    match is_intact {
+        Ok(true) => code,
+        Ok(false) => ffi::SQLITE_IOERR_DATA,
+        Err(code) => code,
+    }
+}
+
+unsafe extern "C" fn write(
+    file: *mut sqlite3_file,
+    buffer: *const c_void,
+    length: c_int,
+    offset: i64,
+) -> c_int {
+    // SAFETY: SQLite passes a file from `open_file`, used by one thread at a time, and this many bytes.
+    let (state, mut bytes) = unsafe {
+        (&mut *file.cast::<File>(), slice::from_raw_parts(buffer.cast::<u8>(), length as usize))
+    };
+    let at = offset.cast_unsigned();
+    let mut sealed;
+    if !state.is_wal {
+        if at == 0 && state.has_checksums != is_enabled(bytes) {
+            // Without reserved bytes a checksum would overwrite data.
+            return ffi::SQLITE_IOERR_WRITE;
+        }
+        if state.has_checksums && is_page(bytes) {
+            sealed = bytes.to_vec();
+            seal(&mut sealed, at);
+            bytes = &sealed;
+        }
+    } else if bytes.len() == FRAME_HEADER_BYTES {
+        state.header_end = at + FRAME_HEADER_BYTES as u64;
+        if state.header_end <= state.stale_from {
+            state.stale_from = u64::MAX;
+        }
+    } else if is_page(bytes) && std::mem::take(&mut state.header_end) != at {
+        state.stale_from = state.stale_from.min(at);
+    }
+    // SAFETY: `bytes` still has this length.
+    unsafe { call!(file.xWrite(bytes.as_ptr().cast(), length, offset)) }
+        .unwrap_or(ffi::SQLITE_IOERR)
+}
+
+/// Only whole pages can be verified, so SQLite must not read parts of one.
+unsafe extern "C" fn characteristics(file: *mut sqlite3_file) -> c_int {
+    // SAFETY: SQLite passes a file from `open_file`.
+    let all = unsafe { call!(file.xDeviceCharacteristics()) };
+    all.unwrap_or(0) & !ffi::SQLITE_IOCAP_SUBPAGE_READ
+}
+
+unsafe extern "C" fn shm_map(
+    file: *mut sqlite3_file,
+    region: c_int,
+    size: c_int,
+    extend: c_int,
+    out: *mut *mut c_void,
+) -> c_int {
+    // SAFETY: SQLite passes a file from `open_file`, and arguments that are valid for this method.
+    unsafe {
+        (*file.cast::<File>()).has_wal = true;
+        call!(file.xShmMap(region, size, extend, out)).unwrap_or(ffi::SQLITE_IOERR)
+    }
+}
+
+unsafe extern "C" fn shm_barrier(file: *mut sqlite3_file) {
+    // SAFETY: SQLite passes a file from `open_file`.
+    let _ = unsafe { call!(file.xShmBarrier()) };
+}

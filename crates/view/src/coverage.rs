@@ -1,0 +1,105 @@
+//! Coverage: which part of a partition's history a database lacks. Replicas compare it to decide who copies from whom, and
+//! when one may leave.
+
+use prost::Message;
+use rusqlite::Connection;
+
+/// The history that a view lacks. The default lacks nothing.
+#[derive(Clone, PartialEq, Eq, Message)]
+pub struct Coverage {
+    /// Ranges of the log that it never saw: ascending, and not adjacent.
+    #[prost(message, repeated, tag = "1")]
+    pub gaps: Vec<Gap>,
+    /// Instances that ended up to this time were deleted to free space; epoch milliseconds.
+    #[prost(int64, optional, tag = "2")]
+    pub evicted_ms: Option<i64>,
+}
+
+/// A range of positions.
+#[derive(Clone, Copy, PartialEq, Eq, Message)]
+pub struct Gap {
+    /// The position before the range.
+    #[prost(uint64, tag = "1")]
+    pub after: u64,
+    /// Its last position.
+    #[prost(uint64, tag = "2")]
+    pub last: u64,
+}
+
+/// A view's description of its database, for other replicas and the coordinator.
+#[derive(Clone, PartialEq, Eq, Message)]
+pub struct Inventory {
+    /// What it lacks.
+    #[prost(message, required, tag = "1")]
+    pub coverage: Coverage,
+    /// Its size.
+    #[prost(uint64, tag = "2")]
+    pub bytes: u64,
+    /// It has met a gap, and does not follow the log yet.
+    #[prost(bool, tag = "3")]
+    pub is_rebuilding: bool,
+    /// It knows a replica that has more.
+    #[prost(bool, tag = "4")]
+    pub is_outdone: bool,
+}
+
+impl Coverage {
+    /// Whether it lacks nothing.
+    #[must_use]
+    pub fn is_complete(&self) -> bool {
+        self.gaps.is_empty() && self.evicted_ms.is_none()
+    }
+
+    /// Whether it has all that the other one has.
+    #[must_use]
+    pub fn includes(&self, other: &Self) -> bool {
+        let lacks_too =
+            |gap: &Gap| other.gaps.iter().any(|it| it.after <= gap.after && gap.last <= it.last);
+        self.gaps.iter().all(lacks_too) && self.evicted_ms <= other.evicted_ms
+    }
+
+    /// The same with one more gap, which no other gap follows.
+    pub(crate) fn with_gap(mut self, mut gap: Gap) -> Self {
+        while let Some(before) = self.gaps.pop_if(|it| it.last >= gap.after) {
+            gap = Gap { after: gap.after.min(before.after), last: gap.last.max(before.last) };
+        }
+        self.gaps.push(gap);
+        self
+    }
+
+    pub(crate) fn load(connection: &Connection) -> rusqlite::Result<Self> {
+        let mut gaps = connection.prepare_cached("SELECT after, last FROM gap ORDER BY after")?;
+        let gaps = gaps.query_map([], |row| Ok(Gap { after: row.get(0)?, last: row.get(1)? }))?;
+        let mut evicted = connection.prepare_cached("SELECT evicted FROM place")?;
+        let evicted_ms = evicted.query_row([], |row| row.get(0))?;
+        Ok(Self { gaps: gaps.collect::<Result<_, _>>()?, evicted_ms })
+    }
+
+    pub(crate) fn store_gaps(&self, connection: &Connection) -> rusqlite::Result<()> {
+        connection.execute("DELETE FROM gap", [])?;
+        for gap in &self.gaps {
+            connection.execute("INSERT INTO gap VALUES (?, ?)", (gap.after, gap.last))?;
+        }
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn lacking(gaps: &[(u64, u64)]) -> Coverage {
+        gaps.iter().fold(Coverage::default(), |it, &(after, last)| it.with_gap(Gap { after, last }))
+    }
+
+    #[test]
+    fn inclusion_is_a_partial_order() {
+        assert_eq!(lacking(&[(0, 5), (5, 9)]), lacking(&[(0, 9)]));
+        assert!(lacking(&[(2, 4), (6, 9)]).includes(&lacking(&[(0, 9)])));
+        assert!(!lacking(&[(0, 9)]).includes(&lacking(&[(2, 4)])));
+        let (early, late) = (lacking(&[(0, 5)]), lacking(&[(7, 9)]));
+        assert!(!early.includes(&late) && !late.includes(&early));
+        let evicted = Coverage { evicted_ms: Some(3), ..Coverage::default() };
+        assert!(lacking(&[]).includes(&evicted) && !evicted.includes(&lacking(&[])));
+    }
+}

@@ -1,0 +1,132 @@
+//! The files of the view folder: their names, and how they are replaced, set aside and removed.
+
+use std::io;
+use std::path::{Path, PathBuf};
+
+use skep_env::{Disk, OsDisk};
+use skep_protocol::PartitionId;
+
+use crate::error::ViewError;
+
+/// The folder of the view in the data folder of a node.
+pub const VIEW_FOLDER: &str = "view";
+
+/// Suffixes of the files that SQLite keeps beside a database.
+const SIDECARS: [&str; 3] = ["-wal", "-shm", "-journal"];
+
+/// Suffix of a database that arrives from another replica.
+pub(crate) const FETCHED: &str = ".fetched";
+
+/// Suffix of a database that is being rewritten with checksums.
+pub(crate) const UPGRADED: &str = ".upgraded";
+
+/// Suffixes of all temporary copies, with those of earlier releases.
+const TEMPORARY: [&str; 4] = [FETCHED, UPGRADED, ".copy", ".sent"];
+
+/// What the database of a partition is called.
+#[must_use]
+pub fn database_name(number: PartitionId) -> String {
+    format!("partition-{number}.sqlite")
+}
+
+pub(crate) fn with_suffix(path: &Path, suffix: &str) -> PathBuf {
+    let mut name = path.as_os_str().to_owned();
+    name.push(suffix);
+    name.into()
+}
+
+/// Size of a file; 0 when it is missing.
+pub(crate) fn size(path: &Path) -> u64 {
+    std::fs::metadata(path).map_or(0, |file| file.len())
+}
+
+/// The files that belong to partitions.
+pub(crate) fn list(folder: &Path) -> impl Iterator<Item = (PartitionId, PathBuf)> {
+    OsDisk.list(folder).unwrap_or_default().into_iter().filter_map(|name| {
+        let (number, _) = name.strip_prefix("partition-")?.split_once(".sqlite")?;
+        Some((number.parse().ok()?, folder.join(&name)))
+    })
+}
+
+/// Bytes of WAL files, temporary copies and databases that were set aside.
+pub(crate) fn overhead_bytes(folder: &Path) -> u64 {
+    let others = list(folder).filter(|(number, path)| !path.ends_with(database_name(*number)));
+    others.map(|(_, path)| size(&path)).sum()
+}
+
+fn unless_missing(done: io::Result<()>, path: &Path) -> Result<(), ViewError> {
+    match done {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+        done => done.map_err(ViewError::disk(path)),
+    }
+}
+
+fn remove_sidecars(database: &Path) -> Result<(), ViewError> {
+    let mut paths = SIDECARS.iter().map(|suffix| with_suffix(database, suffix));
+    paths.try_for_each(|path| unless_missing(std::fs::remove_file(&path), &path))
+}
+
+/// Removes a database, if it exists.
+pub(crate) fn remove(database: &Path) -> Result<(), ViewError> {
+    unless_missing(std::fs::remove_file(database), database)?;
+    remove_sidecars(database)
+}
+
+/// Removes the copies that a crash left beside a database.
+pub(crate) fn remove_temporary(database: &Path) -> Result<(), ViewError> {
+    TEMPORARY.iter().try_for_each(|suffix| remove(&with_suffix(database, suffix)))
+}
+
+/// Renames a database for inspection. It replaces an earlier one with this suffix, so that they cannot fill the disk.
+pub(crate) fn set_aside(database: &Path, suffix: &str) -> Result<PathBuf, ViewError> {
+    let aside = with_suffix(database, suffix);
+    if database.exists() {
+        remove(&aside)?;
+        for suffix in [""].iter().chain(&SIDECARS) {
+            let from = with_suffix(database, suffix);
+            unless_missing(std::fs::rename(&from, with_suffix(&aside, suffix)), &from)?;
+        }
+        sync_folder(database)?;
+    }
+    Ok(aside)
+}
+
+fn sync_folder(file: &Path) -> Result<(), ViewError> {
+    let folder = file.parent().unwrap_or(file);
+    OsDisk.sync_dir(folder).map_err(ViewError::disk(folder))
+}
+
+/// A database that is prepared beside the one that it will replace. Dropping it removes its file.
+///
+/// The file is not held open: closing it would drop the locks that SQLite has on it.
+#[derive(Debug)]
+pub(crate) struct StagedFile(PathBuf);
+
+impl StagedFile {
+    pub(crate) fn create(database: &Path, suffix: &str) -> Result<Self, ViewError> {
+        let path = with_suffix(database, suffix);
+        remove(&path)?;
+        std::fs::File::create(&path).map_err(ViewError::disk(&path))?;
+        Ok(Self(path))
+    }
+
+    pub(crate) fn path(&self) -> &Path {
+        &self.0
+    }
+
+    /// Durably replaces a database that is not written any more.
+    pub(crate) fn install(self, database: &Path) -> Result<(), ViewError> {
+        let synced = std::fs::File::open(&self.0).and_then(|file| file.sync_all());
+        synced.map_err(ViewError::disk(&self.0))?;
+        remove_sidecars(database)?;
+        std::fs::rename(&self.0, database).map_err(ViewError::disk(database))?;
+        sync_folder(database)
+    }
+}
+
+impl Drop for StagedFile {
+    fn drop(&mut self) {
+        // What stays is removed when the database is opened next.
+        let _ = remove(&self.0);
+    }
+}

@@ -1,0 +1,131 @@
+//! The life of a partition's database: opened, replaced, set aside, removed.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use metrics::counter;
+use skep_protocol::PartitionId;
+
+use crate::database::Database;
+use crate::error::ViewError;
+use crate::fetching::{Replacement, has_room};
+use crate::limits::UPGRADED_AT_START_BYTES;
+use crate::partition::Partition;
+use crate::view::{Seat, View};
+use crate::{files, upgrade};
+
+impl View {
+    /// Opens the database of a partition, or creates it.
+    pub(crate) fn open(&self, number: PartitionId) -> Result<Arc<Partition>, ViewError> {
+        let database = match self.path(number) {
+            None => Database::in_memory()?,
+            Some(path) => match self.open_file(&path) {
+                Err(damage) if damage.is_damage() => {
+                    self.set_aside_damaged(number, &damage)?;
+                    self.open_file(&path)?
+                }
+                opened => opened?,
+            },
+        };
+        self.publish(number, database)
+    }
+
+    fn open_file(&self, path: &Path) -> Result<Database, ViewError> {
+        if let Some(folder) = self.folder() {
+            std::fs::create_dir_all(folder).map_err(ViewError::disk(folder))?;
+        }
+        files::remove_temporary(path)?;
+        let database = Database::open(path)?;
+        let (bytes, wanted) = (database.bytes(), Arc::new(()));
+        if !database.has_checksums()
+            && bytes <= UPGRADED_AT_START_BYTES
+            && has_room(self.free_bytes(), bytes)
+            // After a failure the background upgrade tries again, and reports it.
+            && let Ok(staged) = upgrade::rewrite(path, Arc::downgrade(&wanted))
+        {
+            drop(database);
+            staged.install(path)?;
+            return Database::open(path);
+        }
+        Ok(database)
+    }
+
+    fn publish(
+        &self,
+        number: PartitionId,
+        database: Database,
+    ) -> Result<Arc<Partition>, ViewError> {
+        let partition = Arc::new(Partition::new(number, database)?);
+        self.doubt(&partition);
+        self.set_seat(number, Some(Seat::Open(partition.clone())));
+        Ok(partition)
+    }
+
+    /// A view that lacks history serves no search before it has looked for a replica that has more.
+    pub(crate) fn doubt(&self, partition: &Partition) {
+        let has_others = self.others().is_some_and(|it| !it.nodes(partition.number()).is_empty());
+        partition.set_outdone(has_others && !partition.coverage().is_complete());
+    }
+
+    /// Replaces a database that is not written any more.
+    pub(crate) fn replace(
+        &self,
+        old: Arc<Partition>,
+        replacement: Replacement,
+    ) -> Result<Arc<Partition>, ViewError> {
+        let number = old.number();
+        if old.is_closed() {
+            return Err(ViewError::Closed);
+        }
+        self.set_seat(number, None);
+        drop(old);
+        match (replacement, self.path(number)) {
+            (Replacement::Memory(database), _) => self.publish(number, *database),
+            (Replacement::File(staged), path) => {
+                staged.install(&path.ok_or(ViewError::Closed)?)?;
+                self.open(number)
+            }
+        }
+    }
+
+    /// Keeps a damaged database for inspection.
+    pub(crate) fn set_aside_damaged(
+        &self,
+        partition: PartitionId,
+        damage: &ViewError,
+    ) -> Result<(), ViewError> {
+        let Some(path) = self.path(partition) else { return Ok(()) };
+        let aside = files::set_aside(&path, ".damaged")?;
+        counter!("skep_view_damaged_total", "partition" => partition.to_string()).increment(1);
+        tracing::error!(
+            partition,
+            reason = %damage,
+            moved_to = %aside.display(),
+            "the view's database is damaged and was moved aside. It is fetched from another replica; without one it is \
+             rebuilt from the partition's state, and ended instances are only in that file and in backups"
+        );
+        Ok(())
+    }
+
+    /// Renames the database of a diverged replica to `partition-N.sqlite.diverged`. Call it while the replica is stopped:
+    /// its next start finds no database, and fetches the history from another replica.
+    ///
+    /// # Errors
+    /// When the files cannot be renamed.
+    pub fn set_aside(&self, partition: PartitionId) -> Result<(), ViewError> {
+        self.set_seat(partition, None);
+        self.path(partition).map_or(Ok(()), |path| files::set_aside(&path, ".diverged").map(drop))
+    }
+
+    /// Removes all files of the partitions whose replica has left this node, also those that were set aside.
+    ///
+    /// # Errors
+    /// When a file cannot be removed.
+    pub fn remove(&self, has_left: impl Fn(PartitionId) -> bool) -> Result<(), ViewError> {
+        for report in self.reports().iter().filter(|it| has_left(it.partition)) {
+            self.set_seat(report.partition, None);
+        }
+        let all = self.folder().into_iter().flat_map(files::list);
+        all.filter(|(number, _)| has_left(*number)).try_for_each(|(_, path)| files::remove(&path))
+    }
+}

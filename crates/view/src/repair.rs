@@ -1,0 +1,135 @@
+//! Anti-entropy: a view that lacks history keeps looking for a replica that has more.
+//!
+//! While it knows one it serves no searches, so that they go to a replica with the complete result.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use tokio::time::{Instant, sleep};
+
+use crate::audit;
+use crate::coverage::Inventory;
+use crate::fetching::has_room;
+use crate::limits::{REPAIR_PAUSE, REPAIR_QUERY_TIMEOUT, REPAIR_RETRY_PAUSE};
+use crate::others::Others;
+use crate::partition::Partition;
+use crate::question::{Answer, Asked, Question};
+use crate::view::View;
+
+/// The search of one view for a better replica.
+pub(crate) struct Repair {
+    view: View,
+    partition: Arc<Partition>,
+    /// See [`audit::pending`].
+    unaudited: Option<i64>,
+    /// Replicas that have counted no more than this one.
+    audited: BTreeSet<u32>,
+    /// Replicas whose copy lacked something of this one.
+    rejected: BTreeSet<u32>,
+    /// The last donor that failed, and when.
+    failed: Option<(u32, Instant)>,
+}
+
+/// A replica to copy from.
+#[derive(Clone, Copy)]
+pub(crate) struct Donor {
+    pub(crate) node: u32,
+    /// Only its counts say that it has more, so its copy has to be compared.
+    pub(crate) by_audit: bool,
+}
+
+impl Repair {
+    pub(crate) fn new(view: View, partition: Arc<Partition>, unaudited: Option<i64>) -> Self {
+        let (audited, rejected) = Default::default();
+        Self { view, partition, unaudited, audited, rejected, failed: None }
+    }
+
+    /// A copy did not arrive, or was rejected by the audit.
+    pub(crate) fn failed(&mut self, donor: Donor, is_rejected: bool) {
+        self.failed = Some((donor.node, Instant::now()));
+        if is_rejected {
+            self.rejected.insert(donor.node);
+        }
+    }
+
+    /// Resolves when a replica has more history, and the disk has room for its database.
+    pub(crate) async fn find_donor(mut self) -> (Self, Donor) {
+        let Some(others) = self.view.others() else { return std::future::pending().await };
+        loop {
+            let mut donors = self.donors(&*others).await;
+            self.partition.set_outdone(!donors.is_empty());
+            let free = self.view.free_bytes();
+            donors.retain(|(_, bytes)| has_room(free, *bytes));
+            donors.sort_by_key(|(it, _)| self.failed.is_some_and(|(node, _)| node == it.node));
+            let is_due = self.failed.is_none_or(|(_, at)| at.elapsed() >= REPAIR_RETRY_PAUSE);
+            if let Some((donor, _)) = donors.first().filter(|_| is_due) {
+                return (self, *donor);
+            }
+            sleep(REPAIR_PAUSE).await;
+        }
+    }
+
+    /// The replicas that have more, each with the size of its database.
+    async fn donors(&mut self, others: &dyn Others) -> Vec<(Donor, u64)> {
+        let mut donors = Vec::new();
+        if self.partition.coverage().is_complete() && self.unaudited.is_none() {
+            return donors;
+        }
+        let nodes = others.nodes(self.partition.number());
+        for &node in &nodes {
+            let answer = self.query(others, node, 0, Question::Inventory(())).await;
+            let Some(Inventory { coverage, bytes, is_rebuilding: false, .. }) =
+                answer.and_then(|it| it.inventory)
+            else {
+                continue;
+            };
+            let own = self.partition.coverage();
+            let by_audit = coverage == own;
+            if coverage.includes(&own)
+                && (!by_audit || self.has_counted_more(others, node).await == Some(true))
+            {
+                donors.push((Donor { node, by_audit }, bytes));
+            }
+        }
+        let is_audited = !nodes.is_empty() && nodes.iter().all(|it| self.audited.contains(it));
+        if is_audited
+            && self.unaudited.is_some()
+            && audit::finish(self.partition.database()).is_ok()
+        {
+            self.unaudited = None;
+        }
+        donors
+    }
+
+    /// Compares a replica's total with the local ones before and after its position. Nothing: not known.
+    async fn has_counted_more(&mut self, others: &dyn Others, node: u32) -> Option<bool> {
+        let question = Question::Usage(self.unaudited?);
+        if self.audited.contains(&node) || self.rejected.contains(&node) {
+            return None;
+        }
+        let (view, number) = (self.view.clone(), self.partition.number());
+        let local = |position| {
+            let asked = Asked { position, question: Some(question.clone()) };
+            view.answer(number, asked, 0, REPAIR_QUERY_TIMEOUT)
+        };
+        let before = local(0).await.ok()?;
+        let theirs = self.query(others, node, before.position, question.clone()).await?;
+        if theirs.total <= before.total {
+            self.audited.insert(node);
+            return Some(false);
+        }
+        Some(theirs.total > local(theirs.position).await.ok()?.total)
+    }
+
+    async fn query(
+        &self,
+        others: &dyn Others,
+        node: u32,
+        position: u64,
+        question: Question,
+    ) -> Option<Answer> {
+        let asked = Asked { position, question: Some(question) };
+        let answer = others.ask(node, self.partition.number(), asked, REPAIR_QUERY_TIMEOUT).await;
+        answer.filter(|answer| answer.problem.is_none())
+    }
+}

@@ -1,0 +1,159 @@
+//! Views that get missing history from each other.
+
+use std::sync::atomic::AtomicBool;
+
+use async_trait::async_trait;
+use skep_view::Others;
+
+use super::*;
+
+/// The one other replica.
+#[derive(Debug)]
+struct Peer {
+    view: View,
+    is_reachable: AtomicBool,
+}
+
+#[async_trait]
+impl Others for Peer {
+    fn nodes(&self, _: PartitionId) -> Vec<u32> {
+        vec![1]
+    }
+
+    fn is_leader(&self, _: PartitionId) -> bool {
+        false
+    }
+
+    async fn ask(
+        &self,
+        _: u32,
+        id: PartitionId,
+        asked: Asked,
+        timeout: Duration,
+    ) -> Option<Answer> {
+        if !self.is_reachable.load(Ordering::Relaxed) {
+            return None;
+        }
+        Some(self.view.ask(id, asked, 0, timeout).await)
+    }
+}
+
+fn link(view: &View, other: &Work, is_reachable: bool) -> Arc<Peer> {
+    let peer = Arc::new(Peer { view: other.view.clone(), is_reachable: is_reachable.into() });
+    view.know(peer.clone());
+    peer
+}
+
+/// Instance 100 has ended, 200 runs.
+fn log() -> (Log, u64) {
+    let log = Log::new();
+    log.commit(0, [begun(100, 0), begun(200, 0)].concat());
+    (log.clone(), log.commit(1, completed(100)))
+}
+
+fn purged_log() -> Log {
+    let (log, _) = log();
+    log.purge(1, begun(200, 0));
+    log
+}
+
+fn is_incomplete(work: &Work) -> bool {
+    work.view.reports()[0].progress.is_incomplete
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_gap_is_reported_and_repaired_when_a_replica_is_back() {
+    for in_memory in [[false, false], [true, false], [false, true], [true, true]] {
+        let folder = tempfile::tempdir().unwrap();
+        let place = |at: usize| {
+            if in_memory[at] {
+                Place::Memory
+            } else {
+                Place::Folder(folder.path().join(at.to_string()))
+            }
+        };
+        let (whole, position) = log();
+        let donor = Work::on(place(0), &whole).await;
+        let view = View::new(place(1));
+        let peer = link(&view, &donor, false);
+        let work = Work::begin(view, &purged_log()).await;
+        assert_eq!(work.keys("process-instances", position).await, [200]);
+        assert!(is_incomplete(&work));
+        peer.is_reachable.store(true, Ordering::Relaxed);
+        assert_only(&work, &[100, 200]).await;
+        let position = work.log.commit(2, begun(300, 0));
+        assert_eq!(work.keys("process-instances", position).await, [100, 200, 300]);
+        assert!(!is_incomplete(&work));
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_copy_that_lacks_local_history_is_not_taken() {
+    let folder = tempfile::tempdir().unwrap();
+    let view = View::new(Place::Folder(folder.path().to_owned()));
+    let (log, position) = log();
+    let work = Work::begin(view.clone(), &log).await;
+    assert_eq!(work.keys("process-instances", position).await, [100, 200]);
+    work.end().await;
+    let position = log.commit(2, begun(300, 0));
+    log.purge(2, [begun(200, 0), begun(300, 0)].concat());
+    let newcomer = Work::on(Place::Memory, &log).await;
+    assert_eq!(newcomer.keys("process-instances", position).await, [200, 300]);
+    link(&view, &newcomer, true);
+    let work = Work::begin(view, &log).await;
+    assert_eq!(work.keys("process-instances", position).await, [100, 200, 300]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn evicted_history_is_not_searched_and_comes_back_with_the_space() {
+    let (folder, (log, position)) = (tempfile::tempdir().unwrap(), log());
+    let donor = Work::on(Place::Memory, &log).await;
+    let (view, free) = on_disk_with(folder.path(), true, 50 * MB);
+    link(&view, &donor, true);
+    let work = Work::begin(view, &log).await;
+    tokio::time::sleep(Duration::from_secs(10)).await;
+    let problem = work.ask("process-instances", position).await.problem.unwrap();
+    assert!(problem.reason.contains("lacks history"), "{problem:?}");
+    free.store(1_000 * MB, Ordering::Relaxed);
+    assert_eq!(work.keys("process-instances", position).await, [100, 200]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_database_is_set_aside_and_fetched_or_removed_with_all_its_files() {
+    let (folder, (log, position)) = (tempfile::tempdir().unwrap(), log());
+    let donor = Work::on(Place::Memory, &log).await;
+    let view = View::new(Place::Folder(folder.path().to_owned()));
+    link(&view, &donor, true);
+    let diverged = Work::begin(view.clone(), &Log::new()).await;
+    assert_eq!(
+        diverged.keys("process-instances", diverged.log.commit(0, begun(900, 0))).await,
+        [900]
+    );
+    diverged.end().await;
+    view.set_aside(1).unwrap();
+    assert!(folder.path().join("partition-1.sqlite.diverged").exists());
+    let work = Work::begin(view.clone(), &purged_log()).await;
+    assert_eq!(work.keys("process-instances", position).await, [100, 200]);
+    work.end().await;
+    view.remove(|partition| partition == 1).unwrap();
+    let left = std::fs::read_dir(folder.path()).unwrap().map(|it| it.unwrap().file_name());
+    assert_eq!(left.collect::<Vec<_>>(), ["ballast"]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_unrecorded_gap_of_an_earlier_release_is_found_by_its_counts() {
+    let hole =
+        "DELETE FROM process_instance WHERE key = 200; UPDATE usage SET count = 1 WHERE kind = 0";
+    let unique = format!("{hole}; INSERT INTO process_instance (key) VALUES (900)");
+    for (damage, expected) in [(hole, [100, 200]), (&unique, [100, 900])] {
+        let (folder, (log, position)) = (tempfile::tempdir().unwrap(), log());
+        let path = schema::unpack(2, folder.path());
+        rusqlite::Connection::open(path).unwrap().execute_batch(damage).unwrap();
+        let donor = Work::on(Place::Memory, &log).await;
+        let view = View::new(Place::Folder(folder.path().to_owned()));
+        link(&view, &donor, true);
+        let work = Work::begin(view, &log).await;
+        tokio::time::sleep(Duration::from_secs(30)).await;
+        assert_eq!(work.keys("process-instances", position).await, expected);
+    }
+}
