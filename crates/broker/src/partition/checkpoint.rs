@@ -91,6 +91,8 @@ pub(super) struct Checkpoints {
     frozen_bytes: usize,
     /// The last attempt has failed.
     is_late: bool,
+    /// The checkpoint and the first needed entry of the last purge that no new checkpoint caused.
+    purged: Option<(EntryId, u64)>,
 }
 
 /// Pause after a checkpoint that failed, in microseconds.
@@ -109,6 +111,7 @@ impl Checkpoints {
             log_bytes: 0,
             frozen_bytes: 0,
             is_late: false,
+            purged: None,
         }
     }
 
@@ -174,7 +177,20 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             State::Frozen { changes, at: Some(at), places, log_bytes } => {
                 self.write_checkpoint(changes, at, places, log_bytes, now_us);
             }
+            State::Idle if self.is_space_low() => self.purge_behind_readers().await?,
             other => self.checkpoints.state = other,
+        }
+        Ok(())
+    }
+
+    /// Purges the log that readers have acknowledged since the last checkpoint. While new work is rejected no
+    /// further checkpoint would do that, and the disk would stay full.
+    async fn purge_behind_readers(&mut self) -> Step {
+        let is_stored = self.held.is_empty() && self.is_checkpointed();
+        let Some(entry) = self.checkpoints.last.filter(|_| is_stored) else { return Ok(()) };
+        let needed = self.parts.feeds.keep(|| self.engine.readers()).needed;
+        if self.checkpoints.purged.replace((entry, needed)) != Some((entry, needed)) {
+            self.parts.replication.checkpointed(entry, needed).await?;
         }
         Ok(())
     }

@@ -5,6 +5,8 @@ use std::sync::Arc;
 
 use skep_broker::{BrokerConfig, BrokerError, PartitionHealth, RunningNode};
 use skep_env::{FaultyDisk, MemoryDisk};
+use skep_feed::{Feed, News, Reader, Reading, RunsOn};
+use tokio::sync::Notify;
 
 use crate::support::*;
 
@@ -94,4 +96,49 @@ async fn what_was_under_way_when_the_disk_filled_is_done_when_space_returns() {
     }
     broker.shutdown().await;
     assert_open(config(&stores), memory, &acknowledged).await;
+}
+
+/// A reader that starts when it is notified, like a view that lags.
+#[derive(Debug)]
+struct Lagging(Arc<Notify>);
+
+impl Reader for Lagging {
+    fn name(&self) -> &str {
+        "lagging"
+    }
+
+    fn runs_on(&self) -> RunsOn {
+        RunsOn::Replicas
+    }
+
+    fn read(&self, mut feed: Box<dyn Feed>) -> Reading {
+        let start = self.0.clone();
+        Box::pin(async move {
+            start.notified().await;
+            while let Some(News::Entries(entries)) = feed.next(feed.acknowledged()).await {
+                feed.acknowledge(entries.last().unwrap().end());
+            }
+        })
+    }
+}
+
+#[tokio::test]
+async fn work_resumes_when_the_reader_whose_log_filled_the_disk_catches_up() {
+    let (disk, start) = (MemoryDisk::new(), Arc::new(Notify::new()));
+    let config = BrokerConfig {
+        journal_segment_bytes: 256 * 1024,
+        checkpoint_log_bytes: 1,
+        readers: vec![Arc::new(Lagging(start.clone()))],
+        ..config(&Stores::default())
+    };
+    let broker = RunningNode::start(config, on(disk.clone())).await.unwrap();
+    deploy(&broker).await;
+    disk.set_capacity(Some(disk.used_bytes() + 64 * 1024));
+    while create(&broker, "one_task").await.is_ok() {}
+    broker.quiesce().await;
+    assert_refused(&broker).await;
+    start.notify_one();
+    tokio::time::timeout(TIMEOUT, wait_until(&broker, true)).await.unwrap();
+    create(&broker, "one_task").await.unwrap();
+    broker.shutdown().await;
 }
