@@ -118,6 +118,15 @@ impl Error {
         self.not_accepted
     }
 
+    /// Whether the command may have taken effect, or may still. When false, sending it again cannot apply it twice.
+    pub fn may_have_been_applied(&self) -> bool {
+        let by_kind = matches!(self.kind, ErrorKind::Unavailable | ErrorKind::Internal);
+        self.source
+            .as_deref()
+            .and_then(reported_as_applied)
+            .unwrap_or(by_kind && !self.not_accepted)
+    }
+
     pub(crate) fn from_connect(address: &str, error: &tonic::transport::Error) -> Self {
         Self {
             advice: Some("Start the cluster, or name the right address with its gRPC port."),
@@ -151,12 +160,22 @@ impl From<Status> for Error {
         Self {
             kind,
             message,
-            advice: advice_of(status.code(), connect),
+            advice: match (kind, reported_as_applied(&status)) {
+                (ErrorKind::Unavailable, Some(false)) => {
+                    Some("Nothing was applied: check that the cluster is up, and try again.")
+                }
+                _ => advice_of(status.code(), connect),
+            },
             code: Some(status.code()),
             not_accepted: connect || not_ready || status.code() == Code::ResourceExhausted,
             source: Some(Box::new(status)),
         }
     }
+}
+
+/// The server's own statement; earlier releases and other servers make none.
+fn reported_as_applied(status: &Status) -> Option<bool> {
+    status.metadata().get("skep-may-have-been-applied")?.to_str().ok()?.parse().ok()
 }
 
 fn kind_of(code: Code) -> ErrorKind {
@@ -249,6 +268,18 @@ mod tests {
         assert_eq!((error.kind(), error.is_not_accepted()), (ErrorKind::Unavailable, false));
         assert!(error.message().contains("connection reset"), "{}", error.message());
         assert_eq!(Error::from(Status::unknown("odd")).kind(), ErrorKind::Internal);
+    }
+
+    #[test]
+    fn the_server_says_whether_a_command_may_have_been_applied() {
+        let reported = |mut status: Status, applied: &str| {
+            status.metadata_mut().insert("skep-may-have-been-applied", applied.parse().unwrap());
+            Error::from(status).may_have_been_applied()
+        };
+        assert!(!reported(Status::unavailable("no leader"), "false"));
+        assert!(reported(Status::not_found("the second command"), "true"));
+        assert!(Error::from(Status::unavailable("a proxy")).may_have_been_applied());
+        assert!(!Error::from(Status::not_found("gone")).may_have_been_applied());
     }
 
     #[test]

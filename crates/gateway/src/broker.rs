@@ -34,7 +34,8 @@ impl From<BrokerError> for GatewayError {
 
 impl From<BrokerError> for SubmitError {
     fn from(error: BrokerError) -> Self {
-        Self { not_accepted: error.not_accepted(), error: error.into() }
+        let (not_accepted, error) = (error.not_accepted(), GatewayError::from(error));
+        Self { not_accepted, error: if not_accepted { error } else { error.possibly_applied() } }
     }
 }
 
@@ -200,19 +201,23 @@ impl Backend for RunningNode {
     }
 }
 
+fn clock_error(error: BrokerError) -> GatewayError {
+    SubmitError::from(error).error
+}
+
 #[async_trait]
 impl ClockControl for RunningNode {
     async fn pin(&self, now_ms: i64) -> Result<(), GatewayError> {
-        Ok(self.pin_clock(now_ms).await?)
+        self.pin_clock(now_ms).await.map_err(clock_error)
     }
 
     async fn add(&self, offset_ms: i64) -> Result<(), GatewayError> {
-        self.advance_clock(offset_ms).await?;
+        self.advance_clock(offset_ms).await.map_err(clock_error)?;
         Ok(())
     }
 
     async fn reset(&self) -> Result<(), GatewayError> {
-        Ok(self.reset_clock().await?)
+        self.reset_clock().await.map_err(clock_error)
     }
 }
 
@@ -243,6 +248,7 @@ mod tests {
         ] {
             let submitted = SubmitError::from(error);
             assert_eq!((submitted.error.kind, submitted.not_accepted), (kind, not_accepted));
+            assert_eq!(submitted.error.may_have_been_applied, !not_accepted);
         }
     }
 }

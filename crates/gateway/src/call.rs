@@ -9,6 +9,7 @@ use skep_protocol::{Caller, DEFAULT_TENANT};
 use crate::check::shown;
 use crate::error::GatewayError;
 use crate::gateway::Gateway;
+use crate::outcome;
 
 /// The protocol of a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -146,7 +147,7 @@ impl Gateway {
     ) -> Result<T, GatewayError> {
         let start_us = self.clock().monotonic_us();
         let result = match self.admit(call) {
-            Ok(()) => request.await,
+            Ok(()) => outcome::tracked(request).await,
             Err(refused) => Err(refused),
         };
         let took_us = self.clock().monotonic_us().saturating_sub(start_us);

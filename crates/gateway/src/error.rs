@@ -95,12 +95,25 @@ pub struct GatewayError {
     pub message: String,
     /// When several partitions were tried: what each of them said.
     pub causes: Vec<GatewayError>,
+    /// The request may have changed something, or may still. Otherwise sending it again cannot do it twice.
+    pub may_have_been_applied: bool,
 }
 
 impl GatewayError {
     /// An error without causes.
     pub fn new(kind: ErrorKind, message: impl Into<String>) -> Self {
-        Self { kind, message: message.into(), causes: Vec::new() }
+        Self { kind, message: message.into(), causes: Vec::new(), may_have_been_applied: false }
+    }
+
+    /// The same error of a request whose command may have been applied.
+    #[must_use]
+    pub fn possibly_applied(mut self) -> Self {
+        // Timeouts, and some others, say so in their own words.
+        if self.kind != ErrorKind::DeadlineExceeded && !self.message.contains(" may ") {
+            self.message
+                .push_str("; the command may have been applied, check before sending it again");
+        }
+        Self { may_have_been_applied: true, ..self }
     }
 
     /// The request itself is wrong.

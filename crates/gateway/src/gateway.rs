@@ -16,6 +16,7 @@ use crate::backend::{Backend, SubmitError};
 use crate::error::{ErrorKind, GatewayError};
 use crate::limits::{REQUEST_TIMEOUT_DEFAULT, REQUEST_TIMEOUT_MAX, STOP_GRACE};
 use crate::metrics::Metrics;
+use crate::outcome;
 
 /// The command side of the gateway; cheap to clone.
 #[derive(Clone)]
@@ -122,10 +123,18 @@ impl Gateway {
         &self,
         answer: impl Future<Output = Result<T, SubmitError>>,
     ) -> Result<T, SubmitError> {
-        self.unless_stopping(STOP_GRACE, answer).await.unwrap_or_else(|| {
+        outcome::submitting();
+        let answer = self.unless_stopping(STOP_GRACE, answer).await.unwrap_or_else(|| {
             let advice = "The request may or may not have been done: look before sending it again";
-            Err(SubmitError { error: GatewayError::stopping(advice), not_accepted: false })
-        })
+            Err(SubmitError {
+                error: GatewayError::stopping(advice).possibly_applied(),
+                not_accepted: false,
+            })
+        });
+        if answer.as_ref().is_err_and(|refused| refused.not_accepted) {
+            outcome::not_applied();
+        }
+        answer
     }
 
     /// Where clients are told that this node is.
@@ -242,6 +251,7 @@ impl Gateway {
                 Ok(Accepted { key, partition, position, payload: *payload })
             }
             Response::Rejected { intent, rejection } => {
+                outcome::not_applied();
                 Err(GatewayError::rejected(intent, &rejection))
             }
             Response::Jobs { .. } => Err(GatewayError::unexpected_answer("a command")),

@@ -28,6 +28,7 @@ mod job_result;
 pub mod limits;
 pub mod management;
 pub mod metrics;
+mod outcome;
 mod poll;
 pub mod rest;
 mod search;

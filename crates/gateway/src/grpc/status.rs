@@ -2,6 +2,7 @@
 //! is longer arrives as another error, or never.
 
 use prost::Message;
+use tonic::metadata::MetadataValue;
 use tonic::{Request, Status};
 
 use crate::error::GatewayError;
@@ -10,6 +11,9 @@ use crate::limits::{ERROR_BYTES_ASKED_MAX, ERROR_BYTES_MAX, ERROR_DETAILS_BYTES_
 /// Name of the entry in the metadata of a request that says how long an error message its client takes, in
 /// encoded bytes.
 const ERROR_BYTES: &str = "skep-error-bytes";
+
+/// Name of the trailer that carries [`GatewayError::may_have_been_applied`].
+const MAY_HAVE_BEEN_APPLIED: &str = "skep-may-have-been-applied";
 
 /// What is kept free for the note on what is left out, in encoded bytes.
 const NOTE_BYTES: usize = 256;
@@ -35,6 +39,13 @@ impl From<GatewayError> for Status {
 
 /// The error in a form that fits.
 pub(super) fn status(error: GatewayError, room: Room) -> Status {
+    let applied = if error.may_have_been_applied { "true" } else { "false" };
+    let mut status = fitting_status(error, room);
+    status.metadata_mut().insert(MAY_HAVE_BEEN_APPLIED, MetadataValue::from_static(applied));
+    status
+}
+
+fn fitting_status(error: GatewayError, room: Room) -> Status {
     let code = error.kind.code();
     if error.causes.is_empty() {
         return Status::new(code, fit(error.message, room.0));
@@ -129,6 +140,15 @@ mod tests {
         let details = RpcStatus::decode(status.details()).unwrap();
         let message = |any: &RpcAny| RpcStatus::decode(any.value.as_slice()).unwrap().message;
         details.details.iter().map(message).collect()
+    }
+
+    #[test]
+    fn a_trailer_says_whether_the_command_may_have_been_applied() {
+        let error = GatewayError::new(ErrorKind::Unavailable, "no leader");
+        for (error, expected) in [(error.clone(), "false"), (error.possibly_applied(), "true")] {
+            let response = Status::from(error).into_http::<axum::body::Body>();
+            assert_eq!(response.headers()["skep-may-have-been-applied"], expected);
+        }
     }
 
     #[test]

@@ -14,11 +14,15 @@ pub(crate) struct Problem {
     pub(crate) status: StatusCode,
     pub(crate) title: &'static str,
     pub(crate) detail: String,
+    /// See [`GatewayError::may_have_been_applied`].
+    pub(crate) may_have_been_applied: bool,
 }
 
 impl Problem {
     pub(crate) fn new(status: StatusCode, title: &'static str, detail: impl Into<String>) -> Self {
-        Self { status, title, detail: detail.into() }
+        let may_have_been_applied =
+            status.is_server_error() && status != StatusCode::NOT_IMPLEMENTED;
+        Self { status, title, detail: detail.into(), may_have_been_applied }
     }
 
     /// The request cannot be read.
@@ -34,7 +38,8 @@ impl From<GatewayError> for Problem {
             detail.push_str("; ");
             detail.push_str(&cause.message);
         }
-        Self::new(error.kind.status(), error.kind.title(), detail)
+        let (status, title) = (error.kind.status(), error.kind.title());
+        Self { status, title, detail, may_have_been_applied: error.may_have_been_applied }
     }
 }
 
@@ -75,6 +80,7 @@ pub(crate) fn write(mut response: Response, path: &str) -> Response {
         json.integer("status", i64::from(problem.status.as_u16()));
         json.string("detail", &problem.detail);
         json.string("instance", path);
+        json.boolean("mayHaveBeenApplied", problem.may_have_been_applied);
         *response.body_mut() = json.end().into();
         response
             .headers_mut()

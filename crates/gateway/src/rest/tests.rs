@@ -254,7 +254,11 @@ async fn wrong_creations_are_400() {
         let (status, problem) =
             call(&router, "POST", "/v2/process-instances", Some(body.clone())).await;
         assert_eq!(status, 400, "{body}");
-        assert_eq!(fields(&problem), ["type", "title", "status", "detail", "instance"]);
+        assert_eq!(
+            fields(&problem),
+            ["type", "title", "status", "detail", "instance", "mayHaveBeenApplied"]
+        );
+        assert_eq!(problem["mayHaveBeenApplied"], false);
         assert_eq!(problem["instance"], "/v2/process-instances");
         assert_eq!(problem["status"], 400);
     }
@@ -766,4 +770,16 @@ async fn wrong_requests_are_told_apart() {
         .body(axum::body::Body::from("{\"signalName\":"))
         .unwrap();
     assert_eq!(send(&router, broken).await.0, 400);
+}
+
+#[tokio::test]
+async fn a_problem_says_whether_the_command_may_have_been_applied() {
+    for not_accepted in [true, false] {
+        let unavailable = refused(ErrorKind::Unavailable, not_accepted);
+        let router =
+            router(Arc::new(FakeBroker::new(1, move |_, _| Err(unavailable.clone()))).gateway());
+        let body = json!({"processDefinitionId": "a"});
+        let (status, problem) = call(&router, "POST", "/v2/process-instances", Some(body)).await;
+        assert_eq!((status.as_u16(), &problem["mayHaveBeenApplied"]), (503, &json!(!not_accepted)));
+    }
 }

@@ -147,6 +147,8 @@ impl Refusal {
             let status = tonic::Status::from(GatewayError::new(kind, detail));
             return status.into_http::<Body>();
         }
-        problem::write(Problem::new(status, title, detail).into_response(), path)
+        let problem =
+            Problem { may_have_been_applied: false, ..Problem::new(status, title, detail) };
+        problem::write(problem.into_response(), path)
     }
 }
