@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::time::Duration;
 
 use skep_engine::limits::RunawayLimits;
 use skep_env::fault::FaultPoints;
@@ -15,6 +16,7 @@ use skep_view::View;
 
 use crate::cluster::{ClusterSettings, SettingsError, check_address};
 use crate::limits;
+use crate::timeouts::Timeouts;
 
 /// Where state and log are kept.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -58,6 +60,10 @@ pub struct BrokerConfig {
     pub checkpoint_interval_ms: u64,
     /// The cluster that this node belongs to; without it the node is alone.
     pub cluster: Option<ClusterSettings>,
+    /// When other brokers are given up.
+    pub timeouts: Timeouts,
+    /// Time between two comparisons of the replicas of each partition that this node leads; zero for none.
+    pub state_check_interval: Duration,
     /// Where clients reach this node, `host:port`: what topologies show.
     pub client_address: String,
     /// Folder that backups are written to, on a share that every broker of the cluster sees.
@@ -83,6 +89,8 @@ impl Default for BrokerConfig {
             checkpoint_log_bytes: limits::CHECKPOINT_LOG_BYTES,
             checkpoint_interval_ms: limits::CHECKPOINT_INTERVAL_MS,
             cluster: None,
+            timeouts: Timeouts::default(),
+            state_check_interval: limits::STATE_CHECK_INTERVAL,
             client_address: String::new(),
             backup_dir: None,
             state: None,

@@ -13,6 +13,7 @@ pub mod backup;
 pub mod chaos;
 pub mod cluster;
 mod config;
+mod divergence;
 mod error;
 mod feed;
 mod inspection;
@@ -23,11 +24,13 @@ pub mod metrics;
 mod node;
 mod partition;
 pub mod replication;
+mod timeouts;
 mod topology;
 mod transport;
 
 pub use cluster::{CLUSTER_ID_DEFAULT, ClusterSettings, SettingsError};
 pub use config::{BrokerConfig, DataLocation, Environment, GatewayConfig, NodeClock, OpenState};
+pub use divergence::Divergence;
 pub use error::BrokerError;
 pub use inspection::{Inspection, StateSummary};
 pub use jobs::{ActivatedJobs, JobStream, JobStreamSpec, JobStreamStatus, JobsAvailable};
@@ -38,6 +41,7 @@ pub use node::{
 #[cfg(feature = "mutation")]
 pub use skep_engine::mutation;
 pub use skep_engine::{ActivatedJob, Response, read};
+pub use timeouts::Timeouts;
 pub use topology::{
     BrokerStatus, DistributionStatus, PartitionHealth, PartitionRole, PartitionStatus, Topology,
 };

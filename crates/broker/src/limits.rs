@@ -187,10 +187,6 @@ pub const RAFT_APPEND_BYTES: usize = 1024 * 1024;
 /// Entries in one append, for the same reasons.
 pub const RAFT_APPEND_ENTRIES: u64 = 512;
 
-/// Longest wait for the reply to an append, in milliseconds. A follower answers when the entries are
-/// durable; a disk that stalls for longer is as good as gone. Broken connections are noticed earlier.
-pub const RAFT_APPEND_TIMEOUT_MS: u64 = 3_000;
-
 /// First pause before a node that cannot be reached is tried again, in milliseconds.
 pub const RAFT_BACKOFF_MIN_MS: u64 = 10;
 
@@ -313,3 +309,25 @@ pub const BACKUP_VIEW_PATIENCE: std::time::Duration = std::time::Duration::from_
 
 /// How long a search waits for the leader to say what is committed: as long as it takes to notice that a node is gone.
 pub(crate) const COMMITTED_PATIENCE: std::time::Duration = std::time::Duration::from_secs(1);
+
+/// Time between two comparisons of a partition's replicas, unless operators set another.
+pub const STATE_CHECK_INTERVAL: std::time::Duration = std::time::Duration::from_secs(60);
+
+/// Delay of a comparison after an election or a restart, and its longest wait for a replica: time to catch up.
+pub(crate) const STATE_CHECK_DELAY: std::time::Duration = std::time::Duration::from_secs(2);
+
+/// How often a node looks for comparisons that are due.
+pub(crate) const STATE_CHECK_POLL: std::time::Duration = std::time::Duration::from_millis(500);
+
+/// How often a comparison or a resynchronisation looks whether its replica has caught up: half a heartbeat.
+pub(crate) const STATE_CHECK_CATCH_UP_POLL: std::time::Duration =
+    std::time::Duration::from_millis(50);
+
+/// A leader pauses this many times as long as its last digest took, so that comparisons take 2 % of a core at any size.
+pub(crate) const STATE_CHECK_IDLE_FACTOR: u32 = 50;
+
+/// Longest wait for the digest of another replica, which reads its whole state at a low priority.
+pub(crate) const STATE_DIGEST_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(1_800);
+
+/// Shortest time between two automatic resynchronisations of a replica: each costs redundancy for a while.
+pub(crate) const RESYNC_PAUSE: std::time::Duration = std::time::Duration::from_secs(3_600);

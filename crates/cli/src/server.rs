@@ -227,6 +227,8 @@ fn broker_config(
         client_address: client_address(config, addresses.grpc),
         memory_bytes: config.memory_bytes,
         runaway: config.runaway,
+        state_check_interval: config.state_check_interval,
+        timeouts: config.timeouts,
         backup_dir: config.backup_dir.clone(),
         readers,
         view: config.has_view.then(|| {

@@ -57,6 +57,7 @@ pub(crate) struct FakeBroker {
     /// Jobs that were confirmed and handed back.
     pub(crate) fate: Arc<Fate>,
     pub(crate) health: Mutex<PartitionHealth>,
+    pub(crate) divergence: Mutex<Option<skep_broker::Divergence>>,
     pub(crate) clock: Option<Arc<FakeClock>>,
     /// Requests about the cluster, and what they are answered with.
     pub(crate) managed: Mutex<Vec<ManageRequest>>,
@@ -87,6 +88,7 @@ impl FakeBroker {
             announcements: Arc::default(),
             fate: Arc::default(),
             health: Mutex::new(PartitionHealth::Healthy),
+            divergence: Mutex::default(),
             clock: None,
             managed: Mutex::default(),
             manage_answer: Mutex::new(Ok(serde_json::Value::Null)),
@@ -337,6 +339,7 @@ impl Backend for FakeBroker {
     fn replicas(&self) -> Vec<ReplicaReport> {
         let report = |status: &PartitionStatus| ReplicaReport {
             status: status.clone(),
+            divergence: self.divergence.lock().clone(),
             processing_paused: false,
             exporting_paused: false,
             requests: 0,

@@ -175,6 +175,8 @@ impl SimCluster {
                     .collect(),
                 view: config.view.then(view),
                 runaway: skep_engine::limits::RunawayLimits::default(),
+                timeouts: skep_broker::Timeouts::default(),
+                state_check_interval: skep_broker::limits::STATE_CHECK_INTERVAL,
             }))
         })
     }

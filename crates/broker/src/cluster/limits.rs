@@ -8,7 +8,7 @@ pub const BROKERS_MAX: usize = 256;
 /// An idle link says that it lives this often: a tenth of the silence that breaks it.
 pub const HEARTBEAT: Duration = Duration::from_millis(100);
 
-/// A link that hears nothing for this long is broken. A stopped process must be noticed before clients
+/// A link that hears nothing for this long is broken, unless a long election timeout extends it. A stopped process must be noticed before clients
 /// notice; a busy machine must not be taken for a stopped one.
 pub const SILENCE_MAX: Duration = Duration::from_secs(1);
 

@@ -30,8 +30,10 @@ impl Cluster {
         self.up(&link);
         let cluster = self.clone();
         let heard_on = link.clone();
-        link::run(link.clone(), connection, early, move |frame| cluster.heard(&heard_on, frame))
-            .await;
+        link::run(link.clone(), connection, early, self.parts.link_silence, move |frame| {
+            cluster.heard(&heard_on, frame)
+        })
+        .await;
         self.down(&link);
     }
 

@@ -36,6 +36,8 @@ pub(crate) struct ClusterParts {
     pub(crate) address: String,
     pub(crate) client_address: String,
     pub(crate) network: Arc<dyn Network>,
+    /// A link that is silent for this long is broken.
+    pub(crate) link_silence: Duration,
     pub(crate) known: KnownConfig,
     pub(crate) members: Arc<Members>,
     pub(crate) hub: Arc<JobHub>,
@@ -179,6 +181,11 @@ impl Cluster {
     /// Whether a broker is connected.
     pub(crate) fn is_linked(&self, node: u32) -> bool {
         self.link(NodeName::Broker(node)).is_some()
+    }
+
+    /// Tells the current process of a connected broker from its earlier ones.
+    pub(crate) fn incarnation_of(&self, node: u32) -> Option<u64> {
+        self.link(NodeName::Broker(node)).map(|link| link.peer.incarnation)
     }
 
     /// All links.

@@ -1,6 +1,8 @@
 //! What a node is told about its cluster.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::RangeInclusive;
+use std::time::Duration;
 
 /// Name of a cluster that was not given one.
 pub const CLUSTER_ID_DEFAULT: &str = "skep-cluster";
@@ -33,6 +35,18 @@ pub enum SettingsError {
         node_id: u32,
         /// The numbers of those that are.
         peers: String,
+    },
+    /// A timeout is out of its range.
+    #[error("--{setting} is {value:?}; choose between {:?}{why} and {:?}", .range.start(), .range.end())]
+    Timeout {
+        /// Its name.
+        setting: &'static str,
+        /// Its value.
+        value: Duration,
+        /// The valid values.
+        range: RangeInclusive<Duration>,
+        /// Explains the lower bound.
+        why: &'static str,
     },
     /// A gateway knows no broker.
     #[error("a gateway needs a broker to begin with; name one with --brokers")]

@@ -175,6 +175,8 @@ pub struct MetadataSettings {
     pub joins: bool,
     /// The way to the other members.
     pub peers: Arc<dyn Peers>,
+    /// When other members are given up.
+    pub timeouts: crate::Timeouts,
     /// Where work runs.
     pub tasks: Arc<dyn Tasks>,
     /// Random numbers.
@@ -216,6 +218,7 @@ async fn open_and_run(settings: MetadataSettings, ends: Ends) -> Result<(), Ende
         members: settings.members,
         joins: settings.joins,
         peers: settings.peers,
+        timeouts: settings.timeouts,
         tasks: settings.tasks,
         random: settings.random,
     })

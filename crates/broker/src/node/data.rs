@@ -21,6 +21,9 @@ use crate::partition::Store;
 /// Name of the folder, inside the data folder, of what a node knows of its cluster.
 pub(crate) const CLUSTER_FOLDER: &str = "cluster";
 
+/// Name of the folder, inside the data folder, that keeps the state of diverged replicas.
+const DIVERGED_FOLDER: &str = "diverged";
+
 /// What is opened before any partition starts.
 pub(crate) struct Data {
     pub(crate) disk: Arc<dyn Disk>,
@@ -135,8 +138,8 @@ impl Data {
         MetadataStore::open(self.disk.clone(), folder, slot)
     }
 
-    /// Removes the data of a replica that has ended and will not go on.
-    pub(crate) fn forget(&self, partition: PartitionId) -> std::io::Result<()> {
+    /// Detaches the data of a stopped replica, durably, and purges its log; returns its folder.
+    fn retire(&self, partition: PartitionId) -> std::io::Result<PathBuf> {
         let slot = self.slots.slot(partition);
         let stream = self.journal.stream(slot);
         self.slots.end_life(partition)?;
@@ -145,20 +148,61 @@ impl Data {
             stream.purge_to(last);
         }
         let usual = self.folder.join(format!("partition-{partition}"));
-        let folder = self.slots.folder(slot).unwrap_or(usual);
-        match skep_env::remove_tree(&*self.disk, &folder) {
-            Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
-                tracing::warn!(%error, folder = %folder.display(), "not removed; delete it by hand");
-                Ok(())
-            }
-            _ => Ok(()),
+        Ok(self.slots.folder(slot).unwrap_or(usual))
+    }
+
+    /// Removes the data of a replica that has ended and will not go on.
+    pub(crate) fn forget(&self, partition: PartitionId) -> std::io::Result<()> {
+        let folder = self.retire(partition)?;
+        if let Err(error) = unless_missing(skep_env::remove_tree(&*self.disk, &folder)) {
+            tracing::warn!(%error, folder = %folder.display(), "not removed; delete it by hand");
         }
+        Ok(())
+    }
+
+    /// Keeps the state of a stopped, diverged replica for inspection, in place of an earlier one; returns where.
+    pub(crate) fn set_aside(
+        &self,
+        partition: PartitionId,
+        reason: &str,
+    ) -> std::io::Result<PathBuf> {
+        let disk = &*self.disk;
+        let kept = self.folder.join(DIVERGED_FOLDER).join(format!("partition-{partition}"));
+        unless_missing(skep_env::remove_tree(disk, &kept))?;
+        disk.create_dir(&kept)?;
+        replace_file(disk, &kept, "reason.txt", format!("{reason}\n").as_bytes())?;
+        let folder = self.retire(partition)?;
+        if let Err(error) = unless_missing(move_tree(disk, &folder, &kept)) {
+            tracing::warn!(%error, folder = %folder.display(), "not all files of the diverged replica were moved");
+        }
+        Ok(kept)
     }
 
     /// Keys and correlation keys name partitions: their number is fixed with the first start.
     pub(crate) fn keep_partitions(&self, partitions: u32) -> Result<(), BrokerError> {
         keep_partitions(&*self.disk, &self.folder, partitions)
     }
+}
+
+fn unless_missing(result: std::io::Result<()>) -> std::io::Result<()> {
+    result.or_else(
+        |error| if error.kind() == std::io::ErrorKind::NotFound { Ok(()) } else { Err(error) },
+    )
+}
+
+/// Moves a folder's content into another one, and removes it. A [`Disk`] renames only files.
+fn move_tree(disk: &dyn Disk, from: &Path, to: &Path) -> std::io::Result<()> {
+    let names = disk.list(from)?;
+    disk.create_dir(to)?;
+    for name in names {
+        let (from, to) = (from.join(&name), to.join(&name));
+        match disk.list(&from) {
+            Ok(_) => move_tree(disk, &from, &to)?,
+            Err(_) => disk.rename(&from, &to)?,
+        }
+    }
+    disk.sync_dir(to)?;
+    disk.remove_dir(from)
 }
 
 /// Name of the file that says how many partitions a data folder has.

@@ -12,8 +12,8 @@ use tokio::sync::{Notify, oneshot};
 use crate::error::BrokerError;
 use crate::jobs::Workers;
 use crate::metrics::COMMANDS_REFUSED;
-use crate::partition::{Answer, Control, Inbox, Limiter, Request, Status};
-use crate::replication::RaftReplication;
+use crate::partition::{Answer, Control, Inbox, Limiter, Request, Status, Store};
+use crate::replication::{EntryId, RaftReplication};
 
 /// One replica.
 pub(crate) struct Member {
@@ -21,18 +21,25 @@ pub(crate) struct Member {
     pub(crate) inbox: Arc<Inbox>,
     pub(crate) limiter: Arc<Limiter>,
     pub(crate) status: Arc<Status>,
-    /// Its replication, while it is open.
-    raft: Mutex<Option<Arc<RaftReplication>>>,
+    /// Its replication and its store, while they are open.
+    parts: Mutex<Option<(Arc<RaftReplication>, Store)>>,
+    /// The entry of its last digest, until the comparison is judged.
+    pub(crate) digested: Mutex<Option<EntryId>>,
 }
 
 impl Member {
-    pub(crate) fn set_raft(&self, raft: Option<Arc<RaftReplication>>) {
-        *self.raft.lock() = raft;
+    pub(crate) fn set_parts(&self, parts: Option<(Arc<RaftReplication>, Store)>) {
+        *self.parts.lock() = parts;
+    }
+
+    /// Its replication and its store, while they are open.
+    pub(crate) fn parts(&self) -> Option<(Arc<RaftReplication>, Store)> {
+        self.parts.lock().clone()
     }
 
     /// Its replication, while it is open.
     pub(crate) fn raft(&self) -> Option<Arc<RaftReplication>> {
-        self.raft.lock().clone()
+        self.parts.lock().as_ref().map(|(raft, _)| raft.clone())
     }
 }
 
@@ -82,9 +89,14 @@ impl Members {
             inbox: Inbox::new(),
             limiter: Arc::new(Limiter::new()),
             status: Arc::new(Status::new(id, self.changed.clone())),
-            raft: Mutex::default(),
+            parts: Mutex::default(),
+            digested: Mutex::default(),
         });
         self.map.write().insert(id, member.clone());
+        if !self.is_accepting() {
+            // It missed the stop of the node, which waits for its end.
+            member.inbox.control(Control::Stop);
+        }
         self.changed.notify_one();
         member
     }

@@ -13,10 +13,12 @@ mod portrait;
 mod read;
 mod remembered;
 mod replica;
+mod resync;
 mod search;
 mod slots;
 mod space;
 mod start;
+mod state_check;
 mod time;
 
 use std::sync::Arc;
@@ -34,6 +36,7 @@ use skep_view::View;
 use crate::chaos;
 use crate::cluster::{CLUSTER_ID_DEFAULT, Cluster, Patience};
 use crate::config::{BrokerConfig, Environment, GatewayConfig, NodeClock};
+use crate::divergence::Findings;
 use crate::error::BrokerError;
 use crate::jobs::{
     ActivatedJobs, JobHub, JobStream, JobStreamSpec, JobStreamStatus, JobsAvailable,
@@ -85,6 +88,8 @@ struct Inner {
     /// What writes checkpoints, and the replicas.
     bodies: Mutex<Vec<(Option<PartitionId>, Dedicated)>>,
     control: ControlPlane,
+    /// Replicas of this node that have diverged.
+    findings: Findings,
     /// How many numbers [`RunningNode::next_awaited`] gave.
     awaited: AtomicU64,
     /// None without a store, and when the node stops.
@@ -107,10 +112,14 @@ impl RunningNode {
             config.readers.push(Arc::new(view.clone()));
         }
         let store = backups::store_of(&config, &env.disk);
+        let check_interval = config.state_check_interval;
         let broker = Self(Arc::new(start::start(config, env.clone()).await?));
         control::start(&broker.0);
         broker.start_backups(store, &env)?;
-        if broker.0.cluster.is_some() {
+        if let Some(cluster) = &broker.0.cluster {
+            if !check_interval.is_zero() {
+                cluster.spawn(state_check::run(Arc::downgrade(&broker.0), check_interval));
+            }
             return Ok(broker);
         }
         for member in broker.0.members.all() {

@@ -2,6 +2,7 @@
 
 use skep_protocol::PartitionId;
 
+use crate::divergence::Divergence;
 use crate::node::RunningNode;
 use crate::topology::PartitionStatus;
 
@@ -10,6 +11,8 @@ use crate::topology::PartitionStatus;
 pub struct ReplicaReport {
     /// Role, health and position.
     pub status: PartitionStatus,
+    /// Its last divergence from the other replicas.
+    pub divergence: Option<Divergence>,
     /// Commands are refused.
     pub processing_paused: bool,
     /// Exporters stand still.
@@ -41,6 +44,7 @@ impl RunningNode {
             let (requests, requests_limit) = member.limiter.usage();
             ReplicaReport {
                 status: member.status.read(),
+                divergence: self.0.findings.get(member.id),
                 processing_paused: member.status.is_paused(),
                 exporting_paused: member.status.is_exporting_paused(),
                 requests,

@@ -125,7 +125,7 @@ impl Replicas {
 
     /// The number of partitions that the cluster began with: engines spread correlation keys over them,
     /// and know of more only by the log.
-    fn message_partitions(&self) -> u32 {
+    pub(super) fn message_partitions(&self) -> u32 {
         let cluster = self.parts.cluster.as_ref().and_then(Weak::upgrade);
         let config = cluster.and_then(|cluster| cluster.config());
         config.map_or(self.parts.partitions, |config| config.message_partitions)
@@ -279,13 +279,14 @@ async fn run_partition(seed: Seed) -> Result<(), ReplicaFailure> {
         members: seed.beginning.members,
         joins: seed.beginning.joins,
         peers: seed.peers,
+        timeouts: seed.config.timeouts,
         tasks: seed.tasks.clone(),
         random: seed.random,
     })
     .await?;
     let replication = Arc::new(replication);
     let mut space = seed.space.watch(id, seed.store.tables.clone());
-    let attached = Attached::new(&seed.member, seed.cluster, &replication);
+    let attached = Attached::new(&seed.member, seed.cluster, &replication, seed.store.clone());
     let watched = replication.clone();
     let watch = task::spawn(async move { watched.watch_for_failure().await });
     let feeds = Feeds::start(FeedParts {
@@ -334,9 +335,10 @@ impl Attached {
         member: &Arc<Member>,
         cluster: Option<Weak<Cluster>>,
         replication: &Arc<RaftReplication>,
+        store: Store,
     ) -> Self {
         let cluster = cluster.and_then(|cluster| cluster.upgrade());
-        member.set_raft(Some(replication.clone()));
+        member.set_parts(Some((replication.clone(), store)));
         if let Some(cluster) = &cluster {
             cluster.add_replica(member.id, Arc::new(Receiver(replication.clone())));
         }
@@ -346,7 +348,7 @@ impl Attached {
 
 impl Drop for Attached {
     fn drop(&mut self) {
-        self.member.set_raft(None);
+        self.member.set_parts(None);
         if let Some(cluster) = &self.cluster {
             cluster.remove_replica(self.member.id);
         }

@@ -12,6 +12,7 @@ use crate::cluster::{
     self, CLUSTER_ID_DEFAULT, Cluster, ClusterParts, ClusterSettings, ClusterTransport, NodeName,
 };
 use crate::config::{BrokerConfig, Environment, GatewayConfig, NodeClock};
+use crate::divergence::Findings;
 use crate::error::BrokerError;
 use crate::jobs::JobHub;
 use crate::metadata::{ClusterConfig, Identity, KnownConfig, replicas_of};
@@ -31,6 +32,7 @@ pub(super) async fn start(config: BrokerConfig, env: Environment) -> Result<Inne
             config.partitions
         )));
     }
+    config.timeouts.check()?;
     let members = Members::new(env.clock.clock());
     let hub = hub(&members);
     let view = config.view.clone();
@@ -76,6 +78,7 @@ fn idle(
         backups: Mutex::default(),
         exporting: exporting::Exporters::default(),
         control: ControlPlane::default(),
+        findings: Findings::default(),
         faults: env.faults.clone(),
     }
 }
@@ -133,6 +136,7 @@ async fn start_member(
         address,
         client_address: config.client_address.clone(),
         network: env.network.clone(),
+        link_silence: config.timeouts.link_silence(),
         known,
         members: members.clone(),
         hub: hub.clone(),
@@ -293,6 +297,7 @@ pub(super) async fn start_gateway(
         address: String::new(),
         client_address: config.client_address.clone(),
         network: env.network.clone(),
+        link_silence: cluster::limits::SILENCE_MAX,
         known: KnownConfig::new(None),
         members: members.clone(),
         hub: hub.clone(),

@@ -52,6 +52,8 @@ pub(crate) enum Control {
     CheckpointDone(Result<(), CheckpointError>),
     /// The stored state is not what was written: this replica must not go on.
     StateDamaged(StateError),
+    /// The state differs from that of the majority: stop at once.
+    Diverged(String),
     /// The part of a backup is a step further.
     Backup(PartStep),
     /// Finish what was accepted, write a checkpoint and end.

@@ -283,6 +283,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
                 Control::StreamRoom(job_type) => self.stream_room.push(job_type),
                 Control::CheckpointDone(result) => self.checkpoint_done(result).await?,
                 Control::StateDamaged(damage) => return Err(StoreError::from(damage).into()),
+                Control::Diverged(reason) => return Err(ReplicaFailure::Stopped(reason).into()),
                 Control::Backup(step) => self.captures.step(step),
                 Control::Stop => self.stopping = true,
             }

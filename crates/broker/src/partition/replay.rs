@@ -37,7 +37,10 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         };
         let records = codec::decode_entries(batch).map_err(|error| refused(&error))?;
         self.metrics.replayed.increment(records.len() as u64);
-        self.engine.replay(&records).map_err(|error| refused(&error))?;
+        if let Err(error) = self.engine.replay(&records) {
+            self.parts.status.set_broken(entry.index, error.to_string());
+            return Err(refused(&error).into());
+        }
         self.applied.position = self.applied.position.after_records(&records);
         Ok(())
     }

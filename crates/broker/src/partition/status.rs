@@ -10,6 +10,7 @@ use tokio::sync::Notify;
 
 use crate::error::BrokerError;
 use crate::partition::Committed;
+use crate::replication::EntryId;
 use crate::topology::{DistributionStatus, PartitionHealth, PartitionRole, PartitionStatus};
 
 /// Role, health and progress; written by the partition, read by everybody.
@@ -27,6 +28,10 @@ pub(crate) struct Status {
     distributions: Mutex<Vec<DistributionStatus>>,
     health: Mutex<PartitionHealth>,
     dead: AtomicBool,
+    /// The first entry that did not fit the state, and why.
+    broken: Mutex<Option<(u64, String)>>,
+    /// Replaces the health while a diverged replica is being repaired.
+    resyncing: Mutex<Option<String>>,
     /// An operator wants nothing to be processed.
     paused: AtomicBool,
     /// An operator wants nothing to be exported from this replica.
@@ -47,6 +52,8 @@ impl Status {
             distributions: Mutex::default(),
             health: Mutex::new(PartitionHealth::Healthy),
             dead: AtomicBool::new(false),
+            broken: Mutex::default(),
+            resyncing: Mutex::default(),
             paused: AtomicBool::new(false),
             exporting_paused: AtomicBool::new(false),
             checkpoint_wanted: AtomicBool::new(false),
@@ -138,6 +145,25 @@ impl Status {
         self.changed.notify_one();
     }
 
+    /// The replica cannot reach the state as of this entry, nor any later one.
+    pub(crate) fn set_broken(&self, index: u64, reason: String) {
+        self.broken.lock().get_or_insert((index, reason));
+    }
+
+    /// Why the replica cannot reach the state as of this entry, if so.
+    pub(crate) fn broken_at(&self, entry: EntryId) -> Option<String> {
+        self.broken
+            .lock()
+            .clone()
+            .filter(|(index, _)| *index <= entry.index)
+            .map(|(_, reason)| reason)
+    }
+
+    pub(crate) fn set_resyncing(&self, reason: Option<String>) {
+        *self.resyncing.lock() = reason;
+        self.changed.notify_one();
+    }
+
     /// Why the partition has stopped, when it has.
     pub(crate) fn death(&self) -> Option<String> {
         if !self.dead.load(Ordering::Acquire) {
@@ -174,10 +200,12 @@ impl Status {
             (true, false) => PartitionRole::Leader,
             (false, false) => PartitionRole::Follower,
         };
+        let resyncing =
+            self.resyncing.lock().clone().map(|reason| PartitionHealth::Unhealthy { reason });
         PartitionStatus {
             id: self.id,
             role,
-            health: self.health.lock().clone(),
+            health: resyncing.unwrap_or_else(|| self.health.lock().clone()),
             last_position: self.position.load(Ordering::Acquire),
         }
     }

@@ -19,14 +19,25 @@ use bytes::Bytes;
 pub use memory::MemoryReplication;
 pub use peers::{NoPeers, PeerError, Peers};
 pub use queue::EventQueue;
-pub(crate) use raft::message_kind;
 pub use raft::{
     CheckpointView, OpenError, OpenSnapshot, RaftReplication, RaftSettings, ReplicaStatus,
     RestoredReplica, SnapshotSink, SnapshotStore, restored_entry, restored_replica,
 };
+pub(crate) use raft::{LogReplay, message_kind};
 
 /// Place of an entry in the replicated log.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(
+    Clone,
+    Copy,
+    Debug,
+    Default,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    serde::Serialize,
+    serde::Deserialize,
+)]
 pub struct EntryId {
     /// Term of the leader that proposed it.
     pub term: u64,

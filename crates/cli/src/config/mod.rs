@@ -22,7 +22,9 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use clap::builder::BoolishValueParser;
-use skep_broker::{CLUSTER_ID_DEFAULT, ClusterSettings, Remembered, keeps_history_by_default};
+use skep_broker::{
+    CLUSTER_ID_DEFAULT, ClusterSettings, Remembered, Timeouts, keeps_history_by_default,
+};
 use skep_engine::limits::RunawayLimits;
 use skep_env::OsDisk;
 use skep_gateway::management::LogLevel;
@@ -35,7 +37,7 @@ pub(crate) use exporters::ExporterSettings;
 pub(crate) use gateway::{GatewayOptions, GatewaySettings};
 use layers::{Layers, Options, parse, parse_switch};
 pub(crate) use values::{
-    Address, Addresses, ByteSize, History, Hosts, Level, LogFormat, Peers, WhenFull,
+    Address, Addresses, ByteSize, History, Hosts, Interval, Level, LogFormat, Peers, WhenFull,
 };
 
 /// Options of the server, each of them optional: flags, environment and file have the same.
@@ -100,6 +102,22 @@ pub(crate) struct ServerOptions {
     /// The cluster of --peers exists without this broker: wait until it is added
     #[arg(long, value_name = "BOOL", num_args = 0..=1, default_missing_value = "true")]
     pub(crate) join: Option<bool>,
+
+    /// Interval of a leader's heartbeats; must exceed the round trip between brokers [default: 100ms]
+    #[arg(long, value_name = "DURATION")]
+    pub(crate) heartbeat_interval: Option<Interval>,
+
+    /// A leader that is silent for about twice this long is replaced; at least four heartbeat intervals [default: 500ms]
+    #[arg(long, value_name = "DURATION")]
+    pub(crate) election_timeout: Option<Interval>,
+
+    /// How long a leader waits for a follower's disk before it sends again; at least twice the slowest flush [default: 5s]
+    #[arg(long, value_name = "DURATION")]
+    pub(crate) flush_timeout: Option<Interval>,
+
+    /// How often a leader compares the state of its partition's replicas; 0s for never [default: 1m]
+    #[arg(long, value_name = "DURATION")]
+    pub(crate) state_check_interval: Option<Interval>,
 
     /// Folder for backups; brokers of a cluster need the same one, on a share [default: no backups]
     #[arg(long, value_name = "FOLDER")]
@@ -210,6 +228,10 @@ impl Options for ServerOptions {
         ("SKEP_BACKUP_DIR", "backup-dir"),
         ("SKEP_VIRTUAL_TIME", "virtual-time"),
         ("SKEP_IN_MEMORY", "in-memory"),
+        ("SKEP_HEARTBEAT_INTERVAL", "heartbeat-interval"),
+        ("SKEP_ELECTION_TIMEOUT", "election-timeout"),
+        ("SKEP_FLUSH_TIMEOUT", "flush-timeout"),
+        ("SKEP_STATE_CHECK_INTERVAL", "state-check-interval"),
         ("SKEP_VIEW", "view"),
         ("SKEP_HISTORY", "history"),
         ("SKEP_HISTORY_WHEN_FULL", "history-when-full"),
@@ -245,6 +267,10 @@ impl Options for ServerOptions {
             "backup-dir" => self.backup_dir = Some(PathBuf::from(text)),
             "virtual-time" => self.virtual_time = parse_switch(text)?,
             "in-memory" => self.in_memory = parse_switch(text)?,
+            "heartbeat-interval" => self.heartbeat_interval = parse(text)?,
+            "election-timeout" => self.election_timeout = parse(text)?,
+            "flush-timeout" => self.flush_timeout = parse(text)?,
+            "state-check-interval" => self.state_check_interval = parse(text)?,
             "view" => self.view = parse_switch(text)?,
             "history" => self.history = parse(text)?,
             "history-when-full" => self.history_when_full = parse(text)?,
@@ -278,6 +304,15 @@ fn runaway_limits(layers: &Layers<ServerOptions>) -> RunawayLimits {
     }
 }
 
+fn timeouts(layers: &Layers<ServerOptions>) -> Timeouts {
+    let default = Timeouts::default();
+    Timeouts {
+        heartbeat: layers.get(|it| &it.heartbeat_interval).map_or(default.heartbeat, |it| it.0),
+        election: layers.get(|it| &it.election_timeout).map_or(default.election, |it| it.0),
+        flush: layers.get(|it| &it.flush_timeout).map_or(default.flush, |it| it.0),
+    }
+}
+
 /// What the server runs with.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct ServerConfig {
@@ -305,6 +340,10 @@ pub(crate) struct ServerConfig {
     pub(crate) is_history_set: bool,
     /// Or less long, when the disk is nearly full.
     pub(crate) history_when_full: WhenFull,
+    /// Raft timeouts.
+    pub(crate) timeouts: Timeouts,
+    /// Time between two comparisons of replicas; zero for none.
+    pub(crate) state_check_interval: std::time::Duration,
     /// Limits on runaway models.
     pub(crate) runaway: RunawayLimits,
     /// What fault points ask for, when the node has any.
@@ -365,6 +404,10 @@ impl ServerConfig {
         let is_alone = settings == ClusterSettings::default();
         let config = Self {
             data_dir,
+            timeouts: timeouts(&layers),
+            state_check_interval: layers
+                .get(|it| &it.state_check_interval)
+                .map_or(skep_broker::limits::STATE_CHECK_INTERVAL, |it| it.0),
             runaway: runaway_limits(&layers),
             bind: layers.get(|it| &it.bind).unwrap_or(Address(IpAddr::V4(Ipv4Addr::LOCALHOST))).0,
             trusted_hosts: layers.get(|it| &it.trusted_hosts).unwrap_or_default().0,
@@ -416,6 +459,7 @@ impl ServerConfig {
                     .to_owned(),
             ));
         }
+        self.timeouts.check().map_err(|error| Failure::Usage(error.to_string()))?;
         let Some(cluster) = &self.cluster else { return Ok(()) };
         cluster.check(self.node_id).map_err(|error| Failure::Usage(error.to_string()))?;
         if cluster.peers.len() > 1 && self.virtual_time {

@@ -252,3 +252,16 @@ fn runaway_limits_are_positive_numbers() {
     assert_eq!(resolve("4").unwrap().runaway, limits);
     assert!(resolve("0").is_err());
 }
+
+#[test]
+fn raft_timeouts_are_settings_that_must_fit_each_other() {
+    let file = file("heartbeat-interval: 250ms\nflush-timeout: 20s\n");
+    let resolve = |election| {
+        let environment = environment(&[("SKEP_ELECTION_TIMEOUT", election)]);
+        ServerConfig::resolve(&ServerOptions::default(), &environment, Some(file.path()))
+    };
+    let Timeouts { heartbeat, election, flush } = resolve("2500ms").unwrap().timeouts;
+    assert_eq!([heartbeat, election, flush].map(|it| it.as_millis()), [250, 2_500, 20_000]);
+    let error = format!("{:?}", resolve("500ms").unwrap_err());
+    assert!(error.contains("--election-timeout is 500ms; choose between 1s"), "{error}");
+}

@@ -54,6 +54,18 @@ impl FromStr for ByteSize {
     }
 }
 
+/// A duration: `500ms`, `5s`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Interval(pub(crate) std::time::Duration);
+
+impl FromStr for Interval {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        skep_terminal::duration::parse(text.trim()).map(Self)
+    }
+}
+
 /// How long the view remembers what has ended: `30d`, and with `30d,order=1000d,ping=1h` some processes longer or shorter.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct History(pub(crate) skep_view::History);

@@ -7,7 +7,7 @@ use skep_protocol::{Command, ErrorType, ReaderRecord};
 use super::Engine;
 use crate::command;
 use crate::distribute::{self, PendingDistributions};
-use crate::state::{RowVisitor, WrittenVisitor};
+use crate::state::{BackingError, RowVisitor, StateDigest, WrittenVisitor};
 use crate::subject;
 
 /// Begins the names of READER rows that hold a reader's data instead of its position. It sorts after every reader's name.
@@ -92,6 +92,15 @@ impl Engine {
     /// are equal rows. Takes no memory for them.
     pub fn visit_rows(&self, visit: &mut RowVisitor<'_>) {
         self.state.visit_rows(visit);
+    }
+
+    /// The digest by which replicas are compared; reads every row.
+    ///
+    /// # Errors
+    /// When the backing cannot be read.
+    pub fn digest(&self) -> Result<StateDigest, BackingError> {
+        let digest = self.state.digest();
+        self.state.take_failure().map_or(Ok(digest), Err)
     }
 
     /// From now on the engine remembers which rows are written, for [`Engine::take_written`]. For tests that

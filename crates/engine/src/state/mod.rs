@@ -7,6 +7,7 @@ mod backing;
 mod compensations;
 mod counts;
 mod decisions;
+mod digest;
 mod incident_counts;
 mod job_heads;
 mod key;
@@ -33,6 +34,7 @@ use skep_protocol::{
 pub use backing::{Backing, BackingError, Checkpoint, NoBacking};
 pub(crate) use compensations::Compensations;
 pub(crate) use counts::Count;
+pub use digest::{DIGEST_VERSION, StateDigest};
 pub(crate) use incident_counts::IncidentCounts;
 pub(crate) use job_heads::JobHeads;
 pub(crate) use key::TableKey;

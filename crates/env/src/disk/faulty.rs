@@ -48,6 +48,7 @@ struct Armed {
     room_bytes: Option<u64>,
     failures: BTreeMap<DiskOperation, Failure>,
     sync_hook: Option<SyncHook>,
+    sync_latency: Option<Duration>,
 }
 
 struct Failure {
@@ -81,6 +82,11 @@ impl Faults {
     /// `hook` runs before every `sync_data`: a slow or blocked disk.
     pub fn before_sync(&self, hook: impl Fn() + Send + Sync + 'static) {
         self.0.lock().sync_hook = Some(Arc::new(hook));
+    }
+
+    /// Sets [`DiskFile::sync_latency`]: a slow disk in virtual time.
+    pub fn sync_latency(&self, latency: Duration) {
+        self.0.lock().sync_latency = Some(latency);
     }
 
     /// Disarms everything.
@@ -191,7 +197,8 @@ impl DiskFile for FaultyFile {
     }
 
     fn sync_latency(&self) -> Option<Duration> {
-        self.inner.sync_latency()
+        let armed = self.faults.0.lock().sync_latency;
+        armed.or_else(|| self.inner.sync_latency())
     }
 }
 

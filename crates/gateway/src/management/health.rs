@@ -3,7 +3,8 @@
 //! *Startup* is up when every port is open. *Liveness* is up while no replica of this node is dead: a
 //! restart can only help a dead one. *Readiness* is up while the replicas that this node is to have work, those of
 //! partitions that are being added, too, and their partitions have leaders, wherever those are; of a gateway, which has no replicas, while some partition
-//! has a leader. The overall status is all of them, with the reason of each replica.
+//! has a leader. The overall status is all of them, with the reason of each replica; it is also down while
+//! replicas differ without a majority, which does not take them out of service.
 
 use axum::extract::State;
 use axum::response::{IntoResponse, Response};
@@ -56,7 +57,7 @@ pub(super) async fn readiness(State(management): State<Management>) -> Response 
 
 pub(super) async fn overall(State(management): State<Management>) -> Response {
     let topology = topology(&management);
-    let up = management.started() && is_ready(&topology);
+    let mut up = management.started() && is_ready(&topology);
     let mut components = Json::object();
     for partition in topology.local() {
         let mut component = Json::object();
@@ -79,6 +80,14 @@ pub(super) async fn overall(State(management): State<Management>) -> Response {
         component
             .string("reason", "the partition is being added, and its replica has not started yet");
         components.raw(&format!("partition-{partition}"), &component.end());
+    }
+    for replica in management.gateway().backend().replicas() {
+        let Some(divergence) = replica.divergence else { continue };
+        up &= divergence.is_repaired;
+        let mut component = Json::object();
+        component.string("status", if divergence.is_repaired { "UP" } else { "DOWN" });
+        component.string("reason", &divergence.reason);
+        components.raw(&format!("divergence-{}", replica.status.id), &component.end());
     }
     // It works, but not everywhere with what is deployed.
     if let Some(late) = distributions::late(&management) {

@@ -52,6 +52,9 @@ fn entry(replica: &ReplicaReport, exporting: Option<&str>) -> String {
     let paused = ExportingState::Paused.name();
     let exporting = exporting.unwrap_or(ExportingState::Exporting.name());
     entry.string("exporterPhase", if replica.exporting_paused { paused } else { exporting });
+    if let Some(divergence) = &replica.divergence {
+        entry.string("divergence", &divergence.reason);
+    }
     entry.end()
 }
 

@@ -186,3 +186,21 @@ async fn pending_distributions_are_shown_and_late_ones_named() {
     assert_eq!(status, 200, "it works all the same");
     assert!(body.contains("partition 3 has not acknowledged 5 of partition 1 for 31 s"), "{body}");
 }
+
+#[tokio::test]
+async fn a_divergence_fails_the_overall_health_until_it_is_repaired() {
+    let Fixture { broker, management, router, .. } = fixture(FakeBroker::echo(1));
+    management.set_started();
+    for (is_repaired, status, component) in [(false, 503, "DOWN"), (true, 200, "UP")] {
+        let reason = "jobs differ".to_owned();
+        *broker.divergence.lock() = Some(skep_broker::Divergence { reason, is_repaired });
+        let (overall, body) = call(&router, "GET", "/health", "").await;
+        let body: serde_json::Value = serde_json::from_str(&body).unwrap();
+        assert_eq!(overall, status);
+        assert_eq!(
+            body["components"]["divergence-1"],
+            json!({"status": component, "reason": "jobs differ"})
+        );
+        assert_eq!(call(&router, "GET", "/ready", "").await.0, 200);
+    }
+}

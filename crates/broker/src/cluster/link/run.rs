@@ -4,6 +4,7 @@ use std::future::Future;
 use std::pin::pin;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use std::time::Duration;
 
 use bytes::Bytes;
 use skep_env::net::{Connection, FrameReceiver, FrameSender};
@@ -11,7 +12,7 @@ use skep_env::task;
 use tokio::task::JoinHandle;
 
 use crate::cluster::frame::{Frame, FrameKind};
-use crate::cluster::limits::{HEARTBEAT, SILENCE_MAX};
+use crate::cluster::limits::HEARTBEAT;
 use crate::cluster::link::Link;
 use crate::cluster::link::faults::{Heard, LinkFaults};
 
@@ -22,8 +23,8 @@ enum Ended {
     Closed,
     #[error("the connection is broken: {0}")]
     Broken(std::io::Error),
-    #[error("nothing was heard for {} ms", SILENCE_MAX.as_millis())]
-    Silent,
+    #[error("nothing was heard for {} ms", .0.as_millis())]
+    Silent(Duration),
 }
 
 /// Carries frames until the link breaks. `heard` is called for each frame in the order in which they
@@ -32,6 +33,7 @@ pub(crate) async fn run(
     link: Arc<Link>,
     connection: Connection,
     early: Vec<Bytes>,
+    silence: Duration,
     heard: impl Fn(Frame) + Send + Sync + 'static,
 ) {
     let Connection { sender, receiver, .. } = connection;
@@ -43,7 +45,7 @@ pub(crate) async fn run(
         (leaving, Aborted(task::spawn(hear_later(link.clone(), heard.clone()))))
     });
     if hear(&link, early, &*heard) {
-        read(&link, receiver, &*heard).await;
+        read(&link, receiver, silence, &*heard).await;
     }
 }
 
@@ -164,13 +166,18 @@ async fn send_damaged(faults: &LinkFaults, sender: &mut dyn FrameSender) -> std:
     Ok(())
 }
 
-async fn read(link: &Link, mut receiver: Box<dyn FrameReceiver>, heard: &(impl Fn(Frame) + Sync)) {
+async fn read(
+    link: &Link,
+    mut receiver: Box<dyn FrameReceiver>,
+    silence: Duration,
+    heard: &(impl Fn(Frame) + Sync),
+) {
     let mut frames = Vec::new();
     let mut broken = pin!(link.broken());
     loop {
         let received = tokio::select! {
             biased;
-            received = within_silence(receiver.receive(&mut frames)) => received,
+            received = within_silence(silence, receiver.receive(&mut frames)) => received,
             _ = &mut broken => return,
         };
         if let Err(ended) = received {
@@ -184,11 +191,14 @@ async fn read(link: &Link, mut receiver: Box<dyn FrameReceiver>, heard: &(impl F
 }
 
 /// What has arrived counts, even when this process was not looking for longer than the silence.
-async fn within_silence(receive: impl Future<Output = std::io::Result<()>>) -> Result<(), Ended> {
-    match tokio::time::timeout(SILENCE_MAX, receive).await {
+async fn within_silence(
+    silence: Duration,
+    receive: impl Future<Output = std::io::Result<()>>,
+) -> Result<(), Ended> {
+    match tokio::time::timeout(silence, receive).await {
         Ok(Ok(())) => Ok(()),
         Ok(Err(error)) if error.kind() == std::io::ErrorKind::UnexpectedEof => Err(Ended::Closed),
         Ok(Err(error)) => Err(Ended::Broken(error)),
-        Err(_) => Err(Ended::Silent),
+        Err(_) => Err(Ended::Silent(silence)),
     }
 }

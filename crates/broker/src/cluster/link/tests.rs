@@ -74,7 +74,7 @@ fn start(early: Vec<Bytes>) -> Bench {
     };
     let note = heard.clone();
     let note = move |frame| note.lock().push(frame);
-    let running = tokio::spawn(run(link.clone(), connection, early, note));
+    let running = tokio::spawn(run(link.clone(), connection, early, SILENCE_MAX, note));
     Bench { link, sent, arrive, heard, running }
 }
 

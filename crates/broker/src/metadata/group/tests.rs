@@ -51,6 +51,7 @@ impl Node {
             members: BTreeMap::from([(0, 0)]),
             joins: false,
             peers: Arc::new(NoPeers),
+            timeouts: crate::Timeouts::default(),
             tasks: Arc::new(OsTasks),
             random: Arc::new(OsRandom),
         };

@@ -8,6 +8,7 @@ use skep_protocol::PartitionId;
 
 use crate::metadata::{ClusterConfig, HostError, LocalReplicas, ReplicaStart};
 use crate::node::Inner;
+use crate::node::members::Member;
 use crate::node::replica::Beginning;
 use crate::partition::Control;
 
@@ -19,6 +20,22 @@ pub(super) struct Hosted<'a> {
 
 fn failed(error: impl std::fmt::Display) -> HostError {
     HostError(error.to_string())
+}
+
+impl Inner {
+    /// Ends a replica by this control, and waits for its thread.
+    pub(in crate::node) async fn stop_replica(&self, member: &Member, control: Control) {
+        member.inbox.control(control);
+        let bodies: Vec<_> = {
+            let mut bodies = self.bodies.lock();
+            bodies.extract_if(.., |(id, _)| *id == Some(member.id)).collect()
+        };
+        for (_, body) in bodies {
+            if !body.join().await {
+                tracing::error!(partition = member.id, "a stopped replica panicked");
+            }
+        }
+    }
 }
 
 #[async_trait]
@@ -48,16 +65,8 @@ impl LocalReplicas for Hosted<'_> {
 
     async fn remove(&self, partition: PartitionId) -> Result<(), HostError> {
         let Some(member) = self.inner.members.get(partition) else { return Ok(()) };
-        member.inbox.control(Control::Stop);
-        let bodies: Vec<_> = {
-            let mut bodies = self.inner.bodies.lock();
-            bodies.extract_if(.., |(id, _)| *id == Some(partition)).collect()
-        };
-        for (_, body) in bodies {
-            if !body.join().await {
-                tracing::error!(partition, "a removed replica panicked");
-            }
-        }
+        self.inner.stop_replica(&member, Control::Stop).await;
+        self.inner.findings.clear(partition);
         // Gone only now: until here it is still one that has to be removed.
         self.inner.members.remove(partition);
         let replicas = self.inner.replicas.lock();

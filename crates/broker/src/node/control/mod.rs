@@ -52,6 +52,8 @@ pub(super) struct ControlPlane {
     running: Mutex<Option<Running>>,
     /// The newest configuration that asked for something, by partition.
     seen: Mutex<BTreeMap<PartitionId, u64>>,
+    /// Held while replicas of this node are started, removed or set aside.
+    pub(super) replica_changes: tokio::sync::Mutex<()>,
 }
 
 impl ControlPlane {
@@ -104,12 +106,9 @@ async fn follow_configs(inner: Weak<Inner>) {
         None => return,
     };
     loop {
-        let config = known.borrow_and_update().clone();
+        known.borrow_and_update();
         let Some(inner) = inner.upgrade() else { return };
-        let done = match config {
-            Some(config) => inner.follow_config(&config).await,
-            None => Ok(()),
-        };
+        let done = inner.follow_config().await;
         drop(inner);
         if let Err(error) = &done {
             tracing::warn!(%error, "this node cannot do yet what the cluster asks of it");
@@ -130,8 +129,10 @@ async fn follow_configs(inner: Weak<Inner>) {
 
 impl Inner {
     /// Makes the replicas of this node, and the priorities in them, those of the configuration.
-    async fn follow_config(self: &Arc<Self>, config: &Arc<ClusterConfig>) -> Result<(), HostError> {
-        let Some(node) = self.shape.node_id else { return Ok(()) };
+    pub(super) async fn follow_config(self: &Arc<Self>) -> Result<(), HostError> {
+        let _exclusive = self.control.replica_changes.lock().await;
+        let config = self.cluster.as_ref().and_then(|cluster| cluster.config());
+        let (Some(node), Some(config)) = (self.shape.node_id, &config) else { return Ok(()) };
         let metadata = self.follow_metadata(config, node).await;
         let replicas = follow(config, node, &Hosted { inner: self, config }).await;
         self.members.each(|member| {
@@ -191,6 +192,7 @@ impl Inner {
             members: priorities(config, METADATA_PARTITION),
             joins: start_of(config, METADATA_PARTITION, member) == ReplicaStart::Join,
             peers: replicas.peers(METADATA_PARTITION),
+            timeouts: replicas.parts.config.timeouts,
             tasks: replicas.parts.tasks.clone(),
             random: replicas.parts.random.clone(),
         };
@@ -220,7 +222,7 @@ impl Inner {
     }
 
     /// Answers a question of another node.
-    async fn answer(&self, request: NodeRequest) -> Result<Bytes, NoAnswer> {
+    async fn answer(self: &Arc<Self>, request: NodeRequest) -> Result<Bytes, NoAnswer> {
         match request {
             NodeRequest::Manage(request) => encode(&self.coordinate(request).await),
             NodeRequest::Backups(call) => encode(&self.answer_backups(call).await),
@@ -237,6 +239,13 @@ impl Inner {
             }
             NodeRequest::Search { partition, question } => {
                 self.search_for_node(partition, &question).await
+            }
+            NodeRequest::Digest { partition, entry, version } => {
+                encode(&self.digest(partition, entry, version).await?)
+            }
+            NodeRequest::Compared { partition, comparison } => {
+                self.judge(partition, &comparison);
+                Ok(Bytes::new())
             }
             NodeRequest::Reconfigure { as_of, partition, change } => {
                 self.reconfigure(as_of, partition, change).await?;

@@ -8,7 +8,9 @@ use skep_protocol::PartitionId;
 
 use crate::backup::BackupCall;
 use crate::cluster::NoAnswer;
+use crate::divergence::Comparison;
 use crate::metadata::{ManageRequest, Reconfiguration};
+use crate::replication::EntryId;
 
 /// A question, as JSON in a Manage frame.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -45,6 +47,22 @@ pub(in crate::node) enum NodeRequest {
         partition: PartitionId,
         /// The bytes of the question.
         question: Vec<u8>,
+    },
+    /// For a replica of a partition; answered with a `ReplicaDigest`. Earlier releases refuse it.
+    Digest {
+        /// The partition.
+        partition: PartitionId,
+        /// The committed entry as of which the state is meant.
+        entry: EntryId,
+        /// The requester's `DIGEST_VERSION`.
+        version: u32,
+    },
+    /// For a replica that gave a digest; answered with nothing.
+    Compared {
+        /// The partition.
+        partition: PartitionId,
+        /// The digests of all.
+        comparison: Comparison,
     },
     /// For the leader of a partition; answered with nothing.
     Reconfigure {

@@ -396,6 +396,7 @@ async fn start_node(start: Start) -> Node {
         members: start.members,
         joins: start.joins,
         peers: start.network.peers(start.node),
+        timeouts: crate::Timeouts::default(),
         tasks: Arc::new(LocalTasks),
         random: Arc::new(SeededRandom::new(start.seed)),
     });

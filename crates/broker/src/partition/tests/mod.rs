@@ -6,3 +6,4 @@ mod group;
 mod replicas;
 mod returns;
 mod single;
+mod slow_disk;

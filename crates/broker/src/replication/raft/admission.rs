@@ -28,17 +28,16 @@ use skep_env::watch;
 use tokio::time::Instant;
 
 use crate::replication::raft::hard_state::{Hard, HardState};
-use crate::replication::raft::timing;
 use crate::replication::raft::types::{LogId, TypeConfig};
-
-const AFTERLIFE: Duration = Duration::from_millis(timing::AFTERLIFE_MS);
 
 /// See the module.
 pub(crate) struct Admission {
     hard: Hard,
     started: AtomicBool,
     recovering: watch::Sender<bool>,
-    opened: Instant,
+    /// From then on no reply of a life before the loss of the data is in flight, because its links have timed out. Such a
+    /// vote could otherwise elect a leader that nobody whom this node asked has heard of.
+    settled_at: Instant,
 }
 
 /// An append that completes what is committed.
@@ -46,9 +45,14 @@ pub(crate) struct Complete;
 
 impl Admission {
     /// Of a node that has data, or will be told by [`Admission::start`] what it is.
-    pub(crate) fn new(hard: Hard, started: bool) -> Self {
+    pub(crate) fn new(hard: Hard, started: bool, link_silence: Duration) -> Self {
         let recovering = watch::Sender::new(hard.read().recovering);
-        Self { hard, started: AtomicBool::new(started), recovering, opened: Instant::now() }
+        Self {
+            hard,
+            started: AtomicBool::new(started),
+            recovering,
+            settled_at: Instant::now() + link_silence,
+        }
     }
 
     /// Whether it is known to which group the node belongs.
@@ -84,7 +88,7 @@ impl Admission {
 
     /// Resolves when replies from an earlier life are not under way any more.
     pub(crate) async fn settled(&self) {
-        tokio::time::sleep_until(self.opened + AFTERLIFE).await;
+        tokio::time::sleep_until(self.settled_at).await;
     }
 
     /// Resolves when the node is a member like every other.
@@ -101,7 +105,7 @@ impl Admission {
         let committed = request.leader_commit?;
         let last = request.entries.last().map(|entry| entry.log_id).or(request.prev_log_id)?;
         let of_this_term = **committed.committed_leader_id() == request.vote.leader_id.term;
-        let settled = self.opened.elapsed() >= AFTERLIFE;
+        let settled = Instant::now() >= self.settled_at;
         (of_this_term && last >= committed && settled).then_some(Complete)
     }
 

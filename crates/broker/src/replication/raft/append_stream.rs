@@ -5,7 +5,6 @@
 //! no success ends the stream: openraft looks what it means and begins another one.
 
 use std::collections::VecDeque;
-use std::time::Duration;
 
 use futures::future::BoxFuture;
 use futures::{FutureExt, Stream, StreamExt};
@@ -116,7 +115,7 @@ where
             .encode()
             .map_err(|error| RPCError::Network(NetworkError::new(&error)))?;
         let length = bytes.len();
-        let timeout = Duration::from_millis(limits::RAFT_APPEND_TIMEOUT_MS);
+        let timeout = self.target.network.timeouts.flush;
         let reply = self.target.send(bytes, timeout).boxed();
         self.bytes += length;
         self.in_flight.push_back(InFlight { previous, last, bytes: length, reply });

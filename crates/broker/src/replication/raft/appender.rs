@@ -86,6 +86,10 @@ impl Appender {
         }
     }
 
+    pub(crate) fn is_stalled(&self) -> bool {
+        self.0.state.lock().stalled
+    }
+
     fn pop(&self, state: &mut State) -> Option<Pending> {
         let pending = state.pending.pop_front();
         if state.pending.is_empty() {

@@ -184,10 +184,10 @@ impl Core {
         let own = (std::cmp::Reverse(first.members.get(&self.node_id)), self.node_id);
         let before =
             |(node, priority): (&u64, &u32)| (std::cmp::Reverse(Some(priority)), *node) < own;
-        let rank = first.members.iter().filter(|member| before(*member)).count() as u64;
+        let rank = first.members.iter().filter(|member| before(*member)).count();
         let patience = Duration::from_millis(timing::PROBE_ALL_MS);
         let started = Instant::now();
-        let head_start = Duration::from_millis(rank * timing::ELECTION_MAX_MS);
+        let head_start = self.timeouts.election * u32::try_from(rank).unwrap_or(u32::MAX);
         // One that is there and has not found out yet that the group is new would take itself for one
         // that lost its data, and could not vote before it is sure: a moment for those.
         let moment = head_start + Duration::from_millis(timing::BEGIN_ALL_MS);
@@ -253,7 +253,7 @@ impl Core {
         nodes: impl IntoIterator<Item = u64>,
     ) -> Vec<(u64, Result<Reply, PeerError>)> {
         let Ok(request) = request.encode() else { return Vec::new() };
-        let timeout = Duration::from_millis(timing::ELECTION_MIN_MS);
+        let timeout = self.timeouts.election_min();
         let asked = nodes.into_iter().map(|node| {
             let reply = self.peers.request(node, request.clone(), timeout);
             async move { (node, reply.await) }

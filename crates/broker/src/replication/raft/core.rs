@@ -12,12 +12,14 @@ use skep_env::watch;
 
 use crate::replication::raft::admission::Admission;
 use crate::replication::raft::applied::Applied;
+use crate::replication::raft::election_hold::ElectionHold;
 use crate::replication::raft::hard_state::Hard;
 use crate::replication::raft::proposals::Refusals;
 use crate::replication::raft::state_machine::StateMachine;
 use crate::replication::raft::status::ReplicaStatus;
 use crate::replication::raft::types::{TypeConfig, Vote, new_log_id, new_vote};
 use crate::replication::{EventQueue, Peers};
+use crate::timeouts::Timeouts;
 
 /// A candidate that does not exist. A vote for it is a vote against everybody else in its term.
 pub(crate) const NOBODY: u64 = u64::MAX;
@@ -29,6 +31,8 @@ pub(crate) struct Core {
     pub(crate) events: Arc<EventQueue>,
     pub(crate) applied: Arc<Mutex<Applied>>,
     pub(crate) hard: Hard,
+    pub(crate) timeouts: Timeouts,
+    pub(crate) hold: ElectionHold,
     pub(crate) refusals: Arc<Refusals>,
     pub(crate) admission: Arc<Admission>,
     pub(crate) peers: Arc<dyn Peers>,
@@ -48,7 +52,7 @@ pub(crate) struct Core {
 impl Core {
     /// What openraft tells about itself, now.
     pub(crate) fn look(&self) -> ReplicaStatus {
-        ReplicaStatus::of(&self.raft.metrics().borrow_watched())
+        ReplicaStatus::of(&self.raft.metrics().borrow_watched(), self.timeouts.quorum_lost())
     }
 
     /// The vote that this node has given and made durable.

@@ -46,6 +46,8 @@ pub(crate) struct Hard(Arc<Shared>);
 struct Shared {
     stream: StreamHandle,
     state: Mutex<HardState>,
+    /// The last vote that openraft has taken, durable or not.
+    newest_vote: Mutex<Option<Vote>>,
     /// One change at a time: each writes the whole.
     saving: tokio::sync::Mutex<()>,
 }
@@ -56,12 +58,28 @@ impl Hard {
             Some(bytes) => serde_json::from_slice(&bytes)?,
             None => HardState::default(),
         };
-        let saving = tokio::sync::Mutex::default();
-        Ok(Self(Arc::new(Shared { stream, state: Mutex::new(state), saving })))
+        let (saving, newest_vote) = (tokio::sync::Mutex::default(), Mutex::new(state.vote));
+        Ok(Self(Arc::new(Shared { stream, state: Mutex::new(state), newest_vote, saving })))
     }
 
     pub(crate) fn read(&self) -> HardState {
         self.0.state.lock().clone()
+    }
+
+    /// The vote that is durable, or the one that is being flushed.
+    pub(crate) fn newest_vote(&self) -> Option<Vote> {
+        *self.0.newest_vote.lock()
+    }
+
+    /// Makes a vote durable once the writes before it are.
+    pub(crate) async fn save_vote(
+        &self,
+        vote: Vote,
+        before: impl Future<Output = ()>,
+    ) -> io::Result<()> {
+        *self.0.newest_vote.lock() = Some(vote);
+        before.await;
+        self.save(|hard| hard.vote = Some(vote)).await
     }
 
     /// The term that this node leads, or tries to.

@@ -21,6 +21,8 @@ use tokio::sync::{mpsc, oneshot};
 use crate::limits;
 use crate::replication::raft::admission::Admission;
 use crate::replication::raft::applied::Applied;
+use crate::replication::raft::election_hold::ElectionHold;
+use crate::replication::raft::heartbeats::Acknowledged;
 use crate::replication::raft::log_storage::LogReader;
 use crate::replication::raft::snapshot_receive::{SnapshotReceive, Taken};
 use crate::replication::raft::state_machine::StateMachine;
@@ -44,10 +46,12 @@ pub(crate) struct RaftInbox {
     pub(crate) admission: Arc<Admission>,
     pub(crate) snapshots: SnapshotReceive,
     pub(crate) log: LogReader,
+    pub(crate) acknowledged: Acknowledged,
+    pub(crate) hold: ElectionHold,
     pub(crate) applied: Arc<Mutex<Applied>>,
 }
 
-type Answering = BoxFuture<'static, (oneshot::Sender<Bytes>, Reply)>;
+type Answering = BoxFuture<'static, ()>;
 
 impl RaftInbox {
     pub(crate) async fn run(mut self, mut incoming: mpsc::Receiver<Incoming>) {
@@ -55,9 +59,7 @@ impl RaftInbox {
         loop {
             tokio::select! {
                 biased;
-                Some((reply, answer)) = answering.next(), if !answering.is_empty() => {
-                    let _ = reply.send(answer.encode());
-                }
+                Some(()) = answering.next(), if !answering.is_empty() => {}
                 next = incoming.recv() => {
                     let Some(next) = next else { return };
                     self.take(next, &answering);
@@ -68,7 +70,11 @@ impl RaftInbox {
 
     fn take(&mut self, incoming: Incoming, answering: &FuturesUnordered<Answering>) {
         let Incoming { from, request, reply } = incoming;
-        let mut answer = match Request::decode(request) {
+        let request = Request::decode(request);
+        // A follower that cannot write is of no use to a quorum, and its leader should know.
+        let is_confirmed = matches!(&request, Ok(Request::Append(append)) if self.acknowledged.confirms(append))
+            && !self.log.is_stalled();
+        let mut answer = match request {
             Ok(request) => self.answer(from, request),
             Err(error) => {
                 tracing::warn!(from, %error, "a request of another replica cannot be read");
@@ -78,7 +84,11 @@ impl RaftInbox {
         // The first poll queues the request at openraft: here, in the order of arrival.
         match (&mut answer).now_or_never() {
             Some(answer) => drop(reply.send(answer.encode())),
-            None => answering.push(answer.map(|answer| (reply, answer)).boxed()),
+            None if is_confirmed => {
+                drop(reply.send(Reply::Append(AppendReply::Success).encode()));
+                answering.push(answer.map(drop).boxed());
+            }
+            None => answering.push(answer.map(|answer| drop(reply.send(answer.encode()))).boxed()),
         }
     }
 
@@ -89,7 +99,9 @@ impl RaftInbox {
             Request::Standing => standing(raft, self.admission.may_vote()).boxed(),
             Request::Log(range) => std::future::ready(self.log(range)).boxed(),
             _ if !self.admission.is_started() => refuse("it looks for its group"),
-            Request::Append(request) => append(raft, self.admission.clone(), request).boxed(),
+            Request::Append(request) => {
+                append(raft, self.admission.clone(), self.acknowledged.clone(), request).boxed()
+            }
             Request::Vote(VoteRequest { last_log_id, .. })
             | Request::PreVote(VoteRequest { last_log_id, .. })
                 if !self.admission.may_vote_for(last_log_id) =>
@@ -101,10 +113,7 @@ impl RaftInbox {
             Request::Vote(request) => {
                 async move { raft.vote(request).await.map_or_else(stopped, Reply::Vote) }.boxed()
             }
-            Request::PreVote(request) => {
-                async move { raft.pre_vote(request).await.map_or_else(stopped, Reply::Vote) }
-                    .boxed()
-            }
+            Request::PreVote(request) => pre_vote(raft, self.hold.clone(), request).boxed(),
             Request::Transfer(_) if !self.admission.may_vote() => {
                 refuse("it has not caught up since it lost its data")
             }
@@ -177,15 +186,30 @@ async fn standing(raft: Replica, votes: bool) -> Reply {
     raft.with_raft_state(look).await.map_or_else(stopped, Reply::Standing)
 }
 
+async fn pre_vote(raft: Replica, hold: ElectionHold, request: VoteRequest<TypeConfig>) -> Reply {
+    // The hold is read afterwards: a vote that was queued before this request may start it.
+    let unless_held = |response: VoteResponse<TypeConfig>| {
+        let vote_granted = response.vote_granted && !hold.is_active();
+        Reply::Vote(VoteResponse { vote_granted, ..response })
+    };
+    raft.pre_vote(request).await.map_or_else(stopped, unless_held)
+}
+
 async fn append(
     raft: Replica,
     admission: Arc<Admission>,
+    acknowledged: Acknowledged,
     request: AppendEntriesRequest<TypeConfig>,
 ) -> Reply {
     let progress = admission.progress(&request);
+    let leader = request.vote;
+    let last = request.entries.last().map(|entry| entry.log_id).or(request.prev_log_id);
     let response = raft.append_entries(request).await;
     let reply = match response {
         Ok(AppendEntriesResponse::Success | AppendEntriesResponse::PartialSuccess(_)) => {
+            if let Some(last) = last {
+                acknowledged.record(leader, last);
+            }
             if let Some(progress) = progress {
                 admission.followed(progress).await;
             }

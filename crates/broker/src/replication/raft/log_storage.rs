@@ -15,6 +15,7 @@ use tokio::sync::oneshot;
 
 use crate::limits;
 use crate::replication::raft::appender::Appender;
+use crate::replication::raft::election_hold::ElectionHold;
 use crate::replication::raft::hard_state::Hard;
 use crate::replication::raft::types::{self, Entry, LogId, TypeConfig, Vote};
 use crate::replication::{EventQueue, ReplicationEvent};
@@ -26,6 +27,7 @@ pub(crate) struct LogStorage {
     appender: Appender,
     events: Arc<EventQueue>,
     hard: Hard,
+    hold: ElectionHold,
 }
 
 /// Reads the log; shares the stream with [`LogStorage`].
@@ -42,6 +44,7 @@ impl LogStorage {
         node_id: u64,
         stream: StreamHandle,
         events: Arc<EventQueue>,
+        hold: ElectionHold,
     ) -> io::Result<Self> {
         let hard = Hard::open(stream.clone())?;
         if let Some(purged) = hard.read().purged {
@@ -49,7 +52,7 @@ impl LogStorage {
             stream.purge_to(purged.index());
         }
         let appender = Appender::new(stream.clone(), events.clone());
-        Ok(Self { node_id, stream, appender, events, hard })
+        Ok(Self { node_id, stream, appender, events, hard, hold })
     }
 
     pub(crate) fn hard(&self) -> Hard {
@@ -84,6 +87,11 @@ impl LogReader {
     /// The disk has no room for the next segment.
     pub(crate) fn needs_space(&self) -> bool {
         matches!(self.stream.health(), JournalHealth::SpaceLow | JournalHealth::Stalled)
+    }
+
+    /// Appends fail until space is freed.
+    pub(crate) fn is_stalled(&self) -> bool {
+        self.appender.is_stalled()
     }
 
     /// Index of the first entry that is there, or will be.
@@ -211,9 +219,8 @@ impl RaftLogStorage<TypeConfig> for LogStorage {
     }
 
     async fn save_vote(&mut self, vote: &Vote) -> Result<(), io::Error> {
-        self.appender.settled().await;
         let before = self.hard.read().vote;
-        self.hard.save(|hard| hard.vote = Some(*vote)).await?;
+        self.hold.during(self.hard.save_vote(*vote, self.appender.settled())).await?;
         let led = before.filter(|it| it.committed && it.leader_id.voted_for == self.node_id);
         if let Some(led) = led.filter(|led| led.leader_id != vote.leader_id) {
             self.events.push(ReplicationEvent::Following { term: led.leader_id.term });
@@ -250,12 +257,26 @@ impl RaftLogStorage<TypeConfig> for LogStorage {
             return Ok(());
         }
         self.appender.forget_from(from);
-        durable(|done| self.stream.truncate_from(from, done)).await
+        self.hold.during(durable(|done| self.stream.truncate_from(from, done))).await
     }
 
     async fn purge(&mut self, log_id: LogId) -> Result<(), io::Error> {
-        self.hard.save(|hard| hard.purged = Some(log_id)).await?;
-        self.stream.purge_to(log_id.index());
+        let (hard, stream) = (self.hard.clone(), self.stream.clone());
+        let purge = async move {
+            hard.save(|hard| hard.purged = hard.purged.max(Some(log_id))).await?;
+            stream.purge_to(log_id.index());
+            Ok(())
+        };
+        if self.stream.last_index() < Some(log_id.index()) {
+            // After a snapshot: the next append continues behind the purged entry.
+            return self.hold.during(purge).await;
+        }
+        // openraft sends no heartbeats until this returns.
+        drop(skep_env::task::spawn(async move {
+            if let Err(error) = purge.await {
+                tracing::debug!(%error, "the log is not purged: the journal has ended");
+            }
+        }));
         Ok(())
     }
 }

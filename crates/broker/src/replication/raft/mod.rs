@@ -16,8 +16,11 @@ mod applied;
 mod bootstrap;
 mod campaign;
 mod core;
+mod deadline;
+mod election_hold;
 mod fits;
 mod hard_state;
+mod heartbeats;
 mod inbox;
 mod log_storage;
 mod members;
@@ -27,6 +30,7 @@ mod open;
 mod promises;
 mod proposals;
 mod purge;
+mod replay;
 mod restored;
 mod runtime;
 mod snapshot_receive;
@@ -53,7 +57,6 @@ use skep_env::{task, watch};
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::AbortHandle;
 
-use crate::limits;
 use crate::replication::{EntryId, EventQueue, Replication, ReplicationError, ReplicationEvent};
 use campaign::Link;
 use core::Core;
@@ -61,6 +64,7 @@ use inbox::Incoming;
 use log_storage::LogReader;
 pub use open::{OpenError, RaftSettings};
 use proposals::Proposal;
+pub(crate) use replay::LogReplay;
 pub use restored::{RestoredReplica, restored_entry, restored_replica};
 pub use state_machine::{CheckpointView, OpenSnapshot, SnapshotSink, SnapshotStore};
 pub use status::ReplicaStatus;
@@ -164,7 +168,7 @@ impl RaftReplication {
         if self.core.status.borrow().is_alone(self.core.node_id) {
             return;
         }
-        let lease = Duration::from_millis(timing::ELECTION_MAX_MS - timing::HEARTBEAT_MS);
+        let lease = self.core.timeouts.election.saturating_sub(self.core.timeouts.heartbeat);
         let mut metrics = self.core.raft.metrics();
         loop {
             let may_propose = {
@@ -259,7 +263,7 @@ impl Replication for RaftReplication {
         let bytes = u32::try_from(max_bytes).unwrap_or(u32::MAX);
         let request = Request::Log(LogRange { from, to_exclusive, bytes });
         let Ok(request) = request.encode() else { return Vec::new() };
-        let timeout = Duration::from_millis(limits::RAFT_APPEND_TIMEOUT_MS);
+        let timeout = self.core.timeouts.flush;
         let voters = self.core.look().voters;
         for node in voters.into_iter().filter(|node| *node != self.core.node_id) {
             let answer = self.core.peers.request(node, request.clone(), timeout).await;

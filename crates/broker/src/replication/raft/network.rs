@@ -18,11 +18,14 @@ use skep_env::{Random, Tasks};
 
 use crate::limits;
 use crate::replication::raft::append_stream;
+use crate::replication::raft::deadline;
+use crate::replication::raft::election_hold::ElectionHold;
 use crate::replication::raft::snapshot_send;
 use crate::replication::raft::state_machine::StateSnapshot;
 use crate::replication::raft::types::{TypeConfig, Vote};
 use crate::replication::raft::wire::{AppendReply, Reply, Request};
 use crate::replication::{PeerError, Peers};
+use crate::timeouts::Timeouts;
 
 type Snapshot = openraft::type_config::alias::SnapshotOf<TypeConfig, StateSnapshot>;
 
@@ -32,6 +35,8 @@ pub(crate) struct Network {
     pub(crate) peers: Arc<dyn Peers>,
     pub(crate) tasks: Arc<dyn Tasks>,
     pub(crate) random: Arc<dyn Random>,
+    pub(crate) timeouts: Timeouts,
+    pub(crate) hold: ElectionHold,
 }
 
 /// The way to one node.
@@ -95,9 +100,9 @@ impl Target {
     async fn ask_for_vote(
         &self,
         request: Request,
-        option: &RPCOption,
+        timeout: Duration,
     ) -> Result<VoteResponse<TypeConfig>, RPCError<TypeConfig>> {
-        match self.ask(&request, option.hard_ttl()).await? {
+        match self.ask(&request, timeout).await? {
             Reply::Vote(response) => Ok(response),
             other => Err(unusable(self.node_id, &other)),
         }
@@ -122,7 +127,7 @@ impl RaftNetworkV2<TypeConfig> for Target {
         request: AppendEntriesRequest<TypeConfig>,
         _: RPCOption,
     ) -> Result<AppendEntriesResponse<TypeConfig>, RPCError<TypeConfig>> {
-        let timeout = Duration::from_millis(limits::RAFT_APPEND_TIMEOUT_MS);
+        let timeout = self.network.timeouts.flush;
         match self.ask(&Request::Append(request), timeout).await? {
             Reply::Append(AppendReply::Success) => Ok(AppendEntriesResponse::Success),
             Reply::Append(AppendReply::Conflict) => Ok(AppendEntriesResponse::Conflict),
@@ -154,11 +159,12 @@ impl RaftNetworkV2<TypeConfig> for Target {
     async fn vote(
         &mut self,
         request: VoteRequest<TypeConfig>,
-        option: RPCOption,
+        _: RPCOption,
     ) -> Result<VoteResponse<TypeConfig>, RPCError<TypeConfig>> {
         #[cfg(feature = "mutation")]
         let asked = request.vote;
-        let response = self.ask_for_vote(Request::Vote(request), &option).await;
+        let response = self.ask_for_vote(Request::Vote(request), self.network.timeouts.vote());
+        let response = deadline::exempt(response).await;
         #[cfg(feature = "mutation")]
         let response = response.map(|response| granted_by_mistake(asked, response));
         response
@@ -169,9 +175,12 @@ impl RaftNetworkV2<TypeConfig> for Target {
         request: VoteRequest<TypeConfig>,
         option: RPCOption,
     ) -> Result<VoteResponse<TypeConfig>, RPCError<TypeConfig>> {
+        if self.network.hold.is_active() {
+            return Err(RPCError::Network(NetworkError::from_string("an election is in progress")));
+        }
         #[cfg(feature = "mutation")]
         let asked = request.vote;
-        let response = self.ask_for_vote(Request::PreVote(request), &option).await;
+        let response = self.ask_for_vote(Request::PreVote(request), option.hard_ttl()).await;
         #[cfg(feature = "mutation")]
         let response = response.map(|response| granted_by_mistake(asked, response));
         response

@@ -42,9 +42,13 @@ pub(crate) async fn observe(core: Arc<Core>) {
             *known = status;
             changed
         });
-        let pause_ms = if watches_quorum { timing::HEARTBEAT_MS } else { timing::STATUS_PAUSE_MS };
+        let pause = if watches_quorum {
+            core.timeouts.heartbeat
+        } else {
+            Duration::from_millis(timing::STATUS_PAUSE_MS)
+        };
         let news = async {
-            tokio::time::sleep(Duration::from_millis(pause_ms)).await;
+            tokio::time::sleep(pause).await;
             if watches_quorum { Ok(()) } else { metrics.changed().await }
         };
         let ended = tokio::select! {
@@ -72,10 +76,12 @@ fn notice_end(core: &Core, status: &ReplicaStatus) {
 
 /// No quorum has acknowledged anything for too long.
 fn is_alone(core: &Core, leading_since: Instant) -> bool {
-    let limit = Duration::from_millis(timing::QUORUM_LOST_MS);
+    let limit = core.timeouts.quorum_lost();
     let metrics = core.raft.metrics();
     let acknowledged = metrics.borrow_watched().last_quorum_acked.map(|at| at.elapsed());
-    leading_since.elapsed() >= limit && acknowledged.is_none_or(|ago| ago >= limit)
+    !core.hold.is_active()
+        && leading_since.elapsed() >= limit
+        && acknowledged.is_none_or(|ago| ago >= limit)
 }
 
 /// Steps down when a proposal was refused: what was processed since stands on nothing.

@@ -15,6 +15,8 @@ use crate::replication::raft::admission::Admission;
 use crate::replication::raft::applied::Applied;
 use crate::replication::raft::bootstrap::FirstMembers;
 use crate::replication::raft::core::Core;
+use crate::replication::raft::election_hold::ElectionHold;
+use crate::replication::raft::heartbeats::Acknowledged;
 use crate::replication::raft::inbox::RaftInbox;
 use crate::replication::raft::log_storage::LogStorage;
 use crate::replication::raft::network::Network;
@@ -24,6 +26,7 @@ use crate::replication::raft::state_machine::{SnapshotStore, StateMachine};
 use crate::replication::raft::status::ReplicaStatus;
 use crate::replication::raft::{RaftReplication, campaign, fits, observe, runtime, timing};
 use crate::replication::{EventQueue, Peers, ReplicationEvent};
+use crate::timeouts::Timeouts;
 
 /// What a replica is made of.
 pub struct RaftSettings {
@@ -46,6 +49,8 @@ pub struct RaftSettings {
     pub joins: bool,
     /// The way to the other members.
     pub peers: Arc<dyn Peers>,
+    /// When other members are given up.
+    pub timeouts: Timeouts,
     /// Where long work runs.
     pub tasks: Arc<dyn Tasks>,
     /// Random numbers, for all replicas on this thread.
@@ -78,11 +83,13 @@ impl RaftReplication {
     /// # Errors
     /// When log or checkpoint cannot be read.
     pub async fn open(settings: RaftSettings) -> Result<Self, OpenError> {
-        let RaftSettings { node_id, name, stream, checkpoint_meta, snapshots, .. } = settings;
+        let RaftSettings { node_id, name, stream, checkpoint_meta, snapshots, timeouts, .. } =
+            settings;
         runtime::set_random(settings.random.clone());
         let events = Arc::new(EventQueue::new(settings.wake));
         let last = stream.last_index();
-        let log = LogStorage::open(node_id, stream, events.clone())?;
+        let hold = ElectionHold::new(timeouts.vote());
+        let log = LogStorage::open(node_id, stream, events.clone(), hold.clone())?;
         let (reader, hard, refusals) = (log.reader(), log.hard(), Arc::new(Refusals::default()));
         let applied = Applied::load(checkpoint_meta.as_deref())?;
         let alone = settings.members.keys().all(|member| *member == node_id) && !settings.joins;
@@ -99,18 +106,21 @@ impl RaftReplication {
             applied: applied.clone(),
             snapshots: snapshots.clone(),
         };
-        let peers = settings.peers.clone();
-        let network = Network { peers, tasks: settings.tasks, random: settings.random };
-        let config = timing::config(name, !alone).map_err(refused)?;
+        let (peers, tasks, random) = (settings.peers.clone(), settings.tasks, settings.random);
+        let network = Network { peers, tasks, random, timeouts, hold: hold.clone() };
+        let config = timing::config(name, timeouts, !alone).map_err(refused)?;
         let raft = Raft::new(node_id, config, network, log, machine).await.map_err(refused)?;
         let has_data = raft.is_initialized().await.map_err(refused)?;
+        let is_started = has_data || alone && is_only_node;
         let core = Arc::new(Core {
             node_id,
             events,
             applied,
             hard: hard.clone(),
+            timeouts,
+            hold,
             refusals,
-            admission: Arc::new(Admission::new(hard, has_data || alone && is_only_node)),
+            admission: Arc::new(Admission::new(hard, is_started, timeouts.link_silence())),
             peers: settings.peers,
             priorities: Mutex::new(settings.members.clone()),
             status: watch::Sender::new(ReplicaStatus::default()),
@@ -145,6 +155,8 @@ impl RaftReplication {
             admission: core.admission.clone(),
             snapshots: SnapshotReceive::new(snapshots),
             log: reader.clone(),
+            acknowledged: Acknowledged::new(core.hard.clone()),
+            hold: core.hold.clone(),
             applied: core.applied.clone(),
         };
         let tasks = vec![

@@ -10,6 +10,7 @@ use std::time::Duration;
 use openraft::{AsyncRuntime, OptionalSend, TokioInstant, TokioRuntime};
 use skep_env::{OsRandom, Random, task};
 
+use crate::replication::raft::deadline::{Deadline, Expired};
 use crate::replication::raft::watched::EnvWatch;
 
 thread_local! {
@@ -51,8 +52,8 @@ impl AsyncRuntime for Runtime {
     type JoinHandle<T: OptionalSend + 'static> = tokio::task::JoinHandle<T>;
     type Sleep = tokio::time::Sleep;
     type Instant = TokioInstant;
-    type TimeoutError = tokio::time::error::Elapsed;
-    type Timeout<R, T: Future<Output = R> + OptionalSend> = tokio::time::Timeout<T>;
+    type TimeoutError = Expired;
+    type Timeout<R, T: Future<Output = R> + OptionalSend> = Deadline<T>;
     type ThreadLocalRng = ThreadRandom;
     type Mpsc = <TokioRuntime as AsyncRuntime>::Mpsc;
     type Watch = EnvWatch;
@@ -79,14 +80,14 @@ impl AsyncRuntime for Runtime {
         duration: Duration,
         future: F,
     ) -> Self::Timeout<R, F> {
-        TokioRuntime::timeout(duration, future)
+        Deadline::new(Self::sleep(duration), future)
     }
 
     fn timeout_at<R, F: Future<Output = R> + OptionalSend>(
         deadline: Self::Instant,
         future: F,
     ) -> Self::Timeout<R, F> {
-        TokioRuntime::timeout_at(deadline, future)
+        Deadline::new(Self::sleep_until(deadline), future)
     }
 
     fn is_panic(error: &Self::JoinError) -> bool {

@@ -157,6 +157,7 @@ mod tests {
     use skep_env::task::LocalTasks;
 
     use super::*;
+    use crate::replication::raft::election_hold::ElectionHold;
     use crate::replication::raft::network::Network;
     use crate::replication::raft::types::new_vote;
     use crate::replication::{PeerError, Peers};
@@ -210,6 +211,8 @@ mod tests {
             peers: Arc::new(follower.clone()),
             tasks: Arc::new(LocalTasks),
             random: Arc::new(SeededRandom::new(1)),
+            timeouts: crate::Timeouts::default(),
+            hold: ElectionHold::new(Duration::ZERO),
         };
         let target = Target { node_id: 2, network };
         let vote = new_vote(1, 1, true);

@@ -6,7 +6,6 @@ use std::time::Duration;
 use openraft::metrics::RaftMetrics;
 use openraft::{Instant as _, ServerState};
 
-use crate::replication::raft::timing;
 use crate::replication::raft::types::{LogId, TypeConfig};
 
 /// A replica and its group, as this node knows them.
@@ -34,13 +33,13 @@ pub struct ReplicaStatus {
 }
 
 impl ReplicaStatus {
-    pub(crate) fn of(metrics: &RaftMetrics<TypeConfig>) -> Self {
+    pub(crate) fn of(metrics: &RaftMetrics<TypeConfig>, absent_after: Duration) -> Self {
         let membership = metrics.membership_config.membership();
         let next = metrics.last_log_index.map_or(0, |last| last + 1);
         let matched = metrics.replication.iter().flatten();
         let is_there = |node: &u64| {
             let heard = metrics.heartbeat.as_ref().and_then(|heard| heard.get(node)?.as_ref());
-            heard.is_some_and(|at| at.elapsed() < Duration::from_millis(timing::QUORUM_LOST_MS))
+            heard.is_some_and(|at| at.elapsed() < absent_after)
         };
         let lag_of = |(node, matched): (&u64, &Option<LogId>)| {
             let has = matched.as_ref().map_or(0, |matched| matched.index() + 1);

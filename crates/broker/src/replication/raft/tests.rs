@@ -15,8 +15,10 @@ use skep_env::task::LocalTasks;
 use skep_env::{Random, SeededRandom};
 use tokio::sync::oneshot;
 
+use crate::Timeouts;
 use crate::limits;
 use crate::replication::raft::append_stream::pipeline;
+use crate::replication::raft::election_hold::ElectionHold;
 use crate::replication::raft::network::{Network, Target};
 use crate::replication::raft::types::{Batch, Entry, TypeConfig, new_log_id, new_vote};
 use crate::replication::raft::wire::{AppendReply, Reply, Request};
@@ -48,7 +50,8 @@ impl Follower {
     fn target(&self) -> Target {
         let random: Arc<dyn Random> = Arc::new(SeededRandom::new(1));
         let (peers, tasks) = (Arc::new(self.clone()), Arc::new(LocalTasks));
-        Target { node_id: 2, network: Network { peers, tasks, random } }
+        let (timeouts, hold) = (Timeouts::default(), ElectionHold::new(Duration::ZERO));
+        Target { node_id: 2, network: Network { peers, tasks, random, timeouts, hold } }
     }
 
     fn sent(&self) -> usize {

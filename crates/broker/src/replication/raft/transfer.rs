@@ -35,8 +35,8 @@ impl Core {
     async fn hand_over(&self, term: u64, to: u64) -> Result<(), ReplicationError> {
         let lag = |status: &ReplicaStatus| status.lag.get(&to).copied().unwrap_or(u64::MAX);
         let is_close = |status: &ReplicaStatus| lag(status) <= timing::TRANSFER_LAG_MAX;
-        let limit = timing::TRANSFER_CATCH_UP_MS;
-        if !self.until_they_vote(&[to], Duration::from_millis(limit)).await {
+        let limit = Duration::from_millis(timing::TRANSFER_CATCH_UP_MS);
+        if !self.until_they_vote(&[to], limit).await {
             let text = format!("node {to} may not vote yet; try again when it has caught up");
             return Err(ReplicationError(text));
         }
@@ -49,10 +49,7 @@ impl Core {
             return Err(ReplicationError("this node does not lead any more".to_owned()));
         }
         self.events.push(ReplicationEvent::HandingOver(true));
-        let settled = tokio::time::timeout(
-            Duration::from_millis(timing::TRANSFER_SETTLE_MS),
-            self.settle(term),
-        );
+        let settled = tokio::time::timeout(self.timeouts.flush, self.settle(term));
         if settled.await.is_err() {
             self.events.push(ReplicationEvent::HandingOver(false));
             let text = "the leader is too busy to hand over; try again".to_owned();
@@ -60,7 +57,7 @@ impl Core {
         }
         let stopped = |error: &dyn std::fmt::Display| ReplicationError(error.to_string());
         self.raft.trigger().transfer_leader(to).await.map_err(|error| stopped(&error))?;
-        let limit = timing::TRANSFER_ELECTION_MS;
+        let limit = self.timeouts.election_min() * 2;
         if self.wait_for(limit, |status| status.leader == Some(to)).await {
             return Ok(());
         }
@@ -89,12 +86,12 @@ impl Core {
     }
 
     /// Looks until it is so; false when it takes too long.
-    async fn wait_for(&self, limit_ms: u64, is_so: impl Fn(&ReplicaStatus) -> bool) -> bool {
+    async fn wait_for(&self, limit: Duration, is_so: impl Fn(&ReplicaStatus) -> bool) -> bool {
         let looking = async {
             while !is_so(&self.look()) {
                 tokio::time::sleep(Duration::from_millis(1)).await;
             }
         };
-        tokio::time::timeout(Duration::from_millis(limit_ms), looking).await.is_ok()
+        tokio::time::timeout(limit, looking).await.is_ok()
     }
 }

@@ -1,0 +1,66 @@
+//! The digest of a replica as of a committed entry, computed beside its partition.
+//!
+//! A scratch engine reads a snapshot of the last checkpoint and replays the log up to the entry, as a restart would.
+
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+use skep_engine::state::{NoBacking, StateDigest};
+use skep_engine::{Backing, Engine, Settings};
+use skep_protocol::codec;
+
+use crate::cluster::NoAnswer;
+use crate::partition::{CheckpointSnapshot, Store};
+use crate::replication::{EntryId, LogReplay, RaftReplication};
+
+/// A replica's contribution to a comparison.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum ReplicaDigest {
+    Computed(StateDigest),
+    /// Its state cannot be read, or the log does not fit it; with the reason.
+    Broken(String),
+}
+
+/// A checkpoint that later ones do not change, and the log from there to an entry.
+pub(crate) struct PinnedState {
+    checkpoint: Arc<dyn Backing>,
+    log: LogReplay,
+}
+
+fn unavailable(error: impl std::fmt::Display) -> NoAnswer {
+    NoAnswer::refused(error.to_string())
+}
+
+impl PinnedState {
+    /// Pins the last checkpoint; fails when that is beyond the entry already.
+    pub(crate) fn new(
+        store: &Store,
+        raft: &RaftReplication,
+        entry: EntryId,
+    ) -> Result<Self, NoAnswer> {
+        let Some(snapshot) = CheckpointSnapshot::of(store).map_err(unavailable)? else {
+            let log = raft.replay(None, entry).map_err(unavailable)?;
+            return Ok(Self { checkpoint: Arc::new(NoBacking), log });
+        };
+        let log = raft.replay(Some(&snapshot.meta.replication), entry).map_err(unavailable)?;
+        Ok(Self { checkpoint: Arc::new(snapshot), log })
+    }
+
+    /// Replays and reads every row; blocks. Fails when the log was purged meanwhile.
+    pub(crate) fn digest(mut self, settings: Settings) -> Result<ReplicaDigest, NoAnswer> {
+        let broken = |error: &dyn std::fmt::Display| ReplicaDigest::Broken(error.to_string());
+        let mut engine = Engine::new(settings, self.checkpoint).map_err(unavailable)?;
+        let mut unfit = None;
+        // Read to the end in any case: only its last entry proves that this log is the leader's.
+        while let Some(batches) = self.log.next_batches().map_err(unavailable)? {
+            for batch in batches {
+                let records = codec::decode_entries(batch).map_err(unavailable)?;
+                unfit = unfit.or_else(|| engine.replay(&records).err());
+            }
+        }
+        Ok(match unfit {
+            Some(error) => broken(&error),
+            None => engine.digest().map_or_else(|error| broken(&error), ReplicaDigest::Computed),
+        })
+    }
+}

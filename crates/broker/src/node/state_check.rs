@@ -1,0 +1,191 @@
+//! The comparison of replicas between nodes: the leader's loop, and each replica's responses. See [`crate::divergence`].
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Weak};
+use std::time::Duration;
+
+use futures::future::join_all;
+use skep_engine::Settings;
+use skep_engine::state::DIGEST_VERSION;
+use skep_env::task::MakeBody;
+use skep_protocol::PartitionId;
+use tokio::sync::oneshot;
+use tokio::time::{Instant, sleep, timeout};
+
+use crate::cluster::NoAnswer;
+use crate::divergence::{Comparison, Group, PinnedState, ReplicaDigest, Schedule, Verdict};
+use crate::limits;
+use crate::node::Inner;
+use crate::node::control::request::{NodeRequest, decode, encode};
+use crate::node::members::Member;
+use crate::replication::EntryId;
+
+/// Compares the replicas of the partitions that this node leads, one partition at a time.
+pub(super) async fn run(inner: Weak<Inner>, interval: Duration) {
+    let mut schedules: BTreeMap<PartitionId, Schedule> = BTreeMap::new();
+    let mut pause = limits::STATE_CHECK_POLL;
+    loop {
+        sleep(pause).await;
+        pause = limits::STATE_CHECK_POLL;
+        let Some(inner) = inner.upgrade() else { return };
+        let mut before = std::mem::take(&mut schedules);
+        for member in inner.members.all() {
+            let Some(group) = inner.led_group(&member) else { continue };
+            let known = before.remove(&member.id).filter(|it| it.group == group);
+            schedules.insert(member.id, known.unwrap_or_else(|| Schedule::new(group)));
+        }
+        let next = schedules.iter_mut().min_by_key(|(_, schedule)| schedule.due);
+        if let Some((partition, schedule)) = next.filter(|(_, it)| it.due <= Instant::now()) {
+            let others: Vec<u32> = schedule.group.incarnations.keys().copied().collect();
+            let (digests, cost) = inner.compare(*partition, &others).await.unwrap_or_default();
+            schedule.ended(digests > others.len(), interval);
+            pause = cost * limits::STATE_CHECK_IDLE_FACTOR;
+        }
+    }
+}
+
+impl Inner {
+    /// The group of a replica that leads and is connected to others.
+    fn led_group(&self, member: &Member) -> Option<Group> {
+        let (cluster, status) = (self.cluster.as_ref()?, member.raft()?.look());
+        let nodes =
+            status.voters.union(&status.learners).filter_map(|node| u32::try_from(*node).ok());
+        let incarnations: BTreeMap<_, _> =
+            nodes.filter_map(|node| Some((node, cluster.incarnation_of(node)?))).collect();
+        (member.status.is_leader() && !incarnations.is_empty())
+            .then_some(Group { term: status.term, incarnations })
+    }
+
+    /// One comparison: returns how many replicas took part, and how long this node's digest took.
+    async fn compare(
+        self: &Arc<Self>,
+        partition: PartitionId,
+        others: &[u32],
+    ) -> Option<(usize, Duration)> {
+        let (cluster, node) = (self.cluster.as_ref()?, self.shape.node_id?);
+        let raft = self.members.get(partition)?.raft()?;
+        let (status, entry) = (raft.look(), raft.last_applied()?);
+        let request =
+            encode(&NodeRequest::Digest { partition, entry, version: DIGEST_VERSION }).ok()?;
+        let theirs = others.iter().map(|other| async {
+            let response =
+                cluster.manage(*other, request.clone(), limits::STATE_DIGEST_TIMEOUT).await;
+            (*other, response.and_then(|bytes| decode(&bytes)))
+        });
+        let own = async {
+            let started = Instant::now();
+            (self.digest(partition, entry, DIGEST_VERSION).await, started.elapsed())
+        };
+        let (theirs, (own, cost)) = futures::join!(join_all(theirs), own);
+        let mut digests = BTreeMap::new();
+        for (node, digest) in theirs.into_iter().chain([(node, own)]) {
+            match digest {
+                Ok(digest) => drop(digests.insert(node, digest)),
+                Err(error) => tracing::debug!(partition, node, %error, "no state digest"),
+            }
+        }
+        // A majority of other voters than today's is no licence to discard a replica.
+        let now = raft.look();
+        if status.is_changing || now.is_changing || now.voters != status.voters {
+            return Some((0, cost));
+        }
+        let voters = status.voters.iter().filter_map(|node| u32::try_from(*node).ok()).collect();
+        let comparison = Comparison { entry, voters, digests };
+        let result =
+            encode(&NodeRequest::Compared { partition, comparison: comparison.clone() }).ok()?;
+        let informed = others.iter().filter(|other| comparison.digests.contains_key(other));
+        let sent =
+            informed.map(|other| cluster.manage(*other, result.clone(), limits::STATE_CHECK_DELAY));
+        let delivered = join_all(sent).await.into_iter().flatten().count();
+        self.judge(partition, &comparison);
+        Some((delivered + usize::from(comparison.digests.contains_key(&node)), cost))
+    }
+
+    /// The digest of this node's replica as of a committed entry.
+    pub(super) async fn digest(
+        &self,
+        partition: PartitionId,
+        entry: EntryId,
+        version: u32,
+    ) -> Result<ReplicaDigest, NoAnswer> {
+        if version != DIGEST_VERSION {
+            return Err(NoAnswer::refused(format!(
+                "this node computes digests of version {DIGEST_VERSION}"
+            )));
+        }
+        let member = self.members.get(partition).ok_or_else(not_running)?;
+        let digest = match member.status.broken_at(entry) {
+            Some(reason) => ReplicaDigest::Broken(reason),
+            None => self.compute_digest(&member, entry).await?,
+        };
+        *member.digested.lock() = Some(entry);
+        Ok(digest)
+    }
+
+    async fn compute_digest(
+        &self,
+        member: &Member,
+        entry: EntryId,
+    ) -> Result<ReplicaDigest, NoAnswer> {
+        // One that is still recovering holds no quorum up, so it must not outvote another.
+        let (raft, store) =
+            member.parts().filter(|(raft, _)| raft.may_vote()).ok_or_else(not_running)?;
+        let pinned = PinnedState::new(&store, &raft, entry)?;
+        let committed = async {
+            while raft.last_applied() < Some(entry) {
+                sleep(limits::STATE_CHECK_CATCH_UP_POLL).await;
+            }
+        };
+        let waited = timeout(limits::STATE_CHECK_DELAY, committed).await;
+        waited.map_err(|_| NoAnswer::refused("this replica lags"))?;
+        let (tasks, partitions) = {
+            let replicas = self.replicas.lock();
+            let replicas = replicas.as_ref().ok_or_else(not_running)?;
+            (replicas.parts.tasks.clone(), replicas.message_partitions())
+        };
+        let settings = Settings { partition_id: member.id, partitions };
+        let (reply, digest) = oneshot::channel();
+        let body: MakeBody = Box::new(move || {
+            Box::pin(async move {
+                if !skep_env::simulation::is_active() {
+                    skep_env::give_way();
+                }
+                drop(reply.send(pinned.digest(settings)));
+            })
+        });
+        tasks
+            .dedicated("skep-digest", body)
+            .map_err(|error| NoAnswer::refused(error.to_string()))?;
+        digest.await.map_err(|_| not_running())?
+    }
+
+    /// Acts on a comparison, if this node's replica as it runs now took part in it.
+    pub(super) fn judge(self: &Arc<Self>, partition: PartitionId, comparison: &Comparison) {
+        let (Some(node), Some(cluster), Some(member)) =
+            (self.shape.node_id, &self.cluster, self.members.get(partition))
+        else {
+            return;
+        };
+        if member.digested.lock().take_if(|entry| *entry == comparison.entry).is_none() {
+            return;
+        }
+        let verdict = comparison.verdict(node);
+        metrics::counter!("skep_state_checks_total", "partition" => partition.to_string(), "result" => verdict.label()).increment(1);
+        if matches!(verdict, Verdict::Diverged(_) | Verdict::Split(_)) {
+            skep_env::simulation::probe("replica.diverged", partition, comparison.entry.index);
+        }
+        match verdict {
+            Verdict::Agreed => self.findings.clear(partition),
+            Verdict::Inconclusive => {}
+            Verdict::Split(difference) => self.findings.report(partition, format!(
+                "{difference}, and no state has a majority. The replica keeps serving. Start the brokers that are down; if \
+                 none is, stop the one whose state is wrong and start it with an empty data folder"
+            )),
+            Verdict::Diverged(difference) => cluster.spawn(self.clone().resync(member, difference)),
+        }
+    }
+}
+
+fn not_running() -> NoAnswer {
+    NoAnswer::refused("this node has no running replica of the partition")
+}
