@@ -16,6 +16,17 @@ pub(crate) struct Encoded {
     end: usize,
 }
 
+/// Why a request is sent.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Delivery {
+    /// The next records of the log.
+    Stream,
+    /// A record that shows whether the sink accepts anything. It is also sent with the stream, before or afterwards.
+    Probe,
+    /// A dead letter. The sink has seen later positions, and must not discard it as a duplicate.
+    Retry,
+}
+
 /// What is sent in one request.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Part<'a> {
@@ -25,6 +36,8 @@ pub(crate) struct Part<'a> {
     pub records: &'a [Encoded],
     /// All of them, encoded.
     pub bytes: &'a [u8],
+    /// Why they are sent.
+    pub delivery: Delivery,
 }
 
 /// How much is sent at a time.
@@ -43,6 +56,8 @@ pub(crate) struct Batch {
     records: Vec<Encoded>,
     /// What is still to be sent, in order; empty while records are gathered.
     unsent: VecDeque<Range<usize>>,
+    /// The records before this index have been assigned to parts.
+    cut_to: usize,
 }
 
 impl Batch {
@@ -75,6 +90,7 @@ impl Batch {
         self.bytes.clear();
         self.records.clear();
         self.unsent.clear();
+        self.cut_to = 0;
     }
 
     /// Whether sending has begun and is not done.
@@ -82,10 +98,11 @@ impl Batch {
         !self.unsent.is_empty()
     }
 
-    /// Begins to send: cuts the batch into parts within these limits.
+    /// Cuts the records that were added since the last cut into parts within these limits.
     pub(crate) fn cut(&mut self, limits: BatchLimits) {
-        let mut start = 0;
-        for index in 0..self.records.len() {
+        let first = std::mem::replace(&mut self.cut_to, self.records.len());
+        let mut start = first;
+        for index in first..self.records.len() {
             let many = index - start >= limits.records;
             if index > start && (many || self.size(start..index + 1) > limits.bytes) {
                 self.unsent.push_back(start..index);
@@ -101,7 +118,30 @@ impl Batch {
     pub(crate) fn next(&self, partition: PartitionId) -> Option<Part<'_>> {
         let range = self.unsent.front()?.clone();
         let bytes = self.bytes.get(self.start(range.start)..self.start(range.end))?;
-        Some(Part { partition, records: self.records.get(range)?, bytes })
+        Some(Part {
+            partition,
+            records: self.records.get(range)?,
+            bytes,
+            delivery: Delivery::Stream,
+        })
+    }
+
+    /// A batch of one record that is ready to be sent.
+    pub(crate) fn of_one(position: u64, timestamp_ms: i64, bytes: Vec<u8>) -> Self {
+        let records = vec![Encoded { position, timestamp_ms, end: bytes.len() }];
+        Self { bytes, records, unsent: std::iter::once(0..1).collect(), cut_to: 1 }
+    }
+
+    /// A copy of the unsent record that follows `skipped` others.
+    pub(crate) fn copy_unsent(&self, skipped: usize) -> Option<Self> {
+        let index = self.unsent.iter().cloned().flatten().nth(skipped)?;
+        let Encoded { position, timestamp_ms, end } = *self.records.get(index)?;
+        Some(Self::of_one(position, timestamp_ms, self.bytes.get(self.start(index)..end)?.to_vec()))
+    }
+
+    /// The number of unsent records.
+    pub(crate) fn unsent(&self) -> usize {
+        self.unsent.iter().map(Range::len).sum()
     }
 
     /// The next part has arrived, but for some of its records, which are sent again one by one.

@@ -1,11 +1,15 @@
 //! What operators want of an exporter, and what it tells them.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use parking_lot::Mutex;
 use serde_json::{Value, json};
 use skep_env::watch;
+use skep_feed::{DeadLetterRequest, Timelines};
 use skep_protocol::PartitionId;
+
+use crate::dead_letters::DeadLetters;
 
 /// What an exporter shall do. It holds until somebody wants something else.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -73,12 +77,18 @@ pub struct Report {
     pub lag_records: u64,
     /// Age of the oldest of them, milliseconds.
     pub lag_ms: u64,
-    /// About how many bytes of log are kept for it.
+    /// Bytes of log that are retained for it.
     pub held_bytes: u64,
     /// Records that arrived since this node leads.
     pub exported: u64,
     /// Records that were left out since this node leads, because they were refused or somebody wanted it.
     pub skipped: u64,
+    /// Records in the dead-letter queue.
+    pub dead_letters: u64,
+    /// Their size in bytes.
+    pub dead_letter_bytes: u64,
+    /// The restores at which its positions jump.
+    pub timelines: Timelines,
     /// What went wrong last since this node leads.
     pub last_error: Option<LastError>,
 }
@@ -88,12 +98,17 @@ pub struct Report {
 pub struct Control {
     wish: watch::Sender<Wish>,
     reports: Mutex<BTreeMap<PartitionId, Report>>,
+    dead_letters: Mutex<BTreeMap<PartitionId, Arc<DeadLetters>>>,
 }
 
 impl Default for Control {
     fn default() -> Self {
         let wish = Wish { paused: true, ..Wish::default() };
-        Self { wish: watch::Sender::new(wish), reports: Mutex::default() }
+        Self {
+            wish: watch::Sender::new(wish),
+            reports: Mutex::default(),
+            dead_letters: Mutex::default(),
+        }
     }
 }
 
@@ -127,12 +142,27 @@ impl Control {
                 "logBytes": report.held_bytes,
                 "exported": report.exported,
                 "skipped": report.skipped,
+                "deadLetters": report.dead_letters,
+                "deadLetterBytes": report.dead_letter_bytes,
+                "restores": restores(&report.timelines),
                 "lastError": error.map(|error| &error.reason),
                 "lastErrorAt": error.map(|error| error.at_ms),
             })
         };
         let partitions: Vec<Value> = self.reports.lock().iter().map(partition).collect();
         json!({ "exporterId": name, "partitions": partitions })
+    }
+
+    /// Serves a request on the partitions that this node leads.
+    pub(crate) fn serve(&self, request: &DeadLetterRequest) -> Value {
+        let queues = self.dead_letters.lock().clone();
+        let selected =
+            queues.iter().filter(|(id, _)| request.partition.is_none_or(|it| it == **id));
+        selected.map(|(id, queue)| queue.serve(*id, request)).collect()
+    }
+
+    pub(crate) fn register(&self, partition: PartitionId, dead_letters: Arc<DeadLetters>) {
+        self.dead_letters.lock().insert(partition, dead_letters);
     }
 
     pub(crate) fn wishes(&self) -> watch::Receiver<Wish> {
@@ -145,5 +175,17 @@ impl Control {
 
     pub(crate) fn forget(&self, partition: PartitionId) {
         self.reports.lock().remove(&partition);
+        self.dead_letters.lock().remove(&partition);
     }
+}
+
+/// For each restore the export positions between which a sink may hold records that the backup did not have.
+fn restores(timelines: &Timelines) -> Value {
+    let restore = |timeline: &skep_feed::Timeline| {
+        json!({
+            "backupPosition": timelines.export_position(timeline.cut),
+            "nextPosition": timelines.export_position(timeline.cut + 1),
+        })
+    };
+    timelines.as_slice().iter().map(restore).collect()
 }

@@ -44,3 +44,37 @@ pub const FILES_KEPT: usize = 10;
 
 /// Log that an exporter may hold before `when-full: drop` gives it up, unless the settings say otherwise, in bytes.
 pub const LOG_BYTES: u64 = 10 * 1024 * 1024 * 1024;
+
+/// Default of `rejections-in-a-row`, in records: a longer run without an accepted record is treated as an outage.
+pub const REJECTIONS_IN_A_ROW: usize = 32;
+
+/// Largest `rejections-in-a-row`, in records: each one costs a request whenever the exporter looks ahead.
+pub const REJECTIONS_IN_A_ROW_MAX: usize = 10_000;
+
+/// Attempts between two long look-aheads during an outage: they cost many requests, and an outage that ends in the
+/// middle of one leaves dead letters.
+pub const LOOK_AHEAD_ATTEMPTS: u32 = 16;
+
+/// Default of `dead-letter-limit` for each partition, in bytes: several of the largest records.
+pub const DEAD_LETTER_BYTES: u64 = 32 * 1024 * 1024;
+
+/// Largest `dead-letter-limit`, in bytes: the leader holds the dead letters in memory.
+pub const DEAD_LETTER_BYTES_MAX: u64 = 1024 * 1024 * 1024;
+
+/// Bytes of a dead letter in one replicated value: a log entry holds many of them beside other work.
+pub const DEAD_LETTER_CHUNK_BYTES: usize = 64 * 1024;
+
+/// Dead letters that are retried before their removal is committed: so many may be sent twice after a leader change.
+pub const DEAD_LETTER_RETRIES_PER_COMMIT: usize = 64;
+
+/// Shortest time between two rewrites of the dead-letter file, in milliseconds: each one writes all dead letters.
+pub const DEAD_LETTER_FILE_MS: u64 = 2_000;
+
+/// Longest wait for a PostgreSQL table lock when a column is added, in milliseconds: new queries queue behind the wait.
+pub const MIGRATION_LOCK_MS: u64 = 250;
+
+/// Nesting of JSON that masks look through, in levels: the deepest value that FEEL can build, inside its record.
+pub const MASKED_DEPTH_MAX: usize = skep_feel::limits::VALUE_DEPTH_MAX as usize + 20;
+
+/// Nesting of a record in a management response, in levels: parsers commonly stop at 128. A deeper one is a string.
+pub const SHOWN_DEPTH_MAX: usize = 100;

@@ -4,6 +4,8 @@
 use serde_json::{Map, Value};
 
 use crate::arguments::Arguments;
+use crate::json::parse;
+use crate::limits::MASKED_DEPTH_MAX;
 
 /// What stands where a value was.
 const HIDDEN: &str = "***";
@@ -37,7 +39,7 @@ impl Masks {
 
     /// Hides values in a record that is written as JSON.
     pub(crate) fn apply(&self, json: &mut String) {
-        let Ok(mut record) = serde_json::from_str::<Value>(json) else {
+        let Some(mut record) = parse(json, MASKED_DEPTH_MAX) else {
             // It was written a moment ago; what cannot be looked at is not let out.
             "null".clone_into(json);
             return;
@@ -116,7 +118,7 @@ impl Masks {
     }
 
     fn in_text(&self, text: &str, known: &[String]) -> String {
-        let Ok(mut value) = serde_json::from_str::<Value>(text) else { return text.to_owned() };
+        let Some(mut value) = parse(text, MASKED_DEPTH_MAX) else { return text.to_owned() };
         if known.contains(&value.to_string()) {
             return Value::from(HIDDEN).to_string();
         }
@@ -175,6 +177,19 @@ mod tests {
         assert!(!text.contains("4111"), "{text}");
         assert!(text.contains(r#"{"inputName":"secret_a","inputValue":"\"***\""}"#), "{text}");
         assert!(text.contains(r#"{"inputName":"total","inputValue":"30"}"#), "{text}");
+    }
+
+    #[test]
+    fn the_deepest_variable_is_masked_and_its_record_is_kept() {
+        let depth = usize::from(skep_feel::limits::VALUE_DEPTH_MAX) - 1;
+        let deep = format!(r#"{}{{"card":"4111"}}{}"#, "[".repeat(depth), "]".repeat(depth));
+        let in_document = format!(r#"{{"position":1,"value":{{"variables":{{"a":{deep}}}}}}}"#);
+        let in_text = json!({"position": 1, "value": {"name": "a", "value": deep}}).to_string();
+        for mut json in [in_document, in_text] {
+            let expected = json.replace("4111", HIDDEN);
+            Masks(vec!["card".to_owned()]).apply(&mut json);
+            assert_eq!(json, expected);
+        }
     }
 
     #[test]

@@ -11,7 +11,7 @@ use crate::masks::Masks;
 /// What becomes of a record that a system will never take.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum OnRefusal {
-    /// It is left out, counted and told.
+    /// It becomes a dead letter, and the exporter continues.
     Skip,
     /// The exporter stands in front of it until somebody acts.
     Stop,
@@ -38,6 +38,10 @@ pub(crate) struct Plan {
     /// Longest time that a record waits for others to be sent with.
     pub(crate) delay: Duration,
     pub(crate) on_refusal: OnRefusal,
+    /// Consecutive rejections that are still blamed on the records.
+    pub(crate) rejections_in_a_row: usize,
+    /// Capacity of each partition's dead-letter queue.
+    pub(crate) dead_letter_bytes: u64,
     pub(crate) when_full: WhenFull,
 }
 
@@ -70,12 +74,27 @@ impl Plan {
             "stop" => Ok(OnRefusal::Stop),
             _ => Err("expected skip or stop".to_owned()),
         })?;
+        let rejections_in_a_row = arguments.number(
+            "rejections-in-a-row",
+            limits::REJECTIONS_IN_A_ROW,
+            1..=limits::REJECTIONS_IN_A_ROW_MAX,
+        )?;
+        let dead_letter_bytes = arguments.bytes("dead-letter-limit", limits::DEAD_LETTER_BYTES)?;
+        if dead_letter_bytes > limits::DEAD_LETTER_BYTES_MAX {
+            return Err(SettingError(format!(
+                "dead-letter-limit: expected at most {} bytes",
+                limits::DEAD_LETTER_BYTES_MAX
+            )));
+        }
         let log_bytes = arguments.bytes("log-limit", limits::LOG_BYTES)?;
         let when_full = arguments.read("when-full", |text| match text {
             "refuse" => Ok(WhenFull::Refuse),
             "drop" => Ok(WhenFull::Drop(log_bytes)),
             _ => Err("expected refuse or drop".to_owned()),
         })?;
+        if log_bytes != limits::LOG_BYTES && !matches!(when_full, Some(WhenFull::Drop(_))) {
+            tracing::warn!(exporter = name, "log-limit has no effect without when-full: drop");
+        }
         Ok(Self {
             name: name.to_owned(),
             version: version.to_owned(),
@@ -84,6 +103,8 @@ impl Plan {
             batch: BatchLimits { records, bytes },
             delay: delay_s.map_or(delay, Duration::from_secs_f64),
             on_refusal: on_refusal.unwrap_or(OnRefusal::Skip),
+            rejections_in_a_row,
+            dead_letter_bytes,
             when_full: when_full.unwrap_or(WhenFull::Refuse),
         })
     }

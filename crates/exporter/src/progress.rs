@@ -1,10 +1,20 @@
 //! What an exporter has to know of its past beside its place: the note that is kept with it, on all brokers.
 
 use prost::Message;
+use skep_feed::Timeline;
 use skep_protocol::{PartitionId, ValueType};
 
 /// Lower bits of a sequence, below the partition's number.
 const SEQUENCE_BITS: u32 = 51;
+
+/// A restore raises sequences by its offset divided by this. That leaves 256 of them per millisecond and value type, and
+/// fits into [`SEQUENCE_BITS`] for two centuries.
+const POSITIONS_PER_SEQUENCE: u64 = 16;
+
+/// The part of a sequence that keeps it from being reused after the restore that began this timeline.
+pub(crate) fn sequence_offset(timeline: Timeline) -> u64 {
+    timeline.offset / POSITIONS_PER_SEQUENCE
+}
 
 /// How many records of a value type were exported.
 #[derive(Clone, PartialEq, Eq, prost::Message)]

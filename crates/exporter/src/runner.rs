@@ -1,25 +1,31 @@
 //! The way of the log to another system, on the leader of a partition. What goes wrong there is answered here, once for
 //! all systems.
 
+mod redelivery;
+mod rejection;
+mod request;
+
 use std::sync::Arc;
 use std::time::Duration;
 
 use crate::repeat::read_batch;
 use skep_env::watch;
-use skep_feed::{Entry, Feed, News, Place, Reader, Reading, RunsOn, Timelines};
+use skep_feed::{DeadLetterRequest, Entry, Feed, News, Place, Reader, Reading, RunsOn, Timelines};
 use skep_protocol::{
     Caller, ErrorIntent, ErrorRecord, NO_KEY, PartitionId, Payload, Record, RecordType,
 };
-use tokio::time::{Instant, sleep, sleep_until, timeout};
+use tokio::time::{Instant, sleep, sleep_until};
 
 use crate::batch::Batch;
 use crate::control::{Control, Phase, Wish};
+use crate::dead_letters::DeadLetters;
 use crate::limits;
-use crate::plan::{OnRefusal, Plan, WhenFull};
-use crate::progress::Progress;
+use crate::plan::{Plan, WhenFull};
+use crate::progress::{Missing, Progress, sequence_offset};
 use crate::record::RecordWriter;
-use crate::sink::{Exported, Refused, Sink, Target, Trouble};
+use crate::sink::{Exported, Sink, Source, Target};
 use crate::teller::Teller;
+use rejection::Evidence;
 
 /// An exporter as a reader of the log.
 pub(crate) struct Exporter<T> {
@@ -56,8 +62,14 @@ impl<T: Target> Reader for Exporter<T> {
         Some(self.control.to_json(&self.plan.name).to_string())
     }
 
+    fn dead_letters(&self, request: &DeadLetterRequest) -> Option<String> {
+        (request.exporter == self.plan.name).then(|| self.control.serve(request).to_string())
+    }
+
     fn read(&self, feed: Box<dyn Feed>) -> Reading {
-        let sink = self.target.open(feed.partition(), &feed.timelines());
+        let timelines = feed.timelines();
+        let end = timelines.export_position(feed.committed().position);
+        let sink = self.target.open(&Source { partition: feed.partition(), timelines, end });
         Box::pin(Run::new(self.plan.clone(), self.control.clone(), feed, sink).run())
     }
 }
@@ -77,6 +89,12 @@ struct Run<S> {
     batch: Batch,
     /// When the batch is sent, full or not.
     due: Option<Instant>,
+    /// The gap that an ERROR record in the batch reports.
+    reported_gap: Option<Missing>,
+    evidence: Evidence,
+    dead_letters: Arc<DeadLetters>,
+    /// The dead-letter file is not rewritten before this time.
+    file_due: Instant,
     /// Attempts in a row that failed.
     failures: u32,
     /// Records up to here are left out because an operator wants it.
@@ -90,9 +108,10 @@ struct Run<S> {
 impl<S: Sink> Run<S> {
     fn new(plan: Arc<Plan>, control: Arc<Control>, feed: Box<dyn Feed>, sink: S) -> Self {
         let partition = feed.partition();
+        let dead_letters = DeadLetters::load(feed.stored(), &plan.masks);
         Self {
             wishes: control.wishes(),
-            teller: Teller::new(&plan.name, partition, control),
+            teller: Teller::new(&plan.name, partition, control, dead_letters.clone()),
             partition,
             sink,
             place: feed.acknowledged(),
@@ -102,6 +121,10 @@ impl<S: Sink> Run<S> {
             plan,
             batch: Batch::default(),
             due: None,
+            reported_gap: None,
+            evidence: Evidence::default(),
+            dead_letters,
+            file_due: Instant::now(),
             failures: 0,
             skip_to: 0,
             again_to: Place::default(),
@@ -113,19 +136,30 @@ impl<S: Sink> Run<S> {
         while !self.is_over {
             let wish = self.wishes.borrow_and_update().clone();
             self.obey(&wish);
+            if let Err(reason) = self.commit_dead_letters().await {
+                self.failed(&reason).await;
+                continue;
+            }
             let wait_ms = wish.paused_until_ms.map_or(0, |until| until - self.teller.now_ms());
             if wish.disabled {
                 self.let_go().await;
             } else if wish.paused || wait_ms > 0 {
                 let wait_ms = u64::try_from(wait_ms).ok().filter(|_| !wish.paused);
                 self.stand(wait_ms.unwrap_or(u64::MAX)).await;
+            } else if self.has_retries() {
+                self.retry_dead_letters().await;
             } else {
                 if !wish.keeps_log && self.batch.is_empty() {
                     self.acknowledge();
                 }
+                // During a soft pause the log grows although everything is exported.
+                if !wish.keeps_log || self.batch.has_unsent() {
+                    self.enforce_log_limit();
+                }
                 self.export(!wish.keeps_log).await;
             }
         }
+        self.write_dead_letter_file();
     }
 
     /// What an operator wants once.
@@ -138,7 +172,7 @@ impl<S: Sink> Run<S> {
         let skip_to = wish.skip_to.get(&self.partition).copied().unwrap_or(0);
         if skip_to > self.skip_to {
             self.skip_to = skip_to;
-            self.cut();
+            self.batch.cut(self.plan.batch);
             let skipped = self.batch.skip_to(skip_to);
             self.teller.skipped(skipped);
             self.failures = 0;
@@ -151,12 +185,14 @@ impl<S: Sink> Run<S> {
     fn begin_at(&mut self, place: Place) {
         self.batch.clear();
         self.due = None;
+        self.reported_gap = None;
         self.place = place;
     }
 
-    /// Everything before the place has arrived or is not wanted.
+    /// Everything before the place has arrived, is a committed dead letter, or is not wanted.
     fn acknowledge(&mut self) {
-        if self.place >= self.again_to && self.place > self.feed.acknowledged() {
+        let is_safe = self.dead_letters.lock().is_committed();
+        if is_safe && self.place >= self.again_to && self.place > self.feed.acknowledged() {
             self.feed.acknowledge_noting(self.place, self.progress.to_note());
         }
     }
@@ -170,7 +206,10 @@ impl<S: Sink> Run<S> {
         self.begin_at(self.place.max(self.feed.committed()));
         self.acknowledge();
         self.tell(Phase::Disabled);
+        let file_due = self.file_due();
         tokio::select! {
+            () = self.dead_letters.requested.notified() => {}
+            () = when_due(file_due) => {}
             news = self.feed.next(self.place) => self.is_over = news.is_none(),
             _ = self.wishes.changed() => {}
         }
@@ -179,30 +218,31 @@ impl<S: Sink> Run<S> {
     /// Stands still, at most so long, while the log is kept.
     async fn stand(&mut self, wait_ms: u64) {
         self.tell(Phase::Paused);
-        self.look_at_log();
+        self.enforce_log_limit();
         tokio::select! {
+            () = self.dead_letters.requested.notified() => {}
             () = self.feed.ended() => self.is_over = true,
             _ = self.wishes.changed() => {}
             () = sleep(Duration::from_millis(wait_ms.min(limits::REPORT_MS))) => {}
         }
     }
 
-    /// Gives up what is not exported when the log has become too long for it, and that is allowed.
-    fn look_at_log(&mut self) {
-        let WhenFull::Drop(limit) = self.plan.when_full else { return };
-        if self.teller.held_bytes() <= limit {
+    /// Drops the backlog when it exceeds `log-limit`, if the settings allow that.
+    fn enforce_log_limit(&mut self) {
+        if !exceeds_log_limit(&self.plan, &self.teller, &*self.feed) {
             return;
         }
         let end = self.feed.committed();
-        let first = self
+        let mut first = self
             .batch
             .first()
             .map_or(self.place.position + 1, |it| self.timelines.log_position(it.position));
-        self.teller.missing(
-            first,
-            end.position,
-            "the log became too long while nothing was exported",
-        );
+        // The report of an earlier gap has not arrived either.
+        if let Some(gap) = self.reported_gap.take().filter(|gap| gap.last >= first) {
+            self.progress.miss(gap.first, gap.last);
+            first = if gap.last == first { first + 1 } else { first };
+        }
+        self.teller.missing(first, end.position, "the log retained for them exceeded log-limit");
         self.progress.miss(first, end.position);
         self.again_to = Place::default();
         self.begin_at(end);
@@ -215,7 +255,7 @@ impl<S: Sink> Run<S> {
             if is_steered {
                 return;
             }
-            self.cut();
+            self.batch.cut(self.plan.batch);
         }
         while self.batch.has_unsent() {
             self.send().await;
@@ -232,24 +272,23 @@ impl<S: Sink> Run<S> {
         }
     }
 
-    fn cut(&mut self) {
-        if !self.batch.has_unsent() {
-            self.batch.cut(self.plan.batch);
-        }
-    }
-
     /// Fills the batch until it is full or due, and until there is something that can be acknowledged; true when an
     /// operator wants something else meanwhile.
     async fn gather(&mut self) -> bool {
         self.tell(Phase::Exporting);
         self.add_missing();
+        if !self.batch.is_empty() {
+            self.due.get_or_insert_with(|| Instant::now() + self.plan.delay);
+        }
         while !self.batch.is_full(self.plan.batch) {
-            let due = self.due;
+            let (due, file_due) = (self.due, self.file_due());
             let news = tokio::select! {
                 biased;
+                () = self.dead_letters.requested.notified() => return true,
                 news = self.feed.next(self.place) => news,
                 () = when_due(due) => return false,
                 _ = self.wishes.changed() => return true,
+                () = when_due(file_due) => return true,
             };
             match news {
                 Some(news) => self.take(news),
@@ -303,7 +342,6 @@ impl<S: Sink> Run<S> {
                 return self.add_missing();
             }
         };
-        self.teller.seen(entry, records.len());
         let plan = self.plan.clone();
         for mut record in records.into_iter().filter(|record| plan.filter.lets(record)) {
             record.position = self.timelines.export_position(record.position);
@@ -324,11 +362,15 @@ impl<S: Sink> Run<S> {
             self.plan.masks.apply(&mut json);
         }
         let value_type = record.payload.value_type();
+        let sequence = self.progress.next_sequence(self.partition, value_type)
+            + sequence_offset(self.timelines.containing(record.position));
         let exported = Exported {
-            record,
+            position: record.position,
+            timestamp_ms: record.timestamp_ms,
+            value_type,
             partition: self.partition,
             json: &json,
-            sequence: self.progress.next_sequence(self.partition, value_type),
+            sequence: Some(sequence),
         };
         let sink = &mut self.sink;
         self.batch.push(record.position, record.timestamp_ms, |out| sink.encode(&exported, out));
@@ -358,97 +400,45 @@ impl<S: Sink> Run<S> {
             payload: Payload::Error(ErrorIntent::Created, value),
         };
         self.push(&record);
+        self.reported_gap.get_or_insert(missing);
     }
 
-    /// Sends the next part, and waits a little when it does not arrive.
-    async fn send(&mut self) {
-        let Some(part) = self.batch.next(self.partition) else { return };
-        let records = part.records.len();
-        let phase = if self.failures > 0 { Phase::Retrying } else { Phase::Exporting };
-        let outcome = {
-            let (sink, feed, teller) = (&mut self.sink, &mut self.feed, &mut self.teller);
-            let mut sending = std::pin::pin!(sink.send(part));
-            loop {
-                tokio::select! {
-                    biased;
-                    outcome = &mut sending => break Some(outcome),
-                    () = feed.ended() => {
-                        self.is_over = true;
-                        let last = Duration::from_millis(limits::LAST_REQUEST_MS);
-                        break timeout(last, sending).await.ok();
-                    }
-                    // Whatever is wanted, it is not this request: what it has not sent is sent again.
-                    _ = self.wishes.changed() => break None,
-                    () = sleep(Duration::from_millis(limits::REPORT_MS)) => {
-                        teller.tell(phase, &**feed, part.records.first());
-                    }
-                }
-            }
-        };
-        match outcome {
-            Some(Ok(refused)) => self.arrived(records, refused).await,
-            Some(Err(Trouble::TooLarge(_))) if self.batch.halve() => {}
-            Some(Err(Trouble::TooLarge(reason))) => {
-                self.arrived(1, vec![Refused { index: 0, reason }]).await;
-            }
-            Some(Err(Trouble::Busy(reason))) => {
-                if (self.failures + 1).is_multiple_of(limits::FAILURES_BEFORE_HALF) {
-                    self.batch.halve();
-                }
-                self.failed(&reason).await;
-            }
-            Some(Err(Trouble::Away(reason))) => self.failed(&reason).await,
-            None if self.is_over => self.failures += 1,
-            None => {}
-        }
-    }
-
-    /// A part has arrived, but for what was refused.
-    async fn arrived(&mut self, records: usize, refused: Vec<Refused>) {
-        self.teller.exported(records.saturating_sub(refused.len()));
-        match self.plan.on_refusal {
-            OnRefusal::Skip => {
-                let part = self.batch.next(self.partition);
-                let positions = part.map_or(&[][..], |part| part.records);
-                for Refused { index, reason } in &refused {
-                    if let Some(record) = positions.get(*index) {
-                        self.teller.refused(record.position, reason);
-                    }
-                }
-                self.batch.sent_but(&[]);
-            }
-            OnRefusal::Stop => {
-                let left: Vec<usize> = refused.iter().map(|refused| refused.index).collect();
-                self.batch.sent_but(&left);
-                if let Some(first) = refused.first() {
-                    let reason = format!(
-                        "a record is refused, which somebody has to skip: {}",
-                        first.reason
-                    );
-                    return self.failed(&reason).await;
-                }
-            }
-        }
+    /// The sink works.
+    fn succeeded(&mut self) {
         if self.failures > 0 {
             self.teller.recovered(self.failures);
             self.failures = 0;
         }
     }
 
-    /// Waits before the next attempt, longer each time.
+    /// Backs off exponentially before the next attempt.
     async fn failed(&mut self, reason: &str) {
         self.failures = self.failures.saturating_add(1);
         self.teller.failed(reason, self.failures);
-        self.tell(Phase::Retrying);
-        self.look_at_log();
         let doubled = limits::PAUSE_MIN_MS << (self.failures - 1).min(16);
-        let pause = Duration::from_millis(doubled.min(limits::PAUSE_MAX_MS));
-        tokio::select! {
-            () = self.feed.ended() => self.is_over = true,
-            _ = self.wishes.changed() => {}
-            () = sleep(pause) => {}
+        let end = Instant::now() + Duration::from_millis(doubled.min(limits::PAUSE_MAX_MS));
+        while Instant::now() < end {
+            self.tell(Phase::Retrying);
+            let may_drop = self.batch.has_unsent() && self.dead_letters.lock().is_committed();
+            if may_drop && exceeds_log_limit(&self.plan, &self.teller, &*self.feed) {
+                return;
+            }
+            let tick = Instant::now() + Duration::from_millis(limits::REPORT_MS);
+            tokio::select! {
+                () = self.feed.ended() => return self.is_over = true,
+                _ = self.wishes.changed() => return,
+                () = self.dead_letters.requested.notified() => return,
+                () = sleep_until(end.min(tick)) => {}
+            }
         }
     }
+}
+
+/// Whether the backlog may be dropped. The last report is checked first, because a measurement is expensive.
+fn exceeds_log_limit(plan: &Plan, teller: &Teller, feed: &dyn Feed) -> bool {
+    let WhenFull::Drop(limit) = plan.when_full else { return false };
+    let is_behind = feed.acknowledged() < feed.committed();
+    is_behind && teller.held_bytes() > limit && feed.retained_bytes() > limit
 }
 
 async fn when_due(due: Option<Instant>) {

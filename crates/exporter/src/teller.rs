@@ -1,17 +1,20 @@
-//! What an exporter says about itself while it works: reports, figures, and lines in the log.
+//! Exporter status, metrics and logging.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use metrics::{Counter, Gauge, counter, gauge};
 use skep_env::{Clock, SystemClock};
-use skep_feed::{Entry, Feed};
+use skep_feed::Feed;
 use skep_protocol::PartitionId;
+use tokio::time::Instant;
 
 use crate::batch::Encoded;
 use crate::control::{Control, LastError, Phase, Report};
-use crate::limits::REASON_CHARS;
+use crate::dead_letters::DeadLetters;
+use crate::limits::{BATCH_RECORDS_MAX, REASON_CHARS, REPORT_MS};
 
-/// See the module.
+/// Owns the report and the metrics of one exporter on one partition.
 pub(crate) struct Teller {
     exporter: String,
     partition: PartitionId,
@@ -19,26 +22,38 @@ pub(crate) struct Teller {
     report: Report,
     /// Since when it lags, as far as no record says it.
     behind_since_ms: Option<i64>,
-    /// Log that it has seen: how large a record is.
-    seen_bytes: u64,
-    seen_records: u64,
+    /// When the retained log was last measured.
+    measured_at: Option<Instant>,
+    dead_letters: Arc<DeadLetters>,
     figures: Figures,
 }
 
 struct Figures {
     exported: Counter,
     skipped: Counter,
+    rejected: Counter,
+    dropped: Counter,
     failures: Counter,
+    dead_letters: Gauge,
     lag_records: Gauge,
     lag_seconds: Gauge,
 }
 
 impl Teller {
-    pub(crate) fn new(exporter: &str, partition: PartitionId, control: Arc<Control>) -> Self {
+    pub(crate) fn new(
+        exporter: &str,
+        partition: PartitionId,
+        control: Arc<Control>,
+        dead_letters: Arc<DeadLetters>,
+    ) -> Self {
+        control.register(partition, dead_letters.clone());
         let labels = [("exporter", exporter.to_owned()), ("partition", partition.to_string())];
         let figures = Figures {
             exported: counter!("skep_exporter_records_total", &labels),
             skipped: counter!("skep_exporter_skipped_total", &labels),
+            rejected: counter!("skep_exporter_rejected_total", &labels),
+            dropped: counter!("skep_exporter_dropped_total", &labels),
+            dead_letters: gauge!("skep_exporter_dead_letters", &labels),
             failures: counter!("skep_exporter_failures_total", &labels),
             lag_records: gauge!("skep_exporter_lag_records", &labels),
             lag_seconds: gauge!("skep_exporter_lag_seconds", &labels),
@@ -49,8 +64,8 @@ impl Teller {
             control,
             report: Report::default(),
             behind_since_ms: None,
-            seen_bytes: 0,
-            seen_records: 0,
+            measured_at: None,
+            dead_letters,
             figures,
         }
     }
@@ -59,12 +74,7 @@ impl Teller {
         SystemClock.now_ms()
     }
 
-    pub(crate) fn seen(&mut self, entry: &Entry, records: usize) {
-        self.seen_bytes += entry.batch.len() as u64;
-        self.seen_records += records as u64;
-    }
-
-    /// About how many bytes of log are kept for it.
+    /// Bytes of retained log as of the last report.
     pub(crate) fn held_bytes(&self) -> u64 {
         self.report.held_bytes
     }
@@ -89,7 +99,17 @@ impl Teller {
         report.sending = next.map_or(0, |record| record.position);
         report.lag_records = lag_records;
         report.lag_ms = u64::try_from(lag_ms).unwrap_or(0);
-        report.held_bytes = kept.saturating_mul(self.seen_bytes) / self.seen_records.max(1);
+        // Measuring takes time in proportion to the backlog.
+        let is_due = |at: Instant| at.elapsed() >= Duration::from_millis(REPORT_MS);
+        if kept <= BATCH_RECORDS_MAX as u64 || self.measured_at.is_none_or(is_due) {
+            report.held_bytes = feed.retained_bytes();
+            self.measured_at = Some(Instant::now());
+        }
+        let queue = self.dead_letters.lock();
+        (report.dead_letters, report.dead_letter_bytes) = (queue.len() as u64, queue.bytes());
+        drop(queue);
+        report.timelines = timelines;
+        self.figures.dead_letters.set(figure(report.dead_letters));
         self.figures.lag_records.set(figure(lag_records));
         self.figures.lag_seconds.set(figure(report.lag_ms) / 1_000.0);
         self.control.tell(self.partition, report);
@@ -106,12 +126,26 @@ impl Teller {
         self.figures.skipped.increment(records as u64);
     }
 
-    /// A record is left out because it was refused.
+    /// A rejected record has become a dead letter.
     pub(crate) fn refused(&mut self, position: u64, reason: &str) {
         self.skipped(1);
-        let reason = self.remember(format!("record {position} was refused: {reason}"));
+        self.figures.rejected.increment(1);
+        let reason = self.remember(format!("record {position} was rejected: {reason}"));
         let (exporter, partition) = (&self.exporter, self.partition);
-        tracing::error!(exporter, partition, position, reason, "a record is not exported");
+        tracing::error!(
+            exporter,
+            partition,
+            position,
+            reason,
+            "a record is rejected and kept as a dead letter; see `skep exporters dead-letters`"
+        );
+    }
+
+    /// A dead letter was sent again and did not arrive.
+    pub(crate) fn retry_failed(&mut self, position: u64, reason: &str) {
+        let reason = self.remember(format!("dead letter {position} was not delivered: {reason}"));
+        let (exporter, partition) = (&self.exporter, self.partition);
+        tracing::warn!(exporter, partition, position, reason, "a dead letter stays in the queue");
     }
 
     /// Something has to be tried again. Only what is new is a line in the log: a system may be away for a day.
@@ -136,8 +170,11 @@ impl Teller {
         tracing::info!(exporter, partition, failures, "exports again");
     }
 
-    /// Records are missing in what is exported.
-    pub(crate) fn missing(&self, first: u64, last: u64, why: &str) {
+    /// The records between these log positions will never be exported.
+    pub(crate) fn missing(&mut self, first: u64, last: u64, why: &str) {
+        self.figures.dropped.increment((last + 1).saturating_sub(first));
+        let [first, last] = [first, last].map(|it| self.report.timelines.export_position(it));
+        self.remember(format!("records {first} to {last} were dropped: {why}"));
         let (exporter, partition) = (&self.exporter, self.partition);
         tracing::error!(
             exporter,
@@ -163,6 +200,7 @@ impl Drop for Teller {
         self.control.forget(self.partition);
         self.figures.lag_records.set(0.0);
         self.figures.lag_seconds.set(0.0);
+        self.figures.dead_letters.set(0.0);
     }
 }
 

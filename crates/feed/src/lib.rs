@@ -6,6 +6,7 @@
 //!
 //! Absent on purpose: how a log is kept and replicated. This crate knows no broker.
 
+mod dead_letters;
 mod timeline;
 
 use std::collections::BTreeMap;
@@ -18,6 +19,7 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use skep_protocol::{PartitionId, Record};
 
+pub use dead_letters::{DeadLetterAction, DeadLetterRequest};
 pub use timeline::{Timeline, Timelines};
 
 /// How far somebody has read. The beginning of the log is the default.
@@ -160,11 +162,12 @@ pub trait Feed: Send {
         Err(StoreError::NotLeader)
     }
 
-    /// Replaces the file `READER.SUFFIX` in this replica's folder. It is for operators, and never read.
+    /// Replaces the file `READER.dead-letters.jsonl` in this replica's folder; empty content removes it. The file is a
+    /// copy for operators and is never read. It is also removed when this replica becomes a follower.
     ///
     /// # Errors
     /// When the disk fails.
-    fn publish(&self, _suffix: &str, _content: &[u8]) -> std::io::Result<()> {
+    fn publish_dead_letters(&self, _content: &[u8]) -> std::io::Result<()> {
         Ok(())
     }
 
@@ -199,9 +202,9 @@ pub trait Reader: Send + Sync + fmt::Debug {
         None
     }
 
-    /// Serves an operator's request about dead letters; request and response are JSON. `None` when the request is for
-    /// another reader.
-    fn dead_letters(&self, _request: &str) -> Option<String> {
+    /// Serves an operator's request for the partitions that this node leads: a JSON array with an object for each.
+    /// `None` when the request is for another reader.
+    fn dead_letters(&self, _request: &DeadLetterRequest) -> Option<String> {
         None
     }
 

@@ -7,13 +7,14 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use bytes::Bytes;
-use skep_env::{replace_file, watch};
+use skep_env::watch;
 use skep_feed::{Entry, Feed, News, Place, RunsOn, StateError, StoreError, Telling, Timelines};
 use skep_protocol::codec::{self, DecodeError};
 use skep_protocol::{PartitionId, Payload};
 use skep_storage::StreamHandle;
 use tokio::time::timeout;
 
+use crate::feed::dead_letter_file;
 use crate::feed::log::{CommittedLog, Head};
 use crate::feed::outage::Outage;
 use crate::feed::places::Places;
@@ -266,11 +267,8 @@ impl Feed for Cursor {
         self.store_values(values).await
     }
 
-    fn publish(&self, suffix: &str, content: &[u8]) -> std::io::Result<()> {
-        let (disk, folder) = (self.store.disk(), self.store.home());
-        disk.create_dir(folder)?;
-        let name = self.name.replace(std::path::is_separator, "_");
-        replace_file(disk, folder, &format!("{name}.{suffix}"), content)
+    fn publish_dead_letters(&self, content: &[u8]) -> std::io::Result<()> {
+        dead_letter_file::replace(&self.store, &self.name, content)
     }
 
     async fn ended(&mut self) {

@@ -6,6 +6,7 @@
 
 mod backlog;
 mod cursor;
+mod dead_letter_file;
 mod log;
 mod outage;
 mod places;

@@ -17,6 +17,7 @@ use tokio::sync::mpsc;
 
 use crate::feed::Backlog;
 use crate::feed::cursor::{Cursor, Given, OlderLog};
+use crate::feed::dead_letter_file;
 use crate::feed::log::CommittedLog;
 use crate::feed::outage::Outage;
 use crate::feed::places::{KeptPlaces, Places};
@@ -255,6 +256,13 @@ impl Seat {
     /// Waits until it is this reader's turn, and returns the leadership; `None` when the replica has ended.
     async fn may_read(&self) -> Option<u64> {
         let mut head = self.log.head();
+        // Another leader's retries and discards would not reach the file. It stays when the node stops.
+        if self.reader.runs_on() == RunsOn::Leaders && !head.borrow().has_ended {
+            let (partition, reader) = (self.partition, self.reader.name());
+            if let Err(reason) = dead_letter_file::replace(&self.store, reader, &[]) {
+                tracing::warn!(partition, reader, %reason, "an outdated dead-letter file cannot be removed");
+            }
+        }
         loop {
             let now = *head.borrow_and_update();
             let turn = self.reader.runs_on() == RunsOn::Replicas || now.leads;

@@ -41,7 +41,7 @@ impl Trust {
     }
 
     /// Read for each connection: certificates are renewed while a server runs.
-    fn roots(&self) -> io::Result<RootCertStore> {
+    pub(crate) fn roots(&self) -> io::Result<RootCertStore> {
         let (found, place) = match self {
             Self::Machine => (rustls_native_certs::load_native_certs(), "SSL_CERT_FILE".to_owned()),
             Self::File(file) => {
@@ -72,8 +72,8 @@ impl Trust {
         }
     }
 
-    /// An error of the handshake for people.
-    fn explain(&self, error: io::Error, host: &str) -> io::Error {
+    /// Cause and remedy of a failed handshake, where they are known.
+    pub(crate) fn explain(&self, error: &io::Error, host: &str) -> Option<String> {
         let whose = format!("the certificate of {host}");
         let cause = error.get_ref().and_then(|error| error.downcast_ref::<Error>());
         let told = match cause {
@@ -93,9 +93,9 @@ impl Trust {
                 wrong => format!("{whose} is refused: {wrong}"),
             },
             Some(Error::InvalidMessage(_)) => format!("{host} speaks no TLS there"),
-            _ => return error,
+            _ => return None,
         };
-        io::Error::new(error.kind(), told)
+        Some(told)
     }
 }
 
@@ -112,7 +112,10 @@ pub(crate) async fn connect<S: AsyncRead + AsyncWrite + Unpin>(
         .with_no_client_auth();
     let name = ServerName::try_from(host.to_owned()).map_err(io::Error::other)?;
     let connected = TlsConnector::from(Arc::new(config)).connect(name, stream).await;
-    connected.map_err(|error| trust.explain(error, host))
+    connected.map_err(|error| match trust.explain(&error, host) {
+        Some(explanation) => io::Error::new(error.kind(), explanation),
+        None => error,
+    })
 }
 
 #[cfg(test)]

@@ -1,17 +1,21 @@
 //! A runner over a log and a system that the test holds.
 
-use std::collections::VecDeque;
+mod dead_letters;
+
+use std::collections::{BTreeMap, VecDeque};
 
 use async_trait::async_trait;
 use bytes::Bytes;
 use parking_lot::Mutex;
 use serde_json::Value;
+use skep_feed::StoreError;
 use skep_protocol::codec::encode_entry;
 use skep_protocol::{JobIntent, JobRecord};
 
 use super::*;
 use crate::arguments::{Argument, Arguments};
-use crate::batch::Part;
+use crate::batch::{Delivery, Part};
+use crate::sink::{Refused, Trouble};
 
 /// A log that a test adds to. Everybody who holds it sees the same.
 #[derive(Clone)]
@@ -23,6 +27,11 @@ struct Shared {
     acknowledged: Mutex<(Place, Bytes)>,
     /// Entries before this one are gone.
     begins: Mutex<u64>,
+    values: Mutex<BTreeMap<u64, Bytes>>,
+    /// Values cannot be committed.
+    is_full: Mutex<bool>,
+    file: Mutex<String>,
+    timelines: Mutex<Timelines>,
 }
 
 impl Log {
@@ -32,6 +41,10 @@ impl Log {
             end: watch::Sender::new((0, false)),
             acknowledged: Mutex::default(),
             begins: Mutex::default(),
+            values: Mutex::default(),
+            is_full: Mutex::default(),
+            file: Mutex::default(),
+            timelines: Mutex::default(),
         }))
     }
 
@@ -116,6 +129,34 @@ impl Feed for Log {
         self.0.entries.lock().last().map_or(Place::default(), Entry::end)
     }
 
+    fn timelines(&self) -> Timelines {
+        self.0.timelines.lock().clone()
+    }
+
+    fn retained_bytes(&self) -> u64 {
+        let (next, entries) = (Feed::acknowledged(self).next, self.0.entries.lock());
+        entries.iter().filter(|it| it.index >= next).map(|it| it.batch.len() as u64).sum()
+    }
+
+    fn stored(&self) -> BTreeMap<u64, Bytes> {
+        self.0.values.lock().clone()
+    }
+
+    async fn store(&mut self, values: &[(u64, Bytes)]) -> Result<(), StoreError> {
+        if *self.0.is_full.lock() {
+            return Err(StoreError::Timeout);
+        }
+        let mut stored = self.0.values.lock();
+        stored.extend(values.iter().cloned());
+        stored.retain(|_, value| !value.is_empty());
+        Ok(())
+    }
+
+    fn publish_dead_letters(&self, content: &[u8]) -> std::io::Result<()> {
+        *self.0.file.lock() = String::from_utf8_lossy(content).into_owned();
+        Ok(())
+    }
+
     async fn ended(&mut self) {
         let mut end = self.0.end.subscribe();
         let _ = end.wait_for(|(_, is_over)| *is_over).await;
@@ -131,7 +172,14 @@ struct Answers {
     next: VecDeque<Result<Vec<Refused>, Trouble>>,
     /// Without an answer of the test: nobody is there.
     is_away: bool,
+    /// Requests never get a response.
+    hangs: bool,
     largest: Option<usize>,
+    /// A request with a position for which this is true is rejected.
+    rejects: Option<fn(u64) -> bool>,
+    /// Positions that were accepted as dead letters.
+    retried: Vec<u64>,
+    sequences: Vec<u64>,
     /// Positions of each request.
     requests: Vec<Vec<u64>>,
     arrived: Vec<Value>,
@@ -151,22 +199,30 @@ impl System {
 impl Target for System {
     type Sink = Self;
 
-    fn open(&self, _partition: PartitionId, _timelines: &Timelines) -> Self {
+    fn open(&self, _source: &Source) -> Self {
         self.clone()
     }
 }
 
 impl Sink for System {
     fn encode(&mut self, record: &Exported<'_>, out: &mut Vec<u8>) {
+        self.0.lock().sequences.extend(record.sequence);
         out.extend_from_slice(record.json.as_bytes());
         out.push(b'\n');
     }
 
     async fn send(&mut self, part: Part<'_>) -> Result<Vec<Refused>, Trouble> {
+        if self.0.lock().hangs {
+            std::future::pending::<()>().await;
+        }
         let mut answers = self.0.lock();
         answers.requests.push(part.records.iter().map(|record| record.position).collect());
         if answers.largest.is_some_and(|largest| part.records.len() > largest) {
-            return Err(Trouble::TooLarge("413".to_owned()));
+            return Err(Trouble::Rejected("413".to_owned()));
+        }
+        if answers.rejects.is_some_and(|rejects| part.records.iter().any(|it| rejects(it.position)))
+        {
+            return Err(Trouble::Rejected("400".to_owned()));
         }
         let answer = answers.next.pop_front();
         if answer.is_none() && answers.is_away {
@@ -177,6 +233,9 @@ impl Sink for System {
             if !line.is_empty() && refused.iter().all(|it| it.index != index) {
                 answers.arrived.push(serde_json::from_slice(line).expect("JSON"));
             }
+        }
+        if part.delivery == Delivery::Retry {
+            answers.retried.extend(part.records.iter().map(|record| record.position));
         }
         Ok(refused)
     }
@@ -268,7 +327,7 @@ async fn a_batch_does_not_grow_while_nobody_is_there() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn what_is_too_large_is_halved_down_to_one_record_which_is_skipped() {
+async fn what_is_too_large_is_halved_down_to_one_record() {
     let stand = Stand::new(&[]);
     stand.system.0.lock().largest = Some(1);
     stand.log.add(4);
@@ -279,13 +338,6 @@ async fn what_is_too_large_is_halved_down_to_one_record_which_is_skipped() {
         requests,
         [vec![1, 2, 3, 4], vec![1, 2], vec![1], vec![2], vec![3, 4], vec![3], vec![4]]
     );
-    stand.system.0.lock().largest = Some(0);
-    stand.log.add(1);
-    stand.acknowledged(5).await;
-    let reports = stand.control.reports();
-    assert_eq!((reports[&1].exported, reports[&1].skipped), (4, 1));
-    let error = reports[&1].last_error.as_ref().expect("it was refused");
-    assert!(error.reason.contains("record 5 was refused: 413"), "{error:?}");
     stand.end(run).await;
 }
 
@@ -380,7 +432,7 @@ async fn a_reset_exports_again_what_the_log_holds() {
 
 #[tokio::test(start_paused = true)]
 async fn too_much_log_is_given_up_when_that_is_allowed_and_readers_hear_of_it() {
-    let stand = Stand::new(&[("when-full", "drop"), ("log-limit", "2KB")]);
+    let stand = Stand::new(&[("when-full", "drop"), ("log-limit", "500B")]);
     stand.system.0.lock().is_away = true;
     stand.log.add(2);
     let run = stand.start();
@@ -401,6 +453,48 @@ async fn too_much_log_is_given_up_when_that_is_allowed_and_readers_hear_of_it() 
     let message = gap["value"]["exceptionMessage"].as_str().expect("a text");
     assert!(message.starts_with("records 1 to 102 are missing"), "{message}");
     stand.end(run).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_log_limit_also_applies_to_a_hanging_or_paused_exporter_and_gaps_add_up() {
+    let stand = Stand::new(&[("when-full", "drop"), ("log-limit", "500B")]);
+    stand.system.0.lock().hangs = true;
+    stand.log.add(1);
+    let run = stand.start();
+    stand.reports(|report| report.sending == 1).await;
+    stand.log.add(100);
+    stand.acknowledged(101).await;
+    stand.reports(|report| report.sending == 101).await;
+    stand.control.want(Wish { paused: true, ..Wish::default() });
+    stand.reports(|report| report.phase == Phase::Paused).await;
+    stand.log.add(100);
+    stand.acknowledged(201).await;
+    stand.system.0.lock().hangs = false;
+    stand.control.want(Wish::default());
+    stand.log.add(1);
+    stand.acknowledged(202).await;
+    assert_eq!(stand.system.arrived(), [201, 202]);
+    assert_eq!(stand.system.0.lock().arrived[0]["value"]["errorEventPosition"], 1);
+    stand.end(run).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn no_restore_reuses_a_position_or_a_sequence() {
+    const NOW_MS: i64 = 1_800_000_000_000;
+    let system = System::default();
+    for restored_at in [None, Some(NOW_MS), Some(NOW_MS + 1)] {
+        let stand = Stand { system: system.clone(), ..Stand::new(&[]) };
+        let timeline = restored_at.map(|now_ms| Timelines::default().branch(0, 0, now_ms));
+        *stand.log.0.timelines.lock() = timeline.into_iter().collect();
+        stand.log.add(3);
+        let run = stand.start();
+        stand.acknowledged(3).await;
+        stand.end(run).await;
+    }
+    let (positions, sequences) = (system.arrived(), system.0.lock().sequences.clone());
+    assert!(positions.len() == 9 && positions.is_sorted_by(|a, b| a < b), "{positions:?}");
+    assert!(sequences.is_sorted_by(|a, b| a < b), "{sequences:?}");
+    assert!(sequences.iter().all(|it| skep_protocol::key::partition_of(*it) == 1));
 }
 
 #[tokio::test(start_paused = true)]

@@ -12,11 +12,10 @@ use std::sync::Arc;
 use bytes::Bytes;
 use http::{Method, StatusCode};
 use serde_json::Value;
-use skep_feed::Timelines;
-use skep_protocol::{PartitionId, Payload};
+use skep_protocol::Payload;
 use tokio::sync::Mutex;
 
-use super::{Exported, Refused, Sink, Target, Trouble};
+use super::{Exported, Refused, Sink, Source, Target, Trouble};
 use crate::batch::Part;
 use crate::filter::EXAMPLES;
 use crate::http::{Answer, Client, Server, content};
@@ -43,22 +42,29 @@ pub(crate) struct Indexer {
 impl Target for Engine {
     type Sink = Indexer;
 
-    fn open(&self, _partition: PartitionId, _timelines: &Timelines) -> Indexer {
+    fn open(&self, _source: &Source) -> Indexer {
         Indexer { engine: self.0.clone(), client: self.0.server.client() }
     }
 }
 
 impl Sink for Indexer {
     fn encode(&mut self, record: &Exported<'_>, out: &mut Vec<u8>) {
-        let Exported { record, partition, json, sequence } = record;
+        let Exported { position, timestamp_ms, value_type, partition, json, sequence } = *record;
         let settings = &self.engine.settings;
-        let index = settings.index(record.payload.value_type(), record.timestamp_ms);
+        let index = settings.index(value_type, timestamp_ms);
         let action = serde_json::json!({ "index": {
-            "_index": index, "_id": format!("{partition}-{}", record.position), "routing": partition.to_string(),
+            "_index": index, "_id": format!("{partition}-{position}"), "routing": partition.to_string(),
         }});
         let fields = json.strip_suffix('}').unwrap_or(json);
         // Writing to memory cannot fail.
-        let _ = writeln!(out, "{action}\n{fields},\"sequence\":{sequence}}}");
+        let _ = match sequence {
+            Some(sequence) => writeln!(out, "{action}\n{fields},\"sequence\":{sequence}}}"),
+            None => writeln!(out, "{action}\n{json}"),
+        };
+    }
+
+    fn decode(encoded: &[u8]) -> &[u8] {
+        encoded.split(|byte| *byte == b'\n').nth(1).unwrap_or_default()
     }
 
     async fn send(&mut self, part: Part<'_>) -> Result<Vec<Refused>, Trouble> {
@@ -186,7 +192,7 @@ mod tests {
         let plan = Plan::take("es", "8.9.0", &mut arguments, "index.", Duration::ZERO).unwrap();
         Engine::take(flavour, &mut arguments, &plan, Handle::current())
             .unwrap()
-            .open(1, &Timelines::default())
+            .open(&Source { partition: 1, ..Source::default() })
     }
 
     async fn send(indexer: &mut Indexer) -> Result<Vec<Refused>, Trouble> {

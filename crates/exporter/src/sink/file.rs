@@ -7,10 +7,8 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use skep_feed::Timelines;
-use skep_protocol::PartitionId;
 
-use super::{Exported, Refused, Sink, Target, Trouble};
+use super::{Exported, Refused, Sink, Source, Target, Trouble};
 use crate::arguments::{Arguments, SettingError};
 use crate::batch::Part;
 use crate::limits;
@@ -34,13 +32,7 @@ struct Rotation {
     bytes_max: u64,
     kept: usize,
     /// The file that is written; none before the first record and after trouble.
-    open: Mutex<Option<Open>>,
-}
-
-#[derive(Debug)]
-struct Open {
-    file: File,
-    length: u64,
+    open: Mutex<Option<File>>,
 }
 
 impl Files {
@@ -71,26 +63,33 @@ impl Files {
 }
 
 impl Rotation {
-    /// Writes whole lines, and returns when they are on the disk.
+    /// Writes whole lines, and returns when they are on the disk in the file that `path` names.
     fn write(&self, lines: &[u8]) -> io::Result<()> {
         let mut slot = self.open.lock();
-        let mut open = match slot.take() {
-            Some(open) => open,
-            None => open_at_line(&self.path)?,
+        let mut file = match slot.take() {
+            Some(file) if is_at(&file, &self.path)? => file,
+            _ => open_at_line(&self.path)?,
         };
-        if open.length > 0 && open.length + lines.len() as u64 > self.bytes_max {
-            drop(open);
+        // Not cached: logrotate's `copytruncate` shortens the file.
+        let mut length = file.metadata()?.len();
+        if length > 0 && length + lines.len() as u64 > self.bytes_max {
+            drop(file);
             self.rotate()?;
-            open = open_at_line(&self.path)?;
+            file = open_at_line(&self.path)?;
+            length = file.metadata()?.len();
         }
-        let written = open.file.write_all(lines).and_then(|()| open.file.sync_data());
-        if let Err(error) = written {
+        if let Err(error) = file.write_all(lines).and_then(|()| file.sync_data()) {
             // A part of a line would spoil the next one.
-            let _ = open.file.set_len(open.length);
+            if file.metadata().is_ok_and(|now| now.len() > length) {
+                let _ = file.set_len(length);
+            }
             return Err(error);
         }
-        open.length += lines.len() as u64;
-        *slot = Some(open);
+        // Whoever moved the file may have read it before these lines were there.
+        if !is_at(&file, &self.path)? {
+            return Err(io::Error::other("the file was moved during a write, which is repeated"));
+        }
+        *slot = Some(file);
         Ok(())
     }
 
@@ -119,7 +118,7 @@ impl Rotation {
 }
 
 /// Opens a file for more lines. A line that a crash has cut is taken away: its record comes again.
-fn open_at_line(path: &Path) -> io::Result<Open> {
+fn open_at_line(path: &Path) -> io::Result<File> {
     if let Some(folder) = path.parent() {
         fs::create_dir_all(folder)?;
     }
@@ -129,7 +128,34 @@ fn open_at_line(path: &Path) -> io::Result<Open> {
     if length < whole {
         file.set_len(length)?;
     }
-    Ok(Open { file, length })
+    // The name of a new file has to survive a power failure, like its lines.
+    #[cfg(unix)]
+    if whole == 0 {
+        let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty());
+        // Some file systems cannot sync a folder.
+        let _ = File::open(folder.unwrap_or(Path::new("."))).and_then(|folder| folder.sync_all());
+    }
+    Ok(file)
+}
+
+/// Whether the path still names this open file, which another program may have renamed, removed or replaced.
+fn is_at(file: &File, path: &Path) -> io::Result<bool> {
+    let named = match fs::metadata(path) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(false),
+        named => named?,
+    };
+    Ok(identity(&named) == identity(&file.metadata()?))
+}
+
+#[cfg(unix)]
+fn identity(file: &fs::Metadata) -> impl Eq + use<> {
+    use std::os::unix::fs::MetadataExt;
+    (file.dev(), file.ino())
+}
+
+#[cfg(not(unix))]
+fn identity(file: &fs::Metadata) -> impl Eq + use<> {
+    (file.created().ok(), file.len())
 }
 
 /// Where the last whole line ends.
@@ -152,7 +178,7 @@ fn last_line_end(file: &mut File, length: u64) -> io::Result<u64> {
 impl Target for Files {
     type Sink = Self;
 
-    fn open(&self, _partition: PartitionId, _timelines: &Timelines) -> Self {
+    fn open(&self, _source: &Source) -> Self {
         self.clone()
     }
 }
@@ -212,6 +238,27 @@ mod tests {
         fs::write(&path, long).unwrap();
         files(&path, &[]).write(b"c\n").unwrap();
         assert_eq!(fs::read_to_string(&path).unwrap(), "a\nc\n");
+    }
+
+    #[test]
+    fn lines_go_to_the_path_whatever_happened_to_the_file() {
+        let changes: [fn(&Path) -> io::Result<()>; 5] = [
+            |path| fs::rename(path, path.with_extension("old")),
+            |path| fs::rename(path, path.with_extension("old")).and_then(|()| fs::write(path, "")),
+            |path| fs::remove_file(path),
+            |path| fs::remove_dir_all(path.parent().unwrap()),
+            |path| fs::write(path, ""),
+        ];
+        for (number, change) in changes.iter().enumerate() {
+            let folder = tempfile::tempdir().unwrap();
+            let path = folder.path().join("logs/records.jsonl");
+            let files = files(&path, &[("rotate-size", "12")]);
+            files.write(b"before\n").unwrap();
+            change(&path).unwrap();
+            files.write(b"after\n").unwrap();
+            assert_eq!(fs::read_to_string(&path).unwrap(), "after\n", "change {number}");
+            assert!(!path.with_extension("jsonl.1").exists(), "change {number}: it is not full");
+        }
     }
 
     #[test]

@@ -1,27 +1,26 @@
 //! Tables in PostgreSQL. Records and the position of the last one are written in one transaction: each counts once.
 
 mod address;
+mod connection;
+mod migration;
 mod schema;
 mod tls;
 
+use std::borrow::Cow;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures::SinkExt;
-use skep_feed::Timelines;
-use skep_protocol::PartitionId;
 use tokio::runtime::Handle;
-use tokio::task::JoinHandle;
 use tokio_postgres::error::SqlState;
-use tokio_postgres::{Client, Config, Error};
+use tokio_postgres::types::Type;
+use tokio_postgres::{Client, Error, IsolationLevel};
 
-use super::{Exported, Refused, Sink, Target, Trouble};
+use super::{Exported, Refused, Sink, Source, Target, Trouble};
 use crate::arguments::{Arguments, SettingError};
-use crate::batch::Part;
-use crate::http::tls::Trust;
+use crate::batch::{Delivery, Part};
 use crate::limits::{REASON_CHARS, REQUEST_MS};
 
-use address::Address;
+use connection::{Connection, Connector};
 use schema::Schema;
 
 /// A database.
@@ -29,162 +28,195 @@ use schema::Schema;
 pub(crate) struct Database(Arc<Inner>);
 
 struct Inner {
-    config: Config,
-    /// Whose certificates are good; without it connections have no TLS.
-    trust: Option<Trust>,
+    connector: Connector,
     schema: Schema,
-    patience: Duration,
+    timeout: Duration,
     runtime: Handle,
 }
 
-/// The way of one partition to it.
+/// Writes the records of one partition.
 pub(crate) struct Writer {
     database: Database,
-    partition: PartitionId,
-    /// None before the first records, and after trouble.
-    open: Option<Open>,
+    /// Its `end` rises with the records that are sent.
+    source: Source,
+    /// None before the first records, and after a failure.
+    connection: Option<Connection>,
 }
 
-struct Open {
-    client: Client,
-    connection: JoinHandle<()>,
-}
-
-impl Drop for Open {
-    fn drop(&mut self) {
-        self.connection.abort();
-    }
+/// One transaction's input.
+struct Write {
+    source: Source,
+    delivery: Delivery,
+    records: Vec<String>,
+    last_position: u64,
 }
 
 impl Database {
     /// Takes `url`, `ca-file`, `password`, `schema` and `request-timeout-ms` out of the settings.
     pub(crate) fn take(arguments: &mut Arguments, runtime: Handle) -> Result<Self, SettingError> {
-        let url = arguments.needed("url", "postgresql://skep@localhost/records")?;
-        let address = Address::read(&url).map_err(|error| SettingError(format!("url: {error}")))?;
-        let Address { mut config, is_safe } = address;
-        let trust = Trust::take(arguments, is_safe)?;
-        let trust = is_safe.then_some(trust);
-        if let Some(password) = arguments.text("password") {
-            config.password(password);
-        }
-        config.application_name("skep");
-        let patience = arguments.number("request-timeout-ms", REQUEST_MS, 1..=3_600_000)?;
+        let connector = Connector::take(arguments)?;
+        let timeout = arguments.number("request-timeout-ms", REQUEST_MS, 1..=3_600_000)?;
         let schema = arguments.text("schema").unwrap_or_else(|| "skep".to_owned());
         let schema = Schema::new(&schema).map_err(SettingError)?;
-        let patience = Duration::from_millis(patience);
-        Ok(Self(Arc::new(Inner { config, trust, schema, patience, runtime })))
+        let timeout = Duration::from_millis(timeout);
+        Ok(Self(Arc::new(Inner { connector, schema, timeout, runtime })))
+    }
+}
+
+impl Inner {
+    async fn connect(&self) -> Result<Connection, Trouble> {
+        let mut connection = self.connector.connect().await.map_err(Trouble::Away)?;
+        migration::migrate(&mut connection.client, &self.schema).await.map_err(Trouble::Away)?;
+        Ok(connection)
     }
 
-    async fn connect(&self) -> Result<Open, Error> {
-        let Inner { config, trust, schema, runtime, .. } = &*self.0;
-        let (client, connection) = if let Some(trust) = trust {
-            let (client, connection) = config.connect(tls::Connect(trust.clone())).await?;
-            (client, runtime.spawn(async { drop(connection.await) }))
-        } else {
-            let (client, connection) = config.connect(tokio_postgres::NoTls).await?;
-            (client, runtime.spawn(async { drop(connection.await) }))
-        };
-        let open = Open { client, connection };
-        // What is there already would fill the log with hundreds of notices.
-        open.client.batch_execute("SET client_min_messages = warning").await?;
-        open.client.batch_execute(schema.tables()).await?;
-        open.client.batch_execute(schema.staging()).await?;
-        Ok(open)
+    /// Writes the records and the partition's position. A probe is rolled back; a dead letter ignores the position.
+    async fn write(&self, client: &mut Client, write: &Write) -> Result<(), Trouble> {
+        let Write { source, delivery, records, last_position } = write;
+        let (name, partition) = (&self.schema.name, source.partition);
+        let builder = client.build_transaction().isolation_level(IsolationLevel::ReadCommitted);
+        let transaction = builder.start().await?;
+        // The server would go on with a statement, and keep its locks, after the client has given up. Compiling the
+        // large statement would take longer than running it.
+        let settings = format!(
+            "SET LOCAL statement_timeout = {}; SELECT set_config(name, 'off', true) FROM pg_settings WHERE name = 'jit'",
+            self.timeout.as_millis()
+        );
+        transaction.batch_execute(&settings).await?;
+        let mut known = 0;
+        if *delivery == Delivery::Stream {
+            let lock = format!(
+                "SELECT position FROM \"{name}\".positions WHERE partition_id = {partition} FOR UPDATE"
+            );
+            let row = transaction.query_typed_opt(&lock, &[]).await?;
+            known = row.map_or(Ok(0), |row| row.try_get::<_, i64>(0))?;
+        }
+        if known > source.end.cast_signed() {
+            return Err(Trouble::Away(format!(
+                "schema {name} has partition {partition} up to position {known}, but this log ends at {}: \
+                 the rows come from another cluster or data folder, and new records would be ignored; \
+                 set another schema, or drop this one",
+                source.end
+            )));
+        }
+        let restores = source.timelines.as_slice().iter();
+        let (starts, last_keys): (Vec<i64>, Vec<i64>) = restores
+            .map(|it| ((it.cut + it.offset).cast_signed(), it.last_key.cast_signed()))
+            .unzip();
+        let parameters: [(&(dyn tokio_postgres::types::ToSql + Sync), Type); 4] = [
+            (records, Type::TEXT_ARRAY),
+            (&known, Type::INT8),
+            (&starts, Type::INT8_ARRAY),
+            (&last_keys, Type::INT8_ARRAY),
+        ];
+        // An unnamed statement: a named one would be session state.
+        transaction.query_typed(&self.schema.upsert, &parameters).await?;
+        match delivery {
+            Delivery::Probe => return Ok(transaction.rollback().await?),
+            Delivery::Retry => {}
+            Delivery::Stream => {
+                let advance = format!(
+                    "INSERT INTO \"{name}\".positions AS known VALUES ({partition}, {last_position}) ON CONFLICT \
+                     (partition_id) DO UPDATE SET position = greatest(known.position, excluded.position)"
+                );
+                transaction.batch_execute(&advance).await?;
+            }
+        }
+        Ok(transaction.commit().await?)
     }
 }
 
 impl Target for Database {
     type Sink = Writer;
 
-    fn open(&self, partition: PartitionId, _timelines: &Timelines) -> Writer {
-        Writer { database: self.clone(), partition, open: None }
+    fn open(&self, source: &Source) -> Writer {
+        Writer { database: self.clone(), source: source.clone(), connection: None }
     }
 }
 
 impl Sink for Writer {
-    /// A line of COPY: only backslashes mean something there, for JSON has no tabs and line ends of its own.
     fn encode(&mut self, record: &Exported<'_>, out: &mut Vec<u8>) {
-        for byte in record.json.bytes() {
-            if byte == b'\\' {
-                out.push(b'\\');
-            }
-            out.push(byte);
-        }
+        out.extend_from_slice(record.json.as_bytes());
         out.push(b'\n');
     }
 
     async fn send(&mut self, part: Part<'_>) -> Result<Vec<Refused>, Trouble> {
-        let database = self.database.clone();
-        let Inner { patience, runtime, .. } = &*database.0;
-        let (patience, partition) = (*patience, self.partition);
-        let open = self.open.take();
-        let lines = bytes::Bytes::copy_from_slice(part.bytes);
-        let database = self.database.clone();
+        let last_position = part.records.last().map_or(0, |record| record.position);
+        self.source.end = self.source.end.max(last_position);
+        let lines = String::from_utf8_lossy(part.bytes);
+        let records = lines.lines().map(|json| replace_nul(json).into_owned()).collect();
+        let write =
+            Write { source: self.source.clone(), delivery: part.delivery, records, last_position };
+        let (database, connection) = (self.database.0.clone(), self.connection.take());
         let work = async move {
-            let mut open = match open {
-                Some(open) if !open.client.is_closed() => open,
+            let mut connection = match connection {
+                Some(connection) if !connection.client.is_closed() => connection,
                 _ => database.connect().await?,
             };
-            write(&mut open.client, &database.0.schema, partition, lines).await?;
-            Ok::<_, Error>(open)
+            let written = database.write(&mut connection.client, &write).await;
+            Ok::<_, Trouble>((connection, written))
         };
-        let work = runtime.spawn(tokio::time::timeout(patience, work));
+        let Inner { timeout, runtime, .. } = &*self.database.0;
+        let work = runtime.spawn(tokio::time::timeout(*timeout, work));
         let _guard = crate::http::AbortOnDrop(work.abort_handle());
-        match work.await {
-            Ok(Ok(Ok(open))) => {
-                self.open = Some(open);
-                Ok(Vec::new())
-            }
-            Ok(Ok(Err(error))) => Err(trouble(&error, self.database.0.trust.is_some())),
-            Ok(Err(_)) => {
-                Err(Trouble::Busy(format!("PostgreSQL does not answer within {patience:?}")))
-            }
-            Err(error) => Err(Trouble::Away(error.to_string())),
+        let (connection, written) =
+            work.await.map_err(|error| Trouble::Away(error.to_string()))?.map_err(|_| {
+                Trouble::Busy(format!("PostgreSQL does not answer within {timeout:?}"))
+            })??;
+        // After other failures a new connection checks the schema again.
+        if matches!(written, Ok(()) | Err(Trouble::Rejected(_))) {
+            self.connection = Some(connection);
+        }
+        written.map(|()| Vec::new())
+    }
+}
+
+/// Replaces U+0000, which neither `text` nor `jsonb` can hold, with U+FFFD.
+fn replace_nul(json: &str) -> Cow<'_, str> {
+    const NUL: &str = r"\u0000";
+    const BACKSLASH: &str = r"\\";
+    if !json.contains(NUL) {
+        return Cow::Borrowed(json);
+    }
+    // After an escaped backslash the same letters are ordinary text.
+    let parts: Vec<_> = json.split(BACKSLASH).map(|part| part.replace(NUL, r"\ufffd")).collect();
+    Cow::Owned(parts.join(BACKSLASH))
+}
+
+/// The error with its cause.
+fn describe(error: &Error) -> String {
+    let reason = match (error.as_db_error(), std::error::Error::source(error)) {
+        (Some(error), _) => error.to_string(),
+        (None, Some(cause)) => format!("{error}: {cause}"),
+        (None, None) => error.to_string(),
+    };
+    reason.chars().take(REASON_CHARS).collect()
+}
+
+impl From<Error> for Trouble {
+    /// A value that no column can hold is a rejection.
+    fn from(error: Error) -> Self {
+        const DATA_EXCEPTION: &str = "22";
+        let reason = describe(&error);
+        match error.code() {
+            Some(code) if code.code().starts_with(DATA_EXCEPTION) => Self::Rejected(reason),
+            Some(&SqlState::PROGRAM_LIMIT_EXCEEDED) => Self::Rejected(reason),
+            Some(&SqlState::QUERY_CANCELED) => Self::Busy(reason),
+            _ => Self::Away(reason),
         }
     }
 }
 
-/// One transaction: the records, what they change, and how far the partition is.
-async fn write(
-    client: &mut Client,
-    schema: &Schema,
-    partition: PartitionId,
-    lines: bytes::Bytes,
-) -> Result<(), Error> {
-    let transaction = client.transaction().await?;
-    let copy = transaction.copy_in("COPY skep_staging (record) FROM STDIN").await?;
-    let mut copy = std::pin::pin!(copy);
-    copy.send(lines).await?;
-    copy.close().await?;
-    transaction.batch_execute(&schema.take_over(partition)).await?;
-    transaction.commit().await
-}
+#[cfg(test)]
+mod tests {
+    use super::*;
 
-/// A value that no column can hold is the fault of its record: it is looked for by halves. Everything else passes.
-fn trouble(error: &Error, is_safe: bool) -> Trouble {
-    let reason = match error.as_db_error() {
-        // Who lets nobody in without TLS speaks of a line in pg_hba.conf.
-        Some(error)
-            if !is_safe && *error.code() == SqlState::INVALID_AUTHORIZATION_SPECIFICATION =>
-        {
-            format!("{error}; with sslmode=require in url it goes by TLS")
-        }
-        Some(error) => error.to_string(),
-        None => {
-            let cause = std::error::Error::source(error).map(|cause| format!(": {cause}"));
-            format!("{error}{}", cause.unwrap_or_default())
-        }
-    };
-    let reason: String = reason.chars().take(REASON_CHARS).collect();
-    let of_record = [
-        SqlState::UNTRANSLATABLE_CHARACTER,
-        SqlState::INVALID_TEXT_REPRESENTATION,
-        SqlState::NUMERIC_VALUE_OUT_OF_RANGE,
-        SqlState::PROGRAM_LIMIT_EXCEEDED,
-        SqlState::CHARACTER_NOT_IN_REPERTOIRE,
-    ];
-    match error.code() {
-        Some(code) if of_record.contains(code) => Trouble::TooLarge(reason),
-        _ => Trouble::Away(reason),
+    #[test]
+    fn only_the_nul_character_is_replaced() {
+        assert_eq!(replace_nul(r#"{"a\u0000":"\u0000\u0000"}"#), r#"{"a\ufffd":"\ufffd\ufffd"}"#);
+        assert_eq!(
+            replace_nul(r#""\\u0000 \\\u0000 \\\\u0000""#),
+            r#""\\u0000 \\\ufffd \\\\u0000""#
+        );
     }
 }

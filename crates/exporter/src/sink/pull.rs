@@ -12,8 +12,8 @@ use skep_feed::Timelines;
 use skep_protocol::PartitionId;
 use tokio::time::timeout;
 
-use super::{Exported, Refused, Sink, Target, Trouble};
-use crate::batch::Part;
+use super::{Exported, Refused, Sink, Source, Target, Trouble};
+use crate::batch::{Delivery, Part};
 
 /// Records that wait for somebody.
 #[derive(Clone, Debug, Default)]
@@ -90,7 +90,8 @@ impl Drop for Offering {
 impl Target for Records {
     type Sink = Offering;
 
-    fn open(&self, partition: PartitionId, timelines: &Timelines) -> Offering {
+    fn open(&self, source: &Source) -> Offering {
+        let (partition, timelines) = (source.partition, &source.timelines);
         let stand = watch::Sender::new(Stand { timelines: timelines.clone(), ..Stand::default() });
         self.0.lock().insert(partition, stand.clone());
         Offering { partition, records: self.clone(), stand }
@@ -105,6 +106,11 @@ impl Sink for Offering {
 
     /// Waits until somebody has them all.
     async fn send(&mut self, part: Part<'_>) -> Result<Vec<Refused>, Trouble> {
+        if part.delivery == Delivery::Retry {
+            let reason =
+                "a pull exporter offers only new positions; read the dead letters and discard them";
+            return Err(Trouble::Away(reason.to_owned()));
+        }
         let mut start = 0;
         let place = |record: &crate::batch::Encoded| {
             let line = part.bytes.get(start..).unwrap_or_default();
@@ -144,7 +150,7 @@ mod tests {
         let records = Records::default();
         let wait = Duration::from_secs(5);
         assert_eq!(records.after(1, 0, wait).await, Err(LedElsewhere));
-        let mut offering = records.open(1, &Timelines::default());
+        let mut offering = records.open(&Source { partition: 1, ..Source::default() });
         assert_eq!(records.after(1, 0, wait).await, Ok(Bytes::new()));
         let run = tokio::spawn(async move {
             for positions in [&[3, 4, 7][..], &[9]] {

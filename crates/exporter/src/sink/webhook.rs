@@ -11,19 +11,18 @@ use http::header::{AUTHORIZATION, HeaderName, HeaderValue};
 use http::{Method, StatusCode};
 use ring::hmac;
 use skep_env::{Clock, SystemClock};
-use skep_feed::Timelines;
-use skep_protocol::PartitionId;
 use tokio::runtime::Handle;
 
-use super::{Exported, Refused, Sink, Target, Trouble};
+use super::{Exported, Refused, Sink, Source, Target, Trouble};
 use crate::arguments::{Arguments, SettingError};
-use crate::batch::Part;
+use crate::batch::{Delivery, Part};
 use crate::http::{Answer, Client, Server, content};
 use crate::limits::REQUEST_MS;
 
 const PARTITION: HeaderName = HeaderName::from_static("skep-partition");
 const FIRST: HeaderName = HeaderName::from_static("skep-first-position");
 const LAST: HeaderName = HeaderName::from_static("skep-last-position");
+const DEAD_LETTER: HeaderName = HeaderName::from_static("skep-dead-letter");
 const TIMESTAMP: HeaderName = HeaderName::from_static("skep-timestamp");
 const SIGNATURE: HeaderName = HeaderName::from_static("skep-signature");
 
@@ -75,7 +74,7 @@ fn signature(key: &hmac::Key, timestamp_ms: i64, body: &[u8]) -> String {
 impl Target for Hook {
     type Sink = Caller;
 
-    fn open(&self, _partition: PartitionId, _timelines: &Timelines) -> Caller {
+    fn open(&self, _source: &Source) -> Caller {
         Caller { hook: self.clone(), client: self.server.client() }
     }
 }
@@ -94,6 +93,9 @@ impl Sink for Caller {
             (FIRST, HeaderValue::from(position(part.records.first()))),
             (LAST, HeaderValue::from(position(part.records.last()))),
         ];
+        if part.delivery == Delivery::Retry {
+            headers.push((DEAD_LETTER, HeaderValue::from_static("true")));
+        }
         if let Some(key) = &self.hook.key {
             let now_ms = SystemClock.now_ms();
             headers.push((TIMESTAMP, HeaderValue::from(now_ms)));
@@ -106,14 +108,14 @@ impl Sink for Caller {
     }
 }
 
-/// What an answer means. A body that is refused as such is sent in halves, until the record is alone that is refused.
+/// Classifies a response. Only a status that can be about the body is a rejection.
 fn judge(answer: &Answer) -> Result<Vec<Refused>, Trouble> {
     let reason = answer.text();
     match answer.status {
         status if status.is_success() => Ok(Vec::new()),
         StatusCode::BAD_REQUEST
         | StatusCode::PAYLOAD_TOO_LARGE
-        | StatusCode::UNPROCESSABLE_ENTITY => Err(Trouble::TooLarge(reason)),
+        | StatusCode::UNPROCESSABLE_ENTITY => Err(Trouble::Rejected(reason)),
         StatusCode::REQUEST_TIMEOUT | StatusCode::TOO_MANY_REQUESTS => Err(Trouble::Busy(reason)),
         status if status.is_server_error() => Err(Trouble::Busy(reason)),
         _ => Err(Trouble::Away(reason)),
@@ -143,8 +145,9 @@ mod tests {
             let argument = crate::Argument { place: name.to_owned(), value: value.to_owned() };
             arguments.add(name, argument);
         }
-        let mut caller =
-            Hook::take(&mut arguments, Handle::current()).unwrap().open(2, &Timelines::default());
+        let mut caller = Hook::take(&mut arguments, Handle::current())
+            .unwrap()
+            .open(&Source { partition: 2, ..Source::default() });
         let mut batch = crate::batch::Batch::default();
         for position in [7, 9] {
             batch.push(position, 0, |out| out.extend_from_slice(b"{}\n"));
@@ -162,14 +165,14 @@ mod tests {
     }
 
     #[test]
-    fn only_a_body_that_is_refused_is_lost() {
+    fn only_a_status_about_the_body_is_a_rejection() {
         let judged = |status: u16| {
             let status = StatusCode::from_u16(status).expect("a status");
             judge(&Answer { status, body: Bytes::new() })
         };
         assert_eq!(judged(204), Ok(Vec::new()));
         for status in [400, 413, 422] {
-            assert!(matches!(judged(status), Err(Trouble::TooLarge(_))), "{status}");
+            assert!(matches!(judged(status), Err(Trouble::Rejected(_))), "{status}");
         }
         for status in [408, 429, 500, 503] {
             assert!(matches!(judged(status), Err(Trouble::Busy(_))), "{status}");

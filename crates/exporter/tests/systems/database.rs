@@ -1,4 +1,4 @@
-//! A server of PostgreSQL in a folder of its own, as long as a test needs it. Over the network it speaks only TLS.
+//! A server of PostgreSQL in a folder of its own, as long as a test needs it. It offers TLS; `pg_hba.conf` is the test's.
 
 use std::io::{BufRead, BufReader, Write};
 use std::net::TcpListener;
@@ -7,11 +7,13 @@ use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 
+use tokio_postgres::{Client, NoTls};
+
 use crate::engine::{NOBODY, is_root, prepare};
 
 pub(crate) struct Database {
     server: Child,
-    port: u16,
+    pub(crate) port: u16,
     folder: tempfile::TempDir,
 }
 
@@ -19,8 +21,13 @@ pub(crate) struct Database {
 pub(crate) const CERTIFICATES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/tls");
 
 impl Database {
-    /// Starts one; none where PostgreSQL is not installed.
+    /// Starts one that lets everybody in; none where PostgreSQL is not installed.
     pub(crate) fn start() -> Option<Self> {
+        Self::with_rules("host all all 127.0.0.1/32 trust")
+    }
+
+    /// The same with these lines in `pg_hba.conf`.
+    pub(crate) fn with_rules(rules: &str) -> Option<Self> {
         let Some(programs) = programs() else {
             // Not by `eprintln!`, which is heard only when the test fails.
             let told = b"SKIPPED: needs PostgreSQL; Debian has it in the package postgresql\n";
@@ -39,14 +46,11 @@ impl Database {
             command
         };
         let made = program("initdb")
-            .args(["-U", "skep", "--auth=trust", "-E", "UTF8", "--locale=C"])
+            .args(["-U", "skep", "--auth=trust", "-E", "UTF8", "--locale=C", "--no-sync"])
             .status();
         assert!(made.unwrap().success());
-        std::fs::write(
-            data.join("pg_hba.conf"),
-            "local all all trust\nhostssl all all 127.0.0.1/32 trust\n",
-        )
-        .unwrap();
+        std::fs::write(data.join("pg_hba.conf"), format!("local all all trust\n{rules}\n"))
+            .unwrap();
         for file in ["good.pem", "key.pem"] {
             let own = data.join(file);
             std::fs::copy(Path::new(CERTIFICATES).join(file), &own).unwrap();
@@ -70,21 +74,31 @@ impl Database {
         Some(Self { server, port, folder })
     }
 
-    pub(crate) fn url(&self) -> String {
-        format!("postgresql://skep@127.0.0.1:{}/postgres", self.port)
+    pub(crate) fn url(&self, user: &str) -> String {
+        format!("postgresql://{user}@127.0.0.1:{}/postgres", self.port)
+    }
+
+    /// A session of the superuser.
+    pub(crate) async fn session(&self) -> Client {
+        let (folder, port) = (self.folder.path().display(), self.port);
+        connect(&format!("host={folder} port={port} user=skep dbname=postgres")).await
+    }
+
+    pub(crate) async fn execute(&self, statements: &str) {
+        self.session().await.batch_execute(statements).await.unwrap();
     }
 
     /// One number.
     pub(crate) async fn count(&self, query: &str) -> i64 {
-        let (folder, port) = (self.folder.path().display(), self.port);
-        let way = format!("host={folder} port={port} user=skep dbname=postgres");
-        let (client, connection) =
-            tokio_postgres::connect(&way, tokio_postgres::NoTls).await.unwrap();
-        let connection = tokio::spawn(connection);
-        let row = client.query_one(query, &[]).await.unwrap();
-        connection.abort();
-        row.get(0)
+        self.session().await.query_one(query, &[]).await.unwrap().get(0)
     }
+}
+
+/// A session that ends with its client.
+async fn connect(address: &str) -> Client {
+    let (client, connection) = tokio_postgres::connect(address, NoTls).await.unwrap();
+    drop(tokio::spawn(connection));
+    client
 }
 
 impl Drop for Database {

@@ -1,12 +1,13 @@
 //! A log that is complete.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use async_trait::async_trait;
 use bytes::Bytes;
 use parking_lot::Mutex;
 use skep_env::watch;
-use skep_feed::{Entry, Feed, News, Place};
+use skep_feed::{Entry, Feed, News, Place, StoreError, Timeline, Timelines};
 use skep_protocol::codec::encode_entry;
 use skep_protocol::{Caller, PartitionId, Payload, Record, RecordType};
 
@@ -20,6 +21,8 @@ pub(crate) struct Log {
     acknowledged: watch::Sender<Place>,
     note: Arc<Mutex<Bytes>>,
     is_over: watch::Sender<bool>,
+    values: Arc<Mutex<BTreeMap<u64, Bytes>>>,
+    timelines: Timelines,
 }
 
 impl Log {
@@ -51,12 +54,23 @@ impl Log {
             acknowledged: watch::Sender::new(Place::default()),
             note: Arc::default(),
             is_over: watch::Sender::new(false),
+            values: Arc::default(),
+            timelines: Timelines::default(),
         }
     }
 
     /// The same log as somebody sees it who was told nothing.
     pub(crate) fn forgotten(&self) -> Self {
         Self::new(self.entries.clone())
+    }
+
+    /// The same log, restored from a backup at the timeline's cut.
+    pub(crate) fn restored(self, timeline: Timeline) -> Self {
+        Self { timelines: Timelines::from_iter([timeline]), ..self }
+    }
+
+    pub(crate) fn last_export_position(&self) -> u64 {
+        self.timelines.export_position(self.end_place().position)
     }
 
     pub(crate) async fn is_acknowledged(&self) {
@@ -109,6 +123,15 @@ impl Feed for Log {
 
     fn committed(&self) -> Place {
         self.end_place()
+    }
+
+    fn timelines(&self) -> Timelines {
+        self.timelines.clone()
+    }
+
+    async fn store(&mut self, values: &[(u64, Bytes)]) -> Result<(), StoreError> {
+        self.values.lock().extend(values.iter().cloned());
+        Ok(())
     }
 
     async fn ended(&mut self) {

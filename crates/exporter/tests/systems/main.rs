@@ -6,6 +6,8 @@
 mod database;
 mod engine;
 mod log;
+mod pooler;
+mod postgresql;
 
 use std::collections::BTreeMap;
 
@@ -15,7 +17,6 @@ use skep_exporter::{Argument, Arguments, Built, Kind, Wish, build};
 use skep_protocol::{Payload, VariableIntent, VariableRecord};
 use tokio::runtime::Handle;
 
-use database::{CERTIFICATES, Database};
 use engine::Engine;
 use log::Log;
 
@@ -59,7 +60,7 @@ async fn export(exporter: Built, log: &Log) -> u64 {
     // It tells how it went when it looks for more, which may be after the log was acknowledged.
     let report = loop {
         let report = exporter.control.reports()[&1].clone();
-        if report.position == log.end_place().position {
+        if report.position == log.last_export_position() {
             break report;
         }
         tokio::task::yield_now().await;
@@ -141,44 +142,4 @@ async fn elasticsearch_has_every_record_once() {
 async fn opensearch_has_every_record_once() {
     let artifact = "org/opensearch/distribution/integ-test-zip/opensearch/2.19.1";
     every_record_is_there_once(Kind::OpenSearch, artifact).await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 1)]
-async fn postgresql_counts_every_record_once() {
-    let Some(database) = Database::start() else { return };
-    let mut payloads = one_of_each();
-    let last = payloads.len() + 1;
-    let mut wrong = VariableRecord { name: "wrong".to_owned(), ..VariableRecord::default() };
-    wrong.value = Bytes::from_static(b"\xa3a\0b");
-    payloads.push(Payload::Variable(VariableIntent::Created, wrong));
-    payloads.push(variable("right", 10));
-    let log = Log::of(payloads);
-    let url = format!("{}?sslmode=verify-full", database.url());
-    let authorities = format!("{CERTIFICATES}/ca.pem");
-    let settings = [("url", &*url), ("ca-file", &authorities), ("bulk.delay", "0")];
-    let skipped = export(exporter(Kind::PostgreSql, &settings), &log).await;
-    assert_eq!(skipped, 0, "a text of JSON may have any letter: it is escaped once more");
-    assert_eq!(database.count("SELECT count(*) FROM skep.variable").await, 3);
-    assert_eq!(database.count("SELECT count(*) FROM skep.process_instance").await, 1);
-    let position =
-        database.count("SELECT position FROM skep.positions WHERE partition_id = 1").await;
-    assert_eq!(position, i64::try_from(last).unwrap() + 1);
-    let named = "SELECT key FROM skep.variable WHERE name = 'right' AND intent = 'CREATED'";
-    assert_eq!(database.count(named).await, position);
-
-    // A leader that knows of nothing sends everything again, and nothing changes: rows that are gone stay so.
-    database
-        .count("WITH gone AS (DELETE FROM skep.job RETURNING 1) SELECT count(*) FROM gone")
-        .await;
-    export(exporter(Kind::PostgreSql, &settings), &log.forgotten()).await;
-    assert_eq!(database.count("SELECT count(*) FROM skep.job").await, 0);
-
-    // It takes nobody without TLS, and is not believed without its authority.
-    let plain = exporter(Kind::PostgreSql, &[("url", &database.url())]);
-    let told = trouble(plain, &log.forgotten()).await;
-    assert!(told.ends_with("with sslmode=require in url it goes by TLS"), "{told}");
-    let other = format!("{CERTIFICATES}/expired.pem");
-    let settings = [("url", &*url), ("ca-file", &other)];
-    let told = trouble(exporter(Kind::PostgreSql, &settings), &log.forgotten()).await;
-    assert!(told.contains(&format!("{other} has to have the certificate")), "{told}");
 }

@@ -16,6 +16,11 @@ const OF_RECORDS: [&str; 4] = [
     "illegal_argument_exception",
 ];
 
+/// Texts of errors that have one of those types and are about the cluster: an alias without a write index, the shard
+/// limit as a node other than the master reports it, a missing ingest pipeline. They hit only some indices, so the
+/// acceptance of other records does not show that they are a record's fault.
+const OF_CLUSTER: [&str; 3] = ["write index", "this action would add", "pipeline with id"];
+
 #[derive(Deserialize)]
 struct Bulk {
     errors: bool,
@@ -39,7 +44,7 @@ struct Outcome {
 pub(super) fn read(answer: &Answer) -> Result<Vec<Refused>, Trouble> {
     match answer.status {
         StatusCode::OK => {}
-        StatusCode::PAYLOAD_TOO_LARGE => return Err(Trouble::TooLarge(answer.text())),
+        StatusCode::PAYLOAD_TOO_LARGE => return Err(Trouble::Rejected(answer.text())),
         StatusCode::TOO_MANY_REQUESTS => return Err(Trouble::Busy(answer.text())),
         status if status.is_server_error() => return Err(Trouble::Busy(answer.text())),
         _ => return Err(Trouble::Away(answer.text())),
@@ -59,8 +64,9 @@ pub(super) fn read(answer: &Answer) -> Result<Vec<Refused>, Trouble> {
         if outcome.status == 429 || outcome.status >= 500 {
             return Err(Trouble::Busy(reason));
         }
-        // The same kind of error says that an alias has no index to write to.
-        if outcome.status != 400 || !OF_RECORDS.contains(&kind) || reason.contains("write index") {
+        let is_of_cluster = kind == "illegal_argument_exception"
+            && OF_CLUSTER.iter().any(|text| reason.contains(text));
+        if outcome.status != 400 || !OF_RECORDS.contains(&kind) || is_of_cluster {
             return Err(Trouble::Away(reason));
         }
         refused.push(Refused { index, reason });
@@ -121,9 +127,19 @@ mod tests {
     }
 
     #[test]
+    fn a_cluster_without_room_for_one_index_is_an_outage() {
+        let reason = "Validation Failed: 1: this action would add [3] shards, but this cluster currently has \
+                      [1000]/[1000] maximum normal shards open;";
+        let error = json!({"type": "illegal_argument_exception", "reason": reason});
+        let items = json!([{"index": {"status": 201}}, {"index": {"status": 400, "error": error}}]);
+        let answer = answer(200, &json!({"errors": true, "items": items}));
+        assert!(matches!(answer, Err(Trouble::Away(_))), "{answer:?}");
+    }
+
+    #[test]
     fn a_whole_request_can_be_refused() {
         let none = json!({});
-        assert!(matches!(answer(413, &none), Err(Trouble::TooLarge(_))));
+        assert!(matches!(answer(413, &none), Err(Trouble::Rejected(_))));
         assert!(matches!(answer(429, &none), Err(Trouble::Busy(_))));
         assert!(matches!(answer(503, &none), Err(Trouble::Busy(_))));
         assert!(matches!(answer(401, &none), Err(Trouble::Away(_))));

@@ -1,10 +1,8 @@
 //! Tables, one for each kind of thing that has a life: a row says how it is, and since when. They are made of the tables
 //! of records, and learn the columns of later releases.
 
-use std::fmt::Write;
-
 use skep_protocol::fields::Field;
-use skep_protocol::{PartitionId, Payload, ValueType};
+use skep_protocol::{Payload, ValueType};
 
 use crate::filter::EXAMPLES;
 
@@ -34,12 +32,25 @@ const COMMON: [(&str, &str, &str); 4] = [
     ("updated_at", "timestamptz", "to_timestamp((record->>'timestamp')::bigint / 1000.0)"),
 ];
 
-/// See the module.
+/// The tables of one schema, and the statement that writes to them.
 pub(super) struct Schema {
-    name: String,
-    tables: String,
-    /// What brings staged records into the tables.
-    upserts: String,
+    pub(super) name: String,
+    pub(super) tables: Vec<Table>,
+    /// Applies records to all tables. It needs no temporary table, which a pooler would lose. Its parameters:
+    ///
+    /// 1. the records as JSON texts,
+    /// 2. the position up to which records are duplicates,
+    /// 3. for each restore the position at which its timeline begins,
+    /// 4. and the highest key in its backup.
+    pub(super) upsert: String,
+}
+
+pub(super) struct Table {
+    pub(super) name: String,
+    /// Schema and name, quoted.
+    pub(super) qualified: String,
+    /// All but `key` and `created_at`.
+    pub(super) columns: Vec<Column>,
 }
 
 impl Schema {
@@ -54,59 +65,26 @@ impl Schema {
                 "schema: '{name}' has to consist of small letters, digits and underscores"
             ));
         }
-        // Partitions connect at the same time, and two cannot make one table.
-        let mut tables = format!(
-            "BEGIN; SELECT pg_advisory_xact_lock(hashtext('{name}'));\n\
-             CREATE SCHEMA IF NOT EXISTS {name};\n\
-             CREATE TABLE IF NOT EXISTS {name}.positions (partition_id integer PRIMARY KEY, position bigint NOT NULL);\n"
-        );
-        let mut upserts = String::new();
+        let mut tables = Vec::new();
+        let mut statement =
+            "WITH staged AS (SELECT record FROM unnest($1::text[]::jsonb[]) AS record \
+             WHERE (record->>'position')::bigint > $2)"
+                .to_owned();
         for example in EXAMPLES.iter().filter(|it| ENTITIES.contains(&it.value_type())) {
-            let columns = columns(example);
-            let table = format!("{name}.{}", example.value_type().name().to_lowercase());
-            // Writing to memory cannot fail.
-            let _ = writeln!(
-                tables,
-                "CREATE TABLE IF NOT EXISTS {table} (key bigint PRIMARY KEY, created_at timestamptz NOT NULL);"
-            );
-            let added = columns
-                .iter()
-                .map(|it| format!("ADD COLUMN IF NOT EXISTS {} {}", it.name, it.kind));
-            let added = added.collect::<Vec<_>>().join(", ");
-            let _ = writeln!(tables, "ALTER TABLE {table} {added};");
-            upserts += &upsert(&table, example.value_type(), &columns);
+            let table = example.value_type().name().to_lowercase();
+            let qualified = format!("\"{name}\".\"{table}\"");
+            let table = Table { name: table, qualified, columns: columns(example) };
+            statement +=
+                &format!(",\nwrite_{} AS ({})", table.name, upsert(&table, example.value_type()));
+            tables.push(table);
         }
-        tables += "COMMIT;";
-        Ok(Self { name: name.to_owned(), tables, upserts })
-    }
-
-    /// Makes what is missing.
-    pub(super) fn tables(&self) -> &str {
-        &self.tables
-    }
-
-    /// Makes the place of a connection for new records.
-    pub(super) fn staging(&self) -> &'static str {
-        "SET client_min_messages = warning;\n\
-         CREATE TEMP TABLE IF NOT EXISTS skep_staging (record jsonb NOT NULL) ON COMMIT DELETE ROWS"
-    }
-
-    /// Brings staged records into the tables, but those that are there.
-    pub(super) fn take_over(&self, partition: PartitionId) -> String {
-        let Self { name, upserts, .. } = self;
-        format!(
-            "DELETE FROM skep_staging WHERE (record->>'position')::bigint <= \
-             (SELECT position FROM {name}.positions WHERE partition_id = {partition} FOR UPDATE);\n\
-             {upserts}\
-             INSERT INTO {name}.positions SELECT {partition}, max((record->>'position')::bigint) FROM skep_staging \
-             HAVING count(*) > 0 ON CONFLICT (partition_id) DO UPDATE SET position = excluded.position;"
-        )
+        Ok(Self { name: name.to_owned(), tables, upsert: statement + "\nSELECT 1" })
     }
 }
 
-struct Column {
-    name: String,
-    kind: &'static str,
+pub(super) struct Column {
+    pub(super) name: String,
+    pub(super) kind: &'static str,
     /// Where a record has it.
     source: String,
 }
@@ -146,19 +124,26 @@ fn columns(example: &Payload) -> Vec<Column> {
     columns
 }
 
-/// The last event of each thing in the staged records, unless its row is newer.
-fn upsert(table: &str, value_type: ValueType, columns: &[Column]) -> String {
+/// Writes the last staged event of each entity, unless its row is newer.
+///
+/// A restore assigns the keys above its backup's highest one again. The row of such a key from before the restore
+/// describes another entity, so its `created_at` is replaced, too.
+fn upsert(table: &Table, value_type: ValueType) -> String {
+    let Table { qualified, columns, .. } = table;
     let list =
         |text: fn(&Column) -> String| columns.iter().map(text).collect::<Vec<_>>().join(", ");
-    let names = list(|it| it.name.clone());
-    let sources = list(|it| format!("{} AS {}", it.source, it.name));
-    let set = list(|it| format!("{0} = excluded.{0}", it.name));
+    let names = list(|it| format!("\"{}\"", it.name));
+    let sources = list(|it| format!("{} AS \"{}\"", it.source, it.name));
+    let set = list(|it| format!("\"{0}\" = excluded.\"{0}\"", it.name));
     format!(
-        "INSERT INTO {table} AS known (key, created_at, {names}) SELECT DISTINCT ON (key) key, created_at, {names} FROM \
+        "INSERT INTO {qualified} AS known (key, created_at, {names}) SELECT DISTINCT ON (key) key, created_at, {names} FROM \
          (SELECT (record->>'key')::bigint AS key, min(to_timestamp((record->>'timestamp')::bigint / 1000.0)) OVER \
-         (PARTITION BY record->'key') AS created_at, {sources} FROM skep_staging WHERE record->>'valueType' = '{}' AND \
-         record->>'recordType' = 'EVENT' AND record->>'key' <> '-1') AS staged ORDER BY key, position DESC \
-         ON CONFLICT (key) DO UPDATE SET {set} WHERE known.position < excluded.position;\n",
+         (PARTITION BY record->'key') AS created_at, {sources} FROM staged WHERE record->>'valueType' = '{}' AND \
+         record->>'recordType' = 'EVENT' AND record->>'key' <> '-1') AS events ORDER BY key, position DESC \
+         ON CONFLICT (key) DO UPDATE SET {set}, created_at = CASE WHEN EXISTS \
+         (SELECT FROM unnest($3::bigint[], $4::bigint[]) AS restore (start, last_key) WHERE known.key > last_key \
+         AND known.position <= start AND excluded.position > start) THEN excluded.created_at ELSE known.created_at END \
+         WHERE known.position < excluded.position",
         value_type.name()
     )
 }
@@ -172,12 +157,7 @@ fn snake(name: &str) -> String {
         }
         snake.push(letter.to_ascii_lowercase());
     }
-    // Words that mean something in SQL.
-    if ["type", "value", "version", "name"].contains(&snake.as_str()) {
-        format!("\"{snake}\"")
-    } else {
-        snake
-    }
+    snake
 }
 
 #[cfg(test)]

@@ -1,75 +1,91 @@
-//! TLS for the driver of PostgreSQL, as other connections have it.
+//! The TLS configuration for each `sslmode`.
 
-use std::future::Future;
 use std::io;
-use std::pin::Pin;
-use std::task::{Context, Poll};
+use std::sync::Arc;
 
-use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
-use tokio_postgres::Socket;
-use tokio_postgres::tls::{ChannelBinding, MakeTlsConnect, TlsConnect, TlsStream};
+use tokio_postgres_rustls::MakeRustlsConnect;
+use tokio_rustls::rustls::client::danger::{
+    HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier,
+};
+use tokio_rustls::rustls::client::verify_server_cert_signed_by_trust_anchor;
+use tokio_rustls::rustls::crypto::{
+    WebPkiSupportedAlgorithms, ring, verify_tls12_signature, verify_tls13_signature,
+};
+use tokio_rustls::rustls::pki_types::{CertificateDer, ServerName, UnixTime};
+use tokio_rustls::rustls::server::ParsedCertificate;
+use tokio_rustls::rustls::{
+    ClientConfig, DigitallySignedStruct, Error, RootCertStore, SignatureScheme,
+};
 
-use crate::http::tls::{self, Trust};
+use super::address::Mode;
+use crate::http::tls::Trust;
 
-/// Makes connections safe.
-pub(super) struct Connect(pub(super) Trust);
-
-/// The same for one server.
-pub(super) struct ToHost(String, Trust);
-
-/// A safe connection.
-pub(super) struct Safe(tokio_rustls::client::TlsStream<Socket>);
-
-impl MakeTlsConnect<Socket> for Connect {
-    type Stream = Safe;
-    type TlsConnect = ToHost;
-    type Error = io::Error;
-
-    fn make_tls_connect(&mut self, host: &str) -> io::Result<ToHost> {
-        Ok(ToHost(host.to_owned(), self.0.clone()))
-    }
+/// A connector that verifies what the mode asks for.
+pub(super) fn connector(mode: Mode, trust: &Trust) -> io::Result<MakeRustlsConnect> {
+    let provider = Arc::new(ring::default_provider());
+    let algorithms = provider.signature_verification_algorithms;
+    let builder = ClientConfig::builder_with_provider(provider)
+        .with_safe_default_protocol_versions()
+        .map_err(io::Error::other)?;
+    let any_name = |roots| Arc::new(AnyName { roots, algorithms });
+    let builder = match (mode, trust) {
+        (Mode::Disable | Mode::Allow | Mode::Prefer, _) => {
+            builder.dangerous().with_custom_certificate_verifier(any_name(None))
+        }
+        (Mode::VerifyCa, Trust::File(_)) => {
+            builder.dangerous().with_custom_certificate_verifier(any_name(Some(trust.roots()?)))
+        }
+        // Anybody can get a certificate from a public authority, so there the name is checked, too.
+        (Mode::VerifyCa | Mode::VerifyFull, _) => builder.with_root_certificates(trust.roots()?),
+    };
+    let mut config = builder.with_no_client_auth();
+    // Servers require it for `sslnegotiation=direct`.
+    config.alpn_protocols = vec![b"postgresql".to_vec()];
+    Ok(MakeRustlsConnect::new(config))
 }
 
-impl TlsConnect<Socket> for ToHost {
-    type Stream = Safe;
-    type Error = io::Error;
-    type Future = Pin<Box<dyn Future<Output = io::Result<Safe>> + Send>>;
-
-    fn connect(self, stream: Socket) -> Self::Future {
-        Box::pin(async move { tls::connect(stream, &self.0, &self.1).await.map(Safe) })
-    }
+/// Accepts a certificate for any host name: from these authorities, or without them from anybody.
+#[derive(Debug)]
+struct AnyName {
+    roots: Option<RootCertStore>,
+    algorithms: WebPkiSupportedAlgorithms,
 }
 
-impl TlsStream for Safe {
-    fn channel_binding(&self) -> ChannelBinding {
-        ChannelBinding::none()
-    }
-}
-
-impl AsyncRead for Safe {
-    fn poll_read(
-        mut self: Pin<&mut Self>,
-        context: &mut Context<'_>,
-        buffer: &mut ReadBuf<'_>,
-    ) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.0).poll_read(context, buffer)
-    }
-}
-
-impl AsyncWrite for Safe {
-    fn poll_write(
-        mut self: Pin<&mut Self>,
-        context: &mut Context<'_>,
-        bytes: &[u8],
-    ) -> Poll<io::Result<usize>> {
-        Pin::new(&mut self.0).poll_write(context, bytes)
+impl ServerCertVerifier for AnyName {
+    fn verify_server_cert(
+        &self,
+        certificate: &CertificateDer<'_>,
+        intermediates: &[CertificateDer<'_>],
+        _name: &ServerName<'_>,
+        _ocsp: &[u8],
+        now: UnixTime,
+    ) -> Result<ServerCertVerified, Error> {
+        if let Some(roots) = &self.roots {
+            let (parsed, all) = (ParsedCertificate::try_from(certificate)?, self.algorithms.all);
+            verify_server_cert_signed_by_trust_anchor(&parsed, roots, intermediates, now, all)?;
+        }
+        Ok(ServerCertVerified::assertion())
     }
 
-    fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.0).poll_flush(context)
+    fn verify_tls12_signature(
+        &self,
+        message: &[u8],
+        certificate: &CertificateDer<'_>,
+        signature: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, Error> {
+        verify_tls12_signature(message, certificate, signature, &self.algorithms)
     }
 
-    fn poll_shutdown(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.0).poll_shutdown(context)
+    fn verify_tls13_signature(
+        &self,
+        message: &[u8],
+        certificate: &CertificateDer<'_>,
+        signature: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, Error> {
+        verify_tls13_signature(message, certificate, signature, &self.algorithms)
+    }
+
+    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
+        self.algorithms.supported_schemes()
     }
 }
