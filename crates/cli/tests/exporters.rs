@@ -1,10 +1,12 @@
 //! Exporters as an operator has them: settings in a file, records on the way out, and commands that watch and steer.
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
-use std::io::{BufRead, BufReader};
+use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{SocketAddr, TcpListener};
 use std::path::Path;
 use std::process::{Child, Command, Output, Stdio};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use serde_json::Value;
@@ -146,6 +148,95 @@ fn records_leave_and_operators_see_and_steer_it() {
     let next = server.pull(last);
     assert!(positions(&next)[0] > last, "{next:?}");
     server.stop();
+}
+
+/// A webhook receiver that rejects the word `poison` until it is repaired.
+#[derive(Default)]
+struct Receiver {
+    is_repaired: AtomicBool,
+    /// The bodies of accepted requests that were marked as dead letters.
+    dead_letters: Mutex<Vec<String>>,
+}
+
+impl Receiver {
+    fn start() -> (Arc<Self>, SocketAddr) {
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let (receiver, address) = (Arc::new(Self::default()), listener.local_addr().unwrap());
+        let serving = receiver.clone();
+        let serve = move || listener.incoming().flatten().for_each(|it| _ = serving.respond(&it));
+        drop(skep_env::task::spawn_thread("receiver", serve).unwrap());
+        (receiver, address)
+    }
+
+    fn respond(&self, mut stream: &std::net::TcpStream) -> Option<()> {
+        let mut reader = BufReader::new(stream);
+        let lines = reader.by_ref().lines().map_while(Result::ok);
+        let head: Vec<_> = lines.take_while(|line| !line.is_empty()).collect();
+        let length = head.iter().find_map(|line| line.strip_prefix("content-length: "))?;
+        let mut body = String::new();
+        reader.take(length.parse().ok()?).read_to_string(&mut body).ok()?;
+        let accepts = self.is_repaired.load(Ordering::SeqCst) || !body.contains("poison");
+        if accepts && head.iter().any(|line| line == "skep-dead-letter: true") {
+            self.dead_letters.lock().unwrap().push(body);
+        }
+        let status = if accepts { 200 } else { 422 };
+        write!(stream, "HTTP/1.1 {status} X\r\nconnection: close\r\ncontent-length: 0\r\n\r\n").ok()
+    }
+}
+
+#[test]
+fn a_rejected_record_survives_a_crash_and_is_sent_again() {
+    let folder = tempfile::tempdir().unwrap();
+    let (receiver, address) = Receiver::start();
+    let settings = format!(
+        "exporters:\n  hook:\n    type: webhook\n    url: http://{address}/\n    mask: card\n    \
+         value-types: VARIABLE,PROCESS_INSTANCE\n"
+    );
+    std::fs::write(folder.path().join("skep.yaml"), settings).unwrap();
+    let model = folder.path().join("waits.bpmn");
+    std::fs::write(&model, WAITS).unwrap();
+    let server = Server::start(folder.path());
+    server.json(&["deploy", &model.display().to_string()]);
+    let large = serde_json::json!({"note": "poison", "card": "4111-1", "pad": "x".repeat(100_000)});
+    let variables = serde_json::json!({"order": "A-1", "a": large, "b": "poison"}).to_string();
+    server.json(&["create", "instance", "waits", "--variables", &variables]);
+    let file = folder.path().join("data/partition-1/exporter-hook.dead-letters.jsonl");
+    let lines = || std::fs::read_to_string(&file).unwrap_or_default();
+    while lines().lines().count() < 2 {}
+    assert!(!lines().contains("4111-1"), "the card is hidden");
+    drop(server);
+
+    let server = Server::start(folder.path());
+    let has_caught_up = |status: &Value| status["deadLetters"] == 2 && status["lagRecords"] == 0;
+    while !has_caught_up(&server.exporter("hook")["partitions"][0]) {}
+    let dead_letters =
+        |words: &[&str]| server.json(&[&["exporters", "dead-letters"], words].concat());
+    let listed = dead_letters(&["list", "hook"]);
+    let item = |index: usize| listed["items"][index]["position"].to_string();
+    let shown = dead_letters(&["list", "hook", "--partition", "1", "--position", &item(0)]);
+    assert_eq!(shown["items"][0]["record"]["value"]["name"], "a");
+    assert_eq!(shown["items"][0]["reason"], "422 ");
+    let timeout = Duration::from_millis(WAIT_MS);
+    let (_, metrics) = http::request(server.management, "GET", "/metrics", None, timeout).unwrap();
+    assert!(metrics.contains(r#"skep_exporter_dead_letters{exporter="hook",partition="1"} 2"#));
+    for (words, code) in [
+        (&["list", "nobody"][..], 4),
+        (&["retry", "hook", "--partition", "9"], 4),
+        (&["retry", "hook", "--partition", "1", "--position", "1"], 4),
+        (&["discard", "hook"], 2),
+    ] {
+        let output = server.skep(&[&["exporters", "dead-letters"], words].concat());
+        assert_eq!(output.status.code(), Some(code), "{output:?}");
+    }
+
+    dead_letters(&["discard", "hook", "--partition", "1", "--position", &item(1)]);
+    receiver.is_repaired.store(true, Ordering::SeqCst);
+    assert_eq!(dead_letters(&["retry", "hook"])["count"], 1);
+    while dead_letters(&["list", "hook"])["count"] != 0 {}
+    let delivered = receiver.dead_letters.lock().unwrap().concat();
+    assert_eq!(serde_json::from_str::<Value>(&delivered).unwrap(), shown["items"][0]["record"]);
+    server.stop();
+    assert!(!file.exists());
 }
 
 #[test]

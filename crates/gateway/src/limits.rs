@@ -24,6 +24,12 @@ pub const JOBS_ANSWER_BYTES_MAX: usize = ANSWER_BYTES_MAX - 8 * 1024;
 /// everything that walks one small.
 pub const DOCUMENT_DEPTH_MAX: usize = 200;
 
+/// Dead letters in a list unless the request says otherwise: a few screens.
+pub const DEAD_LETTERS_LISTED: usize = 100;
+
+/// Most dead letters in one list: with their reasons about a megabyte.
+pub const DEAD_LETTERS_LISTED_MAX: usize = 1_000;
+
 /// Keys of one JSON object that are compared one by one; larger objects are sorted once instead.
 pub const KEYS_COMPARED_MAX: usize = 32;
 

@@ -11,8 +11,8 @@ use crate::failure::Failure;
 /// How long a node may take: it is on this machine, and the next question comes soon.
 const PATIENCE: Duration = Duration::from_millis(1_000);
 
-/// Largest answer that is read, bytes: the topology of the largest plan is a few kilobytes.
-const ANSWER_BYTES_MAX: u64 = 1024 * 1024;
+/// Largest answer that is read, bytes: a dead letter includes its record, which can have many megabytes.
+const ANSWER_BYTES_MAX: u64 = 64 * 1024 * 1024;
 
 /// The status and body of a GET; nothing when there is no answer.
 pub fn get(address: SocketAddrV4, path: &str) -> Option<(u16, String)> {

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+use skep_feed::DeadLetterRequest;
 use skep_protocol::PartitionId;
 
 use crate::backup::BackupCall;
@@ -59,6 +60,8 @@ pub enum ManageRequest {
     },
     /// What all exporters tell; any node answers.
     Exporters,
+    /// List, retry or discard dead letters; any node answers.
+    DeadLetters(DeadLetterRequest),
     /// Remove everything.
     Purge,
     /// Something about backups; any node with a store answers.
@@ -104,7 +107,7 @@ impl Coordinator {
             ManageRequest::Rebalance => self.rebalance().await,
             ManageRequest::Exporting { state } => self.exporting(state).await,
             ManageRequest::Exporter { name, change } => self.exporter(&name, &change).await,
-            ManageRequest::Exporters => Err(Refusal::unsupported(
+            ManageRequest::Exporters | ManageRequest::DeadLetters(_) => Err(Refusal::unsupported(
                 "what exporters tell is not a matter of the coordinator; ask any node",
             )),
             ManageRequest::Backups(_) => Err(Refusal::unsupported(

@@ -44,6 +44,7 @@ pub use manage::{ManageRequest, Managed};
 pub use operation::{Change, ChangeStatus, CompletedOperation, FinishedChange, Operation};
 pub use planner::{Plan, Wanted, WantedBrokers, plan};
 pub use refusal::{Refusal, RefusalKind};
+pub use skep_feed::{DeadLetterAction, DeadLetterRequest};
 pub use store::MetadataStore;
 pub(crate) use store::learned;
 pub(crate) use view::cluster as cluster_view;

@@ -1,5 +1,7 @@
 //! Exporters of this node for operators: what they shall do, and what those of all brokers tell.
 
+mod dead_letters;
+
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -119,6 +121,7 @@ impl Inner {
             | ManageRequest::CancelChange { .. }
             | ManageRequest::Rebalance
             | ManageRequest::Exporters
+            | ManageRequest::DeadLetters(_)
             | ManageRequest::Purge
             | ManageRequest::Backups(_) => Err(Refusal::unsupported(
                 "this node is alone: start it as a broker of a cluster (--peers, --cluster-bind) to \
@@ -163,11 +166,7 @@ impl Inner {
     ) -> Managed {
         let exporters = self.exporters().await;
         let Some(exporter) = exporters.get(name) else {
-            let known = exporters.keys().cloned().collect::<Vec<_>>().join(", ");
-            let known = if known.is_empty() { "none".to_owned() } else { known };
-            return Err(Refusal::not_found(format!(
-                "there is no exporter '{name}'; the brokers have: {known}"
-            )));
+            return Err(unknown_exporter(name, &exporters));
         };
         let change = match change {
             ExporterChange::Skip { to } if to.is_empty() => {
@@ -184,6 +183,12 @@ impl Inner {
         };
         self.manage(ManageRequest::Exporter { name: name.to_owned(), change }).await
     }
+}
+
+fn unknown_exporter(name: &str, exporters: &BTreeMap<String, Value>) -> Refusal {
+    let known = exporters.keys().cloned().collect::<Vec<_>>().join(", ");
+    let known = if known.is_empty() { "none".to_owned() } else { known };
+    Refusal::not_found(format!("there is no exporter '{name}'; the brokers have: {known}"))
 }
 
 /// The records that an exporter cannot send, by partition.

@@ -14,6 +14,9 @@ impl RunningNode {
             ManageRequest::Backups(call) => self.0.manage_backups(call).await,
             ManageRequest::Exporters => Ok(self.0.exporters().await.into_values().collect()),
             ManageRequest::Exporter { name, change } => self.0.steer(&name, change).await,
+            ManageRequest::DeadLetters(request) => {
+                self.0.dead_letters(&request, self.topology().partition_count).await
+            }
             request => self.0.manage(request).await,
         }
     }

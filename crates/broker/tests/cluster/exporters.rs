@@ -1,9 +1,14 @@
 //! An exporter goes on when another node leads: nothing is missing in what it wrote.
 
 use std::collections::BTreeSet;
+use std::io::{BufRead, BufReader, Read, Write};
+use std::net::{TcpListener, TcpStream};
 use std::path::Path;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use skep_broker::metadata::{DeadLetterAction, DeadLetterRequest, ManageRequest};
 use skep_exporter::{Argument, Arguments, Kind, Wish, build};
 use skep_protocol::Key;
 use tokio::runtime::Handle;
@@ -57,5 +62,80 @@ async fn the_next_leader_exports_what_the_last_one_did_not() {
             cluster.start_broker(first).await;
         }
     }
+    cluster.stop().await;
+}
+
+/// Responds to one webhook request; created jobs are rejected while `rejects` is true.
+fn respond(mut stream: &TcpStream, rejects: &AtomicBool) -> Option<()> {
+    let mut reader = BufReader::new(stream);
+    let lines = reader.by_ref().lines().map_while(Result::ok);
+    let head: Vec<_> = lines.take_while(|line| !line.is_empty()).collect();
+    let length = head.iter().find_map(|line| line.strip_prefix("content-length: "))?;
+    let mut body = String::new();
+    reader.take(length.parse().ok()?).read_to_string(&mut body).ok()?;
+    let is_bad = body.contains(r#""valueType":"JOB","intent":"CREATED","rejectionType""#);
+    let status = if is_bad && rejects.load(Ordering::SeqCst) { 400 } else { 200 };
+    write!(stream, "HTTP/1.1 {status} X\r\nconnection: close\r\ncontent-length: 0\r\n\r\n").ok()
+}
+
+/// Repeats a request through the gateway until it has this many dead letters of partition 1.
+async fn dead_letters(cluster: &TestCluster, action: DeadLetterAction, count: u64) {
+    let request = DeadLetterRequest {
+        exporter: "hook".to_owned(),
+        partition: Some(1),
+        position: None,
+        action,
+    };
+    let served = async {
+        let manage = || cluster.gateway.manage(ManageRequest::DeadLetters(request.clone()));
+        while !manage().await.is_ok_and(|response| response["count"] == count) {
+            tokio::time::sleep(Duration::from_millis(20)).await;
+        }
+    };
+    tokio::time::timeout(TIMEOUT, served).await.unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_next_leader_has_the_dead_letters_of_the_last_one() {
+    const LIST: DeadLetterAction = DeadLetterAction::List { after: 0, limit: 10 };
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let value = format!("http://{}/", listener.local_addr().unwrap());
+    let rejects = Arc::new(AtomicBool::new(true));
+    let shared = rejects.clone();
+    let serve = move || listener.incoming().flatten().for_each(|it| _ = respond(&it, &shared));
+    drop(skep_env::task::spawn_thread("receiver", serve).unwrap());
+    let mut cluster = TestCluster::start_with(3).await;
+    // Each broker gets an exporter of its own, so that they share nothing but the log.
+    let mut controls = Vec::new();
+    for id in 0..3 {
+        let mut arguments = Arguments::default();
+        arguments.add("url", Argument { place: "url".to_owned(), value: value.clone() });
+        let exporter =
+            build("hook", Kind::Webhook, "8.9.0", &mut arguments, &Handle::current()).unwrap();
+        exporter.control.want(Wish::default());
+        controls.push(exporter.control);
+        cluster.readers = vec![exporter.reader];
+        cluster.stop_broker(id).await;
+        cluster.start_broker(id).await;
+    }
+    until(&cluster.gateway, |topology| topology.brokers.len() == 3 && topology.is_led()).await;
+    cluster.deploy_only().await;
+    cluster.create_when_deployed(1).await;
+    let is_committed = async {
+        let reports = || controls.iter().filter_map(|control| control.reports().remove(&1));
+        while !reports().any(|report| report.dead_letters == 1 && report.lag_records == 0) {
+            tokio::time::sleep(Duration::from_millis(20)).await;
+        }
+    };
+    let waited = tokio::time::timeout(TIMEOUT, is_committed).await;
+    assert!(waited.is_ok(), "{:?}", controls.iter().map(|it| it.reports()).collect::<Vec<_>>());
+
+    // From here on a dead letter can only come from the replicated state.
+    rejects.store(false, Ordering::SeqCst);
+    let first = leader(&cluster.gateway.topology()).unwrap();
+    cluster.stop_broker(first).await;
+    until(&cluster.gateway, |topology| leader(topology).is_some_and(|it| it != first)).await;
+    dead_letters(&cluster, DeadLetterAction::Retry, 1).await;
+    dead_letters(&cluster, LIST, 0).await;
     cluster.stop().await;
 }

@@ -72,7 +72,8 @@ pub(crate) struct TestCluster {
     pub(crate) peers: BTreeMap<u32, String>,
     pub(crate) brokers: BTreeMap<u32, RunningNode>,
     pub(crate) gateway: RunningNode,
-    readers: Readers,
+    /// The readers of brokers that are started from now on.
+    pub(crate) readers: Readers,
 }
 
 impl TestCluster {

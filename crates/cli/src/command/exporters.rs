@@ -1,5 +1,7 @@
 //! `skep exporters`: how exporters stand, and what they shall do, over the management port of any node.
 
+mod dead_letters;
+
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
@@ -66,6 +68,12 @@ enum Steer {
     /// Let it export nothing; no log is kept for it
     #[command(after_help = "Example:\n  skep exporters disable audit")]
     Disable(OneArgs),
+    /// List, retry or discard the records that an exporter's sink rejected
+    #[command(
+        subcommand,
+        after_help = "Examples:\n  skep exporters dead-letters list audit\n  skep exporters dead-letters retry audit"
+    )]
+    DeadLetters(dead_letters::Command),
 }
 
 #[derive(Debug, Args)]
@@ -140,6 +148,7 @@ fn show(exporters: &Value, format: Format) -> Result<(), Failure> {
         "behind",
         "log",
         "skipped",
+        "deadLetters",
         "lastError",
     ];
     print_line(&rows_as_cut_table(&columns, &rows))
@@ -159,6 +168,7 @@ fn rows(exporter: &Value) -> Vec<Value> {
             "behind": format!("{} s", number("lagMs") / 1_000),
             "log": size(number("logBytes")),
             "skipped": partition["skipped"],
+            "deadLetters": number("deadLetters"),
             "lastError": partition["lastError"].as_str().unwrap_or(""),
         })
     };
@@ -197,6 +207,7 @@ impl Steer {
                 let query = length.map_or(String::new(), |it| format!("?forMs={}", it.as_millis()));
                 one.change(&format!("pause{query}"), "stands still; the log is kept for it", format)
             }
+            Self::DeadLetters(command) => command.run(format),
             Self::Resume(one) => one.change("resume", "goes on", format),
             Self::Skip(SkipArgs { one, position, partition }) => {
                 let query =
@@ -217,7 +228,8 @@ impl Steer {
 }
 
 impl OneArgs {
-    fn change(&self, action: &str, outcome: &str, format: Format) -> Result<(), Failure> {
+    /// Sends a request to a path below the exporter's.
+    fn ask(&self, method: &str, path: &str) -> Result<Value, Failure> {
         let name = &self.exporter;
         let is_name = |c: char| c.is_ascii_alphanumeric() || "-_.".contains(c);
         if name.is_empty() || !name.chars().all(is_name) {
@@ -225,8 +237,12 @@ impl OneArgs {
                 "{name:?} is no name of an exporter; see `skep exporters`"
             )));
         }
-        let answer = self.target.ask("POST", &format!("/actuator/exporters/{name}/{action}"))?;
-        format.done(&format!("Exporter {name} {outcome}."), &answer)
+        self.target.ask(method, &format!("/actuator/exporters/{name}/{path}"))
+    }
+
+    fn change(&self, action: &str, outcome: &str, format: Format) -> Result<(), Failure> {
+        let answer = self.ask("POST", action)?;
+        format.done(&format!("Exporter {} {outcome}.", self.exporter), &answer)
     }
 }
 

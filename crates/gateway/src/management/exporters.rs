@@ -1,5 +1,7 @@
 //! Exporters: how they stand, and what they shall do. Every node answers for the whole cluster.
 
+mod dead_letters;
+
 use std::collections::BTreeMap;
 
 use axum::Router;
@@ -97,6 +99,7 @@ pub(super) fn routes() -> Router<Management> {
     Router::new()
         .route("/actuator/exporters", get(all))
         .route("/actuator/exporters/{exporter}/{action}", post(change))
+        .merge(dead_letters::routes())
 }
 
 #[cfg(test)]

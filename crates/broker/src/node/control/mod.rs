@@ -225,6 +225,7 @@ impl Inner {
             NodeRequest::Manage(request) => encode(&self.coordinate(request).await),
             NodeRequest::Backups(call) => encode(&self.answer_backups(call).await),
             NodeRequest::Exporters => encode(&self.exporters_here()),
+            NodeRequest::DeadLetters(request) => encode(&self.dead_letters_here(&request)),
             NodeRequest::Portrait => encode(&self.portrait()),
             NodeRequest::Status { partition } => encode(&self.group_status(partition)?),
             NodeRequest::Read { partition, question } => {

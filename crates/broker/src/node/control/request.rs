@@ -4,6 +4,7 @@
 use bytes::Bytes;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
+use skep_feed::DeadLetterRequest;
 use skep_protocol::PartitionId;
 
 use crate::backup::BackupCall;
@@ -20,6 +21,8 @@ pub(in crate::node) enum NodeRequest {
     Backups(BackupCall),
     /// For any broker: what its exporters tell.
     Exporters,
+    /// For any broker: the dead letters of the partitions that it leads.
+    DeadLetters(DeadLetterRequest),
     /// For any broker; answered with its `Portrait`.
     Portrait,
     /// For the leader of a partition; answered with a `GroupStatus`.
