@@ -6,6 +6,7 @@ use std::io::Write;
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use skep_env::knob;
 use skep_protocol::PartitionId;
 use tokio::time::{Instant, sleep};
 
@@ -79,10 +80,10 @@ impl Fetching<'_> {
                     }
                 }
             }
-            if is_hopeless || begun.elapsed() >= COPY_PATIENCE {
+            if is_hopeless || begun.elapsed() >= knob!(COPY_PATIENCE) {
                 return None;
             }
-            sleep(COPY_PAUSE).await;
+            sleep(knob!(COPY_PAUSE)).await;
         }
     }
 
@@ -92,10 +93,10 @@ impl Fetching<'_> {
         loop {
             let answer = self.query(node, Question::Inventory(())).await?;
             let is_behind = answer.position < self.position;
-            if !is_behind || begun.elapsed() >= COPY_PATIENCE {
+            if !is_behind || begun.elapsed() >= knob!(COPY_PATIENCE) {
                 return self.fetch(node).await;
             }
-            sleep(COPY_PAUSE).await;
+            sleep(knob!(COPY_PAUSE)).await;
         }
     }
 
@@ -123,10 +124,10 @@ impl Fetching<'_> {
                     continue;
                 }
                 Err(FetchError::Unavailable)
-                    if download.copy != 0 && heard.elapsed() < COPY_PATIENCE => {}
+                    if download.copy != 0 && heard.elapsed() < knob!(COPY_PATIENCE) => {}
                 Err(error) => return Err(error),
             }
-            sleep(COPY_PAUSE).await;
+            sleep(knob!(COPY_PAUSE)).await;
         }
     }
 

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use skep_env::knob;
 use skep_feed::{Entry, Feed, News, Place};
 use skep_protocol::codec::Unread;
 use skep_protocol::{CheckpointIntent, Payload};
@@ -86,7 +87,7 @@ impl<'a> Filling<'a> {
             acknowledged: (Instant::now(), Place::default()),
             chores,
             lag,
-            acknowledge_pause: ACKNOWLEDGE_PAUSE,
+            acknowledge_pause: knob!(ACKNOWLEDGE_PAUSE),
             sample: (0, 0),
             view,
         })
@@ -103,7 +104,7 @@ impl<'a> Filling<'a> {
             if self.is_due() {
                 self.write()?;
             }
-            let write_at = self.since.map_or_else(far, |since| since + WRITE_PAUSE);
+            let write_at = self.since.map_or_else(far, |since| since + knob!(WRITE_PAUSE));
             let acknowledge_at = match self.acknowledged {
                 (_, place) if place == self.place => far(),
                 (last, _) => last + self.acknowledge_pause,
@@ -153,7 +154,7 @@ impl<'a> Filling<'a> {
         self.chores.run()?;
         let free = self.view.free_bytes();
         self.acknowledge_pause =
-            if free < SPACE_TIGHT_BYTES { WRITE_PAUSE } else { ACKNOWLEDGE_PAUSE };
+            if free < SPACE_TIGHT_BYTES { knob!(WRITE_PAUSE) } else { knob!(ACKNOWLEDGE_PAUSE) };
         if self.needs_upgrade
             && has_room(free, self.partition.database().bytes())
             && let Some(path) = self.view.path(self.partition.number())
@@ -189,8 +190,9 @@ impl<'a> Filling<'a> {
     }
 
     fn is_due(&self) -> bool {
-        let is_late = self.since.is_some_and(|since| since.elapsed() >= WRITE_PAUSE);
-        let is_large = self.batch.len() > ROWS_WAITING_MAX || self.batch.bytes > BYTES_WAITING_MAX;
+        let is_late = self.since.is_some_and(|since| since.elapsed() >= knob!(WRITE_PAUSE));
+        let is_large =
+            self.batch.len() > knob!(ROWS_WAITING_MAX) || self.batch.bytes > BYTES_WAITING_MAX;
         is_late || is_large || self.partition.is_awaited()
     }
 
@@ -258,7 +260,7 @@ impl<'a> Filling<'a> {
                 self.partition.note_gap(false);
             }
             // Another replica's state is being taken over.
-            None => tokio::time::sleep(WRITE_PAUSE).await,
+            None => tokio::time::sleep(knob!(WRITE_PAUSE)).await,
         }
         Ok(None)
     }

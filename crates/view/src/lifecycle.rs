@@ -77,6 +77,7 @@ impl View {
         if old.is_closed() {
             return Err(ViewError::Closed);
         }
+        skep_env::simulation::probe("history.fetched", number, 0);
         self.set_seat(number, None);
         drop(old);
         match (replacement, self.path(number)) {

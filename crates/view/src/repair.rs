@@ -5,6 +5,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use skep_env::knob;
 use tokio::time::{Instant, sleep};
 
 use crate::audit;
@@ -61,11 +62,12 @@ impl Repair {
             let free = self.view.free_bytes();
             donors.retain(|(_, bytes)| has_room(free, *bytes));
             donors.sort_by_key(|(it, _)| self.failed.is_some_and(|(node, _)| node == it.node));
-            let is_due = self.failed.is_none_or(|(_, at)| at.elapsed() >= REPAIR_RETRY_PAUSE);
+            let is_due =
+                self.failed.is_none_or(|(_, at)| at.elapsed() >= knob!(REPAIR_RETRY_PAUSE));
             if let Some((donor, _)) = donors.first().filter(|_| is_due) {
                 return (self, *donor);
             }
-            sleep(REPAIR_PAUSE).await;
+            sleep(knob!(REPAIR_PAUSE)).await;
         }
     }
 

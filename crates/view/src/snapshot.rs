@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::{fmt, io};
 
 use rusqlite::Connection;
-use skep_env::{Disk, DiskFile, OpenMode, OsDisk};
+use skep_env::{Disk, DiskFile, OpenMode, OsDisk, knob};
 
 use crate::checksum::{self, FRAME_HEADER_BYTES, WAL_HEADER_BYTES};
 use crate::error::ViewError;
@@ -104,7 +104,8 @@ impl Snapshot {
     /// The whole file, piece by piece. Damage is an error, and the view then replaces its database.
     pub fn pieces(&self) -> impl Iterator<Item = Result<Vec<u8>, ViewError>> {
         let damage = if self.has_checksums { None } else { self.check_structure().err() };
-        let offsets = (0..self.bytes.div_ceil(COPY_PIECE_BYTES)).map(|it| it * COPY_PIECE_BYTES);
+        let offsets = (0..self.bytes.div_ceil(knob!(COPY_PIECE_BYTES)))
+            .map(|it| it * knob!(COPY_PIECE_BYTES));
         damage.map(Err).into_iter().chain(offsets.map(|offset| self.piece(offset)))
     }
 
@@ -125,10 +126,10 @@ impl Snapshot {
 
     /// The piece at this offset; empty when no piece begins there.
     pub(crate) fn piece(&self, offset: u64) -> Result<Vec<u8>, ViewError> {
-        if offset >= self.bytes || !offset.is_multiple_of(COPY_PIECE_BYTES) {
+        if offset >= self.bytes || !offset.is_multiple_of(knob!(COPY_PIECE_BYTES)) {
             return Ok(Vec::new());
         }
-        let mut piece = vec![0; (self.bytes - offset).min(COPY_PIECE_BYTES) as usize];
+        let mut piece = vec![0; (self.bytes - offset).min(knob!(COPY_PIECE_BYTES)) as usize];
         let offsets = (offset..).step_by(self.page_bytes);
         for (page, offset) in piece.chunks_mut(self.page_bytes).zip(offsets) {
             self.read_page(offset, page).map_err(|error| self.noted(error))?;

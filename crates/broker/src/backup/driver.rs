@@ -83,7 +83,8 @@ impl Driver {
 
     /// Works until the node stops: until the other end of `alive` is dropped.
     pub(crate) async fn run(mut self, mut alive: oneshot::Receiver<()>) {
-        let mut looks = tokio::time::interval(Duration::from_millis(limits::BACKUP_POLL_MS));
+        let mut looks =
+            tokio::time::interval(Duration::from_millis(skep_env::knob!(limits::BACKUP_POLL_MS)));
         looks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
             let ask = match self.running.as_mut() {

@@ -226,8 +226,9 @@ impl Place {
             tokio::task::yield_now().await;
         }
         while after < Some(captured.up_to) {
-            let entries = (captured.read)(after, captured.up_to, limits::BACKUP_READ_BYTES)
-                .map_err(PartFailure::new)?;
+            let entries =
+                (captured.read)(after, captured.up_to, skep_env::knob!(limits::BACKUP_READ_BYTES))
+                    .map_err(PartFailure::new)?;
             if entries.is_empty() {
                 let index = captured.up_to.index;
                 return Err(PartFailure::new(format!("the log ends before entry {index}")));

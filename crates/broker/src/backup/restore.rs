@@ -298,7 +298,7 @@ impl Target<'_> {
             let within = records.partition_point(|it| it.position <= part.checkpoint_position);
             let records = records.split_at(within).0;
             replay.engine.replay(records).map_err(|error| self.unusable(part, &error))?;
-            if replay.engine.dirty_bytes() >= limits::RESTORE_DIRTY_BYTES {
+            if replay.engine.dirty_bytes() >= skep_env::knob!(limits::RESTORE_DIRTY_BYTES) {
                 replay.store_state()?;
             }
             // In a simulation everything runs on this thread.

@@ -20,7 +20,7 @@ pub(super) async fn retain(mut log: LogReader, part: &Part, journal: &Journal) -
     let (mut entries, mut bytes) = (Vec::new(), 0);
     loop {
         let next = log.next()?;
-        if next.is_none() || bytes >= limits::BACKUP_READ_BYTES {
+        if next.is_none() || bytes >= skep_env::knob!(limits::BACKUP_READ_BYTES) {
             let (sender, receiver) = oneshot::channel();
             let done = Box::new(move |result| drop(sender.send(result)));
             stream.append(stream.next_index(), std::mem::take(&mut entries), done);

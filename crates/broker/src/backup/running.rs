@@ -189,9 +189,9 @@ impl Running {
     /// Asks again and again: a new leader does not know that its part is wanted.
     fn ask(&mut self, settings: &DriverSettings, now_us: u64) {
         for (partition, asked) in &mut self.partitions {
-            let recent = asked
-                .asked_us
-                .is_some_and(|at_us| now_us.saturating_sub(at_us) < limits::BACKUP_ASK_AGAIN_US);
+            let recent = asked.asked_us.is_some_and(|at_us| {
+                now_us.saturating_sub(at_us) < skep_env::knob!(limits::BACKUP_ASK_AGAIN_US)
+            });
             if asked.part.is_some() || asked.waiting || recent {
                 continue;
             }

@@ -185,7 +185,7 @@ impl Attempts {
     }
 
     fn pause(&self) -> Duration {
-        BACKOFF_MIN.saturating_mul(1 << self.failures.min(6)).min(BACKOFF_MAX)
+        BACKOFF_MIN.saturating_mul(1 << self.failures.min(6)).min(skep_env::knob!(BACKOFF_MAX))
     }
 }
 

@@ -64,7 +64,7 @@ impl Cluster {
         let at = started.checked_add(timeout).unwrap_or(started + WAIT_MAX);
         let deadline = Deadline { at, timeout_ms };
         let give_up = match patience {
-            Patience::Wait => deadline.at.min(started + LEADER_WAIT_MAX),
+            Patience::Wait => deadline.at.min(started + skep_env::knob!(LEADER_WAIT_MAX)),
             Patience::None => started,
         };
         let mut leaders = self.view.leaders();

@@ -18,7 +18,7 @@ use crate::partition::Control;
 /// who has lost a word of it would not know the cluster as long as the link lives.
 pub(super) async fn tell_status(cluster: Arc<Cluster>) {
     loop {
-        let next = Instant::now() + STATUS_INTERVAL;
+        let next = Instant::now() + skep_env::knob!(STATUS_INTERVAL);
         let status = cluster.status();
         if let Some(id) = cluster.parts.name.broker() {
             cluster.view.heard(id, status.clone());

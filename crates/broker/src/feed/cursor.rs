@@ -46,7 +46,7 @@ impl<R: Replication> OlderLog for R {
         begins: u64,
         asks_others: bool,
     ) -> Result<Option<Vec<(EntryId, Bytes)>>, ReplicationError> {
-        let bytes = limits::FEED_READ_BYTES;
+        let bytes = skep_env::knob!(limits::FEED_READ_BYTES);
         if from >= begins {
             let read = self.log(from, to_exclusive, bytes)?;
             if read.is_some() {

@@ -49,7 +49,7 @@ impl CommittedLog {
         let mut newest = self.newest.lock();
         newest.bytes += cost(&entry);
         newest.entries.push_back(entry);
-        while newest.bytes > limits::FEED_BYTES
+        while newest.bytes > skep_env::knob!(limits::FEED_BYTES)
             && let Some(oldest) = newest.entries.pop_front()
         {
             newest.bytes -= cost(&oldest);

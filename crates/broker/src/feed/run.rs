@@ -273,7 +273,7 @@ impl Seat {
         let name = self.reader.name();
         let (mut told, mut told_note) = (self.places.of(name), self.places.note_of(name));
         loop {
-            tokio::time::sleep(Duration::from_millis(limits::FEED_TELL_MS)).await;
+            tokio::time::sleep(Duration::from_millis(skep_env::knob!(limits::FEED_TELL_MS))).await;
             let (place, note) = (self.places.of(name), self.places.note_of(name));
             // What readers told is in the log, too: telling that they have read it would never end.
             let has_read_news = given.news_to.load(Ordering::Relaxed) > told.next;

@@ -53,13 +53,13 @@ impl Coordinator {
                 }
                 Some(Step::Wait(reason)) => {
                     self.wait_for(Some(reason));
-                    Some(Duration::from_millis(CHANGE_STEP_PAUSE_MS))
+                    Some(Duration::from_millis(skep_env::knob!(CHANGE_STEP_PAUSE_MS)))
                 }
                 Some(Step::Propose(config)) => match self.group.propose(*config).await {
                     Ok(()) => continue,
                     Err(error) => {
                         self.wait_for(Some(error.to_string()));
-                        Some(Duration::from_millis(CHANGE_STEP_PAUSE_MS))
+                        Some(Duration::from_millis(skep_env::knob!(CHANGE_STEP_PAUSE_MS)))
                     }
                 },
             };

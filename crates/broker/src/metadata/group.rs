@@ -102,7 +102,7 @@ impl MetadataGroup {
             sent.map_err(|_| ProposeError::NotLeading)?;
             answer.await.unwrap_or(Err(ProposeError::Lost))
         };
-        let timeout = Duration::from_millis(METADATA_DECISION_TIMEOUT_MS);
+        let timeout = Duration::from_millis(skep_env::knob!(METADATA_DECISION_TIMEOUT_MS));
         tokio::time::timeout(timeout, decided).await.unwrap_or(Err(ProposeError::Lost))
     }
 

@@ -152,7 +152,7 @@ async fn join(
     }
     match status.lag.get(&node) {
         None => not_yet(format!("broker {node} is not heard of in partition {partition}")),
-        Some(lag) if *lag > LEARNER_LAG_MAX => {
+        Some(lag) if *lag > skep_env::knob!(LEARNER_LAG_MAX) => {
             not_yet(format!("broker {node} lacks {lag} entries of partition {partition}"))
         }
         Some(_) => {
@@ -232,7 +232,8 @@ async fn history_obstacle(
 
 /// Has all that matters.
 pub(crate) fn is_current(status: &GroupStatus, node: u32) -> bool {
-    node == status.leader || status.lag.get(&node).is_some_and(|lag| *lag <= LEARNER_LAG_MAX)
+    node == status.leader
+        || status.lag.get(&node).is_some_and(|lag| *lag <= skep_env::knob!(LEARNER_LAG_MAX))
 }
 
 /// The voter that should lead: of those that are up to date the one with the highest priority.

@@ -312,7 +312,8 @@ async fn run_partition(seed: Seed) -> Result<(), ReplicaFailure> {
         checkpoints: checkpoint_settings(&seed.config, seed.dirty_bytes, seed.store, seed.writer),
         checkpoint: stored.map(|meta| meta.entry),
         backup: seed.backup,
-        round_bytes_max: limits::ROUND_BYTES_MAX.min(seed.journal.entry_bytes_max() / 2),
+        round_bytes_max: skep_env::knob!(limits::ROUND_BYTES_MAX)
+            .min(seed.journal.entry_bytes_max() / 2),
         feeds,
         room: Box::new(move |pending| space.room(pending)),
     })?;

@@ -271,6 +271,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         self.metrics.checkpoints.increment(1);
         self.metrics.checkpoint_time.record(seconds(now_us.saturating_sub(started_us)));
         self.checkpoints.last = Some(entry);
+        skep_env::simulation::probe("checkpoint.stored", self.parts.id, entry.index);
         if !self.needs_rebuild {
             self.engine.end_checkpoint()?;
         }

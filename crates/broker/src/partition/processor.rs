@@ -304,7 +304,12 @@ impl<E: Processing, R: Replication> Partition<E, R> {
                 }
                 ReplicationEvent::Leading { term } => self.lead(term),
                 ReplicationEvent::Following { term } => self.follow(term),
-                ReplicationEvent::HandingOver(handing_over) => self.handing_over = handing_over,
+                ReplicationEvent::HandingOver(handing_over) => {
+                    if handing_over {
+                        skep_env::simulation::probe("leader.handover", self.parts.id, 0);
+                    }
+                    self.handing_over = handing_over;
+                }
                 ReplicationEvent::StateReplaced { entry } => self.state_replaced(entry),
                 ReplicationEvent::Stalled(reason) => self.set_stalled(reason),
                 ReplicationEvent::Failed { reason } => {
@@ -330,6 +335,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         );
         self.metrics.replay_time.set(seconds(replay_us));
         self.metrics.leader.set(1.0);
+        skep_env::simulation::probe("leader.elected", self.parts.id, term);
         self.leading = Some(term);
         self.nothing_due_at_ms = None;
         self.parts.status.set_position(self.applied.position);
@@ -366,6 +372,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             }
         }
         self.held_bytes = 0;
+        skep_env::simulation::probe("rounds.in-flight", self.parts.id, 0);
         self.reads.abandon(reason);
         self.incident_log.tell_rest(self.parts.id);
         let mut slots: Vec<_> = self.slots.drain().collect();
@@ -422,7 +429,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             // A node that stops finishes what it accepted.
             && (self.stopping || !self.parts.status.is_paused())
             && !self.handing_over
-            && self.held.len() < limits::ROUNDS_IN_FLIGHT_MAX
+            && self.held.len() < skep_env::knob!(limits::ROUNDS_IN_FLIGHT_MAX)
             && self.held_bytes < limits::ROUNDS_IN_FLIGHT_BYTES_MAX
     }
 
@@ -496,7 +503,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
 
     async fn wait(&mut self) {
         self.publish_metrics();
-        let mut wait_ms = limits::DUE_SLEEP_MAX_MS;
+        let mut wait_ms = skep_env::knob!(limits::DUE_SLEEP_MAX_MS);
         if self.leading.is_some()
             && let Some(due_ms) = self.engine.next_due_ms()
         {

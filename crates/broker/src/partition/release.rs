@@ -36,6 +36,11 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             let proposed = round.proposed;
             if proposed {
                 self.held_bytes -= round.bytes;
+                skep_env::simulation::probe(
+                    "rounds.in-flight",
+                    self.parts.id,
+                    self.held_bytes as u64,
+                );
                 self.applied.position = Committed::after_round(&round);
                 self.parts.status.set_position(self.applied.position);
                 self.metrics.commit.record(seconds(now_us.saturating_sub(round.proposed_us)));
@@ -95,6 +100,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
                 Effect::DistributionRetried { .. } => {}
                 Effect::CheckpointCreated { id, position } => {
                     tracing::info!(partition = self.parts.id, id, position, "checkpoint created");
+                    skep_env::simulation::probe("backup.cut", self.parts.id, position);
                     let checkpoint = Some((id, position));
                     let is_repeated = self.parts.status.backup_checkpoint() == checkpoint;
                     self.parts.status.set_backup_checkpoint(checkpoint);

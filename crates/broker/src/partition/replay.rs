@@ -16,6 +16,8 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         if bytes > 0 {
             self.replay_batch(entry, batch)?;
             self.nothing_due_at_ms = None;
+        } else if self.leading == Some(entry.term) {
+            skep_env::simulation::probe("membership.committed", self.parts.id, entry.index);
         }
         #[cfg(feature = "mutation")]
         if skep_engine::mutation::is("uncommitted rounds count as committed") {
@@ -57,7 +59,11 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         let mut after = self.checkpoints.last();
         let up_to = self.applied.entry;
         while let Some(up_to) = up_to.filter(|up_to| after < Some(*up_to)) {
-            let entries = self.parts.replication.read(after, up_to, limits::REPLAY_READ_BYTES)?;
+            let entries = self.parts.replication.read(
+                after,
+                up_to,
+                skep_env::knob!(limits::REPLAY_READ_BYTES),
+            )?;
             if entries.is_empty() {
                 return Err(ReplicaFailure::LogEnds(up_to.index).into());
             }
@@ -75,6 +81,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
 
     /// The leader has sent its whole state, which is in the store now.
     pub(super) fn state_replaced(&mut self, entry: EntryId) {
+        skep_env::simulation::probe("snapshot.installed", self.parts.id, entry.index);
         self.checkpoints.replaced(entry);
         self.applied = Applied { entry: Some(entry), position: Committed::default() };
         self.needs_rebuild = true;

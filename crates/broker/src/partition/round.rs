@@ -63,7 +63,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
     fn fill(&mut self) {
         loop {
             let waiting = self.turns.ordinary().max(self.commands.len());
-            let max = limits::ROUND_COMMANDS_MAX.saturating_sub(waiting);
+            let max = skep_env::knob!(limits::ROUND_COMMANDS_MAX).saturating_sub(waiting);
             let mut requests = VecDeque::new();
             self.parts.inbox.take(max, &mut requests, &mut self.commands);
             if requests.is_empty() {
@@ -92,7 +92,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
     /// Takes turns between clients, other partitions and due work.
     fn process_waiting(&mut self, now_ms: i64, round: &mut Round) {
         let mut outcome = Outcome::default();
-        let mut due_left = limits::ROUND_DUE_COMMANDS_MAX;
+        let mut due_left = skep_env::knob!(limits::ROUND_DUE_COMMANDS_MAX);
         self.turns.forget(round.at_us);
         while self.failure.is_none() && !self.is_full(round) {
             if self.turns.is_heavy_next() {
@@ -138,7 +138,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
 
     /// Whether a round has enough, or has taken long enough.
     fn is_full(&self, round: &Round) -> bool {
-        round.commands >= limits::ROUND_COMMANDS_MAX
+        round.commands >= skep_env::knob!(limits::ROUND_COMMANDS_MAX)
             || round.batch.len() >= self.parts.round_bytes_max
             || round.at_us.saturating_sub(round.began_us) >= limits::ROUND_TIME_US
     }
@@ -283,6 +283,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         let batch = Bytes::from(std::mem::take(&mut round.batch));
         self.held_bytes += round.bytes;
         self.held.push_back(round);
+        skep_env::simulation::probe("rounds.in-flight", self.parts.id, self.held_bytes as u64);
         #[cfg(feature = "mutation")]
         if skep_engine::mutation::is("answers come before their commit")
             && let Some(round) = self.held.back_mut()

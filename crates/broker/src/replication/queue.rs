@@ -69,7 +69,7 @@ impl EventQueue {
         }
         let event = state.events.pop_front()?;
         state.bytes -= bytes_of(&event);
-        if state.bytes < limits::REPLAY_READ_BYTES {
+        if state.bytes < skep_env::knob!(limits::REPLAY_READ_BYTES) {
             self.room.notify_one();
         }
         if state.events.is_empty() {
@@ -100,7 +100,7 @@ impl EventQueue {
 
     /// Waits until what waits is less than one read of the log.
     pub async fn wait_for_room(&self) {
-        while self.state.lock().bytes >= limits::REPLAY_READ_BYTES {
+        while self.state.lock().bytes >= skep_env::knob!(limits::REPLAY_READ_BYTES) {
             self.room.notified().await;
         }
     }

@@ -185,7 +185,7 @@ async fn read(link: &Link, mut receiver: Box<dyn FrameReceiver>, heard: &(impl F
 
 /// What has arrived counts, even when this process was not looking for longer than the silence.
 async fn within_silence(receive: impl Future<Output = std::io::Result<()>>) -> Result<(), Ended> {
-    match tokio::time::timeout(SILENCE_MAX, receive).await {
+    match tokio::time::timeout(skep_env::knob!(SILENCE_MAX), receive).await {
         Ok(Ok(())) => Ok(()),
         Ok(Err(error)) if error.kind() == std::io::ErrorKind::UnexpectedEof => Err(Ended::Closed),
         Ok(Err(error)) => Err(Ended::Broken(error)),

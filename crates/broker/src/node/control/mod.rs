@@ -239,6 +239,7 @@ impl Inner {
                 self.search_for_node(partition, &question).await
             }
             NodeRequest::Reconfigure { as_of, partition, change } => {
+                skep_env::simulation::probe("group.reconfiguring", partition, 0);
                 self.reconfigure(as_of, partition, change).await?;
                 Ok(Bytes::new())
             }

@@ -83,8 +83,8 @@ where
 
     fn has_room(&self) -> bool {
         self.in_flight.is_empty()
-            || (self.in_flight.len() < limits::RAFT_WINDOW_REQUESTS
-                && self.bytes < limits::RAFT_WINDOW_BYTES)
+            || (self.in_flight.len() < skep_env::knob!(limits::RAFT_WINDOW_REQUESTS)
+                && self.bytes < skep_env::knob!(limits::RAFT_WINDOW_BYTES))
     }
 
     /// What happens next; None when everything has happened.

@@ -139,7 +139,7 @@ impl RaftLogReader<TypeConfig> for LogReader {
         start: u64,
         end: u64,
     ) -> Result<Vec<Entry>, io::Error> {
-        self.read(start, end, limits::RAFT_APPEND_BYTES)
+        self.read(start, end, skep_env::knob!(limits::RAFT_APPEND_BYTES))
     }
 
     async fn entries_stream<RB>(
@@ -161,7 +161,7 @@ impl RaftLogReader<TypeConfig> for LogReader {
                         if next >= to {
                             return None;
                         }
-                        match reader.read(next, to, limits::REPLAY_READ_BYTES) {
+                        match reader.read(next, to, skep_env::knob!(limits::REPLAY_READ_BYTES)) {
                             Ok(entries) if entries.is_empty() => {
                                 let text = format!("the log ends before entry {next}");
                                 return Some((Err(io::Error::other(text)), (to, chunk)));

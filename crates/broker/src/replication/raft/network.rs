@@ -204,7 +204,8 @@ impl RaftNetworkV2<TypeConfig> for Target {
     }
 
     fn backoff(&self) -> Option<Backoff> {
-        let (first, longest) = (limits::RAFT_BACKOFF_MIN_MS, limits::RAFT_BACKOFF_MAX_MS);
+        let (first, longest) =
+            (limits::RAFT_BACKOFF_MIN_MS, skep_env::knob!(limits::RAFT_BACKOFF_MAX_MS));
         let pauses = std::iter::successors(Some(first), move |pause| {
             Some(pause.saturating_mul(2).min(longest))
         });

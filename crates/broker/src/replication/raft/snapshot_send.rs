@@ -47,6 +47,7 @@ pub(super) async fn send(
         let last = next.is_none();
         let meta = if last { Bytes::from(meta.clone()) } else { Bytes::new() };
         let length = data.len() as u64;
+        skep_env::simulation::probe("snapshot.sending", 0, u64::from(last));
         let piece = SnapshotPiece { vote, transfer, offset, last, meta, data };
         match send_piece(target, piece).await? {
             SnapshotReply::Done(response) => return Ok(response),
@@ -104,7 +105,7 @@ async fn send_piece(target: &Target, piece: SnapshotPiece) -> Result<SnapshotRep
 /// How long a reply is waited for after so many that did not come.
 fn reply_timeout(silences: u32) -> Duration {
     let growth = 1_u64.checked_shl(2 * silences).unwrap_or(u64::MAX);
-    let timeout_ms = limits::SNAPSHOT_REPLY_FIRST_MS.saturating_mul(growth);
+    let timeout_ms = skep_env::knob!(limits::SNAPSHOT_REPLY_FIRST_MS).saturating_mul(growth);
     Duration::from_millis(timeout_ms.min(limits::SNAPSHOT_PIECE_TIMEOUT_MS))
 }
 
@@ -135,7 +136,7 @@ async fn read_pieces(open: OpenSnapshot, pieces: mpsc::Sender<io::Result<Bytes>>
 
 /// A whole piece, or what is left.
 fn read_piece(reader: &mut dyn Read) -> io::Result<Bytes> {
-    let mut piece = vec![0; limits::SNAPSHOT_PIECE_BYTES];
+    let mut piece = vec![0; skep_env::knob!(limits::SNAPSHOT_PIECE_BYTES)];
     let mut filled = 0;
     while filled < piece.len() {
         match reader.read(&mut piece[filled..])? {

@@ -150,6 +150,7 @@ impl StateMachine {
             EntryPayload::Membership(membership) => {
                 let stored = StoredMembership::new(Some(entry.log_id), membership);
                 applied.take_membership(stored);
+                skep_env::simulation::probe("membership.applied", 0, id.index);
                 applied.take_other(id);
             }
             EntryPayload::Normal(value) => {
