@@ -66,6 +66,9 @@ experiments:
   - path: production-s/scaling/broker-partition-scaling
     clusterPlans:
       - production-s
+  - path: production-s/scaling/kills-under-load
+    clusterPlans:
+      - production-s
   - path: test/experiment
     clusterPlans:
       - test

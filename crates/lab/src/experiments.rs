@@ -39,6 +39,7 @@ experiments! {
     "production-s/worker-resilience/gateway-terminate",
     "production-s/scaling/broker-scaling",
     "production-s/scaling/broker-partition-scaling",
+    "production-s/scaling/kills-under-load",
     "test/experiment",
     "test/version-experiment",
     "production-s/gateway-partition",
