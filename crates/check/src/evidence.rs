@@ -85,6 +85,25 @@ impl Recorded {
         }
     }
 
+    /// A replica starts to report its log from the beginning: one that has left a node may come
+    /// back within the same life of that node.
+    pub fn replica_started(&mut self, replica: Replica) {
+        self.last.remove(&replica);
+    }
+
+    /// Checks the committed position that a replica reports as of an entry: log readers skip
+    /// everything up to it, and checkpoints are stored at it.
+    pub fn reported_position(&mut self, replica: Replica, index: u64, position: u64) {
+        let actual = self.logs.get(&replica.partition).and_then(|log| log.position_after(index));
+        if let Some(actual) = actual.filter(|actual| *actual != position) {
+            self.torn.get_or_insert_with(|| {
+                format!(
+                    "{replica} reports position {position} at entry {index}, which ends at {actual}"
+                )
+            });
+        }
+    }
+
     /// What a cluster that begins with these cuts through the logs has behind it: for each partition
     /// the last position and the last entry, in whose place everything behind the position is gone.
     #[must_use]
@@ -99,6 +118,7 @@ impl Recorded {
             // Nobody tells of them again, so it does not matter which entry had which record.
             (0..*index).for_each(|index| tell(index, Bytes::new()));
             tell(*index, log.again(*position));
+            recorded.logs.entry(*partition).and_modify(|log| log.restored_at = Some(*position));
         }
         recorded
     }

@@ -1,6 +1,6 @@
 //! The log of a partition, put together from what its replicas told.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::hash::{DefaultHasher, Hash, Hasher};
 
 use bytes::Bytes;
@@ -41,6 +41,8 @@ pub struct Log {
     entries: BTreeMap<u64, Summary>,
     /// Entries that nobody needs to remember any more, from the first.
     forgotten: u64,
+    /// The last position up to each entry that was read and is not forgotten.
+    ends: VecDeque<u64>,
     /// Those that were told before one that precedes them.
     early: BTreeMap<u64, Bytes>,
     /// Entries that were read, from the first.
@@ -51,6 +53,8 @@ pub struct Log {
     pub records: Vec<Record>,
     /// Records that were taken.
     taken: u64,
+    /// The position at which the cluster was restored from a backup.
+    pub(crate) restored_at: Option<u64>,
     /// What they say.
     pub reader: Reader,
     /// An entry that cannot be decoded, or a position that does not follow the one before.
@@ -64,11 +68,13 @@ impl Log {
         Self {
             entries: BTreeMap::new(),
             forgotten: 0,
+            ends: VecDeque::new(),
             early: BTreeMap::new(),
             read: 0,
             reached: BTreeMap::new(),
             records: Vec::new(),
             taken: 0,
+            restored_at: None,
             reader: Reader::new(partition),
             damaged: None,
             distributing: BTreeSet::new(),
@@ -97,6 +103,7 @@ impl Log {
         self.early.insert(id.index, batch.clone());
         while let Some(batch) = self.early.remove(&self.read) {
             self.read_entry(batch);
+            self.ends.push_back(self.count());
             self.read += 1;
         }
         Ok(())
@@ -140,6 +147,7 @@ impl Log {
             && let Some(oldest) = self.entries.first_entry().filter(|it| *it.key() < all)
         {
             self.forgotten = oldest.key() + 1;
+            self.ends.pop_front();
             oldest.remove();
         }
     }
@@ -176,6 +184,11 @@ impl Log {
     #[must_use]
     pub fn missing(&self) -> Option<(u64, u64)> {
         self.early.keys().next().map(|told| (self.read, *told))
+    }
+
+    /// The position of the last record up to an entry, if that was read and is not forgotten.
+    pub(crate) fn position_after(&self, index: u64) -> Option<u64> {
+        self.ends.get(usize::try_from(index.checked_sub(self.forgotten)?).ok()?).copied()
     }
 
     /// Entries that were read.

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use skep_engine::state::NoBacking;
-use skep_engine::{Engine, Settings};
+use skep_engine::{Engine, RestorePoint, Settings};
 use skep_protocol::{PartitionId, Record};
 
 use crate::records::Reader;
@@ -17,6 +17,8 @@ pub struct Replay {
     engine: Engine,
     reader: Reader,
     position: u64,
+    /// The fields that a restore has added to the meta row, encoded.
+    restore_mark: Vec<u8>,
 }
 
 impl Replay {
@@ -28,7 +30,13 @@ impl Replay {
         let settings = Settings { partition_id: partition, partitions };
         let engine =
             Engine::new(settings, Arc::new(NoBacking)).map_err(|error| error.to_string())?;
-        Ok(Self { partition, engine, reader: Reader::new(partition), position: 0 })
+        Ok(Self {
+            partition,
+            engine,
+            reader: Reader::new(partition),
+            position: 0,
+            restore_mark: Vec::new(),
+        })
     }
 
     /// The last position that was replayed.
@@ -70,7 +78,20 @@ impl Replay {
     /// The rows of the state.
     #[must_use]
     pub fn rows(&self) -> Vec<Row> {
-        self.engine.dump()
+        let mut rows = self.engine.dump();
+        if let Some((.., meta)) = rows.first_mut() {
+            meta.extend(&self.restore_mark);
+        }
+        rows
+    }
+
+    /// The state was restored from a backup at this position. A restore marks the meta row, and
+    /// writes no record.
+    pub(crate) fn mark_restored(&mut self) {
+        let (.., meta) = self.engine.dump().into_iter().next().unwrap_or_default();
+        // Its protobuf fields have the highest tags, so they are encoded last.
+        let marked = RestorePoint::mark(&meta).unwrap_or_default();
+        self.restore_mark = marked.strip_prefix(meta.as_slice()).unwrap_or_default().to_vec();
     }
 
     /// Whether rows of the state at this position say what the records say.

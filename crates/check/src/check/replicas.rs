@@ -42,6 +42,10 @@ fn compare(
 ) -> Result<(), String> {
     let mut replay = Replay::new(partition, partitions)?;
     let mut records = log.records.as_slice();
+    if let Some(cut) = log.restored_at {
+        records = replay.to(cut, records)?;
+        replay.mark_restored();
+    }
     for state in states {
         records = replay.to(state.position, records)?;
         let replayed = replay.rows();

@@ -1,5 +1,6 @@
 //! The stream of committed entries has no gap, no second version and no repetition, on every replica
-//! and in every life: what one replica committed, all committed.
+//! and in every life: what one replica committed, all committed. The position that a replica reports
+//! as committed is that of the log.
 
 use super::{Checker, names};
 use crate::evidence::Evidence;
@@ -34,7 +35,7 @@ impl Checker for StreamIsGapFree {
 mod tests {
     use super::*;
     use crate::check::testing::{Made, published};
-    use crate::evidence::{EntryId, Told};
+    use crate::evidence::{EntryId, Replica, Told};
     use bytes::Bytes;
 
     /// An entry as the first replica told it.
@@ -78,6 +79,16 @@ mod tests {
         let mut made = made();
         made.tell(1, 0, 1, Told::Entry(EntryId { term: 1, index: 0 }, Bytes::from_static(b"x")));
         assert!(StreamIsGapFree.check(&made.evidence).unwrap_err().contains("another replica"));
+    }
+
+    #[test]
+    fn a_committed_position_ahead_of_its_entry_is_a_violation() {
+        let mut made = made();
+        let replica = Replica { node: 0, life: 0, partition: 1 };
+        made.evidence.recorded.reported_position(replica, 0, 1);
+        assert_eq!(StreamIsGapFree.check(&made.evidence), Ok(()));
+        made.evidence.recorded.reported_position(replica, 0, 2);
+        assert!(StreamIsGapFree.check(&made.evidence).unwrap_err().contains("ends at 1"));
     }
 
     #[test]
