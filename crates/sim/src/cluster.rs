@@ -10,7 +10,7 @@ use std::time::Duration;
 use skep_broker::{BrokerConfig, ClusterSettings, DataLocation, GatewayConfig, RunningNode};
 use skep_feed::Reader;
 use skep_gateway::{Backend, Gateway};
-use skep_view::{Keeping, Place, View};
+use skep_view::View;
 use tokio::sync::oneshot;
 
 use crate::clock::SimClock;
@@ -41,11 +41,13 @@ pub struct ClusterConfig {
     pub checkpoint_log_bytes: u64,
     /// Longest time without a checkpoint.
     pub checkpoint_interval: Duration,
+    /// Memory for the state of a broker, in bytes.
+    pub memory_bytes: usize,
     /// Brokers have a place for backups.
     pub backups: bool,
     /// Lives that its nodes have behind them: those of a cluster that had their names before.
     pub lives: u32,
-    /// Brokers keep a view, in memory: it ends with the node.
+    /// Brokers keep a view.
     pub view: bool,
     /// Partitions that messages are spread over, when there are more than these.
     pub message_partitions: Option<u32>,
@@ -61,6 +63,7 @@ impl Default for ClusterConfig {
             segment_bytes: 256 * 1024,
             checkpoint_log_bytes: 64 * 1024,
             checkpoint_interval: Duration::from_secs(5),
+            memory_bytes: 64 * 1024 * 1024,
             backups: false,
             lives: 0,
             view: false,
@@ -82,8 +85,8 @@ struct Inner {
     readers: Rc<RefCell<Option<MakeReader>>>,
 }
 
-/// Makes the reader of a node's logs in one of its lives: node, number of the life from 1.
-pub type MakeReader = Box<dyn Fn(NodeId, u32) -> Arc<dyn Reader>>;
+/// Makes the readers of a node's logs in one of its lives: node, number of the life from 1.
+pub type MakeReader = Box<dyn Fn(NodeId, u32) -> Vec<Arc<dyn Reader>>>;
 
 impl SimCluster {
     /// A cluster whose nodes are all down.
@@ -151,29 +154,29 @@ impl SimCluster {
         let (config, trace) = (self.0.config.clone(), self.0.world.trace().clone());
         let readers = self.0.readers.clone();
         let cluster = self.settings(id);
-        Box::new(move |life, stores| {
+        Box::new(move |life, node| {
             NodeConfig::Broker(Box::new(BrokerConfig {
                 data: DataLocation::Folder("/data".into()),
                 node_id: id.0,
                 partitions: config.partitions,
-                memory_bytes: 64 * 1024 * 1024,
+                memory_bytes: config.memory_bytes,
                 journal_segment_bytes: config.segment_bytes,
                 checkpoint_log_bytes: config.checkpoint_log_bytes,
                 checkpoint_interval_ms: u64::try_from(config.checkpoint_interval.as_millis())
                     .unwrap_or(u64::MAX),
                 cluster: cluster.clone(),
                 client_address: format!("{}:{CLIENT_PORT}", name(id)),
-                state: Some(stores.open(life, &trace)),
+                state: Some(node.stores.open(life, &trace)),
                 backup_dir: config.backups.then(|| BACKUPS.into()),
                 readers: readers
                     .borrow()
                     .iter()
-                    .map(|make| {
-                        let inner = make(id, life.number);
+                    .flat_map(|make| make(id, life.number))
+                    .map(|inner| {
                         Arc::new(WhileAlive { life: life.clone(), inner }) as Arc<dyn Reader>
                     })
                     .collect(),
-                view: config.view.then(view),
+                view: config.view.then(|| node.view.mount(node.disk.clone())),
                 runaway: skep_engine::limits::RunawayLimits::default(),
             }))
         })
@@ -335,6 +338,7 @@ impl SimCluster {
         node.end(Some(Crash::Kill));
         node.disk.wipe();
         node.stores.wipe();
+        node.view.wipe();
     }
 
     /// The network.
@@ -356,6 +360,11 @@ impl SimCluster {
     #[must_use]
     pub fn stores(&self, id: NodeId) -> SimStores {
         self.node(id).stores.clone()
+    }
+
+    /// The view of a broker that is up.
+    pub(crate) fn view(&self, id: NodeId) -> Option<View> {
+        self.node(id).view.view()
     }
 
     /// The clock of a node.
@@ -438,12 +447,6 @@ impl SimCluster {
             tokio::time::sleep(LOOK_EVERY).await;
         }
     }
-}
-
-/// A view that forgets nothing by itself, whatever clocks show.
-fn view() -> View {
-    let history = Duration::from_secs(100 * 365 * 24 * 60 * 60);
-    View::keeping(Place::Memory, Keeping::new(history, &Place::Memory))
 }
 
 async fn ready(starting: oneshot::Receiver<Result<(), String>>) -> Result<(), String> {

@@ -42,6 +42,9 @@ struct Arguments {
     /// Tells everything as JSON
     #[arg(long)]
     json: bool,
+    /// Lists every pair of operations and faults with the seeds that reached it
+    #[arg(long)]
+    coverage: bool,
     /// Runs each seed twice and shows where the runs part
     #[arg(long)]
     compare: bool,
@@ -221,6 +224,7 @@ fn many(arguments: &Arguments) -> bool {
         threads: arguments.threads,
         failures_max: arguments.failures_max,
         repeat_every: 50,
+        needs_coverage: arguments.brokers.is_none(),
     };
     let go_on = || limit.is_none_or(|limit| began.elapsed() < limit);
     let seen = |seed: u64, report: &Report| {
@@ -234,6 +238,21 @@ fn many(arguments: &Arguments) -> bool {
         keep_smallest(arguments, &summary);
     }
     summary.is_clean()
+}
+
+/// Pairs that a summary lists without `--coverage`.
+const RAREST_SHOWN: usize = 5;
+
+fn tell_coverage(arguments: &Arguments, summary: &Summary) {
+    let pairs = summary.coverage.rarest();
+    println!(
+        "{} of {} pairs of operations and faults overlapped with uncommitted rounds; the rarest, in seeds:",
+        summary.coverage.pairs.len(),
+        pairs.len()
+    );
+    let shown = if arguments.coverage { pairs.len() } else { RAREST_SHOWN };
+    pairs.iter().take(shown).for_each(|(pair, seeds)| println!("{seeds:>8} {pair}"));
+    summary.unreached().iter().for_each(|what| println!("NEVER REACHED: {what}"));
 }
 
 fn tell_summary(arguments: &Arguments, summary: &Summary, took: Duration) {
@@ -255,6 +274,7 @@ fn tell_summary(arguments: &Arguments, summary: &Summary, took: Duration) {
     );
     println!("faults: {:?}", summary.faults);
     println!("{:?}, {} restored", summary.backups, summary.restored);
+    tell_coverage(arguments, summary);
     if !summary.not_repeatable.is_empty() {
         println!("NOT REPEATABLE: {:?}", summary.not_repeatable);
     }

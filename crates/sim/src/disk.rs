@@ -102,6 +102,11 @@ impl SimDisk {
         state.image.set_capacity(capacity);
     }
 
+    /// Bytes that still fit.
+    pub(crate) fn free_bytes(&self) -> u64 {
+        self.0.state.lock().image.free_bytes(Path::new("/")).unwrap_or(u64::MAX)
+    }
+
     /// The `nth` operation of this kind from now fails once with `EIO`.
     pub fn fail(&self, operation: DiskOperation, nth: u64) {
         self.0.state.lock().faults.fail_nth(operation, nth, io::ErrorKind::Other);

@@ -1,6 +1,5 @@
 //! What replicas commit, heard at every node of a simulated cluster.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
@@ -11,18 +10,13 @@ pub use skep_check::evidence::{End, Evidence, FinalState, Recorded, Replica, Tol
 
 /// Hears all replicas of a cluster; clones are the same.
 #[derive(Clone, Default)]
-pub struct Recorder(pub(crate) Arc<Mutex<Recorded>>, Arc<Mutex<BTreeMap<(u32, PartitionId), u64>>>);
+pub struct Recorder(pub(crate) Arc<Mutex<Recorded>>);
 
 impl Recorder {
     /// The ear at a node in one of its lives.
     #[must_use]
     pub fn reader(&self, node: u32, life: u32) -> Arc<dyn Reader> {
         Arc::new(Ear { recorder: self.clone(), node, life })
-    }
-
-    /// The position from which on a node's readers got the log of a partition without a gap, in its last life.
-    pub(crate) fn whole_from(&self, node: u32, partition: PartitionId) -> u64 {
-        self.1.lock().get(&(node, partition)).copied().unwrap_or_default()
     }
 
     /// The last position that is known of a partition.
@@ -58,7 +52,7 @@ impl Reader for Ear {
         Box::pin(async move {
             // Each life tells all that it still has: it has to be what the lives before told.
             let mut place = Place::default();
-            recorder.1.lock().remove(&(replica.node, replica.partition));
+            recorder.0.lock().replica_started(replica);
             while let Some(news) = feed.next(place).await {
                 let mut recorded = recorder.0.lock();
                 match news {
@@ -69,12 +63,17 @@ impl Reader for Ear {
                                 replica,
                                 Told::Entry(id(entry.term, entry.index), entry.batch),
                             );
+                            recorded.reported_position(replica, entry.index, entry.position);
                         }
                     }
                     News::Gap(end) => {
                         place = end;
-                        recorder.1.lock().insert((replica.node, replica.partition), end.position);
                         recorded.tell(replica, Told::Replaced(id(0, end.next.saturating_sub(1))));
+                        recorded.reported_position(
+                            replica,
+                            end.next.saturating_sub(1),
+                            end.position,
+                        );
                     }
                 }
                 drop(recorded);

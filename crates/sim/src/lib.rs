@@ -8,9 +8,12 @@
 
 pub mod clock;
 pub mod cluster;
+pub mod coverage;
 pub mod disk;
 pub mod evidence;
+mod export;
 pub mod fault;
+mod hooks;
 mod life;
 pub mod minimise;
 pub mod mutation;
@@ -18,6 +21,7 @@ pub mod net;
 mod node;
 mod node_id;
 mod port;
+pub mod probe;
 mod restored;
 pub mod run;
 pub mod scenario;
@@ -27,6 +31,8 @@ mod store;
 pub mod sweep;
 pub mod trace;
 mod truth;
+pub mod tuning;
+mod view_folder;
 pub mod workload;
 mod world;
 

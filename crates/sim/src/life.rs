@@ -155,6 +155,10 @@ impl Feed for FeedWhileAlive {
     fn acknowledge(&self, place: Place) {
         self.feed.acknowledge(place);
     }
+
+    async fn ended(&mut self) {
+        self.feed.ended().await;
+    }
 }
 
 #[cfg(test)]

@@ -1,9 +1,10 @@
-//! Makes a failing run smaller: fewer faults, fewer actions, fewer nodes, shorter. Whatever still
+//! Makes a failing run smaller: fewer faults, fewer actions, fewer knobs, fewer nodes, shorter. Whatever still
 //! fails in the same way is kept.
 
 use crate::cluster::NodeId;
 use crate::fault::Fault;
 use crate::scenario::Scenario;
+use crate::tuning::Latency;
 
 /// Tries to make a scenario smaller, for which `fails` says whether it still does; at most `runs_max`
 /// are tried. Gives the smallest, and how many were tried.
@@ -29,6 +30,14 @@ pub fn minimise(
                 scenario.actions.retain(|_| *keep.next().unwrap_or(&false));
             },
         );
+        search.fewer(
+            |scenario| scenario.tuning.knobs.len(),
+            |scenario, keep| {
+                let mut keep = keep.iter();
+                scenario.tuning.knobs.retain(|_, _| *keep.next().unwrap_or(&false));
+            },
+        );
+        search.plainer();
         search.smaller();
         search.shorter();
         if search.best == before || search.is_over() {
@@ -81,6 +90,23 @@ impl<F: FnMut(&Scenario) -> bool> Search<F> {
                 }
             }
             size /= 2;
+        }
+    }
+
+    /// Turns off the features that the failure does not need.
+    fn plainer(&mut self) {
+        let steps: [fn(&mut Scenario); 6] = [
+            |it| it.shape.view = false,
+            |it| it.shape.export = false,
+            |it| it.burst = None,
+            |it| it.tuning.latency = Latency::default(),
+            |it| it.tuning.checkpoint_interval_ms = None,
+            |it| it.tuning.memory_bytes = None,
+        ];
+        for step in steps {
+            let mut candidate = self.best.clone();
+            step(&mut candidate);
+            self.offer(candidate);
         }
     }
 

@@ -3,8 +3,10 @@
 
 use std::cell::Cell;
 
+use crate::check::Violation;
 use crate::run::{Report, run};
 use crate::scenario::Scenario;
+use crate::truth;
 
 /// A mistake.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -99,11 +101,38 @@ pub const ALL: &[Mutation] = &[
         about: "a backup is complete before it is durable",
         seeds: 200,
     },
+    Mutation {
+        name: "uncommitted rounds count as committed",
+        about: "a membership entry makes a leader take its rounds in flight as committed",
+        seeds: 500,
+    },
+    Mutation {
+        name: "replica leaves before history is copied",
+        about: "scaling removes the only view that has the ended instances",
+        seeds: 500,
+    },
+    Mutation {
+        name: "view does not fetch missing history",
+        about: "a replica that got a snapshot lacks the instances that ended before it",
+        seeds: 500,
+    },
+    Mutation {
+        name: "restore reuses record identities",
+        about: "a sink discards new records as duplicates of those that the restore lost",
+        seeds: 500,
+    },
 ];
 
 /// Those that only backups show.
 const OF_BACKUPS: [&str; 2] =
     ["sends do not carry the checkpoint", "files of backups are not synced"];
+
+/// Mutations that test one invariant. A violation of another one does not count as finding them.
+const FOUND_BY: [(&str, &str); 3] = [
+    ("replica leaves before history is copied", truth::VIEWS),
+    ("view does not fetch missing history", truth::VIEWS),
+    ("restore reuses record identities", truth::EXPORTS),
+];
 
 /// The mistake that the simulated disk makes.
 pub(crate) const FORGOTTEN_FSYNC: &str = "fsync is forgotten";
@@ -152,6 +181,7 @@ pub struct Found {
 /// [`Mutation::seeds`].
 #[must_use]
 pub fn hunt(mutation: Mutation, first_seed: u64) -> Option<Found> {
+    let expected = FOUND_BY.iter().find(|(name, _)| *name == mutation.name);
     (0..mutation.seeds).find_map(|number| {
         let seed = first_seed + number;
         // What messages and deployments show is found soonest where nothing else goes wrong.
@@ -162,6 +192,9 @@ pub fn hunt(mutation: Mutation, first_seed: u64) -> Option<Found> {
             let _made = Made::new(mutation);
             run(&scenario)
         };
-        (!report.violations.is_empty()).then_some(Found { seed, tried: number + 1, report })
+        let counts =
+            |violation: &Violation| expected.is_none_or(|(_, it)| *it == violation.checker);
+        let is_found = report.violations.iter().any(counts);
+        is_found.then_some(Found { seed, tried: number + 1, report })
     })
 }

@@ -17,10 +17,12 @@ use tokio::task::LocalSet;
 use crate::clock::SimClock;
 use crate::disk::SimDisk;
 use crate::life::{Crash, Life};
+use crate::node_id::NodeId;
 use crate::port::{CALLS_MAX, Call, Open, Port};
 use crate::share::Mounted;
 use crate::store::SimStores;
 use crate::trace::Kind;
+use crate::view_folder::ViewFolder;
 use crate::world::{World, acting};
 
 /// What a node is started with.
@@ -30,7 +32,7 @@ pub(crate) enum NodeConfig {
 }
 
 /// Makes the configuration of a node for a life of it.
-pub(crate) type Configure = Box<dyn Fn(&Arc<Life>, &SimStores) -> NodeConfig>;
+pub(crate) type Configure = Box<dyn Fn(&Arc<Life>, &Node) -> NodeConfig>;
 
 /// A node, up or down.
 pub(crate) struct Node {
@@ -41,6 +43,7 @@ pub(crate) struct Node {
     /// What it sees besides, together with other nodes.
     share: Option<SimDisk>,
     pub(crate) stores: SimStores,
+    pub(crate) view: ViewFolder,
     pub(crate) clock: Arc<SimClock>,
     pub(crate) port: Arc<Port>,
     configure: Configure,
@@ -73,6 +76,7 @@ impl Node {
             disk: SimDisk::new(id, seeds.part("disk"), world.trace().clone()),
             share,
             stores: SimStores::default(),
+            view: ViewFolder::default(),
             clock: Arc::new(SimClock::new(world.start())),
             port: Arc::new(Port::new(id, world.network().clone(), world.trace().clone())),
             configure,
@@ -121,7 +125,7 @@ impl Node {
         self.paused.set(false);
         let life = Arc::new(Life::new(self.id, self.lives.get()));
         self.note(Kind::Start, 0);
-        let config = (self.configure)(&life, &self.stores);
+        let config = (self.configure)(&life, self);
         let env = self.environment(&life);
         let tasks = LocalSet::new();
         let body = serve(config, env, life.clone(), self.port.clone(), tell);
@@ -188,6 +192,8 @@ impl Node {
         self.note(Kind::End, how.map_or(0, |how| 1 + how as u64));
         self.port.set(None);
         self.world.network().end(life);
+        self.world.hooks().overlaps().node_ended(NodeId(self.id), how);
+        self.view.unmount(how);
         acting(Some(self.id), || drop(tasks));
         self.disk.end(how);
     }

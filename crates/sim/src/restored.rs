@@ -7,26 +7,33 @@
 use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
+use std::path::Path;
 use std::rc::Rc;
+use std::time::Duration;
 
 use skep_broker::backup::{FolderStore, Manifest, RestoreSettings, Restored, restore as fill};
-use skep_check::backup::{Backup, RestoredPart};
+use skep_check::backup::{Backup, BackupSaid, RestoredPart};
 use skep_check::evidence::{End, Evidence};
+use skep_env::read_file;
+use skep_feed::Place;
 use skep_protocol::{JobBatchIntent, Payload};
 use skep_random::Chance;
 use skep_storage::state::StateView;
+use skep_view::{VIEW_FOLDER, database_name};
+use tokio::time::Instant;
 
 use crate::clock::EPOCH_MS;
-use crate::cluster::{CLUSTER_ID, ClusterConfig, MakeReader, NodeId, SimCluster};
+use crate::cluster::{CLUSTER_ID, ClusterConfig, NodeId, SimCluster};
 use crate::evidence::Recorder;
 use crate::fault::{Backups, Outages};
 use crate::history::{Call, Reply};
 use crate::life::Crash;
 use crate::node::Node;
-use crate::run::{Run, START_MAX, Tasks, config_of, is_led};
+use crate::run::{Observed, Run, START_MAX, Tasks, attach_readers, config_of, is_led};
 use crate::seeds::Seeds;
 use crate::share::BACKUPS;
 use crate::workload::{Client, Manner};
+use crate::world::World;
 
 /// Lives that the nodes of the first cluster do not reach.
 const LIVES: u32 = 1_000;
@@ -37,7 +44,7 @@ const LOOKING_GLASS: NodeId = NodeId(901);
 
 /// See the module. What came out of the backups goes into the evidence of the run; what is known of
 /// the cluster that was restored is evidence of its own.
-pub(crate) async fn restore(run: &Run<'_>, evidence: &mut Evidence) -> Option<Evidence> {
+pub(crate) async fn restore(run: &Run<'_>, evidence: &mut Evidence) -> Option<Observed> {
     if !run.cluster.config().backups {
         return None;
     }
@@ -130,7 +137,7 @@ async fn live_again(
     before: &Evidence,
     backup: &Backup,
     manifest: &Manifest,
-) -> Evidence {
+) -> Observed {
     let recorder = Recorder::default();
     let parts = backup.restored.iter().flatten().flatten();
     let cuts = parts.map(|part| (part.partition, (part.position, part.entry_index))).collect();
@@ -144,13 +151,13 @@ async fn live_again(
     };
     let world = first.cluster.world();
     let cluster = SimCluster::with_share(world, config, first.cluster.share());
-    let ears = recorder.clone();
-    let readers: MakeReader = Box::new(move |node: NodeId, life| ears.reader(node.0, life));
-    cluster.set_readers(readers);
+    let sink = first.sink.as_of(time_of_loss(world, seeds, backup));
+    attach_readers(&cluster, &recorder, first.scenario.shape.export.then(|| sink.clone()));
     let run = Run {
         client: Client::after(&cluster, &recorder, REFERENCES),
         outages: Outages::default(),
         backups: Backups::new(seeds.value()),
+        sink,
         seeds,
         manner: Rc::new(Cell::new(Manner::Careful)),
         cluster,
@@ -162,6 +169,10 @@ async fn live_again(
     match begin(&run, backup.id).await {
         Ok(()) => {
             run.employ(&mut tasks);
+            if let Some(burst) = run.scenario.burst {
+                // New records, at positions that the first cluster has used.
+                burst.send(run.client.clone(), seeds.part("burst"), None).await;
+            }
             end = run.finish(&mut tasks).await;
         }
         Err(reason) => end.left.push(reason),
@@ -169,9 +180,10 @@ async fn live_again(
     end.now_ms = EPOCH_MS + i64::try_from(world.elapsed().as_millis()).unwrap_or(0);
     drop(tasks);
     let states = if end.left.is_empty() { run.states().await } else { Vec::new() };
+    let readers = run.check_readers(&end, &states).await;
     let mut calls = calls_up_to(before, &cuts);
     calls.extend(run.client.take_calls());
-    Evidence {
+    let evidence = Evidence {
         partitions: before.partitions,
         partitions_at_end: run.cluster.partitions(),
         calls,
@@ -179,7 +191,30 @@ async fn live_again(
         states,
         backups: Vec::new(),
         end,
+    };
+    Observed { evidence, readers }
+}
+
+/// When the first cluster exported for the last time: at its end, or as soon as the backup was
+/// complete, so that the restored cluster has to export the backlog.
+fn time_of_loss(world: &World, seeds: Seeds, backup: &Backup) -> Instant {
+    let is_early = Chance::new(seeds.part("loss").value()).percent(50);
+    let completed = backup.said.iter().find(|said| is_early && said.state == BackupSaid::Completed);
+    completed.map_or_else(Instant::now, |said| world.start() + Duration::from_millis(said.at_ms))
+}
+
+/// Moves the restored databases from the simulated disk to the node's view.
+fn adopt_views(node: &Node, restored: &Restored) -> Result<(), String> {
+    let disk = node.disk.copy();
+    for part in &restored.manifest.partitions {
+        let name = database_name(part.partition_id);
+        let path = Path::new("/data").join(VIEW_FOLDER).join(&name);
+        if let Some(database) = read_file(&disk, &path).map_err(|error| error.to_string())? {
+            let cut = Place { next: part.entry_index + 1, position: part.checkpoint_position };
+            node.view.adopt(&name, database, cut)?;
+        }
     }
+    Ok(())
 }
 
 /// Brokers, gateways and copies of the new cluster: mostly those of the first one.
@@ -198,8 +233,11 @@ fn shape(seeds: Seeds, manifest: &Manifest, first: ClusterConfig) -> ClusterConf
 /// Fills the disks of all brokers, and starts everything.
 async fn begin(run: &Run<'_>, id: u64) -> Result<(), String> {
     for node in run.cluster.brokers() {
-        let restored = restore_on(&run.cluster.node(node), settings(&run.cluster, id, node)).await;
-        restored.map_err(|reason| format!("{node:?} cannot be restored: {reason}"))?;
+        let machine = run.cluster.node(node);
+        let restored = restore_on(&machine, settings(&run.cluster, id, node)).await;
+        restored
+            .and_then(|restored| adopt_views(&machine, &restored))
+            .map_err(|reason| format!("{node:?} cannot be restored: {reason}"))?;
     }
     let started = run.cluster.start_all().await;
     started.map_err(|reason| format!("the restored cluster does not start: {reason}"))?;

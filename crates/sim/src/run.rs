@@ -3,6 +3,7 @@
 use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::rc::Rc;
+use std::sync::Arc;
 use std::time::Duration;
 
 use skep_check::backup::BackupCounts;
@@ -13,8 +14,13 @@ use tokio::time::Instant;
 use crate::check::{self, Violation};
 use crate::clock::EPOCH_MS;
 use crate::cluster::{ClusterConfig, NodeId, SHARE_NODE, SimCluster};
+use crate::coverage::Coverage;
 use crate::evidence::{End, Evidence, FinalState, Recorder};
-use crate::fault::{Backups, Fault, Operator, Outages, Planned, inflict, is_changing, leader};
+use crate::export::Sink;
+use crate::fault::{
+    Backups, Fault, Injector, Operator, Outages, Planned, inflict, leader,
+    settled_replication_factor,
+};
 use crate::history::ReplyCounts;
 use crate::net::Link;
 use crate::restored;
@@ -22,7 +28,7 @@ use crate::scenario::Scenario;
 use crate::seeds::Seeds;
 use crate::trace::Event;
 use crate::truth;
-use crate::workload::{Client, JOB_TYPES, Janitor, Manner, perform, work};
+use crate::workload::{Burst, Client, JOB_TYPES, Janitor, Manner, perform, work};
 use crate::world::{Options, World, simulate};
 
 /// How long a cluster may take until every partition is led for the first time.
@@ -55,6 +61,8 @@ pub struct Report {
     pub backups: BackupCounts,
     /// From the start of the cluster that was restored from one until all was done there.
     pub restored_after_ms: Option<u64>,
+    /// The pairs of operations and faults that it reached, and the knobs that it read.
+    pub coverage: Coverage,
 }
 
 /// Runs a scenario and holds it against all promises.
@@ -77,18 +85,20 @@ pub fn run(scenario: &Scenario) -> Report {
         faults,
         backups: BackupCounts::default(),
         restored_after_ms: None,
+        coverage: Coverage::default(),
     };
     match done.value {
-        Ok(Outcome { mut evidence, restored, searches }) => {
-            evidence.end.panics = done.panics;
-            report.violations = check::all(&evidence);
-            report.violations.extend(searches);
-            for mut violation in restored.iter().flat_map(check::all) {
+        Ok(Outcome { mut first, restored, coverage }) => {
+            first.evidence.end.panics = done.panics;
+            report.violations = first.violations();
+            report.coverage = coverage;
+            let evidence = first.evidence;
+            for mut violation in restored.iter().flat_map(Observed::violations) {
                 violation.what = format!("after a restore: {}", violation.what);
                 report.violations.push(violation);
             }
             report.healed_after_ms = evidence.end.healed_after_ms;
-            report.restored_after_ms = restored.and_then(|it| it.end.healed_after_ms);
+            report.restored_after_ms = restored.and_then(|it| it.evidence.end.healed_after_ms);
             report.backups = BackupCounts::of(&evidence.backups);
             report.calls = ReplyCounts::of(&evidence.calls);
             report.records = evidence.recorded.all().count() as u64;
@@ -129,6 +139,13 @@ impl Tasks {
     pub(crate) fn spawn(&mut self, task: impl Future<Output = ()> + 'static) {
         self.0.push(tokio::task::spawn_local(task));
     }
+
+    /// Waits for all of them.
+    pub(crate) async fn join(mut self) {
+        for task in &mut self.0 {
+            let _ = task.await;
+        }
+    }
 }
 
 impl Drop for Tasks {
@@ -139,7 +156,8 @@ impl Drop for Tasks {
 
 /// The cluster that a scenario begins with.
 pub(crate) fn config_of(scenario: &Scenario) -> ClusterConfig {
-    let shape = scenario.shape;
+    let (shape, tuning, default) = (scenario.shape, &scenario.tuning, ClusterConfig::default());
+    let interval = tuning.checkpoint_interval_ms.map(Duration::from_millis);
     let takes = |planned: &Planned| planned.fault == Fault::Backup;
     ClusterConfig {
         brokers: shape.brokers,
@@ -150,32 +168,48 @@ pub(crate) fn config_of(scenario: &Scenario) -> ClusterConfig {
         checkpoint_log_bytes: shape.checkpoint_log_bytes,
         backups: scenario.faults.iter().any(takes),
         view: shape.view,
-        ..ClusterConfig::default()
+        checkpoint_interval: interval.unwrap_or(default.checkpoint_interval),
+        memory_bytes: tuning.memory_bytes.unwrap_or(default.memory_bytes),
+        ..default
     }
 }
 
-/// What is known of a run.
+/// The observations of one cluster.
+pub(crate) struct Observed {
+    pub(crate) evidence: Evidence,
+    /// Violations in its views and exports.
+    pub(crate) readers: Vec<Violation>,
+}
+
+impl Observed {
+    fn violations(&self) -> Vec<Violation> {
+        [check::all(&self.evidence), self.readers.clone()].concat()
+    }
+}
+
+/// The observations of a run.
 struct Outcome {
-    evidence: Evidence,
-    /// Of the cluster that was restored from a backup of it.
-    restored: Option<Evidence>,
-    /// What views answered and should not have.
-    searches: Vec<Violation>,
+    first: Observed,
+    /// The cluster that was restored from a backup of the first.
+    restored: Option<Observed>,
+    coverage: Coverage,
 }
 
 /// Runs it.
 async fn drive(world: &World, scenario: &Scenario) -> Outcome {
     let shape = scenario.shape;
+    world.hooks().set_knobs(scenario.tuning.knobs.clone());
     let cluster = SimCluster::new(world, config_of(scenario));
     let recorder = Recorder::default();
-    let ears = recorder.clone();
-    cluster.set_readers(Box::new(move |node: NodeId, life| ears.reader(node.0, life)));
+    let sink = Sink::default();
+    attach_readers(&cluster, &recorder, shape.export.then(|| sink.clone()));
     let client = Client::new(&cluster, &recorder);
     let seeds = world.seeds().part("run");
     let mut run = Run {
         client,
         outages: Outages::default(),
         backups: Backups::new(seeds.part("backups").value()),
+        sink,
         seeds,
         manner: Rc::new(Cell::new(Manner::Careless)),
         cluster,
@@ -199,7 +233,7 @@ async fn drive(world: &World, scenario: &Scenario) -> Outcome {
     end.now_ms = EPOCH_MS + i64::try_from(world.elapsed().as_millis()).unwrap_or(0);
     drop(tasks);
     let states = if started { run.states().await } else { Vec::new() };
-    let searches = run.searches(&end).await;
+    let readers = run.check_readers(&end, &states).await;
     let mut evidence = Evidence {
         partitions: shape.partitions,
         partitions_at_end: run.cluster.partitions(),
@@ -209,8 +243,37 @@ async fn drive(world: &World, scenario: &Scenario) -> Outcome {
         backups: Vec::new(),
         end,
     };
+    let pairs: Vec<_> = world.hooks().overlaps().reached().collect();
     let restored = restored::restore(&run, &mut evidence).await;
-    Outcome { evidence, restored, searches }
+    let coverage = Coverage::of_run(pairs.into_iter(), world.hooks().knobs_read());
+    Outcome { first: Observed { evidence, readers }, restored, coverage }
+}
+
+/// Gives the brokers of a cluster their log readers.
+pub(crate) fn attach_readers(cluster: &SimCluster, recorder: &Recorder, sink: Option<Sink>) {
+    let recorder = recorder.clone();
+    cluster.set_readers(Box::new(move |node: NodeId, life| {
+        let mut readers = vec![recorder.reader(node.0, life)];
+        readers.extend(sink.clone().map(|sink| Arc::new(sink) as _));
+        readers
+    }));
+}
+
+/// Injects a fault at its time or its probe, in the middle of a burst.
+async fn schedule(injector: Injector, planned: Planned, burst: Option<(Burst, Client, Seeds)>) {
+    let at = Instant::now() + Duration::from_millis(planned.at_ms);
+    let lead = burst.as_ref().map_or(Duration::ZERO, |(burst, ..)| burst.lead());
+    tokio::time::sleep(Duration::from_millis(planned.at_ms).saturating_sub(lead)).await;
+    if let Some(probe) = planned.after {
+        injector.cluster.world().hooks().next(probe, drop).await;
+    }
+    let mut load = Tasks::default();
+    if let Some((burst, client, seeds)) = burst {
+        load.spawn(burst.send(client, seeds, None));
+        tokio::time::sleep_until(at).await;
+    }
+    inflict(&injector, planned).await;
+    load.join().await;
 }
 
 pub(crate) fn is_led(cluster: &SimCluster, partitions: u32) -> bool {
@@ -224,6 +287,7 @@ pub(crate) struct Run<'a> {
     pub(crate) client: Client,
     pub(crate) outages: Outages,
     pub(crate) backups: Backups,
+    pub(crate) sink: Sink,
     pub(crate) seeds: Seeds,
     pub(crate) manner: Rc<Cell<Manner>>,
     pub(crate) scenario: &'a Scenario,
@@ -232,6 +296,14 @@ pub(crate) struct Run<'a> {
 impl Run<'_> {
     /// Clients act, workers work, and everything goes wrong that is planned.
     async fn unsafe_phase(&mut self, tasks: &mut Tasks) {
+        let injector = Injector {
+            cluster: self.cluster.clone(),
+            outages: self.outages.clone(),
+            backups: self.backups.clone(),
+            sink: self.sink.clone(),
+            latency: self.scenario.tuning.latency,
+        };
+        injector.begin();
         self.employ(tasks);
         let end = Instant::now() + Duration::from_millis(self.scenario.duration_ms);
         let mut acting = Tasks::default();
@@ -245,19 +317,19 @@ impl Run<'_> {
             });
         }
         let mut failing = Tasks::default();
-        for planned in &self.scenario.faults {
-            let (cluster, outages, backups, planned) =
-                (self.cluster.clone(), self.outages.clone(), self.backups.clone(), planned.clone());
-            failing.spawn(async move {
-                tokio::time::sleep(Duration::from_millis(planned.at_ms)).await;
-                inflict(cluster, outages, backups, planned).await;
-            });
+        for (number, planned) in self.scenario.faults.iter().enumerate() {
+            let seeds = self.seeds.part("burst").number(number as u64);
+            let burst = self.scenario.burst.map(|burst| (burst, self.client.clone(), seeds));
+            failing.spawn(schedule(injector.clone(), planned.clone(), burst));
+        }
+        if let Some(burst) = self.scenario.burst {
+            let seeds = self.seeds.part("burst");
+            failing.spawn(burst.follow_reconfigurations(self.client.clone(), seeds.part("group")));
+            failing.spawn(burst.follow_snapshots(self.client.clone(), seeds.part("snapshot")));
         }
         tokio::time::sleep_until(end).await;
         // Actions end by themselves: their clients give up in time.
-        for task in std::mem::take(&mut acting.0) {
-            let _ = task.await;
-        }
+        acting.join().await;
     }
 
     /// Nothing goes wrong any more, and everything that somebody waits for is done.
@@ -266,6 +338,8 @@ impl Run<'_> {
         self.cluster.network().set_default(Link::default());
         self.cluster.network().heal_all();
         self.outages.end_all();
+        self.sink.heal();
+        self.cluster.world().hooks().overlaps().heal();
         self.cluster.disk(SHARE_NODE).heal();
         for node in self.cluster.nodes() {
             self.cluster.disk(node).heal();
@@ -316,11 +390,12 @@ impl Run<'_> {
     async fn left(&self) -> Vec<String> {
         let partitions = self.cluster.partitions();
         let mut left = self.outages.refusals();
-        let grows = |planned: &Planned| {
-            matches!(planned.fault, Fault::AddPartitions { .. } | Fault::AddCopies { .. })
-        };
-        if self.scenario.faults.iter().any(grows) && is_changing(&self.cluster).await {
-            left.push("a change of the cluster is not done".to_owned());
+        let mut replication_factor = self.cluster.config().replication_factor;
+        if self.scenario.faults.iter().any(|planned| planned.fault.scales()) {
+            match settled_replication_factor(&self.cluster).await {
+                Ok(factor) => replication_factor = factor,
+                Err(reason) => left.push(reason),
+            }
         }
         for partition in 1..=partitions {
             if leader(&self.cluster, partition).is_none() {
@@ -337,7 +412,7 @@ impl Run<'_> {
             }
         }
         if left.is_empty() {
-            left = self.replicas_behind().await;
+            left = self.replicas_behind(replication_factor).await;
         }
         if left.is_empty() && self.cluster.config().backups {
             left = self.backups.left(&self.cluster).await;
@@ -346,7 +421,7 @@ impl Run<'_> {
     }
 
     /// Replicas that do not have all that is committed.
-    async fn replicas_behind(&self) -> Vec<String> {
+    async fn replicas_behind(&self, replication_factor: u32) -> Vec<String> {
         let mut behind = Vec::new();
         let states = self.states().await;
         for partition in 1..=self.cluster.partitions() {
@@ -356,7 +431,7 @@ impl Run<'_> {
             if self.recorder.position(partition) < newest {
                 behind.push(format!("nobody has told position {newest} of partition {partition}"));
             }
-            if replicas.len() < self.cluster.config().replication_factor as usize {
+            if replicas.len() < replication_factor as usize {
                 behind.push(format!("partition {partition} has {} replicas", replicas.len()));
             }
             for replica in replicas {
@@ -371,12 +446,19 @@ impl Run<'_> {
         behind
     }
 
-    /// What views answer that is not so, in a cluster that has done everything.
-    async fn searches(&self, end: &End) -> Vec<Violation> {
-        if !self.scenario.shape.view || end.healed_after_ms.is_none() {
-            return Vec::new();
+    /// Checks views and exports, in a cluster that has healed.
+    pub(crate) async fn check_readers(&self, end: &End, replicas: &[FinalState]) -> Vec<Violation> {
+        let (shape, is_healed) = (self.scenario.shape, end.healed_after_ms.is_some());
+        let (cluster, recorder) = (&self.cluster, &self.recorder);
+        let mut violations = Vec::new();
+        if shape.view && is_healed {
+            let seeds = self.seeds.part("searches");
+            violations = truth::check_views(cluster, seeds, recorder, replicas).await;
         }
-        truth::search(&self.cluster, self.seeds.part("searches"), &self.recorder).await
+        if shape.export && is_healed {
+            violations.extend(truth::exports::check(cluster, &self.sink, recorder).await);
+        }
+        violations
     }
 
     /// The states of all replicas.

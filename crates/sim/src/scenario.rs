@@ -6,7 +6,8 @@ use skep_random::Chance;
 
 use crate::fault::{self, Planned};
 use crate::seeds::Seeds;
-use crate::workload::{self, Timed};
+use crate::tuning::Tuning;
+use crate::workload::{self, Action, Burst, File, Timed};
 
 /// The shape of the cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -26,6 +27,9 @@ pub struct Shape {
     /// Brokers keep a view, which is searched at the end.
     #[serde(default)]
     pub view: bool,
+    /// Leaders export their logs to a sink, which is checked at the end.
+    #[serde(default)]
+    pub export: bool,
 }
 
 impl Default for Shape {
@@ -38,6 +42,7 @@ impl Default for Shape {
             checkpoint_log_bytes: 64 * 1024,
             segment_bytes: 256 * 1024,
             view: false,
+            export: false,
         }
     }
 }
@@ -64,12 +69,18 @@ pub struct Scenario {
     pub seed: u64,
     /// The cluster.
     pub shape: Shape,
+    /// Limits, timeouts and latencies.
+    #[serde(default)]
+    pub tuning: Tuning,
     /// The processes.
     pub models: Models,
     /// Length of the phase with faults, in simulated milliseconds.
     pub duration_ms: u64,
     /// What clients do.
     pub actions: Vec<Timed>,
+    /// The load that accompanies each fault and operation.
+    #[serde(default)]
+    pub burst: Option<Burst>,
     /// What goes wrong.
     pub faults: Vec<Planned>,
 }
@@ -77,7 +88,7 @@ pub struct Scenario {
 /// Every so many seeds one is noise only.
 const NOISY_EVERY: u64 = 16;
 /// Longest phase with faults, in milliseconds.
-const DURATION_MS_MAX: usize = 12_000;
+const DURATION_MS_MAX: usize = 7_000;
 
 impl Scenario {
     /// The run of a seed.
@@ -110,10 +121,12 @@ impl Scenario {
             about: String::new(),
             seed,
             shape: Shape { gateways: 1, ..Shape::default() },
+            tuning: Tuning::random(seeds.part("tuning")),
             models: Models::Fixed,
             duration_ms,
             actions: workload::messages(seeds.part("actions").value(), duration_ms),
-            faults: vec![Planned { at_ms: 20, for_ms: duration_ms - 20, fault }],
+            burst: None,
+            faults: vec![Planned::at(20, duration_ms - 20, fault)],
         }
     }
 
@@ -128,14 +141,24 @@ impl Scenario {
             Models::Fixed
         };
         let duration_ms = 2_000 + chance.below(DURATION_MS_MAX - 2_000) as u64;
+        let tuning = Tuning::random(seeds.part("tuning"));
+        let commit_ms = tuning.latency.sync_ms + 2 * tuning.latency.link_ms;
+        let burst = chance.percent(BURST_PERCENT).then(|| Burst::random(&mut chance, commit_ms));
+        let mut actions = workload::generate(seeds.part("actions").value(), models, duration_ms);
+        if burst.is_some() {
+            let action = Action::Deploy { files: vec![File::Instant] };
+            actions.insert(0, Timed { at_ms: 0, action });
+        }
         Self {
             name: format!("seed-{seed}"),
             about: String::new(),
             seed,
             shape,
+            tuning,
             models,
             duration_ms,
-            actions: workload::generate(seeds.part("actions").value(), models, duration_ms),
+            actions,
+            burst,
             faults: fault::generate(seeds.part("faults").value(), &shape, duration_ms),
         }
     }
@@ -145,7 +168,7 @@ impl Scenario {
     pub fn with_backups(mut self) -> Self {
         if self.faults.iter().all(|planned| planned.fault != fault::Fault::Backup) {
             let seed = Seeds::new(self.seed).part("scenario").part("faults").value();
-            fault::add_backups(seed, &self.shape, self.duration_ms, &mut self.faults);
+            fault::add_backups(seed, self.duration_ms, &mut self.faults);
         }
         self
     }
@@ -156,6 +179,9 @@ impl Scenario {
     /// What is wrong with it.
     pub fn read(text: &str) -> Result<Self, String> {
         let scenario: Self = serde_json::from_str(text).map_err(|error| error.to_string())?;
+        if let Some(name) = scenario.tuning.unknown_knob() {
+            return Err(format!("there is no knob {name}; see crates/sim/src/tuning.rs"));
+        }
         match fault::exceeded(&scenario.faults, scenario.shape.replication_factor) {
             Some(reason) => Err(reason),
             None => Ok(scenario),
@@ -169,35 +195,37 @@ impl Scenario {
     }
 }
 
-/// Of a hundred runs with three copies of everything so many have two.
-const TWO_COPIES_PERCENT: usize = 5;
-
-/// Of a hundred runs so many have views.
+/// Runs with views, in percent.
 const VIEW_PERCENT: usize = 50;
 
-/// Mostly Production-S; sometimes smaller, larger, or with checkpoints all the time.
+/// Runs with an export, in percent.
+const EXPORT_PERCENT: usize = 50;
+
+/// Runs with bursts, in percent.
+const BURST_PERCENT: usize = 85;
+
+/// Mostly three replicas. Few partitions are cheaper, and concentrate the load.
 fn shape(seed: u64) -> Shape {
     let mut chance = Chance::new(Seeds::new(seed).part("shape").value());
-    let (brokers, partitions, replication_factor) = match chance.below(10) {
+    let (brokers, partitions, replication_factor) = match chance.below(20) {
         0 => (1, 3, 1),
-        1 => (3, 1, 3),
-        2 => (5, 3, 3),
+        1..4 => (chance.pick(&[1, 2, 3]), 2, 1),
+        4 | 5 => (chance.pick(&[2, 3]), chance.pick(&[1, 2, 3]), 2),
+        6 => (5, 3, 3),
+        7 | 8 => (4, chance.pick(&[1, 2]), 3),
+        9..14 => (3, 1, 3),
+        14..17 => (3, 2, 3),
         _ => (3, 3, 3),
-    };
-    // A chance of its own: other seeds keep their shapes.
-    let mut two = Chance::new(Seeds::new(seed).part("two copies").value());
-    let (brokers, replication_factor) = match replication_factor {
-        3 if two.percent(TWO_COPIES_PERCENT) => (two.pick(&[2, 3]), 2),
-        _ => (brokers, replication_factor),
     };
     Shape {
         brokers,
-        gateways: u32::try_from(chance.below(3)).unwrap_or(0),
+        gateways: chance.pick(&[0, 0, 1, 1, 2]),
         partitions,
         replication_factor,
-        checkpoint_log_bytes: chance.pick(&[4 * 1024, 64 * 1024, 64 * 1024, 1024 * 1024]),
+        checkpoint_log_bytes: chance.pick(&[512, 4 * 1024, 4 * 1024, 64 * 1024, 1024 * 1024]),
         segment_bytes: chance.pick(&[128 * 1024, 256 * 1024, 1024 * 1024]),
-        view: Chance::new(Seeds::new(seed).part("view").value()).percent(VIEW_PERCENT),
+        view: chance.percent(VIEW_PERCENT),
+        export: chance.percent(EXPORT_PERCENT),
     }
 }
 
@@ -217,9 +245,8 @@ mod tests {
     fn a_scenario_that_damages_too_much_is_refused() {
         let mut scenario = Scenario::random(1);
         scenario.shape.replication_factor = 3;
-        scenario.faults = [0, 1]
-            .map(|node| Planned { at_ms: 1, for_ms: 1, fault: fault::Fault::Wipe { node } })
-            .to_vec();
+        scenario.faults =
+            [0, 1].map(|node| Planned::at(1, 1, fault::Fault::Wipe { node })).to_vec();
         assert!(Scenario::read(&scenario.write()).is_err());
     }
 }

@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use parking_lot::Mutex;
 use skep_check::backup::BackupCounts;
 
+use crate::coverage::{Coverage, SEEDS_FOR_FULL_COVERAGE};
 use crate::history::ReplyCounts;
 use crate::run::{Report, run};
 use crate::scenario::Scenario;
@@ -23,6 +24,8 @@ pub struct Plan {
     pub failures_max: usize,
     /// Every so many seeds one is run twice, and both runs must be the same.
     pub repeat_every: u64,
+    /// The scenarios can reach every pair, so a large sweep has to.
+    pub needs_coverage: bool,
 }
 
 /// What came of them.
@@ -46,6 +49,10 @@ pub struct Summary {
     pub restored: u64,
     /// Longest healing, in milliseconds.
     pub healed_after_ms_max: u64,
+    /// Seeds that reached each pair of operations and faults, and that read each knob.
+    pub coverage: Coverage,
+    /// See [`Plan::needs_coverage`].
+    pub needs_coverage: bool,
     /// Seeds whose second run differed.
     pub not_repeatable: Vec<u64>,
     /// Seeds that failed.
@@ -72,6 +79,7 @@ impl Summary {
             *self.faults.entry(name).or_default() += count;
         }
         self.backups.add(report.backups);
+        self.coverage.add(&report.coverage);
         self.restored += u64::from(report.restored_after_ms.is_some());
         self.healed_after_ms_max =
             self.healed_after_ms_max.max(report.healed_after_ms.unwrap_or(0));
@@ -80,10 +88,17 @@ impl Summary {
         }
     }
 
+    /// What a sweep of this size should have reached, and did not.
+    #[must_use]
+    pub fn unreached(&self) -> Vec<String> {
+        let is_due = self.needs_coverage && self.seeds >= SEEDS_FOR_FULL_COVERAGE;
+        if is_due { self.coverage.missing() } else { Vec::new() }
+    }
+
     /// Whether nothing failed.
     #[must_use]
     pub fn is_clean(&self) -> bool {
-        self.failures.is_empty() && self.not_repeatable.is_empty()
+        self.failures.is_empty() && self.not_repeatable.is_empty() && self.unreached().is_empty()
     }
 }
 
@@ -96,7 +111,7 @@ pub fn sweep(
 ) -> Summary {
     let next = AtomicU64::new(0);
     let enough = AtomicBool::new(false);
-    let summary = Mutex::new(Summary::default());
+    let summary = Mutex::new(Summary { needs_coverage: plan.needs_coverage, ..Summary::default() });
     let body = || {
         while !enough.load(Ordering::Relaxed) && go_on() {
             let number = next.fetch_add(1, Ordering::Relaxed);

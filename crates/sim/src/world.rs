@@ -7,10 +7,12 @@ use std::rc::Rc;
 use std::sync::{Arc, Once};
 use std::time::Duration;
 
+use skep_env::simulation;
 use skep_env::task::spawn_locally;
 use tokio::task::LocalSet;
 use tokio::time::Instant;
 
+use crate::hooks::Hooks;
 use crate::net::SimNetwork;
 use crate::seeds::Seeds;
 use crate::trace::{Event, Kind, Trace};
@@ -48,6 +50,7 @@ struct Inner {
     start: Instant,
     trace: Arc<Trace>,
     network: SimNetwork,
+    hooks: Rc<Hooks>,
 }
 
 impl World {
@@ -67,6 +70,11 @@ impl World {
     #[must_use]
     pub fn network(&self) -> &SimNetwork {
         &self.0.network
+    }
+
+    /// Knobs and probes.
+    pub(crate) fn hooks(&self) -> &Hooks {
+        &self.0.hooks
     }
 
     /// When it began.
@@ -108,6 +116,11 @@ thread_local! {
 pub fn whereabouts() -> Option<(Duration, Option<u32>)> {
     let began = BEGAN.get()?;
     Some((Instant::now().saturating_duration_since(began), ACTING.get()))
+}
+
+/// The node whose code runs.
+pub(crate) fn acting_node() -> Option<u32> {
+    ACTING.get()
 }
 
 /// Runs code of a node: what panics in it is a panic of the node.
@@ -155,6 +168,8 @@ pub fn simulate<T>(
     collect_panics();
     PANICS.set(Some(Vec::new()));
     spawn_locally(true);
+    let hooks = Rc::new(Hooks::default());
+    simulation::install(Some(hooks.clone()));
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_time()
         .start_paused(true)
@@ -170,7 +185,8 @@ pub fn simulate<T>(
             let seeds = Seeds::new(seed);
             let network = SimNetwork::new(seeds.part("network"), trace.clone());
             tokio::task::spawn_local(network.clone().run());
-            let world = World(Rc::new(Inner { seeds, start: Instant::now(), trace, network }));
+            let (start, hooks) = (Instant::now(), hooks.clone());
+            let world = World(Rc::new(Inner { seeds, start, trace, network, hooks }));
             kept = Some(world.clone());
             scenario(world).await
         }))
@@ -185,8 +201,10 @@ pub fn simulate<T>(
     }
     {
         let _inside = runtime.enter();
+        hooks.clear();
         drop(tasks);
     }
+    simulation::install(None);
     BEGAN.set(None);
     spawn_locally(false);
     let panics = PANICS.take().unwrap_or_default();

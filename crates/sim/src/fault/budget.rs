@@ -22,9 +22,10 @@ pub fn exceeded(faults: &[Planned], replication_factor: u32) -> Option<String> {
         more.max().unwrap_or(0).max(replication_factor)
     };
     let grows = faults.iter().any(|it| matches!(it.fault, Fault::AddPartitions { .. }));
+    let shrinks = faults.iter().any(|it| it.fault == Fault::RemoveCopies { replication_factor: 1 });
     for planned in faults {
         let Some(node) = planned.fault.damages() else { continue };
-        if copies(planned.at_ms) < 2 {
+        if copies(planned.at_ms) < 2 || shrinks {
             return Some(format!("the data of node {node} is damaged, of which there is no copy"));
         }
         if grows {
@@ -46,7 +47,7 @@ mod tests {
     use super::*;
 
     fn planned(faults: &[Fault]) -> Vec<Planned> {
-        let plan = |fault: &Fault| Planned { at_ms: 1, for_ms: 1, fault: fault.clone() };
+        let plan = |fault: &Fault| Planned::at(1, 1, fault.clone());
         faults.iter().map(plan).collect()
     }
 
@@ -72,5 +73,7 @@ mod tests {
         assert_eq!(exceeded(&single, 1), None, "there are copies by then");
         let grows = planned(&[Fault::Wipe { node: 1 }, Fault::AddPartitions { partitions: 4 }]);
         assert!(exceeded(&grows, 3).is_some());
+        let shrinks = [Fault::Wipe { node: 1 }, Fault::RemoveCopies { replication_factor: 1 }];
+        assert!(exceeded(&planned(&shrinks), 3).is_some());
     }
 }

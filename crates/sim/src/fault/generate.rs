@@ -1,134 +1,202 @@
-//! Random schedules of faults.
+//! Random schedules of faults, by swarm testing: each seed enables a random subset of the kinds.
+//!
+//! With every kind enabled in every run, faults mask each other and no kind is ever frequent.
 
 use skep_random::Chance;
 
+use super::operations::{add_backups, scaling};
 use super::{Fault, Planned};
-use crate::cluster::SHARE_NODE;
+use crate::probe::Probe;
 use crate::scenario::Shape;
 use crate::seeds::Seeds;
 
 /// Faults of a run, at most.
 const FAULTS_MAX: usize = 12;
 /// Longest fault, in milliseconds.
-const FAULT_MS_MAX: usize = 4_000;
+pub(super) const FAULT_MS_MAX: u64 = 4_000;
 /// Steps until a crash at a step, at most: about a second of a busy node.
 const STEPS_MAX: usize = 2_000;
-/// Runs in which partitions are added, in percent.
-const MORE_PARTITIONS_PERCENT: usize = 4;
-/// Runs in which backups are taken, in percent.
-const BACKUPS_PERCENT: usize = 8;
-/// Backups of such a run, at most.
-const BACKUPS_MAX: usize = 4;
-/// Partitions that are added are usually in use after so many milliseconds.
-const GROWING_MS: usize = 1_500;
+/// Upper bounds of the steps between a probe and its crash: at once, within the next write, within
+/// the next commit.
+const STEPS_AFTER_PROBE: [usize; 3] = [1, 8, 60];
 /// Largest jump of a clock, in milliseconds: the checker of timers allows for it.
 const JUMP_MS_MAX: usize = 3_000;
+/// Chance that a run enables a kind of fault, in percent; each run draws one of these.
+const ENABLED_PERCENTS: [usize; 4] = [20, 40, 60, 100];
+/// Runs without faults, in percent: what fails there fails without them.
+const CALM_PERCENT: usize = 5;
+/// Runs with replicas in which the data of one node may be damaged, in percent.
+const DAMAGE_PERCENT: usize = 40;
+/// Runs in which the cluster is scaled, in percent.
+const SCALING_PERCENT: usize = 40;
+/// Runs in which backups are taken, in percent.
+const BACKUPS_PERCENT: usize = 16;
+/// Faults that wait for a probe, in percent.
+const AIMED_PERCENT: usize = 35;
+/// Faults that begin together with an earlier one, in percent. Independent times rarely overlap.
+const CORRELATED_PERCENT: usize = 40;
+/// Longest delay between two such faults, in milliseconds.
+const CORRELATED_MS_MAX: u64 = 30;
 
-/// Faults for a run of this length. Some runs have none: what fails then fails without them.
+/// Makes a fault of one kind; nothing when the run cannot have it.
+type Kind = fn(&mut Maker) -> Option<Fault>;
+
+/// Every kind of fault with its weight.
+const KINDS: [(usize, Kind); 22] = [
+    (3, |it| Some(Fault::Kill { node: it.node() })),
+    (3, |it| Some(Fault::PowerLoss { node: it.broker() })),
+    (1, |_| Some(Fault::Blackout)),
+    (3, |it| {
+        let steps = it.up_to(STEPS_MAX);
+        Some(Fault::CrashAtStep { node: it.broker(), steps, power: it.chance.percent(60) })
+    }),
+    (8, |it| {
+        let (probe, most) = (it.target().1, it.chance.pick(&STEPS_AFTER_PROBE));
+        Some(Fault::CrashAtProbe { probe, steps: it.up_to(most), power: it.chance.percent(50) })
+    }),
+    (3, |it| Some(Fault::Pause { node: it.node() })),
+    (2, |it| Some(Fault::Isolate { node: it.broker(), lose: it.loses() })),
+    (2, |it| it.two().map(|(one, other)| Fault::Cut { one, other, lose: it.loses() })),
+    (3, |it| it.two().map(|(from, to)| Fault::CutOneWay { from, to, lose: it.loses() })),
+    (3, |it| Some(it.bad_network())),
+    (2, |it| it.two().map(|(from, to)| Fault::SlowLink { from, to, extra_ms: it.up_to(300) })),
+    (2, |it| it.two().map(|(one, other)| Fault::Reset { one, other })),
+    (2, |it| Some(Fault::SlowDisk { node: it.broker(), sync_ms: it.up_to(200) })),
+    (2, |it| Some(Fault::FullDisk { node: it.broker(), room: it.up_to(200_000) })),
+    (2, |it| {
+        Some(Fault::FailDisk { node: it.broker(), nth: it.up_to(20), sync: it.chance.percent(50) })
+    }),
+    (3, |it| it.victim.map(|node| Fault::FlipBit { node })),
+    (4, |it| it.victim.map(|node| Fault::Wipe { node })),
+    (2, |it| Some(Fault::ClockJump { node: it.broker(), by_ms: it.signed(JUMP_MS_MAX) })),
+    (1, |it| Some(Fault::ClockDrift { node: it.broker(), ppm: it.signed(100_000) })),
+    (2, |_| Some(Fault::RollingRestart)),
+    (3, |it| (it.shape.replication_factor > 1).then_some(Fault::Rebalance)),
+    (4, |it| it.shape.export.then_some(Fault::ExportOutage)),
+];
+
+/// Operations and faults for a run of this length.
 #[must_use]
 pub fn generate(seed: u64, shape: &Shape, duration_ms: u64) -> Vec<Planned> {
-    let mut faults = disasters(seed, shape, duration_ms);
-    if Chance::new(Seeds::new(seed).part("any backup").value()).percent(BACKUPS_PERCENT) {
-        add_backups(seed, shape, duration_ms, &mut faults);
-    }
-    faults
-}
-
-fn disasters(seed: u64, shape: &Shape, duration_ms: u64) -> Vec<Planned> {
-    let mut chance = Chance::new(seed);
-    if chance.percent(5) {
-        return Vec::new();
-    }
-    let mut maker = Maker {
-        victim: below(&mut chance, shape.brokers),
-        with_damage: shape.replication_factor >= 2 && chance.percent(25),
-        chance,
-        shape: *shape,
-        replaced: false,
-    };
-    let count = 1 + maker.chance.below(FAULTS_MAX);
-    let mut faults: Vec<Planned> = (0..count)
-        .map(|_| {
-            let fault = maker.fault();
-            let at_ms = maker.chance.below(usize::try_from(duration_ms).unwrap_or(1).max(1)) as u64;
-            // Short ones are likelier: they overlap with elections and retries.
-            let longest = maker.chance.below(FAULT_MS_MAX) + 1;
-            let for_ms = 20 + maker.chance.below(longest) as u64;
-            Planned { at_ms, for_ms: for_ms.min(duration_ms.saturating_sub(at_ms)), fault }
-        })
-        .collect();
-    if faults.iter().all(|planned| planned.fault.damages().is_none()) {
-        faults.extend(more_partitions(seed, shape, duration_ms));
-    }
-    faults.sort_by_key(|planned| planned.at_ms);
-    faults
-}
-
-/// More partitions in some runs. Its chance is its own, so that the other faults of a seed stay what
-/// they were.
-fn more_partitions(seed: u64, shape: &Shape, duration_ms: u64) -> Option<Planned> {
-    let mut chance = Chance::new(Seeds::new(seed).part("more partitions").value());
+    let mut chance = Chance::new(Seeds::new(seed).part("swarm").value());
+    let has_victim = shape.replication_factor >= 2 && chance.percent(DAMAGE_PERCENT);
+    let victim = has_victim.then(|| below(&mut chance, shape.brokers));
     let is_cluster = shape.brokers > 1 || shape.gateways > 0;
-    if !is_cluster || !chance.percent(MORE_PARTITIONS_PERCENT) {
-        return None;
+    let mut planned = Vec::new();
+    if is_cluster && chance.percent(SCALING_PERCENT) {
+        planned = scaling(&mut chance, shape, duration_ms, has_victim);
     }
-    let partitions = shape.partitions + 1 + below(&mut chance, 2);
-    let at_ms = chance.below(usize::try_from(duration_ms).unwrap_or(1).max(1)) as u64;
-    Some(Planned { at_ms, for_ms: 0, fault: Fault::AddPartitions { partitions } })
+    if chance.percent(BACKUPS_PERCENT) {
+        add_backups(seed, duration_ms, &mut planned);
+    }
+    if !chance.percent(CALM_PERCENT) {
+        let mut maker = Maker { chance, shape: *shape, duration_ms, victim, planned };
+        maker.add_faults();
+        planned = maker.planned;
+    }
+    planned.sort_by_key(|planned| planned.at_ms);
+    planned
 }
 
-/// Backups, and what may happen to the place that they are put in; sometimes more partitions. Their
-/// chance is their own, too.
-pub(crate) fn add_backups(seed: u64, shape: &Shape, duration_ms: u64, faults: &mut Vec<Planned>) {
-    let mut chance = Chance::new(Seeds::new(seed).part("backups").value());
-    let any_time =
-        |chance: &mut Chance| chance.below(usize::try_from(duration_ms).unwrap_or(1).max(1)) as u64;
-    for _ in 0..1 + chance.below(BACKUPS_MAX) {
-        let at_ms = any_time(&mut chance);
-        faults.push(Planned { at_ms, for_ms: 0, fault: Fault::Backup });
-    }
-    if chance.percent(25) {
-        let node = SHARE_NODE.0;
-        let fault = if chance.percent(50) {
-            Fault::FullDisk { node, room: chance.below(60_000) as u64 }
-        } else {
-            let nth = 1 + chance.below(20) as u64;
-            Fault::FailDisk { node, nth, sync: chance.percent(50) }
-        };
-        let at_ms = any_time(&mut chance);
-        let for_ms = 20 + chance.below(FAULT_MS_MAX) as u64;
-        faults.push(Planned { at_ms, for_ms: for_ms.min(duration_ms - at_ms), fault });
-    }
-    let bears = |planned: &Planned| {
-        planned.fault.damages().is_none() && !matches!(planned.fault, Fault::AddPartitions { .. })
+pub(super) fn below(chance: &mut Chance, end: u32) -> u32 {
+    u32::try_from(chance.below(end.max(1) as usize)).unwrap_or(0)
+}
+
+pub(super) fn time_below(chance: &mut Chance, end_ms: u64) -> u64 {
+    chance.below(usize::try_from(end_ms).unwrap_or(1).max(1)) as u64
+}
+
+/// The probes that an operation leads to.
+fn probes_of(fault: &Fault) -> &'static [Probe] {
+    use Probe::{
+        BackupCut, Handover, HistoryFetched, MembershipApplied, MembershipCommitted, Reconfiguring,
+        SnapshotInstalled, SnapshotReceived, SnapshotSending,
     };
-    let is_cluster = shape.brokers > 1 || shape.gateways > 0;
-    if chance.percent(30) && is_cluster && faults.iter().all(bears) {
-        let partitions = shape.partitions + 1 + below(&mut chance, 2);
-        let at_ms = any_time(&mut chance);
-        faults.push(Planned { at_ms, for_ms: 0, fault: Fault::AddPartitions { partitions } });
-        // While they come.
-        let at_ms = (at_ms + chance.below(GROWING_MS) as u64).min(duration_ms - 1);
-        faults.push(Planned { at_ms, for_ms: 0, fault: Fault::Backup });
+    match fault {
+        Fault::Backup => &[BackupCut, BackupCut],
+        Fault::Rebalance | Fault::RollingRestart => &[Handover],
+        Fault::Wipe { .. } => &[SnapshotSending, SnapshotInstalled, HistoryFetched],
+        _ if fault.scales() => &[
+            Reconfiguring,
+            MembershipApplied,
+            MembershipCommitted,
+            MembershipCommitted,
+            SnapshotReceived,
+            SnapshotInstalled,
+        ],
+        _ => &[],
     }
-    faults.sort_by_key(|planned| planned.at_ms);
 }
 
 struct Maker {
     chance: Chance,
     shape: Shape,
-    /// The only node whose data is damaged.
-    victim: u32,
-    with_damage: bool,
-    /// The cluster gets another broker once.
-    replaced: bool,
-}
-
-fn below(chance: &mut Chance, end: u32) -> u32 {
-    u32::try_from(chance.below(end.max(1) as usize)).unwrap_or(0)
+    duration_ms: u64,
+    /// The only node whose data may be damaged.
+    victim: Option<u32>,
+    planned: Vec<Planned>,
 }
 
 impl Maker {
+    fn add_faults(&mut self) {
+        let percent = self.chance.pick(&ENABLED_PERCENTS);
+        let enabled = KINDS.into_iter().filter(|_| self.chance.percent(percent));
+        let enabled = enabled.flat_map(|(weight, kind)| std::iter::repeat_n(kind, weight));
+        let enabled: Vec<Kind> = enabled.collect();
+        for _ in 0..1 + self.chance.below(FAULTS_MAX) {
+            if let Some(fault) = self.chance.pick_any(enabled.iter()).and_then(|kind| kind(self)) {
+                self.schedule(fault);
+            }
+        }
+    }
+
+    fn schedule(&mut self, fault: Fault) {
+        let (mut at_ms, mut after) = (time_below(&mut self.chance, self.duration_ms), None);
+        if self.chance.percent(CORRELATED_PERCENT)
+            && let Some(other) = self.chance.pick_any(self.planned.iter())
+        {
+            let delay_ms = time_below(&mut self.chance, CORRELATED_MS_MAX);
+            (at_ms, after) = ((other.at_ms + delay_ms).min(self.duration_ms), other.after);
+        } else if self.chance.percent(AIMED_PERCENT) {
+            let (from_ms, probe) = self.target();
+            (at_ms, after) = (from_ms, Some(probe));
+        } else if let Fault::CrashAtProbe { probe, .. } = fault
+            && let Some(cause) =
+                self.planned.iter().find(|it| probes_of(&it.fault).contains(&probe))
+        {
+            at_ms = cause.at_ms;
+        }
+        // Short ones are likelier: they overlap with elections and retries.
+        let longest = time_below(&mut self.chance, FAULT_MS_MAX) + 1;
+        let for_ms = (20 + time_below(&mut self.chance, longest)).min(self.duration_ms - at_ms);
+        self.planned.push(Planned { at_ms, after, for_ms, fault });
+    }
+
+    /// A probe that this run is likely to reach, and the time from which on to wait for it.
+    fn target(&mut self) -> (u64, Probe) {
+        use Probe::{CheckpointStored, CheckpointWritten, Elected, SnapshotInstalled};
+        let any_ms = time_below(&mut self.chance, self.duration_ms);
+        let mut targets = vec![(any_ms, CheckpointWritten), (any_ms, CheckpointStored)];
+        targets.extend([(any_ms / 2, Elected), (any_ms / 2, SnapshotInstalled)]);
+        for planned in &self.planned {
+            targets.extend(probes_of(&planned.fault).iter().map(|probe| (planned.at_ms, *probe)));
+        }
+        self.chance.pick(&targets)
+    }
+
+    fn up_to(&mut self, most: usize) -> u64 {
+        1 + self.chance.below(most) as u64
+    }
+
+    fn signed(&mut self, most: usize) -> i64 {
+        self.up_to(most).cast_signed() * self.chance.pick(&[1, -1])
+    }
+
+    /// Whether a cut drops frames instead of holding them.
+    fn loses(&mut self) -> bool {
+        self.chance.percent(40)
+    }
+
     fn broker(&mut self) -> u32 {
         below(&mut self.chance, self.shape.brokers)
     }
@@ -142,88 +210,21 @@ impl Maker {
         }
     }
 
+    /// Two different nodes; nothing when a few draws find no second one.
     fn two(&mut self) -> Option<(u32, u32)> {
-        let (one, other) = (self.node(), self.node());
-        (one != other).then_some((one, other))
-    }
-
-    fn fault(&mut self) -> Fault {
-        let lose = self.chance.percent(40);
-        match self.chance.below(24) {
-            0 | 1 => Fault::Kill { node: self.node() },
-            2 | 3 => Fault::PowerLoss { node: self.broker() },
-            4 if self.chance.percent(60) => Fault::Blackout,
-            4..7 => Fault::CrashAtStep {
-                node: self.broker(),
-                steps: 1 + self.chance.below(STEPS_MAX) as u64,
-                power: self.chance.percent(60),
-            },
-            7 | 8 => Fault::Pause { node: self.node() },
-            9 => Fault::Isolate { node: self.broker(), lose },
-            10..13 => match self.two() {
-                Some((from, to)) if self.chance.percent(60) => Fault::CutOneWay { from, to, lose },
-                Some((one, other)) => Fault::Cut { one, other, lose },
-                None => Fault::Kill { node: self.broker() },
-            },
-            13 | 14 => self.bad_network(),
-            15 => match self.two() {
-                Some((one, other)) if self.chance.percent(50) => Fault::Reset { one, other },
-                Some((from, to)) => {
-                    Fault::SlowLink { from, to, extra_ms: 1 + self.chance.below(300) as u64 }
-                }
-                None => Fault::Pause { node: self.broker() },
-            },
-            16 => {
-                Fault::SlowDisk { node: self.broker(), sync_ms: 1 + self.chance.below(200) as u64 }
-            }
-            17 => Fault::FullDisk { node: self.broker(), room: self.chance.below(200_000) as u64 },
-            18 => Fault::FailDisk {
-                node: self.broker(),
-                nth: 1 + self.chance.below(20) as u64,
-                sync: self.chance.percent(50),
-            },
-            19 if self.with_damage => Fault::FlipBit { node: self.victim },
-            20 if self.with_damage => Fault::Wipe { node: self.victim },
-            19..21 => self.clock(),
-            21 if self.replaced || self.shape.replication_factor < 3 || self.chance.percent(60) => {
-                Fault::Rebalance
-            }
-            21 => {
-                self.replaced = true;
-                let remove = self.chance.percent(60).then(|| self.broker());
-                Fault::Replace { add: self.shape.brokers, remove }
-            }
-            22 if self.chance.percent(40) => Fault::RollingRestart,
-            _ => self.clock(),
-        }
+        let one = self.node();
+        (0..4).map(|_| self.node()).find(|other| *other != one).map(|other| (one, other))
     }
 
     fn bad_network(&mut self) -> Fault {
-        let mut ppm = |most: usize| {
-            if self.chance.percent(50) {
-                u32::try_from(self.chance.below(most)).unwrap_or(0)
-            } else {
-                0
-            }
-        };
+        let mut ppm =
+            |most: u32| if self.chance.percent(50) { below(&mut self.chance, most) } else { 0 };
         Fault::BadNetwork {
             lose_ppm: ppm(200_000),
             repeat_ppm: ppm(600_000),
             reorder_ppm: ppm(200_000),
             spike_ppm: ppm(100_000),
-            spike_ms: 1 + self.chance.below(400) as u64,
-        }
-    }
-
-    fn clock(&mut self) -> Fault {
-        let node = self.broker();
-        let back = self.chance.percent(50);
-        if self.chance.percent(60) {
-            let by_ms = i64::try_from(self.chance.below(JUMP_MS_MAX)).unwrap_or(0);
-            Fault::ClockJump { node, by_ms: if back { -by_ms } else { by_ms } }
-        } else {
-            let ppm = i64::try_from(self.chance.below(100_000)).unwrap_or(0);
-            Fault::ClockDrift { node, ppm: if back { -ppm } else { ppm } }
+            spike_ms: self.up_to(400),
         }
     }
 }
@@ -236,18 +237,24 @@ mod tests {
 
     #[test]
     fn schedules_repeat_keep_to_the_budget_and_know_every_fault() {
-        let shape = Shape::default();
-        let mut kinds = BTreeSet::new();
-        for seed in 0..2_000 {
+        let shape = Shape { brokers: 4, export: true, ..Shape::default() };
+        let (mut kinds, mut crashes) = (BTreeSet::new(), BTreeSet::new());
+        for seed in 0..1_000 {
             let faults = generate(seed, &shape, 10_000);
             assert_eq!(faults, generate(seed, &shape, 10_000));
             assert_eq!(exceeded(&faults, shape.replication_factor), None, "seed {seed}");
             for planned in faults {
                 assert!(planned.at_ms + planned.for_ms <= 10_000, "faults end with the phase");
                 kinds.insert(planned.fault.name());
+                if let Fault::CrashAtProbe { probe, .. } = planned.fault {
+                    crashes.insert(probe);
+                }
             }
         }
-        assert_eq!(kinds.len(), 23, "{kinds:?}");
+        assert_eq!(kinds.len(), 28, "{kinds:?}");
+        use Probe::{BackupCut, CheckpointStored, MembershipCommitted, SnapshotInstalled};
+        let aimed = [CheckpointStored, MembershipCommitted, SnapshotInstalled, BackupCut];
+        assert!(crashes.is_superset(&aimed.into()), "{crashes:?}");
     }
 
     #[test]

@@ -1,45 +1,79 @@
 //! Makes a fault happen to a cluster, and ends it.
 
-use std::collections::BTreeSet;
 use std::time::Duration;
 
 use skep_broker::PartitionRole;
-use skep_broker::metadata::{ManageRequest, RefusalKind, Wanted, WantedBrokers};
 use skep_env::DiskOperation;
 use tokio::time::Instant;
 
+use super::scaling::{manage, request_of};
 use super::{Backups, Fault, Outages, Planned};
 use crate::cluster::{NodeId, SHARE_NODE, SimCluster};
+use crate::export::Sink;
 use crate::life::Crash;
 use crate::net::{Cut, Link};
+use crate::probe::Hit;
+use crate::tuning::Latency;
 
 /// How long a node that is stopped in an orderly way may take.
 const STOP_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// Makes a fault happen, waits until it is over, and ends it. What it leaves behind is healed by
-/// the end of all faults.
-pub(crate) async fn inflict(
-    cluster: SimCluster,
-    outages: Outages,
-    backups: Backups,
-    planned: Planned,
-) {
+/// Everything that faults act on.
+#[derive(Clone)]
+pub(crate) struct Injector {
+    pub(crate) cluster: SimCluster,
+    pub(crate) outages: Outages,
+    pub(crate) backups: Backups,
+    pub(crate) sink: Sink,
+    /// The baseline that links and disks return to after a fault.
+    pub(crate) latency: Latency,
+}
+
+impl Injector {
+    /// Gives links, disks and the sink their baseline latency.
+    pub(crate) fn begin(&self) {
+        if self.latency.link_ms > 0 {
+            self.cluster.network().set_default(self.latency.link());
+        }
+        self.cluster.brokers().into_iter().for_each(|node| self.reset_disk(node));
+        self.sink.set_latency(Duration::from_millis(self.latency.sink_ms));
+    }
+
+    fn reset_disk(&self, node: NodeId) {
+        let (shortest, longest) = self.latency.sync();
+        self.cluster.disk(node).slow(shortest, longest);
+    }
+}
+
+/// Injects a fault, waits until it is over, and ends it. The healing phase repairs what it leaves
+/// behind.
+pub(crate) async fn inflict(injector: &Injector, planned: Planned) {
+    let Injector { cluster, outages, backups, .. } = injector;
     let lasting = Duration::from_millis(planned.for_ms);
     let end = Instant::now() + lasting;
+    let hooks = cluster.world().hooks();
+    hooks.overlaps().fault(&planned.fault, lasting);
     let network = cluster.network();
     match planned.fault {
-        Fault::Kill { node } => crash(&cluster, &outages, NodeId(node), Crash::Kill, end),
-        Fault::PowerLoss { node } => crash(&cluster, &outages, NodeId(node), Crash::PowerLoss, end),
+        Fault::Kill { node } => crash(cluster, outages, NodeId(node), Crash::Kill, end),
+        Fault::PowerLoss { node } => crash(cluster, outages, NodeId(node), Crash::PowerLoss, end),
         Fault::Blackout => {
             for node in cluster.nodes() {
-                crash(&cluster, &outages, node, Crash::PowerLoss, end);
+                crash(cluster, outages, node, Crash::PowerLoss, end);
             }
             cluster.disk(SHARE_NODE).end(Some(Crash::PowerLoss));
         }
         Fault::CrashAtStep { node, steps, power } => {
-            let how = if power { Crash::PowerLoss } else { Crash::Kill };
             outages.keep_down(NodeId(node), end);
-            cluster.crash_after_steps(NodeId(node), steps, how);
+            cluster.crash_after_steps(NodeId(node), steps, crash_kind(power));
+        }
+        Fault::CrashAtProbe { probe, steps, power } => {
+            let (cluster, outages) = (cluster.clone(), outages.clone());
+            let crash = move |hit: Hit| {
+                outages.keep_down(hit.node, Instant::now() + lasting);
+                cluster.crash_after_steps(hit.node, steps, crash_kind(power));
+            };
+            hooks.next(probe, crash).await;
         }
         Fault::Pause { node } => {
             cluster.pause(NodeId(node));
@@ -51,14 +85,14 @@ pub(crate) async fn inflict(
             tokio::time::sleep(lasting).await;
             network.heal(from, to);
         }
-        Fault::Cut { one, other, lose } => between(&cluster, &[(one, other)], lose, lasting).await,
+        Fault::Cut { one, other, lose } => between(cluster, &[(one, other)], lose, lasting).await,
         Fault::Isolate { node, lose } => {
             let others = cluster.nodes().into_iter().filter(|other| other.0 != node);
             let pairs: Vec<_> = others.map(|other| (node, other.0)).collect();
-            between(&cluster, &pairs, lose, lasting).await;
+            between(cluster, &pairs, lose, lasting).await;
         }
         Fault::CutLeaders { from_partition, to_partition } => {
-            let (from, to) = (leader(&cluster, from_partition), leader(&cluster, to_partition));
+            let (from, to) = (leader(cluster, from_partition), leader(cluster, to_partition));
             if let (Some(from), Some(to)) = (from, to)
                 && from != to
             {
@@ -68,13 +102,13 @@ pub(crate) async fn inflict(
             }
         }
         fault @ (Fault::BadNetwork { .. } | Fault::SlowLink { .. } | Fault::Reset { .. }) => {
-            links(&cluster, &fault, lasting).await;
+            links(injector, &fault, lasting).await;
         }
         fault @ (Fault::SlowDisk { .. }
         | Fault::FullDisk { .. }
         | Fault::FailDisk { .. }
         | Fault::FlipBit { .. }
-        | Fault::Wipe { .. }) => disks(&cluster, &outages, &fault, lasting).await,
+        | Fault::Wipe { .. }) => disks(injector, &fault, lasting).await,
         Fault::ClockJump { node, by_ms } => {
             cluster.clock(NodeId(node)).jump(by_ms);
             tokio::time::sleep(lasting).await;
@@ -93,40 +127,29 @@ pub(crate) async fn inflict(
                 }
             }
         }
-        Fault::Backup => backups.take(&cluster).await,
-        Fault::Rebalance => manage(&cluster, ManageRequest::Rebalance).await,
-        Fault::Replace { add, remove } => {
-            cluster.add(NodeId(add));
-            let brokers = WantedBrokers::Other {
-                add: BTreeSet::from([add]),
-                remove: remove.into_iter().collect(),
-            };
-            let wanted = Wanted::Shape {
-                brokers: Some(brokers),
-                partition_count: None,
-                replication_factor: None,
-            };
-            // The operator starts it; until then nobody lets it in.
-            tokio::time::sleep(lasting).await;
-            manage(&cluster, ManageRequest::Change { wanted, dry_run: false, force: false }).await;
-        }
-        Fault::AddPartitions { partitions } => {
-            let wanted = Wanted::Shape {
-                brokers: None,
-                partition_count: Some(partitions),
-                replication_factor: None,
-            };
-            manage(&cluster, ManageRequest::Change { wanted, dry_run: false, force: false }).await;
-        }
-        Fault::AddCopies { replication_factor } => {
-            let wanted = Wanted::Shape {
-                brokers: None,
-                partition_count: None,
-                replication_factor: Some(replication_factor),
-            };
-            manage(&cluster, ManageRequest::Change { wanted, dry_run: false, force: false }).await;
+        Fault::Backup => backups.take(cluster).await,
+        Fault::ExportOutage => injector.sink.fail_until(end),
+        fault @ (Fault::Rebalance
+        | Fault::Replace { .. }
+        | Fault::RemoveBroker { .. }
+        | Fault::AddPartitions { .. }
+        | Fault::AddCopies { .. }
+        | Fault::RemoveCopies { .. }) => {
+            if let Fault::Replace { add, .. } = fault {
+                cluster.add(NodeId(add));
+                injector.reset_disk(NodeId(add));
+                // The operator starts it; until then nobody lets it in.
+                tokio::time::sleep(lasting).await;
+            }
+            if let Some(request) = request_of(&fault) {
+                manage(cluster, request).await;
+            }
         }
     }
+}
+
+fn crash_kind(power: bool) -> Crash {
+    if power { Crash::PowerLoss } else { Crash::Kill }
 }
 
 fn crash(cluster: &SimCluster, outages: &Outages, node: NodeId, how: Crash, end: Instant) {
@@ -151,8 +174,8 @@ async fn between(cluster: &SimCluster, pairs: &[(u32, u32)], lose: bool, lasting
     }
 }
 
-async fn links(cluster: &SimCluster, fault: &Fault, lasting: Duration) {
-    let network = cluster.network();
+async fn links(injector: &Injector, fault: &Fault, lasting: Duration) {
+    let (network, baseline) = (injector.cluster.network(), injector.latency.link());
     match fault {
         Fault::BadNetwork { lose_ppm, repeat_ppm, reorder_ppm, spike_ppm, spike_ms } => {
             network.set_default(Link {
@@ -161,29 +184,30 @@ async fn links(cluster: &SimCluster, fault: &Fault, lasting: Duration) {
                 reorder_ppm: *reorder_ppm,
                 spike_ppm: *spike_ppm,
                 spike_us: spike_ms * 1_000,
-                ..Link::default()
+                ..baseline
             });
             tokio::time::sleep(lasting).await;
-            network.set_default(Link::default());
+            network.set_default(baseline);
         }
         Fault::SlowLink { from, to, extra_ms } => {
-            let slow = Link::default().slower(Duration::from_millis(*extra_ms));
+            let slow = baseline.clone().slower(Duration::from_millis(*extra_ms));
             network.set_link(*from, *to, slow);
             tokio::time::sleep(lasting).await;
-            network.set_link(*from, *to, Link::default());
+            network.set_link(*from, *to, baseline);
         }
         Fault::Reset { one, other } => network.reset(*one, *other),
         _ => {}
     }
 }
 
-async fn disks(cluster: &SimCluster, outages: &Outages, fault: &Fault, lasting: Duration) {
+async fn disks(injector: &Injector, fault: &Fault, lasting: Duration) {
+    let Injector { cluster, outages, .. } = injector;
     match fault {
         Fault::SlowDisk { node, sync_ms } => {
             let slow = Duration::from_millis(*sync_ms);
             cluster.disk(NodeId(*node)).slow(slow / 2, slow);
             tokio::time::sleep(lasting).await;
-            cluster.disk(NodeId(*node)).slow(Duration::ZERO, Duration::ZERO);
+            injector.reset_disk(NodeId(*node));
         }
         Fault::FullDisk { node, room } => {
             cluster.disk(NodeId(*node)).set_room(Some(*room));
@@ -217,34 +241,3 @@ pub(crate) fn leader(cluster: &SimCluster, partition: u32) -> Option<NodeId> {
         })
     })
 }
-
-/// Whether a change of the cluster is under way, or nobody can say.
-pub(crate) async fn is_changing(cluster: &SimCluster) -> bool {
-    for node in cluster.brokers().into_iter().filter(|node| cluster.broker(*node).is_some()) {
-        match cluster.backend(node).manage(ManageRequest::Cluster).await {
-            Ok(view) => return view.get("pendingChange").is_some(),
-            // A node without others has nothing that could be changed.
-            Err(refusal) if refusal.kind == RefusalKind::Unsupported => return false,
-            Err(_) => {}
-        }
-    }
-    true
-}
-
-/// Asks the first broker that is up, until one of them does it or patience ends.
-async fn manage(cluster: &SimCluster, request: ManageRequest) {
-    for _ in 0..MANAGE_ATTEMPTS_MAX {
-        for node in cluster.brokers() {
-            if cluster.broker(node).is_some()
-                && cluster.backend(node).manage(request.clone()).await.is_ok()
-            {
-                return;
-            }
-        }
-        tokio::time::sleep(MANAGE_PAUSE).await;
-    }
-}
-
-/// How often the cluster is asked for a change, and the pause between two attempts.
-const MANAGE_ATTEMPTS_MAX: u32 = 5;
-const MANAGE_PAUSE: Duration = Duration::from_millis(400);

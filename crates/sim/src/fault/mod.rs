@@ -4,16 +4,21 @@ mod backups;
 mod budget;
 mod generate;
 mod inflict;
+mod operations;
 mod operator;
+mod scaling;
 
 use serde::{Deserialize, Serialize};
 
 pub(crate) use backups::Backups;
 pub use budget::exceeded;
-pub(crate) use generate::add_backups;
 pub use generate::generate;
-pub(crate) use inflict::{inflict, is_changing, leader};
+pub(crate) use inflict::{Injector, inflict, leader};
+pub(crate) use operations::add_backups;
 pub(crate) use operator::{Operator, Outages};
+pub(crate) use scaling::settled_replication_factor;
+
+use crate::probe::Probe;
 
 /// One thing that goes wrong. Nodes are numbered as in [`crate::NodeId`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -38,6 +43,15 @@ pub enum Fault {
         /// Steps until then.
         steps: u64,
         /// Whether the machine goes with it.
+        power: bool,
+    },
+    /// The next node that reaches a probe crashes shortly after it.
+    CrashAtProbe {
+        /// The probe.
+        probe: Probe,
+        /// Steps from there; 1 is the next.
+        steps: u64,
+        /// Whether the machine loses power.
         power: bool,
     },
     /// A node stands still.
@@ -155,6 +169,11 @@ pub enum Fault {
         /// Goes.
         remove: Option<u32>,
     },
+    /// A broker leaves the cluster: its replicas are moved to the others.
+    RemoveBroker {
+        /// The broker.
+        node: u32,
+    },
     /// The cluster gets more partitions, while it works.
     AddPartitions {
         /// How many there are then.
@@ -165,6 +184,13 @@ pub enum Fault {
         /// How many there are then.
         replication_factor: u32,
     },
+    /// The replication factor is lowered.
+    RemoveCopies {
+        /// The new one.
+        replication_factor: u32,
+    },
+    /// The export sink rejects all writes.
+    ExportOutage,
     /// The operator takes a backup.
     Backup,
     /// Partitions whose leaders are not those that placement wants are handed over.
@@ -187,6 +213,7 @@ impl Fault {
             Self::PowerLoss { .. } => "power loss",
             Self::Blackout => "blackout",
             Self::CrashAtStep { .. } => "crash at a step",
+            Self::CrashAtProbe { .. } => "crash at a probe",
             Self::Pause { .. } => "pause",
             Self::CutOneWay { .. } => "one-way cut",
             Self::Cut { .. } => "cut",
@@ -206,9 +233,25 @@ impl Fault {
             Self::Replace { .. } => "membership change",
             Self::AddPartitions { .. } => "more partitions",
             Self::AddCopies { .. } => "more copies",
+            Self::RemoveBroker { .. } => "broker removal",
+            Self::RemoveCopies { .. } => "fewer copies",
+            Self::ExportOutage => "export outage",
             Self::Backup => "backup",
             Self::CutLeaders { .. } => "cut between leaders",
         }
+    }
+
+    /// Whether it changes the brokers, partitions or replicas of the cluster.
+    #[must_use]
+    pub fn scales(&self) -> bool {
+        matches!(
+            self,
+            Self::Replace { .. }
+                | Self::RemoveBroker { .. }
+                | Self::AddPartitions { .. }
+                | Self::AddCopies { .. }
+                | Self::RemoveCopies { .. }
+        )
     }
 
     /// The node whose data it damages.
@@ -234,6 +277,7 @@ impl Fault {
             | Self::FailDisk { node, .. }
             | Self::FlipBit { node }
             | Self::Wipe { node }
+            | Self::RemoveBroker { node }
             | Self::ClockJump { node, .. }
             | Self::ClockDrift { node, .. } => vec![*node],
             Self::CutOneWay { from, to, .. } | Self::SlowLink { from, to, .. } => vec![*from, *to],
@@ -244,6 +288,9 @@ impl Fault {
             | Self::Rebalance
             | Self::Replace { .. }
             | Self::Backup
+            | Self::CrashAtProbe { .. }
+            | Self::RemoveCopies { .. }
+            | Self::ExportOutage
             | Self::AddPartitions { .. }
             | Self::AddCopies { .. }
             | Self::CutLeaders { .. } => Vec::new(),
@@ -256,8 +303,19 @@ impl Fault {
 pub struct Planned {
     /// When it begins, simulated milliseconds since the start of the workload.
     pub at_ms: u64,
+    /// From then on it waits for the next hit of this probe, on any node.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub after: Option<Probe>,
     /// How long it lasts.
     pub for_ms: u64,
     /// What it is.
     pub fault: Fault,
+}
+
+impl Planned {
+    /// A fault at a fixed time.
+    #[must_use]
+    pub fn at(at_ms: u64, for_ms: u64, fault: Fault) -> Self {
+        Self { at_ms, after: None, for_ms, fault }
+    }
 }

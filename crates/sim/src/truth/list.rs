@@ -9,7 +9,7 @@ use skep_protocol::{
     ProcessInstanceIntent, ProcessInstanceRecord, Record, RecordType, VariableIntent,
     VariableRecord,
 };
-use skep_search::Value;
+use skep_search::{Cell, Field, Row as Fields, Value};
 
 /// Kinds of things that are listed, as the API names them.
 pub(super) const KINDS: [&str; 5] =
@@ -20,16 +20,22 @@ pub(super) const KINDS: [&str; 5] =
 pub(super) struct Row {
     /// By name of the field.
     pub(super) fields: BTreeMap<&'static str, Value>,
-    /// The position from which on the state of the partition does not have it any more.
-    pub(super) gone: Option<u64>,
+}
+
+/// A row of the list by the numbers that an entity gives its fields.
+pub(super) struct Numbered<'a>(pub(super) &'a [Field], pub(super) &'a Row);
+
+impl Fields for Numbered<'_> {
+    fn cell(&self, field: i32) -> Cell<'_> {
+        let field = self.0.iter().find(|it| it.number == field);
+        field.and_then(|field| self.1.fields.get(field.name)).map_or(Cell::Missing, Value::cell)
+    }
 }
 
 /// Everything that a partition told, by kind and key.
 #[derive(Default)]
 pub(super) struct List {
     pub(super) rows: BTreeMap<&'static str, BTreeMap<Key, Row>>,
-    /// What goes with an element: its variables and its jobs.
-    belongings: BTreeMap<Key, Vec<(&'static str, Key)>>,
 }
 
 impl List {
@@ -47,13 +53,12 @@ impl List {
         if record.record_type != RecordType::Event {
             return;
         }
-        let at = record.position;
         match &record.payload {
             Payload::ProcessInstance(intent, value) => {
                 self.note_element(record.key, record, *intent, value);
             }
-            Payload::Job(intent, value) => self.note_job(record.key, at, *intent, value),
-            Payload::Incident(intent, value) => self.note_incident(record.key, at, *intent, value),
+            Payload::Job(intent, value) => self.note_job(record.key, *intent, value),
+            Payload::Incident(intent, value) => self.note_incident(record.key, *intent, value),
             Payload::Variable(intent, value) => self.note_variable(record.key, *intent, value),
             _ => {}
         }
@@ -95,24 +100,9 @@ impl List {
             }
             row.fields.insert(own, number(key));
         }
-        if matches!(state, "COMPLETED" | "TERMINATED") {
-            row.gone = Some(record.position);
-            self.bury(key, record.position);
-        }
     }
 
-    /// With an element goes what belongs to it.
-    fn bury(&mut self, element: Key, at: u64) {
-        for (kind, key) in self.belongings.remove(&element).unwrap_or_default() {
-            self.row(kind, key).gone.get_or_insert(at);
-        }
-    }
-
-    fn note_job(&mut self, key: Key, at: u64, intent: JobIntent, value: &JobRecord) {
-        if intent == JobIntent::Created {
-            let owner = value.element_instance_key;
-            self.belongings.entry(owner).or_default().push(("jobs", key));
-        }
+    fn note_job(&mut self, key: Key, intent: JobIntent, value: &JobRecord) {
         let row = self.row("jobs", key);
         match intent {
             JobIntent::Created => {
@@ -131,12 +121,11 @@ impl List {
             JobIntent::Updated if value.changes_retries => {
                 row.fields.insert("retries", i64::from(value.retries).into());
             }
-            JobIntent::Completed | JobIntent::Canceled => row.gone = Some(at),
             _ => {}
         }
     }
 
-    fn note_incident(&mut self, key: Key, at: u64, intent: IncidentIntent, value: &IncidentRecord) {
+    fn note_incident(&mut self, key: Key, intent: IncidentIntent, value: &IncidentRecord) {
         let row = self.row("incidents", key);
         match intent {
             IncidentIntent::Created => row.fields.extend([
@@ -150,7 +139,6 @@ impl List {
             ]),
             IncidentIntent::Resolved => {
                 row.fields.insert("state", "RESOLVED".into());
-                row.gone = Some(at);
             }
             IncidentIntent::Migrated | IncidentIntent::Resolve => {}
         }
@@ -162,9 +150,6 @@ impl List {
             || append_json(&value.value, &mut json).is_err()
         {
             return;
-        }
-        if intent == VariableIntent::Created {
-            self.belongings.entry(value.scope_key).or_default().push(("variables", key));
         }
         self.row("variables", key).fields.extend([
             ("variableKey", number(key)),

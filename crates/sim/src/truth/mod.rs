@@ -1,214 +1,55 @@
-//! What views answer, held against a plain list of the records: random searches on each broker, after everything that
-//! happened to it.
-//!
-//! A view that lacks a part of the log goes on with the state of the partition as of one position. So it may lack what was
-//! gone from the state there, and nothing else.
+//! Invariants of the log's readers: views and exports are checked against the committed records,
+//! once the cluster has healed.
 
+pub(crate) mod exports;
 mod list;
+mod searches;
+mod views;
 
-use std::collections::BTreeSet;
-use std::time::Duration;
-
-use skep_broker::RunningNode;
 use skep_check::check::Violation;
-use skep_protocol::{Key, PartitionId, Record};
-use skep_random::Chance;
-use skep_search::{
-    Cell, Condition, Field, FieldKind, Order, Row as Fields, Search, Test, Value, compare,
-};
-use skep_view::{Asked, Entity, Question, Searched, Values};
 
 use crate::cluster::{NodeId, SimCluster};
-use crate::evidence::Recorder;
+use crate::evidence::{FinalState, Recorder};
 use crate::seeds::Seeds;
-use list::{KINDS, List, Row};
+use list::List;
 
-/// Searches on each replica.
-const SEARCHES: usize = 12;
+/// The invariant of `views`.
+pub(crate) const VIEWS: &str = "views are complete";
 
-/// Rows of a page: few, so that most searches have several.
-const PAGE_ROWS: u32 = 20;
+/// The invariant of `exports`.
+pub(crate) const EXPORTS: &str = "exports are complete";
 
-/// Longest wait for an answer, in simulated time.
-const PATIENCE: Duration = Duration::from_secs(20);
+/// Comparisons of one partition, at most: a late command or a timer may still add records.
+const ATTEMPTS_MAX: u32 = 4;
 
-/// Searches all views of a cluster in which nothing happens any more.
-pub(crate) async fn search(
+/// Checks the view of each of these replicas, and searches through every broker.
+pub(crate) async fn check_views(
     cluster: &SimCluster,
     seeds: Seeds,
     recorder: &Recorder,
+    replicas: &[FinalState],
 ) -> Vec<Violation> {
-    let records: Vec<(PartitionId, Vec<Record>)> = {
-        let recorded = recorder.0.lock();
-        let partitions = recorded.logs.keys().copied();
-        partitions.map(|partition| (partition, recorded.records(partition).to_vec())).collect()
-    };
+    let replicas: Vec<_> = replicas.iter().map(|it| (NodeId(it.node), it.partition)).collect();
+    views::await_repairs(cluster, &replicas).await;
     let mut violations = Vec::new();
-    for (partition, records) in &records {
-        let list = List::of(records);
-        let position = records.last().map_or(0, |record| record.position);
-        for node in cluster.brokers() {
-            let Some(broker) = cluster.broker(node) else { continue };
-            let seed = seeds.number(u64::from(node.0)).number(u64::from(*partition)).value();
-            let mut replica = Replica {
-                node,
-                broker,
-                partition: *partition,
-                position,
-                told_at: recorder.whole_from(node.0, *partition),
-                list: &list,
-                chance: Chance::new(seed),
-            };
-            if let Err(what) = replica.search().await {
-                violations.push(Violation { checker: "searches", what });
+    for partition in 1..=cluster.partitions() {
+        for attempt in 1..=ATTEMPTS_MAX {
+            let position = recorder.position(partition);
+            let list = List::of(recorder.0.lock().records(partition));
+            let mut found = Vec::new();
+            for replica in replicas.iter().filter(|(_, of)| *of == partition) {
+                found.extend(views::check(cluster, *replica, position, &list).await);
+            }
+            found.extend(searches::check(cluster, seeds, (partition, position), &list).await);
+            // When the log has grown meanwhile, views may be ahead of the list.
+            if found.is_empty()
+                || recorder.position(partition) == position
+                || attempt == ATTEMPTS_MAX
+            {
+                violations.extend(found);
+                break;
             }
         }
     }
     violations
-}
-
-/// One view, and what is known of it.
-struct Replica<'a> {
-    node: NodeId,
-    broker: RunningNode,
-    partition: PartitionId,
-    position: u64,
-    /// It has the log from here on, and before it only the state.
-    told_at: u64,
-    list: &'a List,
-    chance: Chance,
-}
-
-/// A row of the list by the numbers that an entity gives its fields.
-struct Numbered<'a>(&'a [Field], &'a Row);
-
-impl Fields for Numbered<'_> {
-    fn cell(&self, field: i32) -> Cell<'_> {
-        let field = self.0.iter().find(|it| it.number == field);
-        field.and_then(|field| self.1.fields.get(field.name)).map_or(Cell::Missing, Value::cell)
-    }
-}
-
-impl Replica<'_> {
-    async fn search(&mut self) -> Result<(), String> {
-        for _ in 0..SEARCHES {
-            let kind = self.chance.pick(&KINDS);
-            let Some(entity) = Entity::named(kind) else { return Err(format!("no {kind}")) };
-            let fields = entity.fields();
-            let search = self.invent(kind, &fields);
-            let found = self.ask(kind, search.clone()).await?;
-            self.compare(kind, &fields, &search, &found).map_err(|what| {
-                let (node, partition) = (self.node, self.partition);
-                format!("{what} at {node:?} on partition {partition}: {kind} {search:?}")
-            })?;
-        }
-        Ok(())
-    }
-
-    /// A search for what some row has.
-    fn invent(&mut self, kind: &'static str, fields: &[Field]) -> Search {
-        let rows: Vec<&Row> =
-            self.list.rows.get(kind).map_or_else(Vec::new, |it| it.values().collect());
-        let known = |field: &&Field| rows.iter().any(|row| row.fields.contains_key(field.name));
-        let known: Vec<&Field> = fields.iter().filter(known).collect();
-        let mut conditions = Vec::new();
-        for _ in 0..self.chance.below(3) {
-            let Some(field) = known.get(self.chance.below(known.len().max(1))) else { break };
-            let Some(row) = rows.get(self.chance.below(rows.len())) else { break };
-            let operand = row.fields.get(field.name).cloned().unwrap_or_default();
-            let is_number = matches!(field.kind, FieldKind::Time | FieldKind::Integer);
-            let test = match self.chance.below(5) {
-                _ if operand.kind.is_none() => Test::Missing,
-                0 => Test::NotIn,
-                1 if is_number => Test::AtMost,
-                2 if is_number => Test::Above,
-                3 => Test::Exists,
-                _ => Test::In,
-            };
-            let operands = if matches!(test, Test::Missing | Test::Exists) {
-                Vec::new()
-            } else {
-                vec![operand]
-            };
-            conditions.push(Condition {
-                field: field.number,
-                test: test.into(),
-                operands,
-                ..Condition::default()
-            });
-        }
-        let sorts: Vec<&&Field> = known.iter().filter(|field| field.sorts).collect();
-        let sorted =
-            sorts.get(self.chance.below(sorts.len().max(1))).map_or(0, |field| field.number);
-        let descending = self.chance.percent(50);
-        let mut order = vec![Order { field: sorted, descending }, Order { field: 0, descending }];
-        order.dedup_by_key(|order| order.field);
-        Search { conditions, order, limit: PAGE_ROWS, ..Search::default() }
-    }
-
-    /// The keys of everything that a search finds, page by page.
-    async fn ask(&self, kind: &str, mut search: Search) -> Result<Vec<Key>, String> {
-        let mut keys = Vec::new();
-        loop {
-            let searched = Searched {
-                entity: kind.to_owned(),
-                search: search.clone(),
-                values: Values::Cut.into(),
-            };
-            let asked =
-                Asked { position: self.position, question: Some(Question::Search(searched)) };
-            let answer = self.broker.search(self.partition, asked, PATIENCE).await;
-            let told = |what: String| format!("no answer at {:?}: {what}", self.node);
-            let answer = answer.map_err(|error| told(error.to_string()))?;
-            if let Some(problem) = answer.problem {
-                return Err(told(problem.reason));
-            }
-            let Some(last) = answer.rows.last() else { return Ok(keys) };
-            search.after.clone_from(&last.place);
-            for row in &answer.rows {
-                match row.place.last().map(Value::cell) {
-                    Some(Cell::Number(key)) => keys.push(key.cast_unsigned()),
-                    other => return Err(format!("a row without a key: {other:?}")),
-                }
-            }
-        }
-    }
-
-    fn compare(
-        &self,
-        kind: &'static str,
-        fields: &[Field],
-        search: &Search,
-        found: &[Key],
-    ) -> Result<(), String> {
-        let rows = self.list.rows.get(kind).into_iter().flatten();
-        let mut expected: Vec<(Key, &Row)> = rows
-            .filter(|(_, row)| search.matches(&Numbered(fields, row)))
-            .map(|(key, row)| (*key, row))
-            .collect();
-        expected.sort_by(|(_, one), (_, other)| {
-            compare(&search.order, &Numbered(fields, one), &Numbered(fields, other))
-        });
-        let told_at = self.told_at;
-        let has: BTreeSet<Key> = found.iter().copied().collect();
-        for (key, row) in &expected {
-            match (has.contains(key), row.gone) {
-                (false, None) => return Err(format!("{key} is not found ({row:?})")),
-                (false, Some(gone)) if gone > told_at => {
-                    return Err(format!(
-                        "{key}, gone at {gone}, is not found, and the view has the log from {told_at} on"
-                    ));
-                }
-                (false, Some(_)) | (true, _) => {}
-            }
-        }
-        let present = expected.iter().map(|(key, _)| *key).filter(|key| has.contains(key));
-        if !present.eq(found.iter().copied()) {
-            return Err(format!(
-                "{found:?} is found, of {:?}",
-                expected.iter().map(|it| it.0).collect::<Vec<_>>()
-            ));
-        }
-        Ok(())
-    }
 }

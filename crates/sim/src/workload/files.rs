@@ -34,7 +34,12 @@ pub enum File {
         /// The number.
         number: u32,
     },
+    /// The process of bursts, whose instances end at once.
+    Instant,
 }
+
+/// Id of [`File::Instant`].
+pub(super) const INSTANT: &str = "instant";
 
 impl File {
     /// The file as it is deployed; `None` when the models have no such process.
@@ -50,6 +55,9 @@ impl File {
             }
             Self::Versioned { number } => ("versioned.bpmn".to_owned(), versioned(*number)),
             Self::Numbered { number } => ("numbered.dmn".to_owned(), numbered(*number)),
+            Self::Instant => {
+                (format!("{INSTANT}.bpmn"), process(INSTANT, 1, r#"<startEvent id="start"/>"#))
+            }
         };
         Some(ResourceRecord { name, content: content.into() })
     }

@@ -1,5 +1,6 @@
 //! What clients do: actions in time, generated or written down.
 
+mod burst;
 mod client;
 mod files;
 mod generate;
@@ -9,6 +10,7 @@ mod worker;
 
 use serde::{Deserialize, Serialize};
 
+pub use burst::Burst;
 pub(crate) use client::Client;
 pub use files::File;
 pub use generate::{generate, messages};

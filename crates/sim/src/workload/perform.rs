@@ -102,7 +102,7 @@ pub(crate) async fn perform(client: &Client, models: Models, chance: &mut Chance
     }
 }
 
-fn anywhere(client: &Client, chance: &mut Chance) -> u32 {
+pub(super) fn anywhere(client: &Client, chance: &mut Chance) -> u32 {
     1 + u32::try_from(chance.below(client.all_partitions().max(1) as usize)).unwrap_or(0)
 }
 
@@ -157,7 +157,7 @@ async fn create(client: &Client, chance: &mut Chance, action: &Action) {
     }
 }
 
-fn creation(
+pub(super) fn creation(
     partition: u32,
     process: &str,
     version: i32,

@@ -16,7 +16,7 @@ const SEEDS_CLUSTER: u64 = 30;
 const DURATION_MS_MAX: u64 = 1_500;
 
 fn plan(first: u64, count: u64) -> Plan {
-    Plan { first, count, threads: 2, failures_max: 1, repeat_every: 20 }
+    Plan { first, count, threads: 2, failures_max: 1, repeat_every: 20, needs_coverage: false }
 }
 
 fn shortened(mut scenario: Scenario) -> Scenario {

@@ -1,0 +1,91 @@
+//! Invariant: the view of every replica contains all that was committed, also what has ended.
+//!
+//! Each view is queried directly. A search through a broker would fall back to another replica.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use skep_check::check::Violation;
+use skep_protocol::{Key, PartitionId};
+use skep_search::{Condition, Search, Test};
+use skep_view::{Asked, Entity, Phase, Question, Searched, View};
+
+use super::VIEWS;
+use super::list::{KINDS, List, Numbered};
+use crate::cluster::{NodeId, SimCluster};
+
+/// How long a view of a healed cluster may take to fetch missing history, in simulated time: longer
+/// than a fetch that times out and a repair that is retried.
+const REPAIR_MAX: Duration = Duration::from_secs(60);
+
+/// How long a view may take to write what is committed, in simulated time.
+const QUERY_TIMEOUT: Duration = Duration::from_secs(20);
+
+/// Waits until the views of these replicas follow the log and know of no gap.
+pub(super) async fn await_repairs(cluster: &SimCluster, replicas: &[(NodeId, PartitionId)]) {
+    let is_repaired = |&(node, partition): &(NodeId, PartitionId)| {
+        let reports = cluster.view(node).map(|view| view.reports()).unwrap_or_default();
+        reports.iter().any(|report| {
+            report.partition == partition
+                && matches!(report.phase, Phase::Searchable(_))
+                && !report.progress.is_incomplete
+        })
+    };
+    cluster.wait_until(REPAIR_MAX, |_| replicas.iter().all(is_repaired)).await;
+}
+
+/// Checks the view of one replica against the records up to a position.
+pub(super) async fn check(
+    cluster: &SimCluster,
+    (node, partition): (NodeId, PartitionId),
+    position: u64,
+    list: &List,
+) -> Option<Violation> {
+    let compared = match cluster.view(node) {
+        Some(view) => compare(&view, partition, position, list).await,
+        None => Err("there is no view".to_owned()),
+    };
+    let what = format!("node {} on partition {partition}: {}", node.0, compared.err()?);
+    Some(Violation { checker: VIEWS, what })
+}
+
+/// Compares all keys of each kind, and those of the rows that are active.
+async fn compare(
+    view: &View,
+    partition: PartitionId,
+    position: u64,
+    list: &List,
+) -> Result<(), String> {
+    for kind in KINDS {
+        let fields = Entity::named(kind).ok_or_else(|| format!("no {kind}"))?.fields();
+        let rows = || list.rows.get(kind).into_iter().flatten();
+        let has_state = rows().any(|(_, row)| row.fields.contains_key("state"));
+        let state = fields.iter().find(|field| has_state && field.name == "state");
+        let active = state.map(|field| Condition {
+            field: field.number,
+            test: Test::In.into(),
+            operands: vec!["ACTIVE".into()],
+            ..Condition::default()
+        });
+        let filters = [("", Vec::new())].into_iter().chain(active.map(|it| ("active ", vec![it])));
+        for (filter, conditions) in filters {
+            let search = Search { conditions, limit: u32::MAX, ..Search::default() };
+            let expected = rows().filter(|(_, row)| search.matches(&Numbered(&fields, row)));
+            let expected: BTreeSet<Key> = expected.map(|(key, _)| *key).collect();
+            let searched = Searched { entity: kind.to_owned(), search, ..Searched::default() };
+            let asked = Asked { position, question: Some(Question::Keys(searched)) };
+            let answer = view.ask(partition, asked, position, QUERY_TIMEOUT).await;
+            if let Some(problem) = answer.problem {
+                return Err(problem.reason);
+            }
+            let found: BTreeSet<Key> = answer.keys.into_iter().collect();
+            if let Some(key) = expected.symmetric_difference(&found).next() {
+                let (found, expected) = (found.len(), expected.len());
+                return Err(format!(
+                    "{found} {filter}{kind} instead of {expected}, first at {key}"
+                ));
+            }
+        }
+    }
+    Ok(())
+}
