@@ -219,6 +219,9 @@ pub const FEED_STORE_TIMEOUT_MS: u64 = 10_000;
 /// Values that a reader proposes at a time: a small part of the partition's queue of internal commands.
 pub const FEED_VALUES_IN_FLIGHT: usize = 256;
 
+/// Pause before a replica is asked again for log that only it may have, in milliseconds: each attempt logs a warning.
+pub const FEED_RETRY_MS: u64 = 2_000;
+
 /// Longest wait for readers of the log when a replica ends, in milliseconds.
 pub const FEED_END_MS: u64 = 5_000;
 

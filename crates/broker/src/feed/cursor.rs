@@ -34,7 +34,7 @@ pub(crate) trait OlderLog: Send + Sync {
         to_exclusive: u64,
         begins: u64,
         asks_others: bool,
-    ) -> Result<Option<Vec<(EntryId, Bytes)>>, ReplicationError>;
+    ) -> Result<Option<Vec<(EntryId, Bytes)>>, ReadError>;
 }
 
 #[async_trait]
@@ -45,7 +45,7 @@ impl<R: Replication> OlderLog for R {
         to_exclusive: u64,
         begins: u64,
         asks_others: bool,
-    ) -> Result<Option<Vec<(EntryId, Bytes)>>, ReplicationError> {
+    ) -> Result<Option<Vec<(EntryId, Bytes)>>, ReadError> {
         let bytes = skep_env::knob!(limits::FEED_READ_BYTES);
         if from >= begins {
             let read = self.log(from, to_exclusive, bytes)?;
@@ -56,7 +56,11 @@ impl<R: Replication> OlderLog for R {
         if !asks_others {
             return Ok(None);
         }
-        Ok(Some(self.log_elsewhere(from, to_exclusive, bytes).await).filter(|it| !it.is_empty()))
+        match self.log_elsewhere(from, to_exclusive, bytes).await {
+            // A new reader begins where the log does, and need not wait for a replica that is down.
+            None if from > 1 => Err(ReadError::Unreachable),
+            read => Ok(read.filter(|entries| !entries.is_empty())),
+        }
     }
 }
 
@@ -67,6 +71,9 @@ pub(crate) enum ReadError {
     Log(#[from] ReplicationError),
     #[error(transparent)]
     Entry(#[from] DecodeError),
+    /// Readers wait for it instead of ending.
+    #[error("a replica that may have the log which an exporter has not sent does not respond")]
+    Unreachable,
 }
 
 /// See the module.
@@ -185,10 +192,17 @@ impl Cursor {
                 }
                 continue;
             }
-            if after.next < head.end.next
-                && let Some(news) = self.read(after, head.end).await?
-            {
-                return Ok(Some(news));
+            if after.next < head.end.next {
+                match self.read(after, head.end).await {
+                    Ok(None) => {}
+                    Err(reason @ ReadError::Unreachable) if !head.has_ended => {
+                        tracing::warn!(partition = self.partition, reader = self.name, %reason, "a reader of the log waits");
+                        tokio::time::sleep(Duration::from_millis(limits::FEED_RETRY_MS)).await;
+                        continue;
+                    }
+                    Err(ReadError::Unreachable) => return Ok(None),
+                    read => return read,
+                }
             }
             if head.has_ended || self.head.changed().await.is_err() {
                 return Ok(None);

@@ -119,6 +119,12 @@ impl Places {
         self.0.lock().iter().filter(|(_, it)| it.runs_on == RunsOn::Leaders).map(place).min()
     }
 
+    /// The first entry that a reader on leaders has not acknowledged; `None` without such readers.
+    pub(super) fn first_unsent(&self) -> Option<u64> {
+        let readers = self.0.lock();
+        readers.values().filter(|it| it.runs_on == RunsOn::Leaders).map(|it| it.place.next).min()
+    }
+
     /// The places to keep with a checkpoint whose state has these of readers on leaders.
     pub(crate) fn keep(&self, on_leaders: &[ReaderRecord]) -> KeptPlaces {
         let readers = self.0.lock();

@@ -177,6 +177,11 @@ impl Feeds {
         Some(Backlog { journal: journal.clone(), begins: log.begins(), place })
     }
 
+    /// On a leader, the first entry that an exporter has not sent.
+    pub(crate) fn first_unsent(&self) -> Option<u64> {
+        self.0.as_ref()?.places.first_unsent()
+    }
+
     /// No entry follows: waits until readers have what there is, but not for one that stands still.
     pub(crate) async fn end(&mut self) {
         let Some(mut running) = self.0.take() else { return };

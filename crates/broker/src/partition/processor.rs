@@ -284,6 +284,10 @@ impl<E: Processing, R: Replication> Partition<E, R> {
                 Control::CheckpointDone(result) => self.checkpoint_done(result).await?,
                 Control::StateDamaged(damage) => return Err(StoreError::from(damage).into()),
                 Control::Backup(step) => self.captures.step(step),
+                Control::FirstUnsent(reply) if self.leading.is_some() => {
+                    let _ = reply.send(self.parts.feeds.first_unsent());
+                }
+                Control::FirstUnsent(_) => {}
                 Control::Stop => self.stopping = true,
             }
         }

@@ -122,14 +122,15 @@ pub trait Replication: Send + Sync + 'static {
         max_bytes: usize,
     ) -> Result<Option<Vec<(EntryId, Bytes)>>, ReplicationError>;
 
-    /// [`Replication::log`] from another replica that still has it; nothing when none has.
+    /// [`Replication::log`] from another replica that still has it: empty when none has, and
+    /// `None` when one that may have it does not respond.
     fn log_elsewhere(
         &self,
         _from: u64,
         _to_exclusive: u64,
         _max_bytes: usize,
-    ) -> impl Future<Output = Vec<(EntryId, Bytes)>> + Send {
-        std::future::ready(Vec::new())
+    ) -> impl Future<Output = Option<Vec<(EntryId, Bytes)>>> + Send {
+        std::future::ready(Some(Vec::new()))
     }
 
     /// State as of this entry is durable in the state store: the log before it may go, but for what readers need

@@ -1,6 +1,7 @@
 //! This node's part in deciding about the cluster: its replica of the metadata group while it has one,
 //! the coordinator on top of it, and its own replicas made what the configuration says.
 
+mod export_backlog;
 mod hand_over;
 mod host;
 mod local;
@@ -297,7 +298,10 @@ impl Inner {
             }
             Reconfiguration::RemoveLearner(_) => Ok(()),
             Reconfiguration::ChangeVoters(voters) => {
-                raft.change_members(voters.into_iter().map(u64::from).collect()).await
+                let voters = voters.into_iter().map(u64::from).collect();
+                self.check_export_backlog(partition, &raft, &voters).await?;
+                self.check_newest(as_of, partition)?;
+                raft.change_members(voters).await
             }
             Reconfiguration::TransferLeader(node) => raft.transfer_leader(u64::from(node)).await,
         };

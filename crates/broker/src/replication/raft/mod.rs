@@ -41,6 +41,7 @@ mod types;
 mod watched;
 mod wire;
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -202,6 +203,47 @@ fn stopped(error: impl std::fmt::Display) -> ReplicationError {
     ReplicationError(error.to_string())
 }
 
+impl RaftReplication {
+    /// Entries from the log of another replica: none when it lacks the first, `None` when it does
+    /// not respond.
+    async fn log_of(
+        &self,
+        node: u64,
+        from: u64,
+        to_exclusive: u64,
+        max_bytes: usize,
+    ) -> Option<Vec<(EntryId, Bytes)>> {
+        let bytes = u32::try_from(max_bytes).unwrap_or(u32::MAX);
+        let request = Request::Log(LogRange { from, to_exclusive, bytes }).encode().ok()?;
+        let timeout = Duration::from_millis(limits::RAFT_APPEND_TIMEOUT_MS);
+        let answer = self.core.peers.request(node, request, timeout).await;
+        let Ok(Ok(Reply::Log(first, entries))) = answer.map(Reply::decode) else { return None };
+        let read = (first..).zip(entries).map(|(index, bytes)| types::decode(index, bytes));
+        let entries = read.collect::<Result<Vec<_>, _>>().ok()?;
+        let has_first = entries.first().is_some_and(|entry| entry.log_id.index() == from);
+        Some(if has_first { entries.into_iter().map(batch_of).collect() } else { Vec::new() })
+    }
+
+    /// A voter that is not among `staying`, and is the only one whose log has the entry `index`.
+    /// One that does not respond counts only where its removal needs its vote anyway.
+    pub(crate) async fn last_holder(&self, index: u64, staying: &BTreeSet<u64>) -> Option<u64> {
+        if index >= self.reader.first_index() {
+            return None;
+        }
+        let mut holder = None;
+        let voters = self.core.look().voters;
+        for node in voters.into_iter().filter(|node| *node != self.core.node_id) {
+            let has_it = self.log_of(node, index, index + 1, 1).await.map(|it| !it.is_empty());
+            if !staying.contains(&node) {
+                holder = holder.or(has_it.unwrap_or(staying.len() == 1).then_some(node));
+            } else if has_it == Some(true) {
+                return None;
+            }
+        }
+        holder
+    }
+}
+
 impl Replication for RaftReplication {
     async fn propose(&self, term: u64, batch: Bytes) -> Result<(), ReplicationError> {
         self.wait_for_lease(term).await;
@@ -255,23 +297,17 @@ impl Replication for RaftReplication {
         from: u64,
         to_exclusive: u64,
         max_bytes: usize,
-    ) -> Vec<(EntryId, Bytes)> {
-        let bytes = u32::try_from(max_bytes).unwrap_or(u32::MAX);
-        let request = Request::Log(LogRange { from, to_exclusive, bytes });
-        let Ok(request) = request.encode() else { return Vec::new() };
-        let timeout = Duration::from_millis(limits::RAFT_APPEND_TIMEOUT_MS);
+    ) -> Option<Vec<(EntryId, Bytes)>> {
+        let mut none_has_it = Some(Vec::new());
         let voters = self.core.look().voters;
         for node in voters.into_iter().filter(|node| *node != self.core.node_id) {
-            let answer = self.core.peers.request(node, request.clone(), timeout).await;
-            let Ok(Ok(Reply::Log(first, entries))) = answer.map(Reply::decode) else { continue };
-            let read = (first..).zip(entries).map(|(index, bytes)| types::decode(index, bytes));
-            if let Ok(entries) = read.collect::<Result<Vec<_>, _>>()
-                && entries.first().is_some_and(|entry| entry.log_id.index() == from)
-            {
-                return entries.into_iter().map(batch_of).collect();
+            match self.log_of(node, from, to_exclusive, max_bytes).await {
+                Some(entries) if entries.is_empty() => {}
+                Some(entries) => return Some(entries),
+                None => none_has_it = None,
             }
         }
-        Vec::new()
+        none_has_it
     }
 
     async fn checkpointed(&self, entry: EntryId, needed: u64) -> Result<(), ReplicationError> {
