@@ -127,6 +127,9 @@ pub const ALL: &[Mutation] = &[
 const OF_BACKUPS: [&str; 2] =
     ["sends do not carry the checkpoint", "files of backups are not synced"];
 
+/// The one that only repeated messages show.
+const OF_MESSAGES: &str = "correlation is applied again";
+
 /// Mutations that test one invariant. A violation of another one does not count as finding them.
 const FOUND_BY: [(&str, &str); 3] = [
     ("replica leaves before history is copied", truth::VIEWS),
@@ -185,7 +188,8 @@ pub fn hunt(mutation: Mutation, first_seed: u64) -> Option<Found> {
     (0..mutation.seeds).find_map(|number| {
         let seed = first_seed + number;
         // What messages and deployments show is found soonest where nothing else goes wrong.
-        let scenario = if number % 3 == 2 { Scenario::noisy(seed) } else { Scenario::random(seed) };
+        let is_noisy = mutation.name == OF_MESSAGES || (number % 3 == 2 && expected.is_none());
+        let scenario = if is_noisy { Scenario::noisy(seed) } else { Scenario::random(seed) };
         let scenario =
             if OF_BACKUPS.contains(&mutation.name) { scenario.with_backups() } else { scenario };
         let report = {

@@ -209,11 +209,11 @@ fn shape(seed: u64) -> Shape {
     let mut chance = Chance::new(Seeds::new(seed).part("shape").value());
     let (brokers, partitions, replication_factor) = match chance.below(20) {
         0 => (1, 3, 1),
-        1..4 => (chance.pick(&[1, 2, 3]), 2, 1),
-        4 | 5 => (chance.pick(&[2, 3]), chance.pick(&[1, 2, 3]), 2),
+        1..5 => (chance.pick(&[1, 2, 2]), chance.pick(&[1, 2]), 1),
+        5 | 9 => (chance.pick(&[2, 3]), chance.pick(&[1, 2, 3]), 2),
         6 => (5, 3, 3),
         7 | 8 => (4, chance.pick(&[1, 2]), 3),
-        9..14 => (3, 1, 3),
+        10..14 => (3, 1, 3),
         14..17 => (3, 2, 3),
         _ => (3, 3, 3),
     };

@@ -53,7 +53,7 @@ pub(crate) const KNOBS: &[(&str, &[u64])] = &[
     ("ROWS_WAITING_MAX", &[8, 64]),
     // Whole pages only.
     ("COPY_PIECE_BYTES", &[32_768, 131_072]),
-    ("COPY_PAUSE", &[20, 1_500]),
+    ("COPY_PAUSE", &[20, 2_000, 3_000]),
     ("COPY_PATIENCE", &[200, 2_000]),
     ("REPAIR_PAUSE", &[200, 2_000]),
     ("REPAIR_RETRY_PAUSE", &[300, 2_000]),
@@ -61,6 +61,13 @@ pub(crate) const KNOBS: &[(&str, &[u64])] = &[
 
 /// Chance that a run overrides a knob, in percent; each run draws one of these.
 const OVERRIDE_PERCENTS: [usize; 4] = [20, 50, 50, 90];
+
+/// Knobs whose production value keeps the log of a short run from ever being purged, so that no
+/// replica would need a snapshot or the history of another one.
+const PURGE_KNOBS: [&str; 2] = ["ACKNOWLEDGE_PAUSE", "FEED_TELL_MS"];
+
+/// Chance that a run overrides one of those, in percent.
+const PURGE_OVERRIDE_PERCENT: usize = 85;
 
 /// The tuning of a run. The default overrides nothing.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -108,6 +115,7 @@ impl Tuning {
         let percent = chance.pick(&OVERRIDE_PERCENTS);
         let knob = |(name, values): &(&str, &[u64])| {
             let mut chance = Chance::new(seeds.part(name).value());
+            let percent = if PURGE_KNOBS.contains(name) { PURGE_OVERRIDE_PERCENT } else { percent };
             chance.percent(percent).then(|| ((*name).to_owned(), chance.pick(values)))
         };
         Self {

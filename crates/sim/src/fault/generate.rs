@@ -28,7 +28,9 @@ const CALM_PERCENT: usize = 5;
 /// Runs with replicas in which the data of one node may be damaged, in percent.
 const DAMAGE_PERCENT: usize = 40;
 /// Runs in which the cluster is scaled, in percent.
-const SCALING_PERCENT: usize = 40;
+const SCALING_PERCENT: usize = 35;
+/// The same with one replica, where a move leaves no second copy to repair from.
+const SINGLE_REPLICA_SCALING_PERCENT: usize = 85;
 /// Runs in which backups are taken, in percent.
 const BACKUPS_PERCENT: usize = 16;
 /// Faults that wait for a probe, in percent.
@@ -82,8 +84,13 @@ pub fn generate(seed: u64, shape: &Shape, duration_ms: u64) -> Vec<Planned> {
     let has_victim = shape.replication_factor >= 2 && chance.percent(DAMAGE_PERCENT);
     let victim = has_victim.then(|| below(&mut chance, shape.brokers));
     let is_cluster = shape.brokers > 1 || shape.gateways > 0;
+    let scaling_percent = if shape.replication_factor == 1 {
+        SINGLE_REPLICA_SCALING_PERCENT
+    } else {
+        SCALING_PERCENT
+    };
     let mut planned = Vec::new();
-    if is_cluster && chance.percent(SCALING_PERCENT) {
+    if is_cluster && chance.percent(scaling_percent) {
         planned = scaling(&mut chance, shape, duration_ms, has_victim);
     }
     if chance.percent(BACKUPS_PERCENT) {

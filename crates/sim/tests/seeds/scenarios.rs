@@ -89,6 +89,18 @@ fn a_backup_whose_failure_cannot_be_written_is_not_in_progress_for_ever() {
     holds("a-backup-whose-failure-found-no-room");
 }
 
+/// The replica that left had the only log with the unsent records.
+#[test]
+fn a_replica_stays_until_its_export_backlog_is_sent() {
+    holds("a-replica-moves-during-an-export-outage");
+}
+
+/// No response was taken for "no replica has that log".
+#[test]
+fn an_exporter_waits_for_the_replica_that_has_its_backlog() {
+    holds("the-export-backlog-is-on-a-replica-that-is-down");
+}
+
 #[test]
 fn every_file_is_read() {
     let folder = format!("{}/scenarios", env!("CARGO_MANIFEST_DIR"));
