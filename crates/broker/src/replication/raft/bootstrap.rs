@@ -150,13 +150,26 @@ impl Core {
         let mut promises = Promises::of(self.node_id);
         let started = Instant::now();
         let mut is_told = false;
+        // Since when each node has said, without a break, that it has no replica.
+        let mut absent_since = BTreeMap::new();
         loop {
             let nodes = self.and_known(others.iter().copied().chain(promises.named()));
+            let absent_before = std::mem::take(&mut absent_since);
             for (node, answer) in self.ask(Request::Standing, nodes).await {
-                if let Ok(Reply::Standing(standing)) = answer {
-                    promises.hear(node, standing);
+                match answer {
+                    Ok(Reply::Standing(standing)) => promises.hear(node, standing),
+                    Err(PeerError::NoReplica(_)) => {
+                        let since = absent_before.get(&node).copied();
+                        absent_since.insert(node, since.unwrap_or_else(Instant::now));
+                    }
+                    _ => {}
                 }
             }
+            // By then this node has their configuration, or a newer one.
+            let settled = Duration::from_millis(timing::PROBE_ALL_MS);
+            let left = absent_since.iter().filter(|(_, since)| since.elapsed() >= settled);
+            let left = left.map(|(node, _)| *node).collect();
+            promises.confirm_pair(&self.and_known(std::iter::empty()), &left);
             if let Some(vote) = promises.vote() {
                 return Promised { vote, helps: promises.helps() };
             }

@@ -47,6 +47,15 @@
 //! - A membership that comes later is committed by the two, after this replica has caught up with the leader that
 //!   proposed it.
 //!
+//! A joint membership with a set of two needs this replica, too. There it helps when every other voter of every set
+//! has answered: each quorum that committed an entry has one of them, so the newest of their logs has that entry.
+//!
+//! The other one may not know that the membership of the two is committed, for example after a restart, and
+//! name a member that has left. The configuration of the cluster drops a member only after a membership without it
+//! is committed. So when it names just the two, and is at least as new as that of the member that left, the
+//! membership of the two was committed; that needed the other one, whose log therefore has it
+//! ([`Promises::confirm_pair`]).
+//!
 //! Both steps above need that who answers has everything that it ever made durable. So answers of replicas
 //! that recover themselves do not count.
 
@@ -92,9 +101,24 @@ impl Promises {
     /// In a group of two: the log that a candidate must have at least to get the vote of this replica,
     /// although it has not caught up.
     pub(crate) fn helps(&self) -> Option<LogId> {
-        let (node, newest) = self.newest()?;
-        let the_two = BTreeSet::from([self.node_id, node]);
-        newest.last_log_id.filter(|_| newest.voters == [the_two])
+        let (_, newest) = self.newest()?;
+        let is_pair = |set: &BTreeSet<u64>| set.len() == 2 && set.contains(&self.node_id);
+        let all_answered =
+            self.named().all(|node| node == self.node_id || self.heard.contains_key(&node));
+        newest.last_log_id.filter(|_| all_answered && newest.voters.iter().any(is_pair))
+    }
+
+    /// Takes the membership of two as committed when the configuration names only the other one, and
+    /// every further voter of the membership before it has `left`.
+    pub(crate) fn confirm_pair(&mut self, configured: &BTreeSet<u64>, left: &BTreeSet<u64>) {
+        let Some((other, newest)) = self.newest() else { return };
+        let the_two = BTreeSet::from([self.node_id, other]);
+        if configured.iter().eq([&other])
+            && newest.voters.contains(&the_two)
+            && self.named().all(|node| the_two.contains(&node) || left.contains(&node))
+        {
+            self.heard.entry(other).and_modify(|standing| standing.voters = vec![the_two]);
+        }
     }
 
     /// All whose answers may be needed, as far as is known.

@@ -94,7 +94,9 @@ fn only_the_other_one_of_two_is_helped() {
     let ahead = (3, standing(3, (3, 11), std::slice::from_ref(&two)));
     assert_eq!(helps(&[other.clone(), ahead]), None, "the newest log is that of somebody else");
     let changing = (2, standing(3, (3, 10), &[two, [1, 2, 3].into()]));
-    assert_eq!(helps(&[changing]), None, "a change is under way");
+    assert_eq!(helps(std::slice::from_ref(&changing)), None, "a change is under way");
+    let third = (3, standing(3, (3, 9), &[[1, 2, 3].into()]));
+    assert_eq!(helps(&[changing, third]), Some(new_log_id(3, 10)), "all others have answered");
     let three = (2, standing(3, (3, 10), &[[1, 2, 3].into()]));
     assert_eq!(helps(&[three]), None, "three have a leader without this one");
     let lost = (2, Standing { votes: false, ..other.1 });
