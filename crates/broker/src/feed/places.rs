@@ -84,16 +84,20 @@ impl Places {
         self.0.lock().get(name).map_or_else(Bytes::new, |reader| reader.note.clone())
     }
 
-    /// Readers on leaders go on where the state of the partition says.
+    /// Readers on leaders go on where the state of the partition says, unless they came further in an earlier
+    /// leadership here: those acknowledgements may still be queued, and the log is purged once they are committed.
     pub(super) fn take_over(&self, on_leaders: &[ReaderRecord]) {
         for (name, reader) in &mut *self.0.lock() {
             if reader.runs_on == RunsOn::Leaders {
                 let known = on_leaders.iter().find(|reader| reader.name == *name);
-                reader.place = known.map_or(Place::default(), |reader| Place {
+                let place = known.map_or(Place::default(), |reader| Place {
                     next: reader.next_entry,
                     position: reader.position,
                 });
-                reader.note = known.map_or_else(Bytes::new, |reader| reader.note.clone());
+                if place >= reader.place {
+                    reader.place = place;
+                    reader.note = known.map_or_else(Bytes::new, |reader| reader.note.clone());
+                }
             }
         }
     }

@@ -243,6 +243,7 @@ impl Seat {
                 }
             }
             tokio::select! {
+                biased;
                 () = self.reader.read(feed) => {}
                 () = self.tell(&given) => {}
             }
