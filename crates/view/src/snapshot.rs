@@ -31,7 +31,7 @@ pub struct Snapshot {
 }
 
 enum Source {
-    File { connection: Connection, wal: Option<Wal> },
+    File { connection: Box<Connection>, wal: Option<Wal> },
     Memory(Vec<u8>),
 }
 
@@ -78,8 +78,10 @@ impl Snapshot {
         let page_bytes = connection.pragma_query_value(None, "page_size", |row| row.get(0))?;
         let size: usize = page_bytes;
         let wal = (frames > 0).then(|| Wal::index(path, frames, size as u64));
-        let source =
-            Source::File { connection, wal: wal.transpose().map_err(ViewError::disk(path))? };
+        let source = Source::File {
+            connection: Box::new(connection),
+            wal: wal.transpose().map_err(ViewError::disk(path))?,
+        };
         Ok(Self { source, bytes: pages * size as u64, page_bytes, has_checksums, is_damaged })
     }
 
