@@ -67,6 +67,14 @@ impl Reader for Ear {
                         }
                     }
                     News::Gap(end) => {
+                        // Entries that were checkpointed and not read before a crash are retained.
+                        let is_unread = recorded
+                            .logs
+                            .get(&replica.partition)
+                            .is_some_and(|log| log.entries() < end.next);
+                        let retained =
+                            Some(feed.acknowledged()).filter(|it| is_unread && *it > place);
+                        let end = retained.unwrap_or(end);
                         place = end;
                         recorded.tell(replica, Told::Replaced(id(0, end.next.saturating_sub(1))));
                         recorded.reported_position(

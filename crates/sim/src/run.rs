@@ -22,6 +22,7 @@ use crate::fault::{
     settled_replication_factor,
 };
 use crate::history::ReplyCounts;
+use crate::life::Crash;
 use crate::net::Link;
 use crate::restored;
 use crate::scenario::Scenario;
@@ -344,6 +345,8 @@ impl Run<'_> {
         for node in self.cluster.nodes() {
             self.cluster.disk(node).heal();
             self.cluster.clock(node).correct();
+            // A crash that is still armed would fall into the checks.
+            self.cluster.crash_after_steps(node, u64::MAX, Crash::Kill);
             if self.cluster.is_paused(node) {
                 self.cluster.resume(node);
             }

@@ -15,7 +15,7 @@ use crate::tuning::KNOBS;
 
 /// Seeds from which on a sweep has to reach everything. The rarest pair is expected more than ten
 /// times in so many, so that a miss is not bad luck.
-pub const SEEDS_FOR_FULL_COVERAGE: u64 = 5_000;
+pub const SEEDS_FOR_FULL_COVERAGE: u64 = 10_000;
 
 /// Number of runs that reached each pair and read each knob.
 #[derive(Clone, Debug, Default, Serialize)]

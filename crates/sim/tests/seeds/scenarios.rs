@@ -101,6 +101,24 @@ fn an_exporter_waits_for_the_replica_that_has_its_backlog() {
     holds("the-export-backlog-is-on-a-replica-that-is-down");
 }
 
+/// The partition never had a leader again, although one replica had everything.
+#[test]
+fn a_replica_of_two_recovers_without_the_member_that_left() {
+    holds("a-disk-is-lost-after-three-replicas-became-two");
+}
+
+/// The joint membership needed the vote of the replica that recovered.
+#[test]
+fn a_replica_that_lost_its_disk_votes_in_a_joint_membership_with_a_set_of_two() {
+    holds("a-disk-is-lost-while-three-replicas-become-two");
+}
+
+/// The log was purged ahead of the exporter.
+#[test]
+fn an_exporter_resumes_after_its_queued_acknowledgements() {
+    holds("a-leader-returns-with-queued-export-acknowledgements");
+}
+
 #[test]
 fn every_file_is_read() {
     let folder = format!("{}/scenarios", env!("CARGO_MANIFEST_DIR"));
