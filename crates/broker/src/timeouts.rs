@@ -64,7 +64,7 @@ impl Timeouts {
 
     /// A link that is silent for this long is broken. That starts an election, so it must not come before the timeouts do.
     pub(crate) fn link_silence(&self) -> Duration {
-        self.quorum_lost().max(SILENCE_MAX)
+        self.quorum_lost().max(skep_env::knob!(SILENCE_MAX))
     }
 }
 

@@ -84,16 +84,20 @@ impl Places {
         self.0.lock().get(name).map_or_else(Bytes::new, |reader| reader.note.clone())
     }
 
-    /// Readers on leaders go on where the state of the partition says.
+    /// Readers on leaders go on where the state of the partition says, unless they came further in an earlier
+    /// leadership here: those acknowledgements may still be queued, and the log is purged once they are committed.
     pub(super) fn take_over(&self, on_leaders: &[ReaderRecord]) {
         for (name, reader) in &mut *self.0.lock() {
             if reader.runs_on == RunsOn::Leaders {
                 let known = on_leaders.iter().find(|reader| reader.name == *name);
-                reader.place = known.map_or(Place::default(), |reader| Place {
+                let place = known.map_or(Place::default(), |reader| Place {
                     next: reader.next_entry,
                     position: reader.position,
                 });
-                reader.note = known.map_or_else(Bytes::new, |reader| reader.note.clone());
+                if place >= reader.place {
+                    reader.place = place;
+                    reader.note = known.map_or_else(Bytes::new, |reader| reader.note.clone());
+                }
             }
         }
     }
@@ -117,6 +121,12 @@ impl Places {
                 .map_or(Place::default(), |it| Place { next: it.next_entry, position: it.position })
         };
         self.0.lock().iter().filter(|(_, it)| it.runs_on == RunsOn::Leaders).map(place).min()
+    }
+
+    /// The first entry that a reader on leaders has not acknowledged; `None` without such readers.
+    pub(super) fn first_unsent(&self) -> Option<u64> {
+        let readers = self.0.lock();
+        readers.values().filter(|it| it.runs_on == RunsOn::Leaders).map(|it| it.place.next).min()
     }
 
     /// The places to keep with a checkpoint whose state has these of readers on leaders.

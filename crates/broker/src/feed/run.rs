@@ -178,6 +178,11 @@ impl Feeds {
         Some(Backlog { journal: journal.clone(), begins: log.begins(), place })
     }
 
+    /// On a leader, the first entry that an exporter has not sent.
+    pub(crate) fn first_unsent(&self) -> Option<u64> {
+        self.0.as_ref()?.places.first_unsent()
+    }
+
     /// No entry follows: waits until readers have what there is, but not for one that stands still.
     pub(crate) async fn end(&mut self) {
         let Some(mut running) = self.0.take() else { return };
@@ -239,6 +244,7 @@ impl Seat {
                 }
             }
             tokio::select! {
+                biased;
                 () = self.reader.read(feed) => {}
                 () = self.tell(&given) => {}
             }
@@ -281,7 +287,7 @@ impl Seat {
         let name = self.reader.name();
         let (mut told, mut told_note) = (self.places.of(name), self.places.note_of(name));
         loop {
-            tokio::time::sleep(Duration::from_millis(limits::FEED_TELL_MS)).await;
+            tokio::time::sleep(Duration::from_millis(skep_env::knob!(limits::FEED_TELL_MS))).await;
             let (place, note) = (self.places.of(name), self.places.note_of(name));
             // What readers told is in the log, too: telling that they have read it would never end.
             let has_read_news = given.news_to.load(Ordering::Relaxed) > told.next;

@@ -8,6 +8,7 @@ use skep_env::net::Listener;
 use skep_protocol::PartitionId;
 use skep_protocol::limits::PARTITIONS_MAX;
 
+use crate::cluster::limits::SILENCE_MAX;
 use crate::cluster::{
     self, CLUSTER_ID_DEFAULT, Cluster, ClusterParts, ClusterSettings, ClusterTransport, NodeName,
 };
@@ -297,7 +298,7 @@ pub(super) async fn start_gateway(
         address: String::new(),
         client_address: config.client_address.clone(),
         network: env.network.clone(),
-        link_silence: cluster::limits::SILENCE_MAX,
+        link_silence: skep_env::knob!(SILENCE_MAX),
         known: KnownConfig::new(None),
         members: members.clone(),
         hub: hub.clone(),
