@@ -329,6 +329,9 @@ pub(crate) const STATE_CHECK_CATCH_UP_POLL: std::time::Duration =
 /// A leader pauses this many times as long as its last digest took, so that comparisons take 2 % of a core at any size.
 pub(crate) const STATE_CHECK_IDLE_FACTOR: u32 = 50;
 
+/// The same before the first comparison after an election or a restart, which is the one most likely to find something.
+pub(crate) const STATE_CHECK_FIRST_IDLE_FACTOR: u32 = 4;
+
 /// Longest wait for the digest of another replica, which reads its whole state at a low priority.
 pub(crate) const STATE_DIGEST_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(1_800);
 

@@ -7,7 +7,9 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use skep_broker::{BrokerConfig, ClusterSettings, DataLocation, GatewayConfig, RunningNode};
+use skep_broker::{
+    BrokerConfig, ClusterSettings, DataLocation, GatewayConfig, RunningNode, Timeouts,
+};
 use skep_feed::Reader;
 use skep_gateway::{Backend, Gateway};
 use skep_view::View;
@@ -43,6 +45,10 @@ pub struct ClusterConfig {
     pub checkpoint_interval: Duration,
     /// Memory for the state of a broker, in bytes.
     pub memory_bytes: usize,
+    /// Raft timeouts.
+    pub timeouts: Timeouts,
+    /// Time between two comparisons of replicas.
+    pub state_check_interval: Duration,
     /// Brokers have a place for backups.
     pub backups: bool,
     /// Lives that its nodes have behind them: those of a cluster that had their names before.
@@ -64,6 +70,8 @@ impl Default for ClusterConfig {
             checkpoint_log_bytes: 64 * 1024,
             checkpoint_interval: Duration::from_secs(5),
             memory_bytes: 64 * 1024 * 1024,
+            timeouts: Timeouts::default(),
+            state_check_interval: skep_broker::limits::STATE_CHECK_INTERVAL,
             backups: false,
             lives: 0,
             view: false,
@@ -178,8 +186,8 @@ impl SimCluster {
                     .collect(),
                 view: config.view.then(|| node.view.mount(node.disk.clone())),
                 runaway: skep_engine::limits::RunawayLimits::default(),
-                timeouts: skep_broker::Timeouts::default(),
-                state_check_interval: skep_broker::limits::STATE_CHECK_INTERVAL,
+                timeouts: config.timeouts,
+                state_check_interval: config.state_check_interval,
             }))
         })
     }

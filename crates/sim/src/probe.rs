@@ -34,6 +34,8 @@ pub enum Probe {
     Elected,
     /// A view is about to replace its database with that of another replica.
     HistoryFetched,
+    /// A comparison of state digests has raised an alarm; the value is the log entry.
+    Diverged,
 }
 
 impl Probe {
@@ -53,6 +55,7 @@ impl Probe {
             "leader.handover" => Self::Handover,
             "leader.elected" => Self::Elected,
             "history.fetched" => Self::HistoryFetched,
+            "replica.diverged" => Self::Diverged,
             _ => return None,
         })
     }

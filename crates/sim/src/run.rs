@@ -1,7 +1,8 @@
 //! Runs a scenario: a phase with faults, then everything heals and finishes, then the checkers.
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
+use std::ops::ControlFlow;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
@@ -24,6 +25,7 @@ use crate::fault::{
 use crate::history::ReplyCounts;
 use crate::life::Crash;
 use crate::net::Link;
+use crate::probe::Probe;
 use crate::restored;
 use crate::scenario::Scenario;
 use crate::seeds::Seeds;
@@ -89,9 +91,10 @@ pub fn run(scenario: &Scenario) -> Report {
         coverage: Coverage::default(),
     };
     match done.value {
-        Ok(Outcome { mut first, restored, coverage }) => {
+        Ok(Outcome { mut first, restored, coverage, alarms }) => {
             first.evidence.end.panics = done.panics;
             report.violations = first.violations();
+            report.violations.extend(alarms);
             report.coverage = coverage;
             let evidence = first.evidence;
             for mut violation in restored.iter().flat_map(Observed::violations) {
@@ -171,6 +174,10 @@ pub(crate) fn config_of(scenario: &Scenario) -> ClusterConfig {
         view: shape.view,
         checkpoint_interval: interval.unwrap_or(default.checkpoint_interval),
         memory_bytes: tuning.memory_bytes.unwrap_or(default.memory_bytes),
+        timeouts: tuning.timeouts(),
+        state_check_interval: tuning
+            .state_check_interval_ms
+            .map_or(default.state_check_interval, Duration::from_millis),
         ..default
     }
 }
@@ -194,12 +201,31 @@ struct Outcome {
     /// The cluster that was restored from a backup of the first.
     restored: Option<Observed>,
     coverage: Coverage,
+    alarms: Vec<Violation>,
+}
+
+/// Collects divergence alarms. Each is either false, or a fault that the repair would hide from the other checkers.
+fn watch_divergence(world: &World) -> Rc<RefCell<Vec<Violation>>> {
+    let alarms = Rc::<RefCell<Vec<_>>>::default();
+    let found = alarms.clone();
+    world.hooks().listen(move |hit| {
+        if hit.probe == Probe::Diverged {
+            let what = format!(
+                "{:?} differs in partition {} at entry {}",
+                hit.node, hit.partition, hit.value
+            );
+            found.borrow_mut().push(Violation { checker: "state digests agree", what });
+        }
+        ControlFlow::Continue(())
+    });
+    alarms
 }
 
 /// Runs it.
 async fn drive(world: &World, scenario: &Scenario) -> Outcome {
     let shape = scenario.shape;
     world.hooks().set_knobs(scenario.tuning.knobs.clone());
+    let alarms = watch_divergence(world);
     let cluster = SimCluster::new(world, config_of(scenario));
     let recorder = Recorder::default();
     let sink = Sink::default();
@@ -247,7 +273,7 @@ async fn drive(world: &World, scenario: &Scenario) -> Outcome {
     let pairs: Vec<_> = world.hooks().overlaps().reached().collect();
     let restored = restored::restore(&run, &mut evidence).await;
     let coverage = Coverage::of_run(pairs.into_iter(), world.hooks().knobs_read());
-    Outcome { first: Observed { evidence, readers }, restored, coverage }
+    Outcome { first: Observed { evidence, readers }, restored, coverage, alarms: alarms.take() }
 }
 
 /// Gives the brokers of a cluster their log readers.

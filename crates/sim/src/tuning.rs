@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
+use skep_broker::Timeouts;
 use skep_random::Chance;
 
 use crate::net::Link;
@@ -79,6 +80,10 @@ pub struct Tuning {
     pub checkpoint_interval_ms: Option<u64>,
     /// Memory for the state of a broker, in bytes; beyond it a checkpoint is due.
     pub memory_bytes: Option<usize>,
+    /// Heartbeat interval, election timeout and flush timeout, in milliseconds.
+    pub timeouts_ms: Option<[u64; 3]>,
+    /// Time between two comparisons of replicas, in milliseconds.
+    pub state_check_interval_ms: Option<u64>,
     /// Latencies during the fault phase.
     pub latency: Latency,
 }
@@ -127,7 +132,23 @@ impl Tuning {
                 link_ms: chance.pick(&[0, 0, 1, 4]),
                 sink_ms: chance.pick(&[0, 10, 200]),
             },
+            timeouts_ms: chance.pick(&[
+                None,
+                None,
+                Some([100, 400, 1_000]),
+                Some([200, 1_000, 3_000]),
+            ]),
+            state_check_interval_ms: chance.pick(&[None, Some(300), Some(2_000)]),
         }
+    }
+
+    pub(crate) fn timeouts(&self) -> Timeouts {
+        let times = self.timeouts_ms.map(|times| times.map(Duration::from_millis));
+        times.map_or_else(Timeouts::default, |[heartbeat, election, flush]| Timeouts {
+            heartbeat,
+            election,
+            flush,
+        })
     }
 
     /// An overridden knob that does not exist.

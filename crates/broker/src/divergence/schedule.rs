@@ -22,13 +22,20 @@ pub(crate) struct Group {
 pub(crate) struct Schedule {
     pub(crate) group: Group,
     pub(crate) due: Instant,
+    /// All connected replicas of this group have been compared once, or the retries are over.
+    pub(crate) is_routine: bool,
     /// Pause after a comparison that a replica missed; it doubles, for replicas of a release that cannot take part.
     retry: Duration,
 }
 
 impl Schedule {
     pub(crate) fn new(group: Group) -> Self {
-        Self { group, due: Instant::now() + STATE_CHECK_DELAY, retry: STATE_CHECK_DELAY }
+        Self {
+            group,
+            due: Instant::now() + STATE_CHECK_DELAY,
+            is_routine: false,
+            retry: STATE_CHECK_DELAY,
+        }
     }
 
     /// A comparison has ended, with a digest of every connected replica or not.
@@ -36,6 +43,7 @@ impl Schedule {
         let interval = interval.min(INTERVAL_MAX);
         let pause = if is_complete { interval } else { self.retry.min(interval) };
         self.retry = if is_complete { STATE_CHECK_DELAY } else { pause * 2 };
+        self.is_routine |= is_complete || pause == interval;
         self.due = Instant::now() + pause;
     }
 }

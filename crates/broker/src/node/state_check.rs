@@ -24,6 +24,7 @@ use crate::replication::EntryId;
 pub(super) async fn run(inner: Weak<Inner>, interval: Duration) {
     let mut schedules: BTreeMap<PartitionId, Schedule> = BTreeMap::new();
     let mut pause = limits::STATE_CHECK_POLL;
+    let mut routine_from = Instant::now();
     loop {
         sleep(pause).await;
         pause = limits::STATE_CHECK_POLL;
@@ -34,12 +35,16 @@ pub(super) async fn run(inner: Weak<Inner>, interval: Duration) {
             let known = before.remove(&member.id).filter(|it| it.group == group);
             schedules.insert(member.id, known.unwrap_or_else(|| Schedule::new(group)));
         }
-        let next = schedules.iter_mut().min_by_key(|(_, schedule)| schedule.due);
+        let next = schedules
+            .iter_mut()
+            .filter(|(_, it)| !it.is_routine || routine_from <= Instant::now())
+            .min_by_key(|(_, schedule)| schedule.due);
         if let Some((partition, schedule)) = next.filter(|(_, it)| it.due <= Instant::now()) {
             let others: Vec<u32> = schedule.group.incarnations.keys().copied().collect();
             let (digests, cost) = inner.compare(*partition, &others).await.unwrap_or_default();
             schedule.ended(digests > others.len(), interval);
-            pause = cost * limits::STATE_CHECK_IDLE_FACTOR;
+            pause = cost * limits::STATE_CHECK_FIRST_IDLE_FACTOR;
+            routine_from = Instant::now() + cost * limits::STATE_CHECK_IDLE_FACTOR;
         }
     }
 }

@@ -63,7 +63,10 @@ const KINDS: [(usize, Kind); 22] = [
     (3, |it| Some(it.bad_network())),
     (2, |it| it.two().map(|(from, to)| Fault::SlowLink { from, to, extra_ms: it.up_to(300) })),
     (2, |it| it.two().map(|(one, other)| Fault::Reset { one, other })),
-    (2, |it| Some(Fault::SlowDisk { node: it.broker(), sync_ms: it.up_to(200) })),
+    (2, |it| {
+        let longest_ms = it.chance.pick(&[200, 200, 2_500]);
+        Some(Fault::SlowDisk { node: it.broker(), sync_ms: it.up_to(longest_ms) })
+    }),
     (2, |it| Some(Fault::FullDisk { node: it.broker(), room: it.up_to(200_000) })),
     (2, |it| {
         Some(Fault::FailDisk { node: it.broker(), nth: it.up_to(20), sync: it.chance.percent(50) })
