@@ -364,6 +364,9 @@ impl<S: Sink> Run<S> {
         let value_type = record.payload.value_type();
         let sequence = self.progress.next_sequence(self.partition, value_type)
             + sequence_offset(self.timelines.containing(record.position));
+        if S::IGNORES_EARLIER_RECORDS && self.keep_if_overtaken(record.position, &json) {
+            return;
+        }
         let exported = Exported {
             position: record.position,
             timestamp_ms: record.timestamp_ms,

@@ -1,6 +1,7 @@
 //! Dead letters as replicated values. A large one is split into chunks, and keys are reused.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::RangeInclusive;
 
 use bytes::Bytes;
 use prost::Message;
@@ -21,6 +22,9 @@ struct Chunk {
     count: u64,
     #[prost(bytes = "bytes", tag = "5")]
     bytes: Bytes,
+    /// Not 0 in the value that is no dead letter, but the range of overtaken records from `position` to here.
+    #[prost(uint64, tag = "6")]
+    overtaken_to: u64,
 }
 
 /// Allocates keys, and collects the writes that are not committed yet.
@@ -29,6 +33,8 @@ pub(super) struct Chunks {
     /// Unused keys below `end`.
     free: BTreeSet<u64>,
     end: u64,
+    /// The records that a look-ahead may have overtaken, and the key of that value.
+    overtaken: Option<(RangeInclusive<u64>, u64)>,
     /// An empty value removes its key.
     pub(super) uncommitted: BTreeMap<u64, Bytes>,
 }
@@ -39,11 +45,14 @@ impl Chunks {
     pub(super) fn load(stored: BTreeMap<u64, Bytes>) -> (Self, Vec<(DeadLetter, Vec<u64>)>) {
         let end = stored.last_key_value().map_or(0, |(key, _)| key + 1);
         let free = (0..end).filter(|key| !stored.contains_key(key)).collect();
-        let mut chunks = Self { free, end, uncommitted: BTreeMap::new() };
+        let mut chunks = Self { free, end, overtaken: None, uncommitted: BTreeMap::new() };
         let mut groups = BTreeMap::<_, Vec<_>>::new();
         for (key, value) in stored {
             // A value in another format belongs to a later release, and stays.
-            if let Some(chunk) = Chunk::decode(value).ok().filter(|chunk| chunk.count > 0) {
+            let Ok(chunk) = Chunk::decode(value) else { continue };
+            if chunk.overtaken_to > 0 {
+                chunks.overtaken = Some((chunk.position..=chunk.overtaken_to, key));
+            } else if chunk.count > 0 {
                 groups
                     .entry((chunk.position, chunk.rejected_at_ms))
                     .or_default()
@@ -71,14 +80,33 @@ impl Chunks {
         let (position, rejected_at_ms, count) =
             (letter.position, letter.rejected_at_ms, parts.len() as u64);
         let write = |(index, part)| {
-            let chunk =
-                Chunk { position, rejected_at_ms, index, count, bytes: encoded.slice_ref(part) };
-            let key = self.free.pop_first().unwrap_or(self.end);
-            self.end = self.end.max(key + 1);
+            let bytes = encoded.slice_ref(part);
+            let chunk = Chunk { position, rejected_at_ms, index, count, bytes, overtaken_to: 0 };
+            let key = self.allocate();
             self.uncommitted.insert(key, chunk.encode_to_vec().into());
             key
         };
         (0..).zip(parts).map(write).collect()
+    }
+
+    fn allocate(&mut self) -> u64 {
+        let key = self.free.pop_first().unwrap_or(self.end);
+        self.end = self.end.max(key + 1);
+        key
+    }
+
+    pub(super) fn overtaken(&self) -> Option<RangeInclusive<u64>> {
+        self.overtaken.as_ref().map(|(range, _)| range.clone())
+    }
+
+    pub(super) fn set_overtaken(&mut self, range: Option<RangeInclusive<u64>>) {
+        let key = self.overtaken.take().map(|(_, key)| key);
+        let Some(range) = range else { return self.erase(key.into_iter().collect()) };
+        let key = key.unwrap_or_else(|| self.allocate());
+        let chunk =
+            Chunk { position: *range.start(), overtaken_to: *range.end(), ..Chunk::default() };
+        self.uncommitted.insert(key, chunk.encode_to_vec().into());
+        self.overtaken = Some((range, key));
     }
 
     pub(super) fn erase(&mut self, keys: Vec<u64>) {

@@ -7,6 +7,7 @@ mod chunks;
 mod requests;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -143,6 +144,16 @@ impl Queue {
         for position in std::mem::take(&mut self.retries) {
             self.fail_retry(position, reason);
         }
+    }
+
+    /// The positions that a look-ahead may have overtaken. They are replicated before it is sent, so that the next leader
+    /// does not take a receiver's success for them as a delivery.
+    pub(crate) fn overtaken(&self) -> Option<RangeInclusive<u64>> {
+        self.chunks.overtaken()
+    }
+
+    pub(crate) fn set_overtaken(&mut self, range: Option<RangeInclusive<u64>>) {
+        self.chunks.set_overtaken(range);
     }
 
     pub(crate) fn is_committed(&self) -> bool {

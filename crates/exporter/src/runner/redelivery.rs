@@ -15,14 +15,22 @@ use crate::sink::{Exported, Sink, Trouble};
 impl<S: Sink> Run<S> {
     /// Commits the queue's changes. Nothing is sent or acknowledged until that has succeeded.
     pub(super) async fn commit_dead_letters(&mut self) -> Result<(), String> {
+        self.store_changes().await?;
+        // In a commit of its own, after the dead letters that replace it.
+        self.forget_overtaken();
+        self.store_changes().await?;
+        if self.file_due().is_some_and(|due| due <= Instant::now()) {
+            self.write_dead_letter_file();
+        }
+        Ok(())
+    }
+
+    async fn store_changes(&mut self) -> Result<(), String> {
         let writes = self.dead_letters.lock().uncommitted();
         if !writes.is_empty() {
             let stored = self.feed.store(&writes).await;
             stored.map_err(|error| format!("dead letters cannot be stored: {error}"))?;
             self.dead_letters.lock().committed(&writes);
-        }
-        if self.file_due().is_some_and(|due| due <= Instant::now()) {
-            self.write_dead_letter_file();
         }
         Ok(())
     }

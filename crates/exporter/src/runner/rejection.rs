@@ -8,6 +8,7 @@
 //!
 //! Without such evidence the rejection is an outage, and the record is retried.
 
+use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use tokio::time::timeout;
@@ -113,16 +114,66 @@ impl<S: Sink> Run<S> {
             let Some(probe) = self.batch.copy_unsent(index).filter(|_| !self.is_over) else {
                 break;
             };
+            let overtaken = letters.last().map(|last| position..=last.position);
+            if let Err(reason) = self.store_overtaken(overtaken).await {
+                self.dead_letters.lock().set_overtaken(None);
+                return self.failed(&reason).await;
+            }
             match self.request(Some(&probe), Delivery::Probe).await {
                 Outcome::Accepted(_) => return self.enqueue_next(letters).await,
                 Outcome::Failed(Trouble::Rejected(reason)) => {
                     letters.extend(self.dead_letter(index, &reason));
                 }
+                // Without a clear response the probe may have been accepted.
+                _ if S::IGNORES_EARLIER_RECORDS => return self.enqueue_next(letters).await,
                 Outcome::Failed(_) => break,
                 Outcome::Interrupted => return,
             }
         }
-        self.outage(position, &reason).await;
+        match self.store_overtaken(None).await {
+            Ok(()) => self.outage(position, &reason).await,
+            Err(reason) => self.failed(&reason).await,
+        }
+    }
+
+    /// Commits the records that the next probe overtakes, or that none is in flight.
+    async fn store_overtaken(&mut self, range: Option<RangeInclusive<u64>>) -> Result<(), String> {
+        if !S::IGNORES_EARLIER_RECORDS {
+            return Ok(());
+        }
+        self.dead_letters.lock().set_overtaken(range);
+        self.commit_dead_letters().await
+    }
+
+    /// Makes a dead letter of a record that an earlier leader's probe may have overtaken; false for all others.
+    pub(super) fn keep_if_overtaken(&mut self, position: u64, json: &str) -> bool {
+        let mut queue = self.dead_letters.lock();
+        if !queue.overtaken().is_some_and(|range| range.contains(&position)) {
+            return false;
+        }
+        if !queue.contains(position) {
+            let reason = "it was rejected under an earlier leader, and the receiver may have accepted a later record since";
+            let rejected_at_ms = self.teller.now_ms();
+            queue.insert(DeadLetter {
+                position,
+                rejected_at_ms,
+                reason: reason.to_owned(),
+                json: json.to_owned(),
+            });
+            drop(queue);
+            self.teller.refused(position, reason);
+        }
+        true
+    }
+
+    /// Removes the range of overtaken records once they have all left the stream.
+    pub(super) fn forget_overtaken(&mut self) {
+        let read = self.timelines.export_position(self.place.position);
+        let next = self.batch.first().map_or(read + 1, |record| record.position);
+        let mut queue = self.dead_letters.lock();
+        if queue.overtaken().is_some_and(|range| *range.end() < next) {
+            queue.set_overtaken(None);
+        }
     }
 
     /// Extends the batch from the committed log until it has an unsent record at this index.

@@ -167,6 +167,12 @@ impl Feed for Log {
 #[derive(Clone, Default)]
 struct System(Arc<Mutex<Answers>>);
 
+#[derive(Clone, Copy)]
+enum LostResponse {
+    Timeout,
+    Silence,
+}
+
 #[derive(Default)]
 struct Answers {
     next: VecDeque<Result<Vec<Refused>, Trouble>>,
@@ -174,6 +180,8 @@ struct Answers {
     is_away: bool,
     /// Requests never get a response.
     hangs: bool,
+    /// The response to an accepted request is a timeout, or never comes.
+    loses_response: Option<LostResponse>,
     largest: Option<usize>,
     /// A request with a position for which this is true is rejected.
     rejects: Option<fn(u64) -> bool>,
@@ -205,6 +213,8 @@ impl Target for System {
 }
 
 impl Sink for System {
+    const IGNORES_EARLIER_RECORDS: bool = true;
+
     fn encode(&mut self, record: &Exported<'_>, out: &mut Vec<u8>) {
         self.0.lock().sequences.extend(record.sequence);
         out.extend_from_slice(record.json.as_bytes());
@@ -215,6 +225,18 @@ impl Sink for System {
         if self.0.lock().hangs {
             std::future::pending::<()>().await;
         }
+        let refused = self.receive(&part)?;
+        let lost = self.0.lock().loses_response.take();
+        match lost {
+            None => Ok(refused),
+            Some(LostResponse::Timeout) => Err(Trouble::Busy("timeout".to_owned())),
+            Some(LostResponse::Silence) => std::future::pending().await,
+        }
+    }
+}
+
+impl System {
+    fn receive(&self, part: &Part<'_>) -> Result<Vec<Refused>, Trouble> {
         let mut answers = self.0.lock();
         answers.requests.push(part.records.iter().map(|record| record.position).collect());
         if answers.largest.is_some_and(|largest| part.records.len() > largest) {

@@ -74,6 +74,9 @@ impl From<NoAnswer> for Trouble {
 
 /// A way out for the records of one partition.
 pub(crate) trait Sink: Send {
+    /// After it has accepted a record, it may report success for earlier ones without processing them.
+    const IGNORES_EARLIER_RECORDS: bool = false;
+
     /// Appends a record as it is sent.
     fn encode(&mut self, record: &Exported<'_>, out: &mut Vec<u8>);
 

@@ -80,6 +80,8 @@ impl Target for Hook {
 }
 
 impl Sink for Caller {
+    const IGNORES_EARLIER_RECORDS: bool = true;
+
     fn encode(&mut self, record: &Exported<'_>, out: &mut Vec<u8>) {
         out.extend_from_slice(record.json.as_bytes());
         out.push(b'\n');

@@ -189,7 +189,7 @@ fn answer_of(error: &Error) -> Answer {
     match error.kind() {
         ErrorKind::NotFound => Answer::NotFound,
         ErrorKind::Invalid | ErrorKind::Conflict | ErrorKind::Exhausted => Answer::Refused,
-        _ if error.is_not_accepted() => Answer::Refused,
+        _ if !error.may_have_been_applied() => Answer::Refused,
         _ => Answer::InDoubt,
     }
 }

@@ -125,6 +125,29 @@ async fn every_pattern_of_bad_records_ends_in_the_sink_or_in_the_queue() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn records_that_a_look_ahead_overtook_are_kept_when_its_response_is_lost() {
+    for lost in [LostResponse::Timeout, LostResponse::Silence] {
+        let stand = Stand::new(&[]);
+        stand.rejects(|position| position <= 2);
+        stand.system.0.lock().loses_response = Some(lost);
+        stand.log.add(4);
+        let mut run = stand.start();
+        while stand.system.arrived().is_empty() {
+            sleep(Duration::from_millis(1)).await;
+        }
+        // The receiver has position 3, and takes what is before it for duplicates.
+        stand.rejects(|_| false);
+        if matches!(lost, LostResponse::Silence) {
+            run = stand.fail_over(run).await;
+        }
+        stand.acknowledged(4).await;
+        assert_eq!((stand.consumed(), stand.dead_letters()), (vec![3, 4], vec![1, 2]));
+        assert_eq!(stand.log.stored().len(), 2, "the range of overtaken records is removed");
+        stand.end(run).await;
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_lone_first_record_waits_for_a_later_one() {
     let stand = Stand::new(&[]);
     stand.rejects(|position| position == 1);
