@@ -136,9 +136,19 @@ async fn work_resumes_when_the_reader_whose_log_filled_the_disk_catches_up() {
     disk.set_capacity(Some(disk.used_bytes() + 64 * 1024));
     while create(&broker, "one_task").await.is_ok() {}
     broker.quiesce().await;
-    assert_refused(&broker).await;
+    // Rounds in flight count as used space, so the first rejection may come a little early.
+    while create(&broker, "one_task").await.is_ok() {}
+    broker.quiesce().await;
     start.notify_one();
-    tokio::time::timeout(TIMEOUT, wait_until(&broker, true)).await.unwrap();
-    create(&broker, "one_task").await.unwrap();
+    // Far more than fits into what the estimate can have left.
+    let resumed = async {
+        for _ in 0..50 {
+            while let Err(refusal) = create(&broker, "one_task").await {
+                assert!(refusal.to_string().contains("disk is full"), "{refusal}");
+                broker.quiesce().await;
+            }
+        }
+    };
+    tokio::time::timeout(TIMEOUT, resumed).await.unwrap();
     broker.shutdown().await;
 }
