@@ -78,6 +78,19 @@ fn what_the_newest_log_says_counts_and_both_sides_of_a_change() {
 }
 
 #[test]
+fn a_pair_is_confirmed_only_by_the_configuration_and_the_member_that_left() {
+    let recovers = |configured: &[u64], left: &[u64]| {
+        let mut promises = Promises::of(1);
+        promises.hear(2, standing(3, (3, 10), &[[1, 2].into(), [1, 2, 3].into()]));
+        promises
+            .confirm_pair(&configured.iter().copied().collect(), &left.iter().copied().collect());
+        promises.vote().is_some() && promises.helps().is_some()
+    };
+    assert!(recovers(&[2], &[3]));
+    assert!(!recovers(&[2], &[]) && !recovers(&[2, 3], &[3]) && !recovers(&[2, 4], &[3]));
+}
+
+#[test]
 fn only_the_other_one_of_two_is_helped() {
     let two: Set = [1, 2].into();
     let helps = |answers: &[(u64, Standing)]| {
@@ -92,7 +105,7 @@ fn only_the_other_one_of_two_is_helped() {
     let behind = (3, standing(3, (2, 40), &[[1, 2, 3].into()]));
     assert_eq!(helps(&[other.clone(), behind]), Some(new_log_id(3, 10)));
     let ahead = (3, standing(3, (3, 11), std::slice::from_ref(&two)));
-    assert_eq!(helps(&[other.clone(), ahead]), None, "the newest log is that of somebody else");
+    assert_eq!(helps(&[other.clone(), ahead]), Some(new_log_id(3, 11)), "the other one lacks that");
     let changing = (2, standing(3, (3, 10), &[two, [1, 2, 3].into()]));
     assert_eq!(helps(std::slice::from_ref(&changing)), None, "a change is under way");
     let third = (3, standing(3, (3, 9), &[[1, 2, 3].into()]));
