@@ -20,6 +20,7 @@ mod load;
 mod look;
 mod models;
 mod report;
+mod scaling;
 mod scenario;
 mod settings;
 mod versions;

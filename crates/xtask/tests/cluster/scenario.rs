@@ -38,7 +38,7 @@ pub(crate) struct Scenario {
 }
 
 /// Every scenario, in the order in which they happen.
-pub(crate) const SCENARIOS: [Scenario; 11] = [
+pub(crate) const SCENARIOS: [Scenario; 12] = [
     Scenario {
         name: "leader-kill",
         claim: "kill -9 of a partition's leader, over and over",
@@ -110,6 +110,13 @@ pub(crate) const SCENARIOS: [Scenario; 11] = [
         run: scaling,
     },
     Scenario {
+        name: "scaling-kills",
+        claim: "brokers and replicas come and go while leaders are killed; every broker keeps the history",
+        needs: &[],
+        in_smoke: false,
+        run: crate::scaling::with_kills,
+    },
+    Scenario {
         name: "full-disk",
         claim: "the disk of one broker is full for a while",
         needs: &[Need::SmallDisk],
@@ -145,8 +152,8 @@ const BALLAST_AT_ONCE: usize = 6;
 pub(crate) struct Stage<'a> {
     pub(crate) cluster: &'a Cluster,
     pub(crate) load: &'a Load,
-    runtime: &'a Runtime,
-    settings: &'a Settings,
+    pub(crate) runtime: &'a Runtime,
+    pub(crate) settings: &'a Settings,
     random: StdRng,
     small_disk: Option<&'a Path>,
 }
@@ -168,7 +175,7 @@ impl<'a> Stage<'a> {
     }
 
     /// Lets load pass for some time that the seed decides.
-    fn linger(&mut self, max_ms: u64) {
+    pub(crate) fn linger(&mut self, max_ms: u64) {
         let ms = self.random.random_range(0..=max_ms);
         std::thread::sleep(Duration::from_millis(ms));
     }
@@ -180,7 +187,7 @@ impl<'a> Stage<'a> {
     }
 
     /// The leader of some partition.
-    fn some_leader(&mut self) -> Result<String, String> {
+    pub(crate) fn some_leader(&mut self) -> Result<String, String> {
         let leaders = self.cluster.status()?.leaders();
         let all: Vec<&String> = leaders.values().collect();
         let chosen = all.choose(&mut self.random).ok_or("no partition has a leader")?;
