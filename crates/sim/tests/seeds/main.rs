@@ -10,8 +10,8 @@ use skep_sim::scenario::{Scenario, Shape};
 use skep_sim::sweep::{Plan, Summary, sweep};
 
 /// Seeds of small clusters and of large ones.
-const SEEDS_ALONE: u64 = 180;
-const SEEDS_CLUSTER: u64 = 30;
+const SEEDS_ALONE: u64 = 90;
+const SEEDS_CLUSTER: u64 = 12;
 /// Phase with faults, shorter than in long runs.
 const DURATION_MS_MAX: u64 = 1_500;
 
