@@ -116,7 +116,8 @@ fn part_json(status: &PartStatus, version: &str) -> String {
         json.string("lastUpdatedAt", &at);
         json.integer("checkpointPosition", part.checkpoint_position.cast_signed());
         json.integer("brokerId", i64::from(part.node_id));
-        let bytes = part.log.bytes + part.snapshot.as_ref().map_or(0, |file| file.bytes);
+        let optional = part.snapshot.iter().chain(&part.history);
+        let bytes = part.log.bytes + optional.map(|file| file.bytes).sum::<u64>();
         json.integer("bytes", bytes.cast_signed());
     }
     json.string("brokerVersion", version);

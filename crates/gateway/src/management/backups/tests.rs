@@ -19,7 +19,7 @@ fn backup() -> BackupStatus {
         entry_index: 3,
         snapshot: Some(file(100)),
         log: file(11),
-        history: None,
+        history: Some(file(1_000)),
         created_at_ms: 1_700_000_000_123,
     };
     let part_status =
@@ -79,7 +79,7 @@ async fn backups_are_shown_as_tools_know_them() {
                     "lastUpdatedAt": "2023-11-14T22:13:20.123Z",
                     "checkpointPosition": 40,
                     "brokerId": 2,
-                    "bytes": 111,
+                    "bytes": 1_111,
                     "brokerVersion": "0.1.0",
                 },
                 {
