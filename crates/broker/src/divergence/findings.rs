@@ -1,6 +1,6 @@
 //! The divergences of this node's replicas, for health and metrics.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use parking_lot::Mutex;
 use skep_protocol::PartitionId;
@@ -21,6 +21,8 @@ pub struct Divergence {
 #[derive(Default)]
 pub(crate) struct Findings {
     divergences: Mutex<BTreeMap<PartitionId, Divergence>>,
+    /// All voters took part in a comparison without a majority. A later majority can only consist of copies.
+    contested: Mutex<BTreeSet<PartitionId>>,
     resynced: Mutex<BTreeMap<PartitionId, Instant>>,
 }
 
@@ -48,7 +50,16 @@ impl Findings {
     /// The replica agrees with the majority, or has left this node. A repair stays on record.
     pub(crate) fn clear(&self, partition: PartitionId) {
         self.divergences.lock().retain(|id, it| *id != partition || it.is_repaired);
+        self.contested.lock().remove(&partition);
         set_gauge(partition, 0.0);
+    }
+
+    pub(crate) fn contest(&self, partition: PartitionId) {
+        self.contested.lock().insert(partition);
+    }
+
+    pub(crate) fn is_contested(&self, partition: PartitionId) -> bool {
+        self.contested.lock().contains(&partition)
     }
 
     /// A replica that diverges again and again has a cause that a resynchronisation does not remove.

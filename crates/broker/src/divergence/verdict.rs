@@ -58,14 +58,20 @@ impl Comparison {
                 self.entry.index
             )),
             (Some(ReplicaDigest::Computed(own)), None) => {
-                let other = self.computed().find(|(_, other)| *other != own);
-                other.map_or(Verdict::Inconclusive, |(node, other)| {
-                    Verdict::Split(self.difference(own, other, &[node]))
+                let others: Vec<_> = self.computed().filter(|(_, it)| *it != own).collect();
+                let nodes: Vec<_> = others.iter().map(|(node, _)| *node).collect();
+                others.first().map_or(Verdict::Inconclusive, |(_, other)| {
+                    Verdict::Split(self.difference(own, other, &nodes))
                 })
             }
             (Some(ReplicaDigest::Broken(reason)), None) => Verdict::Split(reason.clone()),
             (None, _) => Verdict::Inconclusive,
         }
+    }
+
+    /// Every voter has given a digest.
+    pub(crate) fn is_complete(&self) -> bool {
+        self.voters.iter().all(|voter| self.computed().any(|(node, _)| node == *voter))
     }
 
     fn computed(&self) -> impl Iterator<Item = (u32, &StateDigest)> {

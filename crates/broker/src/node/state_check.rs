@@ -182,9 +182,18 @@ impl Inner {
         match verdict {
             Verdict::Agreed => self.findings.clear(partition),
             Verdict::Inconclusive => {}
-            Verdict::Split(difference) => self.findings.report(partition, format!(
-                "{difference}, and no state has a majority. The replica keeps serving. Start the brokers that are down; if \
-                 none is, stop the one whose state is wrong and start it with an empty data folder"
+            Verdict::Split(difference) => {
+                if comparison.is_complete() {
+                    self.findings.contest(partition);
+                }
+                self.findings.report(partition, format!(
+                    "{difference}, and no state has a majority. The replica keeps serving. Start the brokers that are down; \
+                     if none is, copy all data folders and see \"Diverged replicas\" in docs/operating/cluster.md"
+                ));
+            }
+            Verdict::Diverged(difference) if self.findings.is_contested(partition) => self.findings.report(partition, format!(
+                "{difference}, but they had no majority before one was copied from another. The replica keeps its state and \
+                 keeps serving. Restart this broker to accept theirs"
             )),
             Verdict::Diverged(difference) => cluster.spawn(self.clone().resync(member, difference)),
         }

@@ -4,7 +4,9 @@ use std::ops::ControlFlow;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use skep_broker::{BrokerConfig, DataLocation, Divergence, Environment, RunningNode, Topology};
+use skep_broker::{
+    BrokerConfig, DataLocation, Divergence, Environment, PartitionRole, RunningNode, Topology,
+};
 use skep_env::OsDisk;
 use skep_protocol::Key;
 use skep_storage::state::{DiskStore, DiskStoreOptions};
@@ -180,5 +182,34 @@ async fn without_a_majority_both_replicas_report_and_keep_their_data() {
     assert!(
         !cluster.data(0).join("diverged").exists() && !cluster.data(1).join("diverged").exists()
     );
+    cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_majority_of_copies_does_not_end_a_split() {
+    let mut cluster = Cluster::start(3).await;
+    cluster.stop_brokers().await;
+    for id in [1, 2, 2] {
+        cluster.lose_a_job(id);
+    }
+    cluster.start_brokers().await;
+    let says = |broker: &RunningNode, words: &str| {
+        broker.replicas()[0].divergence.as_ref().is_some_and(|it| it.reason.contains(words))
+    };
+    for broker in &cluster.brokers {
+        until(broker, |_| says(broker, "differs from that of brokers")).await;
+    }
+    let is_leader =
+        |id: &usize| cluster.brokers[*id].replicas()[0].status.role == PartitionRole::Leader;
+    let emptied = (0..3).find(|id| !is_leader(id)).unwrap();
+    let id = u32::try_from(emptied).unwrap();
+    cluster.brokers[emptied].shutdown().await;
+    until(&cluster.gateway, |it| it.brokers.len() == 2).await;
+    std::fs::remove_dir_all(cluster.data(id)).unwrap();
+    cluster.brokers[emptied] = cluster.start_broker(id, Duration::from_millis(100)).await;
+
+    let others = || cluster.brokers.iter().enumerate().filter(|(id, _)| *id != emptied);
+    until(&cluster.gateway, |_| others().any(|(_, it)| says(it, "keeps its state"))).await;
+    assert!((0..3).all(|id| !cluster.data(id).join("diverged").exists()));
     cluster.stop().await;
 }
