@@ -312,7 +312,8 @@ impl<S: Sink> Run<S> {
         match news {
             News::Gap(place) => {
                 // A new exporter begins where the log does; after a reset only what is there is wanted.
-                if self.place.position > 0 && self.place >= self.again_to {
+                if (1..place.position).contains(&self.place.position) && self.place >= self.again_to
+                {
                     let first = self.place.position + 1;
                     self.teller.missing(first, place.position, "the log begins behind them");
                     self.progress.miss(first, place.position);

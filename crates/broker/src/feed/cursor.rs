@@ -169,9 +169,39 @@ impl Cursor {
         }
         let Some(read) = read else {
             let stored = self.log.last_stored();
-            return Ok((stored > after).then_some(News::Gap(stored)));
+            if stored <= after {
+                return Ok(None);
+            }
+            // A new reader begins at the checkpoint, and one on replicas reads the state there.
+            let resumes = asks_others && after.position > 0;
+            let start = if resumes { self.log_start(after, stored).await? } else { None };
+            return Ok(Some(News::Gap(start.unwrap_or(stored))));
         };
         Ok(Some(News::Entries(accepted(after, read)?)))
+    }
+
+    /// The beginning of this replica's log, when it lies between these places.
+    async fn log_start(&self, after: Place, stored: Place) -> Result<Option<Place>, ReadError> {
+        let begins = self.log.begins();
+        let first = begins.max(self.stream.first_index());
+        let (mut start, mut reached) = (None, Place { next: first, position: 0 });
+        while after.next < first && reached.next < stored.next {
+            let Some(read) = self.journal.read(reached.next, stored.next, begins, false).await?
+            else {
+                return Ok(None);
+            };
+            if start.is_none() {
+                let positions =
+                    read.iter().find_map(|(_, batch)| codec::positions(batch).transpose());
+                start = positions.transpose()?.map(|(first, _)| first - 1);
+                reached.position = start.unwrap_or_default();
+            }
+            let Some(last) = accepted(reached, read)?.pop() else { return Ok(None) };
+            reached = last.end();
+        }
+        // A first batch that the partition did not accept would not lead to the checkpoint.
+        let start = start.filter(|position| reached == stored && *position >= after.position);
+        Ok(start.map(|position| Place { next: first, position }))
     }
 
     fn is_deposed(&self, head: Head) -> bool {
