@@ -156,6 +156,11 @@ pub trait Backend: Send + Sync + 'static {
         Vec::new()
     }
 
+    /// Why this node's replica of the metadata group has stopped, if it has.
+    fn metadata_failure(&self) -> Option<String> {
+        None
+    }
+
     /// How the views of this node are; none without a view.
     fn views(&self) -> Vec<skep_view::Report> {
         Vec::new()

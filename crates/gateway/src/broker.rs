@@ -168,6 +168,10 @@ impl Backend for RunningNode {
         Self::distributions(self)
     }
 
+    fn metadata_failure(&self) -> Option<String> {
+        Self::metadata_failure(self)
+    }
+
     fn views(&self) -> Vec<skep_view::Report> {
         Self::views(self)
     }

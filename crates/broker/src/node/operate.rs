@@ -54,6 +54,12 @@ impl RunningNode {
         self.0.members.all().iter().map(report).collect()
     }
 
+    /// Why this node's replica of the metadata group has stopped, if it has. Only a restart helps.
+    #[must_use]
+    pub fn metadata_failure(&self) -> Option<String> {
+        self.0.control.group()?.replica().borrow().as_ref()?.failure()
+    }
+
     /// Tells all replicas of this node, and those only, what to do; says which they are.
     pub fn control_replicas(&self, control: ReplicaControl) -> Vec<PartitionId> {
         let mut told = Vec::new();

@@ -48,7 +48,8 @@ pub(super) async fn startup(State(management): State<Management>) -> Response {
 pub(super) async fn liveness(State(management): State<Management>) -> Response {
     let dead =
         |partition: &PartitionStatus| matches!(partition.health, PartitionHealth::Dead { .. });
-    answer(!topology(&management).local().iter().any(dead), None)
+    let has_metadata = management.gateway().backend().metadata_failure().is_none();
+    answer(has_metadata && !topology(&management).local().iter().any(dead), None)
 }
 
 pub(super) async fn readiness(State(management): State<Management>) -> Response {
@@ -88,6 +89,16 @@ pub(super) async fn overall(State(management): State<Management>) -> Response {
         component.string("status", if divergence.is_repaired { "UP" } else { "DOWN" });
         component.string("reason", &divergence.reason);
         components.raw(&format!("divergence-{}", replica.status.id), &component.end());
+    }
+    if let Some(failure) = management.gateway().backend().metadata_failure() {
+        up = false;
+        let mut component = Json::object();
+        component.string("status", "DOWN");
+        let reason = format!(
+            "the replica of the metadata group has stopped: {failure}; check the disk, and restart this broker"
+        );
+        component.string("reason", &reason);
+        components.raw("metadata", &component.end());
     }
     // It works, but not everywhere with what is deployed.
     if let Some(late) = distributions::late(&management) {

@@ -128,7 +128,9 @@ impl Operator {
         let Some(broker) = self.cluster.broker(node) else { return };
         let topology = broker.topology();
         let dead = |health: &PartitionHealth| matches!(health, PartitionHealth::Dead { .. });
-        if !topology.local().iter().any(|partition| dead(&partition.health)) {
+        if !topology.local().iter().any(|partition| dead(&partition.health))
+            && broker.metadata_failure().is_none()
+        {
             self.dead_since.remove(&node);
             return;
         }

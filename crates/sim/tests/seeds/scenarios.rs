@@ -120,6 +120,16 @@ fn an_exporter_resumes_after_its_queued_acknowledgements() {
 }
 
 #[test]
+fn a_restored_exporter_is_before_the_retained_log() {
+    holds("a-restored-exporter-is-before-the-retained-log");
+}
+
+#[test]
+fn the_metadata_replica_stops_on_an_idle_broker() {
+    holds("the-metadata-replica-stops-on-an-idle-broker");
+}
+
+#[test]
 fn every_file_is_read() {
     let folder = format!("{}/scenarios", env!("CARGO_MANIFEST_DIR"));
     let mut count = 0;

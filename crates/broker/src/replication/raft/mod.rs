@@ -145,6 +145,18 @@ impl RaftReplication {
         self.core.step_down(term).await.map_err(stopped)
     }
 
+    /// Why openraft has stopped, if it has.
+    pub fn failure(&self) -> Option<String> {
+        self.core
+            .raft
+            .metrics()
+            .borrow_watched()
+            .running_state
+            .as_ref()
+            .err()
+            .map(ToString::to_string)
+    }
+
     /// Ends with an event when openraft gives up.
     pub async fn watch_for_failure(&self) {
         let mut metrics = self.core.raft.metrics();
