@@ -48,6 +48,8 @@ fn stuck(history: &History) -> Option<String> {
     }
     let mut waits: BTreeSet<Key> = history.jobs.values().map(|job| job.element).collect();
     waits.extend(history.timers.values());
+    waits.extend(history.user_tasks.values());
+    waits.extend(history.event_subscriptions.values());
     waits.extend(history.subscriptions.keys().map(|(element, _)| element));
     waits.extend(history.incidents.values().map(|incident| incident.element_instance_key));
     // Who called another instance waits for its end.

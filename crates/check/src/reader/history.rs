@@ -104,6 +104,8 @@ pub struct History {
     pub variables: BTreeMap<(Key, String), Key>,
     /// Subscriptions by element instance and name.
     pub subscriptions: BTreeMap<(Key, String), Subscription>,
+    /// Signal and conditional subscriptions, each with the element instance that waits.
+    pub event_subscriptions: BTreeMap<Key, Key>,
     /// Slices that go on later.
     pub batches: BTreeSet<Key>,
     /// The same of suspended instances, each with its instance.
@@ -239,6 +241,19 @@ impl History {
                 if ends {
                     self.user_tasks.remove(&key);
                 }
+            }
+            Payload::SignalSubscription(SignalSubscriptionIntent::Created, value) => {
+                self.event_subscriptions
+                    .insert(value.subscription_key, value.catch_event_instance_key);
+            }
+            Payload::SignalSubscription(SignalSubscriptionIntent::Deleted, value) => {
+                self.event_subscriptions.remove(&value.subscription_key);
+            }
+            Payload::ConditionalSubscription(ConditionalSubscriptionIntent::Created, value) => {
+                self.event_subscriptions.insert(key, value.element_instance_key);
+            }
+            Payload::ConditionalSubscription(ConditionalSubscriptionIntent::Deleted, _) => {
+                self.event_subscriptions.remove(&key);
             }
             Payload::Message(MessageIntent::Published, _)
             | Payload::MessageSubscription(MessageSubscriptionIntent::Created, _) => {
