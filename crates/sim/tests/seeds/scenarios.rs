@@ -130,6 +130,16 @@ fn the_metadata_replica_stops_on_an_idle_broker() {
 }
 
 #[test]
+fn a_voter_stays_while_its_successor_recovers() {
+    holds("a-voter-stays-while-its-successor-recovers");
+}
+
+#[test]
+fn a_late_instance_waits_for_an_event() {
+    holds("a-late-instance-waits-for-an-event");
+}
+
+#[test]
 fn every_file_is_read() {
     let folder = format!("{}/scenarios", env!("CARGO_MANIFEST_DIR"));
     let mut count = 0;

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use openraft::{BasicNode, ChangeMembers};
 
+use super::bootstrap::quorum;
 use super::{RaftReplication, stopped, timing};
 use crate::replication::ReplicationError;
 
@@ -51,9 +52,24 @@ impl RaftReplication {
             let text = format!("of the nodes {new:?} not all have caught up; try again later");
             return Err(ReplicationError(text));
         }
+        if status.is_leader && !status.voters.is_subset(&voters) && !self.can_elect(&voters).await {
+            let text = format!(
+                "no majority of the nodes {voters:?} may vote yet; try again when they have caught up"
+            );
+            return Err(ReplicationError(text));
+        }
         let change = ChangeMembers::ReplaceAllVoters(voters);
         let changed = self.core.raft.change_membership(change, false).await;
         changed.map(|_| ()).map_err(stopped)
+    }
+
+    /// Whether these voters could elect a leader. One that recovers from the loss of its data acknowledges entries
+    /// before it may vote.
+    async fn can_elect(&self, voters: &BTreeSet<u64>) -> bool {
+        let others: Vec<u64> =
+            voters.iter().copied().filter(|node| *node != self.core.node_id).collect();
+        let voting = self.core.voting(&others).await.len() + (voters.len() - others.len());
+        voting >= quorum(voters.len())
     }
 
     /// Who should rather lead: the greater number first, then the smaller node.
