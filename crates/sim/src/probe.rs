@@ -36,6 +36,8 @@ pub enum Probe {
     HistoryFetched,
     /// A comparison of state digests has raised an alarm; the value is the log entry.
     Diverged,
+    /// The journal has rejected an entry that is larger than half a segment.
+    OversizedEntry,
 }
 
 impl Probe {
@@ -56,6 +58,7 @@ impl Probe {
             "leader.elected" => Self::Elected,
             "history.fetched" => Self::HistoryFetched,
             "replica.diverged" => Self::Diverged,
+            "journal.oversized" => Self::OversizedEntry,
             _ => return None,
         })
     }

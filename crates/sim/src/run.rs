@@ -71,8 +71,22 @@ pub struct Report {
 /// Runs a scenario and holds it against all promises.
 #[must_use]
 pub fn run(scenario: &Scenario) -> Report {
-    let done =
-        simulate(scenario.seed, Options::default(), async |world| drive(&world, scenario).await);
+    let is_oversized = Rc::new(Cell::new(false));
+    let done = simulate(scenario.seed, Options::default(), async |world| {
+        let is_oversized = is_oversized.clone();
+        world.hooks().listen(move |hit| {
+            is_oversized.update(|before| before || hit.probe == Probe::OversizedEntry);
+            ControlFlow::Continue(())
+        });
+        drive(&world, scenario).await
+    });
+    // Simulated segments are tiny, so that they roll often. The engine's limits assume production's smallest.
+    let production_bytes = u64::from(skep_broker::limits::SMALL_SEGMENT_BYTES);
+    if is_oversized.get() && scenario.shape.segment_bytes < production_bytes {
+        let mut scenario = scenario.clone();
+        scenario.shape.segment_bytes = production_bytes;
+        return run(&scenario);
+    }
     let mut faults = BTreeMap::new();
     for planned in &scenario.faults {
         *faults.entry(planned.fault.name()).or_default() += 1;

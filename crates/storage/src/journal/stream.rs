@@ -273,6 +273,7 @@ impl StreamHandle {
     pub fn append(&self, first_index: u64, entries: Vec<Bytes>, done: Done) {
         let max = self.shared.entry_bytes_max();
         if let Some(entry) = entries.iter().find(|entry| entry.len() > max) {
+            skep_env::simulation::probe("journal.oversized", 0, entry.len() as u64);
             let text = format!("an entry has {} bytes, limit {max}; split it", entry.len());
             return done(Err(io::Error::new(io::ErrorKind::InvalidInput, text)));
         }
