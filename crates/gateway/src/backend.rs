@@ -156,8 +156,8 @@ pub trait Backend: Send + Sync + 'static {
         Vec::new()
     }
 
-    /// Why this node's replica of the metadata group has stopped, if it has.
-    fn metadata_failure(&self) -> Option<String> {
+    /// A failure of this node that only a restart ends.
+    fn fatal_error(&self) -> Option<String> {
         None
     }
 

@@ -168,8 +168,8 @@ impl Backend for RunningNode {
         Self::distributions(self)
     }
 
-    fn metadata_failure(&self) -> Option<String> {
-        Self::metadata_failure(self)
+    fn fatal_error(&self) -> Option<String> {
+        Self::fatal_error(self)
     }
 
     fn views(&self) -> Vec<skep_view::Report> {

@@ -57,6 +57,7 @@ pub(crate) struct FakeBroker {
     /// Jobs that were confirmed and handed back.
     pub(crate) fate: Arc<Fate>,
     pub(crate) health: Mutex<PartitionHealth>,
+    pub(crate) fatal_error: Mutex<Option<String>>,
     pub(crate) divergence: Mutex<Option<skep_broker::Divergence>>,
     pub(crate) clock: Option<Arc<FakeClock>>,
     /// Requests about the cluster, and what they are answered with.
@@ -88,6 +89,7 @@ impl FakeBroker {
             announcements: Arc::default(),
             fate: Arc::default(),
             health: Mutex::new(PartitionHealth::Healthy),
+            fatal_error: Mutex::default(),
             divergence: Mutex::default(),
             clock: None,
             managed: Mutex::default(),
@@ -346,6 +348,10 @@ impl Backend for FakeBroker {
             requests_limit: 1_024,
         };
         self.topology().local().iter().map(report).collect()
+    }
+
+    fn fatal_error(&self) -> Option<String> {
+        self.fatal_error.lock().clone()
     }
 
     fn control_replicas(&self, control: ReplicaControl) {

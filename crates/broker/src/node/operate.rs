@@ -1,6 +1,7 @@
 //! What operators may do to the replicas of this node. It ends with the process.
 
 use skep_protocol::PartitionId;
+use skep_storage::journal::JournalHealth;
 
 use crate::divergence::Divergence;
 use crate::node::RunningNode;
@@ -54,10 +55,15 @@ impl RunningNode {
         self.0.members.all().iter().map(report).collect()
     }
 
-    /// Why this node's replica of the metadata group has stopped, if it has. Only a restart helps.
+    /// A failure that only a restart ends, and that the health of idle partitions does not show.
     #[must_use]
-    pub fn metadata_failure(&self) -> Option<String> {
-        self.0.control.group()?.replica().borrow().as_ref()?.failure()
+    pub fn fatal_error(&self) -> Option<String> {
+        let journal = self.0.replicas.lock().as_ref().map(|it| it.parts.data.journal.health());
+        if journal == Some(JournalHealth::Poisoned) {
+            return Some("the log cannot be written since a write or a flush failed".to_owned());
+        }
+        let failure = self.0.control.group()?.replica().borrow().as_ref()?.failure()?;
+        Some(format!("the replica of the metadata group has stopped: {failure}"))
     }
 
     /// Tells all replicas of this node, and those only, what to do; says which they are.

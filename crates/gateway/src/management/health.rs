@@ -48,8 +48,8 @@ pub(super) async fn startup(State(management): State<Management>) -> Response {
 pub(super) async fn liveness(State(management): State<Management>) -> Response {
     let dead =
         |partition: &PartitionStatus| matches!(partition.health, PartitionHealth::Dead { .. });
-    let has_metadata = management.gateway().backend().metadata_failure().is_none();
-    answer(has_metadata && !topology(&management).local().iter().any(dead), None)
+    let is_intact = management.gateway().backend().fatal_error().is_none();
+    answer(is_intact && !topology(&management).local().iter().any(dead), None)
 }
 
 pub(super) async fn readiness(State(management): State<Management>) -> Response {
@@ -90,15 +90,13 @@ pub(super) async fn overall(State(management): State<Management>) -> Response {
         component.string("reason", &divergence.reason);
         components.raw(&format!("divergence-{}", replica.status.id), &component.end());
     }
-    if let Some(failure) = management.gateway().backend().metadata_failure() {
+    if let Some(failure) = management.gateway().backend().fatal_error() {
         up = false;
         let mut component = Json::object();
         component.string("status", "DOWN");
-        let reason = format!(
-            "the replica of the metadata group has stopped: {failure}; check the disk, and restart this broker"
-        );
+        let reason = format!("{failure}; check the disk, and restart this broker");
         component.string("reason", &reason);
-        components.raw("metadata", &component.end());
+        components.raw("broker", &component.end());
     }
     // It works, but not everywhere with what is deployed.
     if let Some(late) = distributions::late(&management) {

@@ -204,3 +204,14 @@ async fn a_divergence_fails_the_overall_health_until_it_is_repaired() {
         assert_eq!(call(&router, "GET", "/ready", "").await.0, 200);
     }
 }
+
+#[tokio::test]
+async fn a_fatal_error_fails_liveness_although_the_partitions_look_healthy() {
+    let Fixture { broker, management, router, .. } = fixture(FakeBroker::echo(1));
+    management.set_started();
+    *broker.fatal_error.lock() = Some("the log cannot be written".to_owned());
+    assert_eq!(call(&router, "GET", "/actuator/health/liveness", "").await.0, 503);
+    let (status, body) = call(&router, "GET", "/health", "").await;
+    assert_eq!(status, 503);
+    assert!(body.contains("the log cannot be written; check the disk, and restart"), "{body}");
+}

@@ -129,7 +129,7 @@ impl Operator {
         let topology = broker.topology();
         let dead = |health: &PartitionHealth| matches!(health, PartitionHealth::Dead { .. });
         if !topology.local().iter().any(|partition| dead(&partition.health))
-            && broker.metadata_failure().is_none()
+            && broker.fatal_error().is_none()
         {
             self.dead_since.remove(&node);
             return;
