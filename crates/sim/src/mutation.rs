@@ -74,7 +74,7 @@ pub const ALL: &[Mutation] = &[
     Mutation {
         name: "lost leadership is not followed by a rebuild",
         about: "a deposed leader keeps what it had processed ahead",
-        seeds: 100,
+        seeds: 500,
     },
     Mutation {
         name: "entries of a deposed leader are not truncated",
