@@ -242,24 +242,30 @@ impl History {
                     self.user_tasks.remove(&key);
                 }
             }
-            Payload::SignalSubscription(SignalSubscriptionIntent::Created, value) => {
-                self.event_subscriptions
-                    .insert(value.subscription_key, value.catch_event_instance_key);
-            }
-            Payload::SignalSubscription(SignalSubscriptionIntent::Deleted, value) => {
-                self.event_subscriptions.remove(&value.subscription_key);
-            }
-            Payload::ConditionalSubscription(ConditionalSubscriptionIntent::Created, value) => {
-                self.event_subscriptions.insert(key, value.element_instance_key);
-            }
-            Payload::ConditionalSubscription(ConditionalSubscriptionIntent::Deleted, _) => {
-                self.event_subscriptions.remove(&key);
-            }
             Payload::Message(MessageIntent::Published, _)
             | Payload::MessageSubscription(MessageSubscriptionIntent::Created, _) => {
                 self.created_here(key);
             }
             Payload::Error(_, value) => panic!("the engine failed: {}", value.exception_message),
+            other => self.note_event_subscription(key, other),
+        }
+    }
+
+    fn note_event_subscription(&mut self, key: Key, payload: &Payload) {
+        let subscriptions = &mut self.event_subscriptions;
+        match payload {
+            Payload::SignalSubscription(SignalSubscriptionIntent::Created, value) => {
+                subscriptions.insert(value.subscription_key, value.catch_event_instance_key);
+            }
+            Payload::SignalSubscription(SignalSubscriptionIntent::Deleted, value) => {
+                subscriptions.remove(&value.subscription_key);
+            }
+            Payload::ConditionalSubscription(ConditionalSubscriptionIntent::Created, value) => {
+                subscriptions.insert(key, value.element_instance_key);
+            }
+            Payload::ConditionalSubscription(ConditionalSubscriptionIntent::Deleted, _) => {
+                subscriptions.remove(&key);
+            }
             _ => {}
         }
     }
