@@ -48,6 +48,9 @@ impl HardState {
         let path = path(folder, stream);
         let file =
             disk.open(&path, OpenMode::ReadWrite).map_err(|error| at(&path, "open", error))?;
+        // A killed process may have left its last write in the page cache only. What is read here is acted on, so a later
+        // power loss must not take it back.
+        file.sync_data().map_err(|error| at(&path, "sync", error))?;
         let mut state = Self { file: Some(file.clone()), ..Self::default() };
         let (mut damaged, mut empty, mut flipped) = (0, 0, None);
         for slot in 0..2 {
