@@ -65,6 +65,12 @@ fn one_disk_of_two_is_lost_and_nothing_else() {
     holds("one-disk-of-two-is-lost");
 }
 
+/// It did not campaign while it recovered, and refused its vote to the shorter log.
+#[test]
+fn a_recovering_replica_of_two_with_the_longer_log_leads() {
+    holds("a-recovering-replica-of-two-has-the-longer-log");
+}
+
 /// It had a vote by then, and did not ask again.
 #[test]
 fn a_crash_before_whom_to_help_is_known_is_made_up_for() {

@@ -15,7 +15,8 @@
 //!    Except in a group of two, which has no leader without it: there it may help to elect who has at least
 //!    the log of the other one (`promises` says why).
 //! 3. When it has everything that a leader says is committed, in the leader's own term, it is a member
-//!    like every other.
+//!    like every other. In a group of two the log of the other one is enough: from then on it would vote for the
+//!    same candidates anyway, and it has to campaign when its log is the longer one.
 //!
 //! What remains: when more members lose their data at a time than the group can spare, committed
 //! entries are gone. Nothing in the group can notice that; a backup is the answer.
@@ -82,8 +83,17 @@ impl Admission {
 
     /// Whether it may vote for a candidate with this log; openraft decides whether it does.
     pub(crate) fn may_vote_for(&self, last: Option<LogId>) -> bool {
-        self.may_vote()
-            || self.is_started() && self.hard.read().helps.is_some_and(|log| last >= Some(log))
+        self.may_vote() || self.is_started() && self.covers_the_pair(last)
+    }
+
+    /// In a group of two: whether a log that ends here has all that the other one had.
+    fn covers_the_pair(&self, last: Option<LogId>) -> bool {
+        self.hard.read().helps.is_some_and(|log| last >= Some(log))
+    }
+
+    /// Whether its own durable log, which ends here, leaves nothing to catch up with.
+    pub(crate) fn stored(&self, last: Option<LogId>) -> Option<Complete> {
+        self.covers_the_pair(last).then_some(Complete)
     }
 
     /// Resolves when replies from an earlier life are not under way any more.
@@ -102,8 +112,11 @@ impl Admission {
         if !*self.recovering.borrow() {
             return None;
         }
-        let committed = request.leader_commit?;
         let last = request.entries.last().map(|entry| entry.log_id).or(request.prev_log_id)?;
+        if self.covers_the_pair(Some(last)) {
+            return Some(Complete);
+        }
+        let committed = request.leader_commit?;
         let of_this_term = **committed.committed_leader_id() == request.vote.leader_id.term;
         let settled = Instant::now() >= self.settled_at;
         (of_this_term && last >= committed && settled).then_some(Complete)

@@ -171,6 +171,11 @@ impl RaftReplication {
     /// Leads, follows, or looks for its group.
     async fn take_place(&mut self, first: FirstMembers, has_data: bool) -> Result<(), OpenError> {
         let core = &self.core;
+        // A crash may have come between the append that completed its log and the note of that.
+        let last = core.raft.with_raft_state(|state| state.log_ids.last().copied());
+        if let Some(complete) = core.admission.stored(last.await.map_err(refused)?) {
+            core.admission.followed(complete).await;
+        }
         // One that lost its data may know nothing yet of the members that came after the first.
         let knows_all = has_data && core.admission.may_vote();
         if knows_all && core.look().is_alone(core.node_id) && core.look().voters.len() == 1 {
