@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use skep_engine::state::StateDigest;
 
 use crate::divergence::ReplicaDigest;
-use crate::replication::EntryId;
+use crate::replication::{EntryId, quorum};
 
 /// The digests of a partition's replicas as of one entry. Replicas that gave none are absent.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -43,8 +43,9 @@ impl Verdict {
 
 impl Comparison {
     pub(crate) fn verdict(&self, node: u32) -> Verdict {
-        let majority =
-            self.computed().find(|(_, digest)| self.holders(digest).len() > self.voters.len() / 2);
+        let majority = self
+            .computed()
+            .find(|(_, digest)| self.holders(digest).len() >= quorum(self.voters.len()));
         match (self.digests.get(&node), majority) {
             (Some(ReplicaDigest::Computed(own)), Some((_, right))) if own == right => {
                 Verdict::Agreed

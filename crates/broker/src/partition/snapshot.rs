@@ -6,6 +6,7 @@ use parking_lot::Mutex;
 use skep_engine::{Backing, BackingError};
 use skep_storage::StateView;
 
+use crate::partition::store::unreadable;
 use crate::partition::{Store, StoreError, StoredMeta};
 
 /// For one thread. The store reuses no space while it is held.
@@ -25,7 +26,7 @@ impl CheckpointSnapshot {
 
 impl Backing for CheckpointSnapshot {
     fn get(&self, table: u8, key: &[u8]) -> Result<Option<Vec<u8>>, BackingError> {
-        self.view.lock().get(table, key).map_err(failed)
+        self.view.lock().get(table, key).map_err(unreadable)
     }
 
     fn scan(
@@ -35,18 +36,14 @@ impl Backing for CheckpointSnapshot {
         to: Option<&[u8]>,
         visit: &mut dyn FnMut(&[u8], &[u8]) -> ControlFlow<()>,
     ) -> Result<(), BackingError> {
-        self.view.lock().scan(table, from, to, visit).map_err(failed)
+        self.view.lock().scan(table, from, to, visit).map_err(unreadable)
     }
 
     fn last_key(&self, table: u8) -> Result<Option<Vec<u8>>, BackingError> {
-        self.view.lock().last_key(table).map_err(failed)
+        self.view.lock().last_key(table).map_err(unreadable)
     }
 
     fn meta(&self) -> Result<Option<Vec<u8>>, BackingError> {
         Ok(Some(self.meta.engine.clone()))
     }
-}
-
-fn failed(error: impl std::fmt::Display) -> BackingError {
-    BackingError(error.to_string())
 }

@@ -132,7 +132,7 @@ impl Store {
     }
 }
 
-fn unreadable(error: impl std::fmt::Display) -> BackingError {
+pub(super) fn unreadable(error: impl std::fmt::Display) -> BackingError {
     BackingError(error.to_string())
 }
 

@@ -23,7 +23,7 @@ pub use raft::{
     CheckpointView, OpenError, OpenSnapshot, RaftReplication, RaftSettings, ReplicaStatus,
     RestoredReplica, SnapshotSink, SnapshotStore, restored_entry, restored_replica,
 };
-pub(crate) use raft::{LogReplay, message_kind};
+pub(crate) use raft::{LogReplay, message_kind, quorum};
 
 /// Place of an entry in the replicated log.
 #[derive(

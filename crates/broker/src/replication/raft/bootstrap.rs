@@ -285,7 +285,7 @@ async fn pause() {
 }
 
 /// The fewest members that are a majority.
-pub(super) fn quorum(members: usize) -> usize {
+pub(crate) fn quorum(members: usize) -> usize {
     members / 2 + 1
 }
 

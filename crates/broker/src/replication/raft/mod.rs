@@ -59,6 +59,7 @@ use tokio::sync::{mpsc, oneshot};
 use tokio::task::AbortHandle;
 
 use crate::replication::{EntryId, EventQueue, Replication, ReplicationError, ReplicationEvent};
+pub(crate) use bootstrap::quorum;
 use campaign::Link;
 use core::Core;
 use inbox::Incoming;
