@@ -138,6 +138,7 @@ export interface WaitDetails {
   repetitions?: number;
   signalName?: string;
   expression?: string;
+  missingSequenceFlowIds?: string[];
 }
 
 export interface WaitState {

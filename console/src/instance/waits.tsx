@@ -78,6 +78,12 @@ function what({ details, elementId }: WaitState, { workers }: InstancePage): Com
         </>
       );
     case "CONDITION":
+      if (details.missingSequenceFlowIds)
+        return (
+          <>
+            {details.expression} at the gateway <b>{elementId}</b>
+          </>
+        );
       return (
         <>
           the condition <code>{details.expression}</code>

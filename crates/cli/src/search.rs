@@ -93,6 +93,14 @@ pub(crate) async fn active_elements(client: &Client, key: i64) -> Result<Vec<Str
     Ok(ids.map(str::to_owned).collect())
 }
 
+/// The wait states of the gateways at which tokens of an instance wait; none when the partition does not answer.
+pub(crate) async fn joins(client: &Client, instance_key: &Value, max: usize) -> Vec<Value> {
+    let gateways = json!({"$in": ["PARALLEL_GATEWAY", "INCLUSIVE_GATEWAY"]});
+    let filter = json!({"processInstanceKey": instance_key, "elementType": gateways});
+    let found = search(client, "wait-states", &filter, "elementInstanceKey", max).await;
+    found.map(|found| found.items).unwrap_or_default()
+}
+
 /// An element as people know it: its id, with its name when it has one of its own.
 pub(crate) fn named(id: &str, name: &str) -> String {
     if name.is_empty() || name == id { id.to_owned() } else { format!("{id} ({name})") }

@@ -9,7 +9,7 @@ use skep_client::Client;
 use crate::connection::ConnectionArgs;
 use crate::failure::Failure;
 use crate::output::{Format, print_line, rows_as_cut_table, rows_as_table};
-use crate::search::{named, search, search_history};
+use crate::search::{joins, named, search, search_history};
 
 /// What may have the key: entity, field with its key, and what people call it.
 const KINDS: [(&str, &str, &str); 7] = [
@@ -68,6 +68,7 @@ impl ShowArgs {
 struct Instance {
     instance: Value,
     elements: Vec<Value>,
+    joins: Vec<Value>,
     incidents: Vec<Value>,
     variables: Vec<Value>,
     called: Vec<Value>,
@@ -90,6 +91,7 @@ impl Instance {
         let called = json!({"parentProcessInstanceKey": instance["processInstanceKey"]});
         Ok(Self {
             elements,
+            joins: joins(client, &instance["processInstanceKey"], PARTS_MAX).await,
             incidents: parts("incidents", &filter).await?,
             variables: parts("variables", &filter).await?,
             called: parts("process-instances", &called).await?,
@@ -101,13 +103,15 @@ impl Instance {
         if format == Format::Json {
             let mut whole = self.instance.clone();
             whole["elements"] = self.elements.clone().into();
+            whole["joins"] = self.joins.clone().into();
             whole["incidents"] = self.incidents.clone().into();
             whole["variables"] = self.variables.clone().into();
             whole["calledInstances"] = self.called.clone().into();
             return format.record(&whole);
         }
         print_line(&self.title())?;
-        let elements: Vec<Value> = self.elements.iter().map(element_row).collect();
+        let elements: Vec<Value> =
+            self.elements.iter().map(element_row).chain(self.joins.iter().map(join_row)).collect();
         print_line(&format!(
             "\n{}",
             rows_as_table(&["element", "type", "state", "waitsFor"], &elements)
@@ -175,6 +179,15 @@ fn element_row(element: &Value) -> Value {
         "type": text("type").to_lowercase().replace('_', " "),
         "state": state.to_lowercase(),
         "waitsFor": waits.collect::<Vec<_>>().join(", "),
+    })
+}
+
+fn join_row(join: &Value) -> Value {
+    json!({
+        "element": join["elementId"],
+        "type": join["elementType"].as_str().unwrap_or_default().to_lowercase().replace('_', " "),
+        "state": "waiting",
+        "waitsFor": join["details"]["expression"],
     })
 }
 

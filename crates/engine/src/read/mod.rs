@@ -12,6 +12,7 @@ mod elements;
 mod evaluation;
 mod global_listeners;
 mod incidents;
+mod joins;
 mod lookup;
 mod page;
 mod process_instance;

@@ -6,6 +6,7 @@ use prost::Message;
 use skep_bpmn::model::EventDefinition;
 use skep_protocol::{ElementType, Key, ProcessInstanceRecord};
 
+use super::joins::joins_of;
 use super::lookup::Lookup;
 use super::table::{Entity, Tells};
 use super::waits::{Wait, WaitKind, waits_of};
@@ -115,12 +116,13 @@ impl Entity for WaitState {
         let waits = waits_of(lookup.state, self.element_instance_key).into_iter();
         // Who called another process waits for nothing that could happen to it.
         let waits = waits.filter(|wait| wait.kind() != WaitKind::Process);
+        let joins = joins_of(lookup, self.element_instance_key, self.record.process_definition_key);
         let of_wait = |(number, wait): (u32, Wait)| {
             let mut part = Self { number, wait, ..self.clone() };
             part.describe(lookup);
             part
         };
-        (0..).zip(waits).map(of_wait).collect()
+        (0..).zip(waits.chain(joins)).map(of_wait).collect()
     }
 }
 

@@ -23,7 +23,7 @@ pub enum WaitKind {
     Timer = 4,
     /// A signal.
     Signal = 5,
-    /// A condition that becomes true.
+    /// A condition that becomes true: that of an event, or the tokens that a joining gateway needs.
     Condition = 6,
     /// The end of a called process instance.
     Process = 7,
@@ -82,10 +82,13 @@ pub struct Wait {
     /// Due date of a user task, as it was given; empty when it has none.
     #[prost(string, tag = "11")]
     pub due_date: String,
+    /// Of a joining gateway: its incoming sequence flows that have no token yet.
+    #[prost(string, repeated, tag = "12")]
+    pub missing_flow_ids: Vec<String>,
 }
 
 impl Wait {
-    fn of(kind: WaitKind) -> Self {
+    pub(super) fn of(kind: WaitKind) -> Self {
         Self { kind: kind.into(), ..Self::default() }
     }
 }

@@ -1,7 +1,7 @@
 //! The searches of REST over gRPC.
 
 use serde_json::Value;
-use skep_broker::read::{Element, Incident, UserTask};
+use skep_broker::read::{Element, Incident, UserTask, WaitState};
 use skep_protocol::{Caller, PartitionId};
 use skep_view::Values;
 use tonic::{Request, Response, Status, async_trait};
@@ -132,10 +132,13 @@ impl Search for SearchService {
             "incidents" => {
                 self.page::<Incident>(&caller, Operation::SearchIncidents, request).await
             }
+            "wait-states" => {
+                self.page::<WaitState>(&caller, Operation::SearchWaitStates, request).await
+            }
             entity => {
                 let refused = GatewayError::invalid(format!(
-                    "Expected an entity that can be searched, which is 'incidents', 'element-instances' or 'user-tasks', but \
-                     found '{entity}'"
+                    "Expected an entity that can be searched, which is 'incidents', 'element-instances', 'user-tasks' or \
+                     'wait-states', but found '{entity}'"
                 ));
                 let operation = call(Operation::SearchIncidents, &caller);
                 self.gateway.run(operation, async { Err(refused) }).await

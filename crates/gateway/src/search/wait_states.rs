@@ -106,6 +106,9 @@ fn details(state: &WaitState) -> Json {
             let named = events.iter().filter(|_| state.on_create != state.on_update);
             let named = named.filter(|(matters, _)| *matters).map(|(_, name)| (*name).to_owned());
             json.strings("events", &named.collect::<Vec<_>>());
+            if !wait.missing_flow_ids.is_empty() {
+                json.strings("missingSequenceFlowIds", &wait.missing_flow_ids);
+            }
         }
         WaitKind::Process | WaitKind::Unknown => {}
     }

@@ -83,3 +83,24 @@ async fn pages_may_end_between_two_waits_of_an_element() {
     seen.sort();
     assert_eq!(seen, ["approve", "cancel", "enough", "late", "work"]);
 }
+
+#[tokio::test]
+async fn a_token_at_a_join_names_the_missing_flow() {
+    let engine = Engine::with(
+        r#"<process id="p" isExecutable="true">
+        <startEvent id="start"/><sequenceFlow id="a" sourceRef="start" targetRef="join"/>
+        <task id="never"/><sequenceFlow id="b" sourceRef="never" targetRef="join"/>
+        <parallelGateway id="join"/></process>"#,
+    )
+    .await;
+    engine.create(json!({})).await;
+    let request = json!({"filter": {"elementType": {"$in": ["PARALLEL_GATEWAY"]}}});
+    let (_, page) = engine.post("/v2/element-instances/wait-states/search", request).await;
+    assert_eq!(page["page"]["totalItems"], 1, "{page}");
+    assert_eq!(page["items"][0]["elementId"], "join");
+    let details = json!({
+        "waitStateType": "CONDITION", "expression": "a token on sequence flow 'b'", "events": [],
+        "missingSequenceFlowIds": ["b"],
+    });
+    assert_eq!(page["items"][0]["details"], details);
+}
