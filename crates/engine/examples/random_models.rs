@@ -2,6 +2,7 @@
 //! `cargo run --release -p skep-engine --example random_models -- --models 1000 --paths 100 [--seed FIRST_MODEL] [--kinds]`;
 //! `--one SEED` runs one path and shows its records; `--messages N` runs the messages of `messages.rs`.
 //! `--oracle` compares the engine with the interpreter of `oracle`, `--path N` on one path only.
+//! `--unchanged` does the same for the interventions of `invariants::unchanged`.
 //!
 //! After every step processed, replayed and recounted state are compared. Each failure is printed
 //! with its seed; the exit code tells whether there was one. `--kinds` counts the records of each kind:
@@ -23,6 +24,8 @@ mod change;
 mod compared;
 #[path = "../tests/random/explore.rs"]
 mod explore;
+#[path = "../tests/random/invariants/mod.rs"]
+mod invariants;
 #[path = "../tests/random/messages.rs"]
 mod messages;
 #[path = "../tests/random/network.rs"]
@@ -76,6 +79,14 @@ fn main() -> ExitCode {
         }
         return run_oracle(first, models, paths);
     }
+    if arguments.iter().any(|argument| argument == "--unchanged") {
+        let one = number("--path", u64::MAX);
+        if one != u64::MAX {
+            invariants::unchanged::run(first, one, true, &mut <_>::default());
+            return ExitCode::SUCCESS;
+        }
+        return run_unchanged(first, models, paths);
+    }
     let start = Instant::now();
     let mut work = path::Work::default();
     let (mut failures, mut done) = (0, 0);
@@ -127,6 +138,25 @@ fn run_oracle(first: u64, models: u64, paths: u64) -> ExitCode {
         }
     }
     println!("{all:?} in {:.1} s; {failures} models failed", start.elapsed().as_secs_f64());
+    if failures == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+}
+
+fn run_unchanged(first: u64, models: u64, paths: u64) -> ExitCode {
+    let start = Instant::now();
+    let (mut failures, mut work) = (0, invariants::unchanged::Work::default());
+    for model in first..first + models {
+        let run = || {
+            (0..paths).for_each(|path| invariants::unchanged::run(model, path, false, &mut work))
+        };
+        if std::panic::catch_unwind(std::panic::AssertUnwindSafe(run)).is_err() {
+            failures += 1;
+            println!("model {model} fails");
+        }
+        if failures >= FAILURES_MAX {
+            break;
+        }
+    }
+    println!("{work:?} in {:.1} s; {failures} models failed", start.elapsed().as_secs_f64());
     if failures == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
 

@@ -35,18 +35,8 @@ impl Network {
                 "a cut is between two entries"
             );
             let log = std::mem::take(&mut node.log);
-            *node = Node::new(partition, first_partitions);
-            node.log = log;
-            for engine in [&mut node.engine, &mut node.replica] {
-                engine.replay(&node.log).unwrap();
-            }
-            node.compared.written(&mut node.engine, &mut node.replica, "a restore");
-            let log = std::mem::take(&mut node.log);
-            for record in &log {
-                self.node(partition).history.note(record);
-                self.correlated_once(record);
-            }
-            self.node(partition).log = log;
+            log.iter().for_each(|record| self.correlated_once(record));
+            *self.node(partition) = Node::replayed(partition, first_partitions, log);
         }
         // Partitions that were added behind the cut are not there.
         let count = self.node(1).engine.partition_count();

@@ -6,6 +6,7 @@ mod backup;
 mod change;
 mod compared;
 mod explore;
+mod invariants;
 mod messages;
 mod network;
 mod oracle;
@@ -82,6 +83,18 @@ fn the_engine_does_what_blocks_mean() {
         work.add(oracle::run(model, 0..3, false));
     }
     assert!(work.ended > work.paths / 2 && work.completed > 10 * work.paths, "{work:?}");
+}
+
+/// A share of `random_models --unchanged`.
+#[test]
+fn suspension_migration_and_resolved_failures_leave_the_outcome_unchanged() {
+    let mut work = invariants::unchanged::Work::default();
+    for model in 0..12 {
+        invariants::unchanged::run(model, 0, false, &mut work);
+    }
+    let counts = [work.held, work.migrations, work.failed_jobs, work.failed_expressions];
+    assert!(counts.iter().all(|count| *count > 30) && work.retries > 0, "{work:?}");
+    assert!(work.steps > 50 * work.inconclusive, "{work:?}");
 }
 
 #[test]

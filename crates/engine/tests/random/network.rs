@@ -103,6 +103,17 @@ impl Node {
             history: History::new(id),
         }
     }
+
+    /// A partition that has replayed this log.
+    pub(crate) fn replayed(id: PartitionId, first_partitions: u32, log: Vec<Record>) -> Self {
+        let mut node = Self::new(id, first_partitions);
+        for engine in [&mut node.engine, &mut node.replica] {
+            engine.replay(&log).unwrap();
+        }
+        node.compared.written(&mut node.engine, &mut node.replica, "a replay");
+        log.iter().for_each(|record| node.history.note(record));
+        Self { log, ..node }
+    }
 }
 
 impl Network {
@@ -121,6 +132,20 @@ impl Network {
             kinds: Kinds::new(),
             commands: 0,
             verbose: false,
+        }
+    }
+
+    /// A copy that goes on by itself. Nobody waits for its answers.
+    pub(crate) fn fork(&self) -> Self {
+        let copy =
+            |(id, node): (_, &Node)| Node::replayed(id, self.first_partitions, node.log.clone());
+        Self {
+            nodes: (1..).zip(&self.nodes).map(copy).collect(),
+            now_ms: self.now_ms,
+            links: self.links.clone(),
+            correlated: self.correlated.clone(),
+            verbose: self.verbose,
+            ..Self::new(self.first_partitions)
         }
     }
 

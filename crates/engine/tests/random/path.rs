@@ -11,6 +11,7 @@ use skep_random::{
     Chance, ERRORS, JOB_TYPES, KEYS, LATE, MESSAGES, Model, SIGNAL, START_MESSAGES, decisions,
 };
 
+use super::invariants::{cancellable, waiting};
 use super::network::{Kinds, Network};
 
 /// What paths did, for the summary.
@@ -102,8 +103,16 @@ pub(crate) fn walk<'a>(
     };
     path.deploy("main", 0);
     path.deploy("callee", 0);
-    for _ in 0..1 + path.chance.below(STEPS_MAX) {
+    let steps = 1 + path.chance.below(STEPS_MAX);
+    // A copy of the cluster costs a replay of its logs, so each path tries one state.
+    let cancelled_at = Chance::new(!seed).below(steps);
+    for step in 0..steps {
         path.step();
+        path.network.nodes.iter_mut().for_each(waiting::check);
+        if step == cancelled_at {
+            path.say("everything is cancelled in a copy");
+            cancellable::check(&path.network);
+        }
     }
     path.drain();
     path
@@ -627,6 +636,7 @@ impl Path<'_> {
                 self.give_up();
             }
             self.drain_round(rounds);
+            self.network.nodes.iter_mut().for_each(waiting::check);
         }
         // Messages expire, clients' references do not: those are forgotten by later ones.
         for _ in 0..3 {
@@ -837,6 +847,6 @@ impl Path<'_> {
     }
 }
 
-fn document(json: &str) -> bytes::Bytes {
+pub(crate) fn document(json: &str) -> bytes::Bytes {
     Value::from_json(json).unwrap_or_else(|| panic!("{json} is not JSON")).to_msgpack().into()
 }
