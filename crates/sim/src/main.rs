@@ -9,6 +9,10 @@ use std::process::ExitCode;
 mod command;
 mod log;
 
+/// An eighth of a sweep is spent in the system's allocator.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 fn main() -> ExitCode {
     command::main()
 }

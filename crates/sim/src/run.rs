@@ -19,7 +19,7 @@ use crate::coverage::Coverage;
 use crate::evidence::{End, Evidence, FinalState, Recorder};
 use crate::export::Sink;
 use crate::fault::{
-    Backups, Fault, Injector, Operator, Outages, Planned, inflict, leader,
+    Backups, Fault, Injector, Operator, Outages, Planned, leader, schedule,
     settled_replication_factor,
 };
 use crate::history::ReplyCounts;
@@ -31,7 +31,7 @@ use crate::scenario::Scenario;
 use crate::seeds::Seeds;
 use crate::trace::Event;
 use crate::truth;
-use crate::workload::{Burst, Client, JOB_TYPES, Janitor, Manner, perform, work};
+use crate::workload::{Client, JOB_TYPES, Janitor, Manner, perform, work};
 use crate::world::{Options, World, simulate};
 
 /// How long a cluster may take until every partition is led for the first time.
@@ -298,23 +298,6 @@ pub(crate) fn attach_readers(cluster: &SimCluster, recorder: &Recorder, sink: Op
         readers.extend(sink.clone().map(|sink| Arc::new(sink) as _));
         readers
     }));
-}
-
-/// Injects a fault at its time or its probe, in the middle of a burst.
-async fn schedule(injector: Injector, planned: Planned, burst: Option<(Burst, Client, Seeds)>) {
-    let at = Instant::now() + Duration::from_millis(planned.at_ms);
-    let lead = burst.as_ref().map_or(Duration::ZERO, |(burst, ..)| burst.lead());
-    tokio::time::sleep(Duration::from_millis(planned.at_ms).saturating_sub(lead)).await;
-    if let Some(probe) = planned.after {
-        injector.cluster.world().hooks().next(probe, drop).await;
-    }
-    let mut load = Tasks::default();
-    if let Some((burst, client, seeds)) = burst {
-        load.spawn(burst.send(client, seeds, None));
-        tokio::time::sleep_until(at).await;
-    }
-    inflict(&injector, planned).await;
-    load.join().await;
 }
 
 pub(crate) fn is_led(cluster: &SimCluster, partitions: u32) -> bool {

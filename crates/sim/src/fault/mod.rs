@@ -7,16 +7,18 @@ mod inflict;
 mod operations;
 mod operator;
 mod scaling;
+mod schedule;
 
 use serde::{Deserialize, Serialize};
 
 pub(crate) use backups::Backups;
 pub use budget::exceeded;
 pub use generate::generate;
-pub(crate) use inflict::{Injector, inflict, leader};
+pub(crate) use inflict::{Injector, leader};
 pub(crate) use operations::add_backups;
 pub(crate) use operator::{Operator, Outages};
 pub(crate) use scaling::settled_replication_factor;
+pub(crate) use schedule::schedule;
 
 use crate::probe::Probe;
 
