@@ -1,6 +1,7 @@
 //! Nodes that this one dials: brokers dial those with higher numbers and introduce themselves to the
 //! others; gateways dial all, and so does a broker that was removed, whom the others do not dial any
-//! more and whose clients may still be there.
+//! more and whose clients may still be there. A broker that missed its removal finds out by dialling one whose
+//! configuration is newer and who does not dial back.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -10,7 +11,9 @@ use tokio::time::{sleep, timeout};
 
 use crate::cluster::frame::{Hello, NodeName, Purpose, Refusal};
 use crate::cluster::handshake::{HandshakeError, confirm, introduce};
-use crate::cluster::limits::{BACKOFF_MAX, BACKOFF_MIN, INTRODUCTION_WAIT};
+use crate::cluster::limits::{
+    BACKOFF_MAX, BACKOFF_MIN, INTRODUCTION_WAIT, INTRODUCTIONS_IGNORED_MAX,
+};
 use crate::cluster::metrics::REFUSED;
 use crate::cluster::node::Cluster;
 
@@ -43,15 +46,22 @@ pub(super) async fn dial_all(cluster: Arc<Cluster>, contacts: Vec<String>) {
 async fn keep_linked(cluster: Arc<Cluster>, id: u32) {
     let wake = cluster.wake(id);
     let mut attempts = Attempts::default();
+    // Introductions in a row after which a broker with a newer configuration did not dial back.
+    let mut ignored = 0;
     let is_known = |config: &Option<Arc<crate::metadata::ClusterConfig>>| {
         config.as_ref().is_some_and(|config| config.brokers.contains_key(&id))
     };
     while is_known(&cluster.config()) {
         if let Some(link) = cluster.link(NodeName::Broker(id)) {
             link.broken().await;
-            attempts = Attempts::default();
+            (attempts, ignored) = (Attempts::default(), 0);
         } else if let Some(address) = cluster.address_of(id) {
-            let result = attempt(&cluster, &address, Some(id)).await;
+            let is_dialled = is_dialled(&cluster) && ignored < INTRODUCTIONS_IGNORED_MAX;
+            let purpose = purpose(cluster.parts.name, is_dialled, id);
+            let result = attempt(&cluster, &address, Some(id), purpose).await;
+            let version = cluster.config().map_or(0, |config| config.version);
+            let is_newer = result.as_ref().is_ok_and(|theirs| theirs.config_version > version);
+            ignored = if is_newer { ignored + 1 } else { 0 };
             if result.is_err() {
                 cluster.forget_told(id);
             }
@@ -74,9 +84,9 @@ async fn keep_contact(cluster: Arc<Cluster>, address: String) {
             link.broken().await;
             attempts = Attempts::default();
         } else {
-            let result = attempt(&cluster, &address, None).await;
-            if let Ok(name) = &result {
-                known = Some(*name);
+            let result = attempt(&cluster, &address, None, Purpose::Link).await;
+            if let Ok(theirs) = &result {
+                known = Some(theirs.name);
             }
             attempts.note(&cluster, &address, result);
         }
@@ -89,13 +99,13 @@ async fn attempt(
     cluster: &Arc<Cluster>,
     address: &str,
     expected: Option<u32>,
-) -> Result<NodeName, HandshakeError> {
+    purpose: Purpose,
+) -> Result<Hello, HandshakeError> {
     let away = |error: std::io::Error| HandshakeError::Away(error.to_string());
     if expected.is_some_and(|id| cluster.is_cut(NodeName::Broker(id))) {
         return Err(cut());
     }
     let mut connection = cluster.parts.network.connect(address).await.map_err(away)?;
-    let purpose = purpose(cluster.parts.name, is_dialled(cluster), expected);
     let mine = cluster.hello(purpose);
     let theirs = introduce(&mut connection, &mine).await?;
     check_expected(&theirs, expected, address)?;
@@ -104,16 +114,16 @@ async fn attempt(
         return Err(cut());
     }
     if purpose == Purpose::Introduction || cluster.link(name).is_some() {
-        return Ok(name);
+        return Ok(theirs);
     }
-    let link = cluster.begin_link(theirs);
+    let link = cluster.begin_link(theirs.clone());
     if let Err(error) = confirm(&mut connection).await {
         link.give_up("the other side went away during the handshake");
         cluster.remove_link(&link);
         return Err(error);
     }
     cluster.live(link, connection, Vec::new()).await;
-    Ok(name)
+    Ok(theirs)
 }
 
 fn cut() -> HandshakeError {
@@ -127,11 +137,9 @@ fn is_dialled(cluster: &Cluster) -> bool {
 }
 
 /// Of two brokers that are dialled the one with the lower number dials; all others dial whom they want.
-fn purpose(name: NodeName, is_dialled: bool, expected: Option<u32>) -> Purpose {
-    match (name, expected) {
-        (NodeName::Broker(mine), Some(theirs)) if is_dialled && theirs < mine => {
-            Purpose::Introduction
-        }
+fn purpose(name: NodeName, is_dialled: bool, theirs: u32) -> Purpose {
+    match name {
+        NodeName::Broker(mine) if is_dialled && theirs < mine => Purpose::Introduction,
         _ => Purpose::Link,
     }
 }
@@ -160,7 +168,7 @@ struct Attempts {
 }
 
 impl Attempts {
-    fn note(&mut self, cluster: &Cluster, address: &str, result: Result<NodeName, HandshakeError>) {
+    fn note(&mut self, cluster: &Cluster, address: &str, result: Result<Hello, HandshakeError>) {
         match result {
             Ok(_) => *self = Self::default(),
             Err(HandshakeError::Away(reason)) => {
@@ -220,9 +228,8 @@ mod tests {
     #[test]
     fn of_two_brokers_one_dials_unless_the_other_would_not() {
         let broker = NodeName::Broker;
-        assert_eq!(purpose(broker(1), true, Some(2)), Purpose::Link);
-        assert_eq!(purpose(broker(2), true, Some(1)), Purpose::Introduction);
-        assert_eq!(purpose(broker(2), false, Some(1)), Purpose::Link);
-        assert_eq!(purpose(broker(2), true, None), Purpose::Link);
+        assert_eq!(purpose(broker(1), true, 2), Purpose::Link);
+        assert_eq!(purpose(broker(2), true, 1), Purpose::Introduction);
+        assert_eq!(purpose(broker(2), false, 1), Purpose::Link);
     }
 }

@@ -70,3 +70,7 @@ pub const HELD_BYTES_MAX: usize = LINK_QUEUE_BYTES_MAX;
 
 /// What a held message costs besides its bytes.
 pub const HELD_OVERHEAD_BYTES: usize = 128;
+
+/// Introductions, [`BACKOFF_MIN`] apart, after which a broker stops waiting to be dialled by one with a newer
+/// configuration: it may have been removed. A member is dialled back after the first.
+pub const INTRODUCTIONS_IGNORED_MAX: u32 = 25;
