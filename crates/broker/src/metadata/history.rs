@@ -26,17 +26,23 @@ pub(super) fn obstacle(
     staying: &[(u32, ReplicaHistory)],
 ) -> Option<String> {
     use ReplicaHistory::{Current, Legacy, NotReady, Off, Unreachable};
-    let wanted = match leaving {
-        Off => return None,
-        Unreachable if is_lost => return None,
-        Current(inventory) => inventory.coverage.clone(),
-        // It may have everything.
-        Legacy | NotReady(_) | Unreachable => Coverage::default(),
-    };
     let waits = |other: u32, reason: &str| {
         Some(format!(
             "broker {node} keeps partition {partition} until broker {other} has its history: {reason}"
         ))
+    };
+    let wanted = match leaving {
+        Off => return None,
+        // It may only be restarting, so it stays as long as another view is catching up.
+        Unreachable if is_lost => {
+            return staying.iter().find_map(|(other, history)| match history {
+                NotReady(reason) => waits(*other, reason),
+                _ => None,
+            });
+        }
+        Current(inventory) => inventory.coverage.clone(),
+        // It may have everything.
+        Legacy | NotReady(_) | Unreachable => Coverage::default(),
     };
     // Each broker evicts by its own disk, so one replica with the evicted instances is enough.
     let but_evicted = Coverage { evicted_ms: Some(i64::MAX), ..wanted.clone() };
@@ -93,6 +99,7 @@ mod tests {
             (NotReady(String::new()), false, vec![whole()], true),
             (Unreachable, false, vec![late()], false),
             (Unreachable, true, vec![late()], true),
+            (Unreachable, true, vec![whole(), NotReady(String::new())], false),
             (Legacy, false, vec![Legacy], true),
             (Off, false, vec![Off], true),
         ] {

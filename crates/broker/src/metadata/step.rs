@@ -225,6 +225,7 @@ async fn history_obstacle(
     for &other in status.voters.iter().filter(|it| **it != node) {
         staying.push((other, host.history(config.version, partition, other).await));
     }
+    tracing::debug!(partition, node, ?leaving, ?staying, "history of the replicas");
     // One of two voters has to come back anyway: its removal needs its vote.
     let is_lost = staying.len() > 1 && node != status.leader && !status.lag.contains_key(&node);
     history::obstacle(partition, (node, &leaving), is_lost, &staying)

@@ -71,6 +71,18 @@ fn a_recovering_replica_of_two_with_the_longer_log_leads() {
     holds("a-recovering-replica-of-two-has-the-longer-log");
 }
 
+/// It waited to be dialled by brokers that had forgotten it.
+#[test]
+fn a_broker_that_missed_its_removal_finds_out() {
+    holds("a-broker-misses-its-removal");
+}
+
+/// It was taken for lost and removed, which left the history on one disk.
+#[test]
+fn a_leaving_replica_that_restarts_waits_for_the_other_views() {
+    holds("a-leaving-replica-restarts-while-a-view-catches-up");
+}
+
 /// It had a vote by then, and did not ask again.
 #[test]
 fn a_crash_before_whom_to_help_is_known_is_made_up_for() {
