@@ -296,3 +296,21 @@ fn functions_that_name_one_another_without_requiring_it_end() {
     assert_eq!(output(&model, "d", "{z: 2}"), true.into());
     assert_eq!(output(&model, "e", "{z: 2}").to_string(), "[3, 50]");
 }
+
+#[test]
+fn qualified_types_of_dmn_1_1_are_checked() {
+    let output = |dialect, type_ref: &str, text: &str| {
+        let xml = format!(
+            r#"<definitions xmlns="http://www.omg.org/spec/DMN/20151101/dmn.xsd" id="drg" name="DRG" namespace="ns"
+                xmlns:feel="http://www.omg.org/spec/FEEL/20140401" xmlns:own="ns">
+              <decision id="d" name="d"><variable name="d" typeRef="{type_ref}"/>
+              <literalExpression><text>{text}</text></literalExpression></decision></definitions>"#
+        );
+        let model = parse(&xml, &Options { dialect, ..Options::default() }).unwrap();
+        evaluate(&model, "d", "{}").output.ok()
+    };
+    assert_eq!(output(Dialect::Camunda, "feel:number", "1"), Some(feel("1")));
+    assert_eq!(output(Dialect::Camunda, "feel:number", "true"), None);
+    assert_eq!(output(Dialect::Camunda, "own:number", "true"), Some(feel("true")));
+    assert_eq!(output(Dialect::Dmn, "feel:number", "true"), Some(Value::Null));
+}

@@ -236,7 +236,13 @@ impl Reader {
             return self.type_of(node, "typeRef");
         }
         let name = node.attribute("typeRef").unwrap_or_default();
-        let declared = match name {
+        // DMN 1.1 qualifies the types of FEEL: `feel:number`.
+        let is_feel = |prefix| match node.lookup_namespace_uri(Some(prefix)) {
+            Some(namespace) => namespace.contains("FEEL"),
+            None => prefix == "feel",
+        };
+        let qualified = name.split_once(':').filter(|(prefix, _)| is_feel(prefix));
+        let declared = match qualified.map_or(name, |(_, local)| local) {
             "list" | "context" | "range" | "function" | "null" | "Null" => None,
             name => Type::builtin(name),
         };
