@@ -62,10 +62,14 @@ fn write_text(text: &str, out: &mut String) {
 
 /// Reads JSON text; none if it is not JSON or nests too deeply.
 pub(crate) fn parse_json(text: &str) -> Option<Value> {
+    read_json(text).ok()
+}
+
+/// The same with the byte offset at which the text stops being JSON.
+pub(crate) fn read_json(text: &str) -> Result<Value, usize> {
     let mut reader = Reader { rest: text };
-    let value = reader.value(0)?;
-    reader.skip_space();
-    reader.rest.is_empty().then_some(value)
+    let value = reader.value(0).inspect(|_| reader.skip_space());
+    value.filter(|_| reader.rest.is_empty()).ok_or(text.len() - reader.rest.len())
 }
 
 struct Reader<'a> {

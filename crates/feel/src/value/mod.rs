@@ -210,6 +210,14 @@ impl Value {
     pub fn from_json(text: &str) -> Option<Value> {
         parse_json(text)
     }
+
+    /// Reads JSON as [`Value::from_json`] does.
+    ///
+    /// # Errors
+    /// The byte offset at which the text stops being JSON.
+    pub fn try_from_json(text: &str) -> Result<Value, usize> {
+        json::read_json(text)
+    }
 }
 
 /// Equality as `=` in Camunda's FEEL; values that FEEL cannot compare are not equal.

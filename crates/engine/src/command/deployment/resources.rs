@@ -162,10 +162,23 @@ fn named<'a>(
 fn read_form(resource: &ResourceRecord) -> Result<Named<'_>, Reason<'_>> {
     let reason = match described(resource) {
         Some((Some(id), version_tag)) => return named(resource, id, version_tag),
-        Some((None, _)) => "the form has no id; set `id`, which user tasks name",
-        None => "the form is no JSON object; export it from the form editor again",
+        Some((None, _)) => "the form has no id; set `id`, which user tasks name".to_owned(),
+        None => match json_error(resource) {
+            Some((line, column)) => format!(
+                "the form is not valid JSON at line {line}, column {column}; correct it, or export it from the form editor again"
+            ),
+            None => "the form is no JSON object; export it from the form editor again".to_owned(),
+        },
     };
-    Err(Reason::File(reason.to_owned()))
+    Err(Reason::File(reason))
+}
+
+/// Line and column, from 1, at which a text file stops being JSON.
+fn json_error(resource: &ResourceRecord) -> Option<(usize, usize)> {
+    let text = skep_text::plain(&resource.content).ok()?;
+    let before = text.get(..Value::try_from_json(&text).err()?)?;
+    let line = before.rsplit('\n').next()?;
+    Some((before.matches('\n').count() + 1, line.chars().count() + 1))
 }
 
 /// Any other file goes by its id, if it is JSON that has one, or by its name.
