@@ -1,7 +1,7 @@
 //! What a command works with: state to read, a writer of events, the queue of steps.
 
 use std::cell::Cell;
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use skep_protocol::{
@@ -19,6 +19,7 @@ use crate::outcome::{Effect, Outcome, RequestId, Response};
 use crate::problem::Problem;
 use crate::state::State;
 use crate::step::{Path, Queued, Step};
+use crate::trigger::Change;
 
 /// Requests that wait for more than their own command. Lost with the leader; clients time out then.
 #[derive(Default)]
@@ -131,8 +132,8 @@ pub(crate) struct Context<'a> {
     pub(crate) evaluations: Cell<u64>,
     /// Steps of all evaluations so far.
     pub(crate) work: Cell<u64>,
-    /// Subscriptions to conditions that fired.
-    pub(crate) fired_conditions: BTreeSet<Key>,
+    /// Variables of the update that is being written, for conditional events.
+    pub(crate) changed_variables: Vec<Change>,
 }
 
 impl<'a> Context<'a> {
@@ -172,7 +173,7 @@ impl<'a> Context<'a> {
             intent: "",
             evaluations: Cell::new(0),
             work: Cell::new(0),
-            fired_conditions: BTreeSet::new(),
+            changed_variables: Vec::new(),
         }
     }
 

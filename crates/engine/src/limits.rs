@@ -69,6 +69,9 @@ pub const STUCK_ELEMENTS_MAX: usize = 10_000;
 /// Compensation subscriptions from which a process instance has an index of them; fewer are scanned.
 pub const COMPENSATIONS_INDEXED_FROM: usize = 32;
 
+/// Conditional subscriptions from which a process instance has an index of them; fewer are scanned.
+pub const CONDITIONS_INDEXED_FROM: usize = 32;
+
 /// Children that one step terminates before the next slice goes on.
 pub const TERMINATE_CHILDREN_MAX: usize = 100;
 
@@ -78,6 +81,10 @@ pub const SIGNALLED_MAX: usize = SLICE_STEPS_MAX;
 
 /// Items of a collection that are kept in one row: one is found fast, and a long list is few rows.
 pub const MULTI_INSTANCE_CHUNK: u32 = 64;
+
+/// Instances of a multi-instance activity up to which its output collection is always a variable while it runs. Each
+/// update writes the whole list, so a larger activity has it only when one of its expressions reads it.
+pub const MULTI_INSTANCE_PUBLISHED_MAX: u32 = 100;
 
 /// Items of an operation on many instances that have their turn in one command.
 pub const BATCH_ITEMS_MAX: usize = 10;

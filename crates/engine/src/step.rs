@@ -101,7 +101,14 @@ pub(crate) enum Step {
         /// Element instance around them.
         scope_key: Key,
     },
-    /// A variable has changed, which a condition may look at.
+    /// The condition of an event held: fire it.
+    FireCondition {
+        /// Element instance that waits.
+        key: Key,
+        /// The event: itself, at its boundary, inside or behind it.
+        element_id: String,
+    },
+    /// A variable has changed, which a condition may look at. Only earlier releases queue this.
     CheckConditions {
         /// Element instance that has the variable, or that began to wait.
         key: Key,
@@ -312,6 +319,10 @@ impl Step {
             Self::CheckJoins { scope_key } => {
                 StepRecord { kind: 13, key: scope_key, ..StepRecord::default() }
             }
+            // Earlier releases read this as a check of all conditions of the element instance.
+            Self::FireCondition { key, element_id } => {
+                StepRecord { kind: 14, key, element_id, ..StepRecord::default() }
+            }
             Self::CheckConditions { key, name, created } => StepRecord {
                 kind: 14,
                 key,
@@ -387,6 +398,9 @@ impl Step {
             },
             12 => Self::NextInstance { key, loop_counter: u32::try_from(record.other_key).ok()? },
             13 => Self::CheckJoins { scope_key: key },
+            14 if !record.element_id.is_empty() => {
+                Self::FireCondition { key, element_id: record.element_id }
+            }
             14 => Self::CheckConditions { key, name: record.text, created: record.count > 0 },
             15 => Self::SpreadSignal {
                 name: record.text,
@@ -410,6 +424,7 @@ impl Step {
             | Self::Trigger { key, .. }
             | Self::Listened { key, .. }
             | Self::NextInstance { key, .. }
+            | Self::FireCondition { key, .. }
             | Self::CheckConditions { key, .. }
             | Self::Complete { key, .. }
             | Self::ResumeCompletion { key }
@@ -445,6 +460,7 @@ mod tests {
             Step::Listened { key: 12, event: 1, next: 2 },
             Step::NextInstance { key: 13, loop_counter: 4 },
             Step::CheckJoins { scope_key: 14 },
+            Step::FireCondition { key: 15, element_id: "high".into() },
             Step::CheckConditions { key: 15, name: "x".into(), created: true },
             Step::SpreadSignal {
                 name: "x".into(),

@@ -19,6 +19,8 @@ pub struct MultiInstance {
     pub input_element: Option<Arc<str>>,
     /// What the instances give.
     pub output: Option<Collected>,
+    /// Whether an expression of the activity, or of an element inside it, may read the output collection.
+    pub is_output_read: bool,
     /// Asked after each instance: whether the others are not needed any more.
     pub completion_condition: Option<Expression>,
 }

@@ -14,8 +14,9 @@ pub(crate) fn handler(
     boundary: ElementIndex,
 ) -> Option<ElementIndex> {
     let event = draft.element(boundary)?;
-    let target = draft.associations.get(event.id);
-    let found = target.and_then(|target| find_by_reference(&draft.elements_by_id, target));
+    // Other associations lead to text annotations, which are no elements.
+    let mut targets = draft.associations.get(event.id).into_iter().flatten().rev();
+    let found = targets.find_map(|target| find_by_reference(&draft.elements_by_id, target));
     let Some((index, handler)) = found.and_then(|index| Some((index, draft.element(index)?)))
     else {
         let reason = "a compensation boundary event needs an association to the task that compensates; draw it";

@@ -19,8 +19,8 @@ pub(crate) struct ProcessDraft<'a> {
     pub(crate) version_tag: Option<Arc<str>>,
     pub(crate) start_form: Option<Form>,
     pub(crate) job_priority: Option<crate::model::Value>,
-    /// `bpmn:association`: source to target.
-    pub(crate) associations: BTreeMap<&'a str, &'a str>,
+    /// `bpmn:association`: source to its targets.
+    pub(crate) associations: BTreeMap<&'a str, Vec<&'a str>>,
 }
 
 /// An element while it is read.

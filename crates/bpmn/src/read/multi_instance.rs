@@ -41,9 +41,28 @@ pub(crate) fn read(report: &mut Report, node: Node<'_>, tag: Tag) -> Option<Box<
         sequential: is_true(marker, "isSequential"),
         input_collection: input_collection?,
         input_element,
+        is_output_read: output.as_ref().is_some_and(|it| mentions(node, marker, &it.collection)),
         output,
         completion_condition,
     }))
+}
+
+/// Whether a name occurs as a word in an expression of an activity or of the elements inside. Its marker and its own
+/// output mappings do not count: the engine hands the collection to them directly.
+fn mentions(activity: Node<'_>, marker: Node<'_>, name: &str) -> bool {
+    let is_own_output = |node: Node<'_>| {
+        node.tag_name().name() == "output" && node.ancestors().nth(3) == Some(activity)
+    };
+    let has_name = |text: &str| {
+        let mut words =
+            text.split(|character: char| !character.is_alphanumeric() && character != '_');
+        text.trim_start().starts_with('=') && words.any(|word| word == name)
+    };
+    let parts = activity.children().filter(|child| *child != marker);
+    parts.flat_map(|part| part.descendants()).filter(|node| !is_own_output(*node)).any(|node| {
+        node.attributes().any(|attribute| has_name(attribute.value()))
+            || node.is_text() && node.text().is_some_and(has_name)
+    })
 }
 
 /// Reads `outputCollection` and `outputElement`, which come together (rule 18). `None`: refused.

@@ -22,6 +22,7 @@ pub(crate) fn check<'a>(report: &mut Report, globals: &Globals<'a>, draft: &mut 
             Tag::Process => {
                 check_process_starts(report, draft, element);
                 check_process_start_names(report, globals, draft, element);
+                events::check_start_conditions(report, draft, element);
             }
             Tag::SubProcess => check_sub_process_start(report, draft, element),
             Tag::EventSubProcess => events::check_event_sub_process(report, draft, element),
@@ -265,6 +266,16 @@ fn check_boundary_events<'a>(
     let waiting = own_message.into_iter().chain(events.iter().map(|event| event.node));
     let place = format!("of `{}` or of another boundary event of it", activity.id);
     refuse_repeated_names(report, globals, waiting, &place);
+
+    let compensates =
+        |event: &&&ElementDraft<'_>| has_definition(event.node, "compensateEventDefinition");
+    for event in events.iter().filter(compensates).skip(1) {
+        let reason = format!(
+            "`{}` has another compensation boundary event; keep one, with a sub-process as its handler for several steps",
+            activity.id
+        );
+        report.refuse_deployment(event.node, reason);
+    }
 
     let catching = draft.select(&activity.boundary_events).filter_map(|(_, event)| {
         let Some(ElementKind::BoundaryEvent(boundary)) = &event.kind else { return None };

@@ -47,7 +47,7 @@ fn walk<'a>(
         if let ("association", Some(source), Some(target)) =
             (name, child.attribute("sourceRef"), child.attribute("targetRef"))
         {
-            draft.associations.insert(source, target);
+            draft.associations.entry(source).or_default().push(target);
         }
         match scope_child(name) {
             ScopeChild::FlowNode(tag) => add_element(report, draft, scope, child, tag),

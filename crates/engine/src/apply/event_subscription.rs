@@ -39,10 +39,14 @@ pub(crate) fn apply_conditional(
     let id = (value.process_instance_key, key);
     match intent {
         ConditionalSubscriptionIntent::Created => {
+            state.index_condition(key, value, true);
             state.conditional_subscriptions.insert_new(id, value.clone());
         }
         // One that does not interrupt goes on waiting.
         ConditionalSubscriptionIntent::Triggered => {}
-        ConditionalSubscriptionIntent::Deleted => state.conditional_subscriptions.remove(&id),
+        ConditionalSubscriptionIntent::Deleted => {
+            state.index_condition(key, value, false);
+            state.conditional_subscriptions.remove(&id);
+        }
     }
 }

@@ -171,6 +171,7 @@ impl Context<'_> {
             let existing = self.state.variables.get(&(scope_key, name.clone()));
             self.write_variable(&scope, name, value, existing);
         }
+        self.variables_updated();
     }
 
     fn write_variable(
@@ -207,9 +208,10 @@ impl Context<'_> {
         let Some((root, inner)) = scopes.split_last() else { return };
         for scope_key in inner {
             if entries.is_empty() {
-                return;
+                break;
             }
-            if !has_local(&self.state, *scope_key) {
+            let outputs = self.activation_outputs(*scope_key);
+            if outputs.is_empty() && !has_local(&self.state, *scope_key) {
                 continue;
             }
             let scope = Scope::new(&self.state, *scope_key);
@@ -219,11 +221,17 @@ impl Context<'_> {
                     Some(variable) => {
                         self.write_variable(&scope, name, value, Some(variable));
                     }
+                    None if outputs.contains(&name)
+                        && find(&self.state, &scopes, &name).is_none() =>
+                    {
+                        self.write_variable(&scope, name, value, None);
+                    }
                     None => rest.push((name, value)),
                 }
             }
             entries = rest;
         }
         self.set_local_all(*root, entries);
+        self.variables_updated();
     }
 }

@@ -42,7 +42,11 @@ pub(super) fn activate(
     }
     let running =
         if value.cancel_remaining_instances { context.state.children_of(key) } else { Vec::new() };
-    if let Err(id) = context.activate_chosen(&current, &value.activate_elements) {
+    if let Err(id) = context.activate_chosen(
+        &current,
+        &value.activate_elements,
+        value.cancel_remaining_instances,
+    ) {
         let reason =
             format!("{expected}, but '{id}' is no element directly inside that nothing leads to");
         return context.reject(command, RejectionType::NotFound, reason);

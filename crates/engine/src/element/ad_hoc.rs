@@ -6,7 +6,7 @@ use skep_bpmn::model::{AdHocSubProcess, Collected, ElementIndex, ElementKind};
 use skep_feel::{Value, msgpack};
 use skep_protocol::{
     ActivateElement, AdHocSubProcessInstructionIntent, AdHocSubProcessInstructionRecord,
-    ElementType, ErrorType, JobKind, JobResultRecord, Key, Payload, ProcessInstanceIntent,
+    ElementType, ErrorType, JobKind, JobResultRecord, Key, NO_KEY, Payload, ProcessInstanceIntent,
     ProcessInstanceRecord,
 };
 
@@ -16,6 +16,7 @@ use crate::behavior::expression::{self, ScopeVariables};
 use crate::behavior::variables;
 use crate::context::Context;
 use crate::problem::{Outcome, Problem};
+use crate::state::ElementInstance;
 use crate::step::Step;
 
 /// Variable of a worker that chooses: what it can choose from.
@@ -26,6 +27,11 @@ fn model(current: &Current) -> Outcome<&AdHocSubProcess> {
         return Ok(ad_hoc);
     }
     Err(Problem::internal("the element is no ad-hoc sub-process any more"))
+}
+
+/// What is collected from a path. The results of event sub-processes are collected only for a worker.
+fn output_of<'a>(ad_hoc: &'a AdHocSubProcess, path: &Current) -> Option<&'a Collected> {
+    ad_hoc.output.as_ref().filter(|_| path.is_ad_hoc_path() || ad_hoc.job.is_some())
 }
 
 impl Context<'_> {
@@ -59,7 +65,7 @@ impl Context<'_> {
         self.write(current, ProcessInstanceIntent::ElementActivated);
         self.begin_kept(current);
         for index in chosen {
-            self.activate_inside(current, index, Vec::new());
+            self.activate_choice(current, index, Vec::new(), NO_KEY);
         }
         Ok(())
     }
@@ -84,6 +90,32 @@ impl Context<'_> {
         })
     }
 
+    /// Activates a chosen element: in an activation that needs it to pass a join, else in a new one.
+    fn activate_choice(
+        &mut self,
+        current: &Current,
+        index: ElementIndex,
+        seen: Vec<(String, Bytes)>,
+        replaced: Key,
+    ) {
+        let shared = self.activation_that_needs(current, index, replaced);
+        let shared = shared.filter(|_| self.scope_runs(current.key));
+        let Some(Ok(shared)) = shared.map(|key| self.current(key)) else {
+            return self.activate_inside(current, index, seen);
+        };
+        // Variables that would overwrite those of an earlier element are local to this one.
+        let is_taken = |(name, _): &(String, Bytes)| {
+            self.state.variables.contains(&(shared.key, name.clone()))
+        };
+        let (own, common) = seen.into_iter().partition(is_taken);
+        self.set_local_all(shared.key, common);
+        let around = (shared.key, &shared.instance.record);
+        let key = self.write_activating(&current.definition, index, around, 0, 0);
+        self.set_local_all(key, own);
+        self.path.enter();
+        self.attempt(key, |context| context.activate(key, false));
+    }
+
     /// Begins a path at an element.
     pub(super) fn activate_inside(
         &mut self,
@@ -91,6 +123,10 @@ impl Context<'_> {
         index: ElementIndex,
         seen: Vec<(String, Bytes)>,
     ) {
+        // An element that was chosen with it may have interrupted the sub-process.
+        if !self.scope_runs(current.key) {
+            return;
+        }
         let around = &current.instance.record;
         let record = ProcessInstanceRecord {
             element_id: format!("{}{AD_HOC_PATH}", current.element().id),
@@ -114,18 +150,21 @@ impl Context<'_> {
         self.attempt(element_key, |context| context.activate(element_key, false));
     }
 
-    /// Removes from the result of a called process its copies of the output collections of enclosing ad-hoc
-    /// sub-processes. They would overwrite what other paths have added since the call.
-    pub(super) fn drop_copied_collections(call: &Current, entries: &mut Vec<(String, Bytes)>) {
-        let mut scope = call.element().scope;
-        while let Some(around) = scope.map(|index| call.definition.process.element(index)) {
-            if let ElementKind::AdHocSubProcess(ad_hoc) = &around.kind
-                && let Some(output) = &ad_hoc.output
-            {
-                entries.retain(|(name, _)| **name != *output.collection);
-            }
-            scope = around.scope;
+    /// The variables that the output element reads, if this scope is an activation or an event sub-process of an ad-hoc
+    /// sub-process. They are created here, not in the process, so that activations do not collect each other's results.
+    pub(crate) fn activation_outputs(&mut self, key: Key) -> Vec<String> {
+        let may_collect = |it: &ElementInstance| {
+            let types = [ElementType::AdHocSubProcessInnerInstance, ElementType::EventSubProcess];
+            types.contains(&it.record.element_type())
+        };
+        if self.state.element_instances.read(&key, may_collect) != Some(true) {
+            return Vec::new();
         }
+        let Ok(path) = self.current(key) else { return Vec::new() };
+        let Ok(around) = self.current(path.flow_scope_key()) else { return Vec::new() };
+        let output = model(&around).ok().and_then(|ad_hoc| output_of(ad_hoc, &path));
+        let names = output.into_iter().flat_map(|output| output.element.variables());
+        names.map(ToString::to_string).collect()
     }
 
     /// Whether an element instance is an event sub-process directly in an ad-hoc sub-process.
@@ -145,13 +184,14 @@ impl Context<'_> {
         let Ok(around) = self.current(ad_hoc_key) else { return Ok(()) };
         let ad_hoc = model(&around)?;
         let is_interrupted = around.instance.event_taken;
-        let output =
-            ad_hoc.output.as_ref().filter(|_| path.is_ad_hoc_path() || ad_hoc.job.is_some());
+        let output = output_of(ad_hoc, path);
         let collection =
             output.map(|output| self.with_output_of(path, ad_hoc_key, output)).transpose()?;
         let is_enough = match &ad_hoc.completion_condition {
-            Some(condition) if ad_hoc.job.is_none() && !is_interrupted => {
-                let scope = ScopeVariables::new(&self.state, ad_hoc_key).with(collection.clone());
+            Some(condition)
+                if ad_hoc.job.is_none() && !is_interrupted && !around.instance.is_done =>
+            {
+                let scope = ScopeVariables::new(&self.state, path.key).with(collection.clone());
                 self.evaluate_boolean_over(condition, &scope, ad_hoc_key)?
             }
             _ => is_interrupted,
@@ -187,7 +227,16 @@ impl Context<'_> {
         let before = self.state.variables.get(&(ad_hoc_key, name.clone()));
         let (count, start) = match before.as_ref().map(|list| msgpack::head(&list.value, 0)) {
             Some(Ok((msgpack::Head::Array(count), start))) => (count, start),
-            _ => (0, 0),
+            None => (0, 0),
+            Some(_) => {
+                let message = format!(
+                    "Expected the output collection '{name}' to be a list, but it was overwritten with another value. \
+                     Set it to a list in the scope of the ad-hoc sub-process."
+                );
+                return Err(
+                    Problem::new(ErrorType::ExtractValueError, message).at_scope(ad_hoc_key)
+                );
+            }
         };
         let mut list = Vec::new();
         msgpack::write_array(count + 1, &mut list);
@@ -243,11 +292,13 @@ impl Context<'_> {
         current.instance.is_done || !asks
     }
 
-    /// Elements that a client or worker chose; none begins when one of them cannot.
+    /// Elements that a client or worker chose; none begins when one of them cannot. `replace`: the caller terminates
+    /// the activations that run now.
     pub(crate) fn activate_chosen(
         &mut self,
         current: &Current,
         elements: &[ActivateElement],
+        replace: bool,
     ) -> Result<(), String> {
         let mut chosen = Vec::new();
         for element in elements {
@@ -255,9 +306,10 @@ impl Context<'_> {
             let index = find(current, id).ok_or_else(|| id.clone())?;
             chosen.push((index, &element.variables));
         }
+        let replaced = replace.then(|| self.state.children_of(current.key).pop()).flatten();
         for (index, seen) in chosen {
             let seen = variables::entries(seen).unwrap_or_default();
-            self.activate_inside(current, index, seen);
+            self.activate_choice(current, index, seen, replaced.unwrap_or(NO_KEY));
         }
         Ok(())
     }
@@ -275,7 +327,11 @@ impl Context<'_> {
                 self.step(Step::Terminate { key });
             }
         }
-        if let Err(id) = self.activate_chosen(&current, &result.activate_elements) {
+        if let Err(id) = self.activate_chosen(
+            &current,
+            &result.activate_elements,
+            result.cancel_remaining_instances,
+        ) {
             self.stop_at(key, Problem::internal(format!("the chosen element '{id}' is gone")));
         }
     }

@@ -1,10 +1,11 @@
 //! Call activity: starts another process and waits for it.
 
 use bytes::Bytes;
-use skep_bpmn::model::{Binding, CallActivity};
+use skep_bpmn::model::{Binding, CallActivity, ElementKind};
 use skep_protocol::{ErrorType, Key, ProcessInstanceIntent};
 
 use super::Current;
+use super::multi_instance::visible_collection;
 use crate::behavior::creation::{NewInstance, none_start};
 use crate::behavior::variables;
 use crate::context::Context;
@@ -50,6 +51,23 @@ impl Context<'_> {
         let new = NewInstance { variables, parent, root, call_depth, ..NewInstance::default() };
         self.create_instance(key, &definition, new);
         Ok(())
+    }
+
+    /// Removes from the result of a called process its copies of the output collections of enclosing ad-hoc and
+    /// multi-instance sub-processes. They would overwrite what has been collected since the call.
+    pub(super) fn drop_copied_collections(call: &Current, entries: &mut Vec<(String, Bytes)>) {
+        let mut scope = call.element().scope;
+        while let Some(around) = scope.map(|index| call.definition.process.element(index)) {
+            if let ElementKind::AdHocSubProcess(ad_hoc) = &around.kind
+                && let Some(output) = &ad_hoc.output
+            {
+                entries.retain(|(name, _)| **name != *output.collection);
+            }
+            if let Some(name) = around.multi_instance.as_deref().and_then(visible_collection) {
+                entries.retain(|(other, _)| other != name);
+            }
+            scope = around.scope;
+        }
     }
 
     fn called_definition_key(

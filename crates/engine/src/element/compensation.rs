@@ -10,16 +10,66 @@ use skep_protocol::{
     Payload, ProcessInstanceIntent,
 };
 
-use super::Current;
+use super::{AD_HOC_PATH, Current};
 use crate::behavior::variables;
 use crate::context::Context;
 use crate::document;
 use crate::limits::{SLICE_BYTES_MAX, SLICE_STEPS_MAX};
-use crate::problem::Outcome;
-use crate::state::{Compensations, ElementInstance};
+use crate::state::{Compensations, ElementInstance, State};
 use crate::step::Step;
 
 type Subscription = (Key, CompensationSubscriptionRecord);
+
+/// The subscriptions that one step triggers.
+#[derive(Default)]
+struct Slice {
+    instance: Key,
+    older_than: Key,
+    /// Each with the variables that its handler sees. Outer ones come first; a gap is one that waits for a later slice.
+    handlers: Vec<Option<(Subscription, Bytes)>>,
+    count: usize,
+    bytes: usize,
+}
+
+impl Slice {
+    /// Adds the open subscriptions of a scope, or only those of one activity. A sub-process is added when all inside it
+    /// are, so that a later slice finds the rest through it. `false`: some are left.
+    fn gather(&mut self, state: &State, scope: Key, seen: &Bytes, activity: Option<&str>) -> bool {
+        let most = if activity.is_some() { usize::MAX } else { SLICE_STEPS_MAX + 1 };
+        let mut open = state.compensations(self.instance, Compensations::OpenIn(scope), most);
+        open.retain(|(key, _)| *key < self.older_than);
+        let first = self.handlers.len();
+        self.handlers.resize(first + open.len(), None);
+        for (place, (key, record)) in open.into_iter().enumerate().rev() {
+            let id = &record.compensable_activity_id;
+            // The named activity may have run in an activation of an ad-hoc sub-process.
+            let sought = activity.filter(|activity| activity != id);
+            if sought.is_some() && !id.ends_with(AD_HOC_PATH) {
+                continue;
+            }
+            // What was done in a sub-process is undone beside it, also when it has a handler of its own.
+            // Handlers inside see the variables of all ended scopes around them; inner ones hide outer ones.
+            let mut inside: BTreeMap<_, _> =
+                variables::entries(seen).unwrap_or_default().into_iter().collect();
+            inside.extend(variables::entries(&record.variables).unwrap_or_default());
+            let inside = document::build(&inside.into_iter().collect::<Vec<_>>());
+            if !self.gather(state, record.compensable_activity_instance_key, &inside, sought)
+                || self.count >= SLICE_STEPS_MAX
+                || self.bytes >= SLICE_BYTES_MAX
+            {
+                return false;
+            }
+            if sought.is_none()
+                && let Some(handler) = self.handlers.get_mut(first + place)
+            {
+                self.count += 1;
+                self.bytes += seen.len() + record.variables.len();
+                *handler = Some(((key, record), seen.clone()));
+            }
+        }
+        true
+    }
+}
 
 impl Context<'_> {
     fn first_compensation(&self, current: &Current, query: Compensations) -> Option<Subscription> {
@@ -67,51 +117,67 @@ impl Context<'_> {
     }
 
     /// An event asks for compensation: it waits until all that was undone is.
-    pub(super) fn activate_compensating(
-        &mut self,
-        current: &Current,
-        activity: Option<&str>,
-    ) -> Outcome {
+    pub(super) fn activate_compensating(&mut self, current: &Current) {
         self.write(current, ProcessInstanceIntent::ElementActivated);
-        let instance = current.instance.record.process_instance_key;
-        let mut scopes = vec![(current.flow_scope_key(), Bytes::new())];
-        // An event sub-process compensates what is around it, too.
-        let around = self.state.element_instances.read(&current.flow_scope_key(), |scope| {
-            let is_event = scope.record.element_type == ElementType::EventSubProcess as i32;
-            is_event.then_some(scope.record.flow_scope_key)
-        });
-        scopes.extend(around.flatten().map(|scope| (scope, Bytes::new())));
-        let mut handlers: Vec<(Subscription, Bytes)> = Vec::new();
-        let mut outermost = scopes.len();
-        while let Some((scope, seen)) = scopes.pop() {
-            let is_outermost = outermost > 0 && scopes.len() < outermost;
-            outermost = outermost.min(scopes.len());
-            for (key, record) in
-                self.state.compensations(instance, Compensations::OpenIn(scope), usize::MAX)
-            {
-                let is_other = is_outermost
-                    && activity.is_some_and(|activity| activity != record.compensable_activity_id);
-                if is_other {
-                    continue;
-                }
-                // What was done in a sub-process is undone beside it, also when it has a handler of its own.
-                // Handlers inside see the variables of all ended scopes around them; inner ones hide outer ones.
-                let mut inside: BTreeMap<_, _> =
-                    variables::entries(&seen).unwrap_or_default().into_iter().collect();
-                inside.extend(variables::entries(&record.variables).unwrap_or_default());
-                let inside = document::build(&inside.into_iter().collect::<Vec<_>>());
-                scopes.push((record.compensable_activity_instance_key, inside));
-                handlers.push(((key, record), seen.clone()));
-            }
-        }
-        let mut waits = false;
-        for ((key, record), seen) in handlers {
-            waits |= self.compensate(current, key, record, &seen);
-        }
-        if !waits {
+        if !self.invoke_handlers(current, Key::MAX) {
             self.step(Step::Complete { key: current.key, variables: Bytes::new() });
         }
-        Ok(())
+    }
+
+    /// Invokes a slice of the handlers whose subscriptions are older than a key. If more are left, an attempt to
+    /// complete the event goes on with them. Whether such an attempt is to come, from here or from a handler.
+    fn invoke_handlers(&mut self, thrown: &Current, older_than: Key) -> bool {
+        let Some(EventDefinition::Compensation { activity }) = thrown.element().kind.event() else {
+            return false;
+        };
+        let instance = thrown.instance.record.process_instance_key;
+        let mut slice = Slice { instance, older_than, ..Slice::default() };
+        let mut scopes = self.compensated_scopes(thrown).into_iter().rev();
+        let is_all = scopes
+            .all(|scope| slice.gather(&self.state, scope, &Bytes::new(), activity.as_deref()));
+        let mut waits = !is_all;
+        for ((key, record), seen) in slice.handlers.into_iter().flatten() {
+            waits |= self.compensate(thrown, key, record, &seen);
+        }
+        if !is_all {
+            self.step(Step::Complete { key: thrown.key, variables: Bytes::new() });
+        }
+        waits
+    }
+
+    /// The scopes whose completed activities a throw event reaches: its own, the one around an event sub-process, and
+    /// all activations of an ad-hoc sub-process.
+    fn compensated_scopes(&self, thrown: &Current) -> Vec<Key> {
+        let instances = &self.state.element_instances;
+        let type_of = |key: Key| instances.read(&key, |it| it.record.element_type());
+        let own = thrown.flow_scope_key();
+        let mut scopes = vec![own];
+        let activation = Some(ElementType::AdHocSubProcessInnerInstance);
+        if type_of(own) == activation || type_of(own) == Some(ElementType::EventSubProcess) {
+            let around = instances.read(&own, |it| it.record.flow_scope_key).unwrap_or(NO_KEY);
+            scopes.push(around);
+            if type_of(around) == Some(ElementType::AdHocSubProcess) {
+                let others = self.state.children_of(around).into_iter();
+                scopes.extend(others.filter(|key| *key != own && type_of(*key) == activation));
+            }
+        }
+        scopes
+    }
+
+    /// A throw event is interrupted, and its handlers with it. Those in a scope that ends are terminated by that scope.
+    pub(super) fn terminate_handlers(&mut self, thrown: &Current) {
+        if !matches!(thrown.element().kind.event(), Some(EventDefinition::Compensation { .. })) {
+            return;
+        }
+        let instance = thrown.instance.record.process_instance_key;
+        let query = Compensations::ThrownBy(thrown.key);
+        for (_, record) in self.state.compensations(instance, query, usize::MAX) {
+            let key = record.compensation_handler_instance_key;
+            let scope = self.state.element_instances.read(&key, |it| it.record.flow_scope_key);
+            if scope.is_some_and(|scope| self.scope_runs(scope)) {
+                self.step(Step::Terminate { key });
+            }
+        }
     }
 
     /// Begins what undoes an activity, over the variables that its scope had. `false`: only what is inside can be undone.
@@ -150,11 +216,12 @@ impl Context<'_> {
         true
     }
 
-    /// Whether something that an event asked to undo is not undone yet.
-    pub(super) fn still_compensates(&self, current: &Current) -> bool {
+    /// Invokes further handlers of a throw event. Whether something that it asked to undo is not undone yet.
+    pub(super) fn continue_compensation(&mut self, current: &Current) -> bool {
         let asks =
             matches!(current.element().kind.event(), Some(EventDefinition::Compensation { .. }));
-        asks && self.first_compensation(current, Compensations::ThrownBy(current.key)).is_some()
+        asks && (self.invoke_handlers(current, current.key)
+            || self.first_compensation(current, Compensations::ThrownBy(current.key)).is_some())
     }
 
     /// An element has ended: perhaps it undid something, and the event that asked for it waits for no other.

@@ -181,7 +181,7 @@ impl Context<'_> {
 }
 
 /// All elements from which a token can come to one of these flows without passing the gateway.
-fn leading_to(
+pub(super) fn leading_to(
     process: &Process,
     gateway: ElementIndex,
     flows: &[FlowIndex],

@@ -105,7 +105,8 @@ impl Context<'_> {
         }
         let definition = Arc::clone(&current.definition);
         let element = definition.process.element(current.index);
-        let mapped = self.map_inputs(&element.inputs, key, again);
+        let hides_targets = again && !self.restore_item(&current);
+        let mapped = self.map_inputs(&element.inputs, key, hides_targets);
         let again = again || (mapped.is_ok() && !element.inputs.is_empty());
         let outcome = mapped.and_then(|()| self.begin_behind_listeners(&current, 0));
         if again {
@@ -183,7 +184,11 @@ impl Context<'_> {
             // Something began inside since its last path ended; it may be between two elements.
             return Ok(());
         }
-        if self.still_compensates(&current) {
+        if self.pending_boundary_event(&current).is_some() {
+            // It was interrupted first; its termination is among the steps to come.
+            return Ok(());
+        }
+        if self.continue_compensation(&current) {
             // One who was done at once answered before the others were asked.
             return Ok(());
         }
@@ -303,9 +308,8 @@ impl Context<'_> {
             )
         };
         let target = process.element(around).children.iter().find(is_end).copied();
-        if let Some(target) = target {
-            let scope_key = current.flow_scope_key();
-            self.enter_triggered(&current.definition, target, scope_key, Bytes::new());
+        if let (Some(target), Ok(scope)) = (target, self.current(current.flow_scope_key())) {
+            self.enter_with(&scope, target, 0, None);
         }
     }
 
@@ -332,6 +336,7 @@ impl Context<'_> {
         // First, because a canceling listener may raise an incident of its own.
         self.resolve_incident_of(key);
         self.cancel_user_task(&current);
+        self.terminate_handlers(&current);
         if current.instance.called_instance_key != NO_KEY {
             self.step(Step::Terminate { key: current.instance.called_instance_key });
         } else if current.instance.children_active > 0 {
@@ -390,11 +395,7 @@ impl Context<'_> {
             self.finish_process_termination(&current);
             return Ok(());
         }
-        let process = &current.definition.process;
-        let trigger = self.pending_trigger(key, |trigger| {
-            let target = process.find(&trigger.target_element_id);
-            target.is_some_and(|(_, target)| matches!(target.kind, ElementKind::BoundaryEvent(_)))
-        });
+        let trigger = self.pending_boundary_event(&current);
         self.write(&current, ProcessInstanceIntent::ElementTerminated);
         self.compensated(&current);
         if let Some((trigger_key, trigger)) = trigger
@@ -413,6 +414,17 @@ impl Context<'_> {
         }
         self.path_ended(current.flow_scope_key());
         Ok(())
+    }
+
+    /// The trigger of an interrupting boundary event, which waits until its activity has ended.
+    fn pending_boundary_event(&self, current: &Current) -> Option<(Key, ProcessEventRecord)> {
+        if current.boundary_events().is_empty() {
+            return None;
+        }
+        self.pending_trigger(current.key, |trigger| {
+            let target = current.definition.process.find(&trigger.target_element_id);
+            target.is_some_and(|(_, target)| matches!(target.kind, ElementKind::BoundaryEvent(_)))
+        })
     }
 
     /// A trigger of an element instance that waits until something else has ended.

@@ -8,6 +8,7 @@
 
 mod activity;
 mod ad_hoc;
+mod ad_hoc_joins;
 mod ad_hoc_tools;
 mod begin;
 mod business_rule_task;
@@ -196,6 +197,10 @@ impl Context<'_> {
             }
             Step::CheckJoins { scope_key } => {
                 self.check_joins(scope_key);
+                Ok(())
+            }
+            Step::FireCondition { key, element_id } => {
+                self.fire_condition(key, &element_id);
                 Ok(())
             }
             Step::CheckConditions { key, name, created } => {

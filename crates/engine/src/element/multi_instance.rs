@@ -17,7 +17,7 @@ use super::Current;
 use crate::apply::chunk_of;
 use crate::behavior::expression::{self, ScopeVariables};
 use crate::context::Context;
-use crate::limits::MULTI_INSTANCE_CHUNK;
+use crate::limits::{MULTI_INSTANCE_CHUNK, MULTI_INSTANCE_PUBLISHED_MAX};
 use crate::problem::{Outcome, Problem};
 use crate::step::Step;
 
@@ -57,6 +57,7 @@ impl Context<'_> {
         let value = MultiInstanceRecord { input_collection, instances, ..record(body) };
         let payload = Payload::MultiInstance(MultiInstanceIntent::InputCollectionEvaluated, value);
         self.event(body.key, payload);
+        self.publish_outputs(body.key, marker(body)?);
         self.step(if instances == 0 {
             Step::Complete { key: body.key, variables: Bytes::new() }
         } else {
@@ -82,6 +83,23 @@ impl Context<'_> {
         }
         let around = (body_key, &body.instance.record);
         let key = self.write_activating(&body.definition, body.index, around, 1, loop_counter);
+        self.set_local_all(key, self.instance_variables(body_key, marker, loop_counter));
+        let path = self.path;
+        self.path.enter();
+        self.attempt(key, |context| context.activate(key, false));
+        self.path = path;
+        if !marker.sequential && loop_counter < row.instances {
+            self.step(Step::NextInstance { key: body_key, loop_counter: loop_counter + 1 });
+        }
+    }
+
+    /// The local variables with which an instance begins.
+    fn instance_variables(
+        &self,
+        body_key: Key,
+        marker: &MultiInstance,
+        loop_counter: u32,
+    ) -> Vec<(String, Bytes)> {
         let mut counter = Vec::new();
         msgpack::write_unsigned(u64::from(loop_counter), &mut counter);
         let mut variables = Vec::new();
@@ -90,18 +108,40 @@ impl Context<'_> {
             variables.push((name.to_string(), item));
         }
         variables.push((LOOP_COUNTER.to_owned(), counter.into()));
-        variables.extend(result_name(marker).map(|name| {
-            let mut null = Vec::new();
-            msgpack::write_null(&mut null);
-            (name.to_owned(), null.into())
-        }));
-        self.set_local_all(key, variables);
-        let path = self.path;
-        self.path.enter();
-        self.attempt(key, |context| context.activate(key, false));
-        self.path = path;
-        if !marker.sequential && loop_counter < row.instances {
-            self.step(Step::NextInstance { key: body_key, loop_counter: loop_counter + 1 });
+        variables.extend(result_name(marker).map(|name| (name.to_owned(), null())));
+        variables
+    }
+
+    /// Before input mappings that replaced the item or the loop counter are applied again, resets all their targets to
+    /// what they read the first time. `false`: they replace neither.
+    pub(super) fn restore_item(&mut self, current: &Current) -> bool {
+        let Ok(marker) = marker(current) else { return false };
+        let targets = || current.element().inputs.iter().filter_map(|input| input.target.first());
+        let is_given =
+            |name| marker.input_element.as_ref() == Some(name) || **name == *LOOP_COUNTER;
+        if !targets().any(is_given) {
+            return false;
+        }
+        let body_key = current.flow_scope_key();
+        let given = self.instance_variables(body_key, marker, current.instance.record.loop_counter);
+        let outside = ScopeVariables::new(&self.state, body_key);
+        let first_read = |name: &str| match given.iter().find(|(other, _)| other == name) {
+            Some((_, value)) => value.clone(),
+            None => outside.stored(name).unwrap_or_else(null),
+        };
+        let restored = targets().map(|name| (name.to_string(), first_read(name))).collect();
+        self.set_local_all(current.key, restored);
+        true
+    }
+
+    /// Writes the outputs so far to the output collection, a local variable of the body. Nothing that others write there
+    /// reaches the result.
+    fn publish_outputs(&mut self, body_key: Key, marker: &MultiInstance) {
+        let Some(output) = &marker.output else { return };
+        let instances = self.state.multi_instances.get(&body_key).unwrap_or_default().instances;
+        if instances <= MULTI_INSTANCE_PUBLISHED_MAX || marker.is_output_read {
+            let outputs = self.outputs_of(body_key, instances);
+            self.set_local_all(body_key, vec![(output.collection.to_string(), outputs)]);
         }
     }
 
@@ -131,6 +171,7 @@ impl Context<'_> {
             };
             let payload = Payload::MultiInstance(MultiInstanceIntent::OutputCollected, value);
             self.event(body_key, payload);
+            self.publish_outputs(body_key, marker);
         }
         match &marker.completion_condition {
             Some(condition) => self.is_enough(current, marker, condition),
@@ -154,6 +195,8 @@ impl Context<'_> {
             .unwrap_or_default();
         let (active, completed) = (children.saturating_sub(1), row.completed + 1);
         let ended = row.instances.saturating_sub(waiting + active);
+        // Parallel instances all exist from the start, although they are activated one by one.
+        let active = if marker.sequential { active } else { active + waiting };
         let outputs = marker
             .output
             .as_ref()
@@ -252,6 +295,16 @@ fn result_name(marker: &MultiInstance) -> Option<&str> {
     let [name] = element.variables() else { return None };
     let is_taken = **name == *LOOP_COUNTER || marker.input_element.as_ref() == Some(name);
     (element.is_path() && !is_taken).then_some(&**name)
+}
+
+/// The name of the output collection, unless a variable of each instance hides it.
+pub(super) fn visible_collection(marker: &MultiInstance) -> Option<&str> {
+    let name = Some(&*marker.output.as_ref()?.collection);
+    name.filter(|_| name != result_name(marker) && name != marker.input_element.as_deref())
+}
+
+fn null() -> Bytes {
+    expression::encode(&Value::Null)
 }
 
 /// The variables of an instance with the numbers of its body.

@@ -30,8 +30,9 @@ impl Context<'_> {
             EventDefinition::Escalation { code: Some(code) } => {
                 self.throw_escalation(current, code)
             }
-            EventDefinition::Compensation { activity } => {
-                self.activate_compensating(current, activity.as_deref())
+            EventDefinition::Compensation { .. } => {
+                self.activate_compensating(current);
+                Ok(())
             }
             EventDefinition::Error { code: Some(code) } => self.throw_error_of(current, code),
             EventDefinition::Error { code: None }

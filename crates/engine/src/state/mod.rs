@@ -5,6 +5,7 @@
 
 mod backing;
 mod compensations;
+mod conditions;
 mod counts;
 mod decisions;
 mod digest;
@@ -61,6 +62,7 @@ macro_rules! tables {
             incident_counts_undo: IncidentCounts,
             counts: RefCell<counts::Counts>,
             compensation_indexes: RefCell<compensations::Indexes>,
+            condition_indexes: RefCell<conditions::Indexes>,
             lanes: RefCell<Option<lanes::Lanes>>,
             $($(#[$doc])* pub(crate) $name: Table<$key, $value>,)*
         }
@@ -79,6 +81,7 @@ macro_rules! tables {
                     counts: RefCell::default(),
                     lanes: RefCell::default(),
                     compensation_indexes: RefCell::default(),
+                    condition_indexes: RefCell::default(),
                     incident_counts: IncidentCounts::default(),
                     incident_counts_undo: IncidentCounts::default(),
                     $($name: Table::new($number, backing)?,)*
@@ -99,6 +102,7 @@ macro_rules! tables {
                 self.counts.take();
                 self.lanes.take();
                 self.compensation_indexes.take();
+                self.condition_indexes.take();
                 self.incident_counts = self.incident_counts_undo;
                 $(self.$name.rollback();)*
             }

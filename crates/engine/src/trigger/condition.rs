@@ -1,16 +1,18 @@
-//! Conditions: an event fires when its condition holds after a variable that it reads has changed.
+//! Conditional events. A condition is evaluated when its subscription is created, and once after each update of the
+//! variables that it reads. The event fires in a later step, whatever has become of the variables by then.
 
-use std::ops::ControlFlow;
+use std::collections::BTreeMap;
 
+use bytes::Bytes;
+use skep_bpmn::Process;
 use skep_bpmn::model::{ConditionalEvent, EventDefinition};
-use skep_protocol::{
-    ConditionalSubscriptionIntent, ConditionalSubscriptionRecord, Key, NO_KEY, Payload,
-};
+use skep_protocol::{ConditionalSubscriptionIntent, ConditionalSubscriptionRecord, Key, Payload};
 
 use super::Place;
 use crate::behavior::variables;
 use crate::context::Context;
 use crate::element::Current;
+use crate::state::Lifecycle;
 use crate::step::Step;
 
 /// A condition that an element will wait for.
@@ -19,25 +21,50 @@ pub(super) struct Wait {
     condition: String,
     scope_key: Key,
     interrupting: bool,
+    holds: bool,
 }
 
-pub(super) fn wait(event: &ConditionalEvent, place: &Place<'_>) -> Wait {
-    Wait {
-        element_id: place.element.id.to_string(),
-        condition: event.condition.text().to_owned(),
-        scope_key: place.scope_key,
-        interrupting: place.interrupting,
-    }
+/// A variable that was written by the current update.
+pub(crate) struct Change {
+    scope_key: Key,
+    name: String,
+    created: bool,
 }
 
 type Subscription = (Key, ConditionalSubscriptionRecord);
 
+fn event_of<'a>(process: &'a Process, id: &str) -> Option<&'a ConditionalEvent> {
+    let EventDefinition::Conditional(event) = process.find(id)?.1.kind.event()? else {
+        return None;
+    };
+    Some(event)
+}
+
+/// Whether a change passes the filters of an event.
+fn concerns(change: &Change, event: &ConditionalEvent) -> bool {
+    let names = |names: &[std::sync::Arc<str>]| names.iter().any(|name| **name == *change.name);
+    (if change.created { event.on_create } else { event.on_update })
+        && names(event.condition.variables())
+        && (event.variable_names.is_empty() || names(&event.variable_names))
+}
+
 impl Context<'_> {
-    pub(super) fn open_conditions(&mut self, current: &Current, waits: Vec<Wait>) {
-        if waits.is_empty() {
-            return;
+    pub(super) fn evaluate_condition(&self, event: &ConditionalEvent, place: &Place<'_>) -> Wait {
+        Wait {
+            element_id: place.element.id.to_string(),
+            condition: event.condition.text().to_owned(),
+            scope_key: place.scope_key,
+            interrupting: place.interrupting,
+            holds: self.holds(event, place.scope_key),
         }
-        for Wait { element_id, condition, scope_key, interrupting } in waits {
+    }
+
+    fn holds(&self, event: &ConditionalEvent, scope_key: Key) -> bool {
+        self.evaluate_boolean(&event.condition, scope_key) == Ok(true)
+    }
+
+    pub(super) fn open_conditions(&mut self, current: &Current, waits: Vec<Wait>) {
+        for Wait { element_id, condition, scope_key, interrupting, holds } in waits {
             let record = ConditionalSubscriptionRecord {
                 element_instance_key: current.key,
                 scope_key,
@@ -49,12 +76,13 @@ impl Context<'_> {
                 tenant_id: current.instance.record.tenant_id.clone(),
                 root_process_instance_key: current.instance.record.root_process_instance_key,
             };
-            let key = self.next_key();
+            let subscription = self.next_key();
             let intent = ConditionalSubscriptionIntent::Created;
-            self.event(key, Payload::ConditionalSubscription(intent, record));
+            self.event(subscription, Payload::ConditionalSubscription(intent, record.clone()));
+            if holds {
+                self.queue_firing(record);
+            }
         }
-        // It may hold already.
-        self.step(Step::CheckConditions { key: current.key, name: String::new(), created: true });
     }
 
     pub(super) fn close_conditions(
@@ -62,80 +90,114 @@ impl Context<'_> {
         element_instance_key: Key,
         is_closed: &dyn Fn(&str) -> bool,
     ) {
-        for (key, record) in self.conditions_around(element_instance_key) {
-            if record.element_instance_key == element_instance_key
-                && is_closed(&record.catch_event_id)
-            {
-                let intent = ConditionalSubscriptionIntent::Deleted;
-                self.event(key, Payload::ConditionalSubscription(intent, record));
-            }
+        for (key, record) in self.conditions_of(element_instance_key, is_closed) {
+            let intent = ConditionalSubscriptionIntent::Deleted;
+            self.event(key, Payload::ConditionalSubscription(intent, record));
         }
     }
 
-    /// All conditions that the process instance of an element instance waits for.
-    pub(super) fn conditions_around(&self, element_instance_key: Key) -> Vec<Subscription> {
-        let mut found = Vec::new();
-        if self.state.conditional_subscriptions.is_unused() {
-            return found;
-        }
-        let instance = self
-            .state
-            .element_instances
-            .read(&element_instance_key, |instance| instance.record.process_instance_key);
-        let Some(instance) = instance else { return found };
-        let (from, to) = ((instance, NO_KEY), (instance + 1, NO_KEY));
-        self.state.conditional_subscriptions.scan(&from, Some(&to), &mut |(_, key), record| {
-            found.push((*key, record.clone()));
-            ControlFlow::Continue(())
-        });
+    /// The subscriptions of an element instance for some of its events.
+    pub(super) fn conditions_of(
+        &self,
+        key: Key,
+        wanted: &dyn Fn(&str) -> bool,
+    ) -> Vec<Subscription> {
+        let mut found = self.state.conditions_inside(key, wanted);
+        found.retain(|(_, record)| record.element_instance_key == key);
         found
     }
 
-    /// Notes that a variable has changed; somebody may wait for that.
+    /// Notes a variable of an update. [`Self::variables_updated`] follows when all of them are written.
     pub(crate) fn variable_changed(&mut self, scope_key: Key, name: &str, created: bool) {
         if !self.state.conditional_subscriptions.is_unused() {
-            let name = name.to_owned();
-            self.step(Step::CheckConditions { key: scope_key, name, created });
+            self.changed_variables.push(Change { scope_key, name: name.to_owned(), created });
         }
     }
 
-    /// Fires the events whose condition holds, each at most once in a command.
-    pub(crate) fn check_conditions(&mut self, changed_key: Key, name: &str, created: bool) {
-        for (key, record) in self.conditions_around(changed_key) {
-            let sees = if name.is_empty() {
-                record.element_instance_key == changed_key
-            } else {
-                variables::scopes(&self.state, record.scope_key).contains(&changed_key)
+    /// Evaluates each condition that an update concerns once, from outer scopes to inner ones.
+    pub(crate) fn variables_updated(&mut self) {
+        let changes = std::mem::take(&mut self.changed_variables);
+        let Some(Ok(scope)) = changes.first().map(|change| self.current(change.scope_key)) else {
+            return;
+        };
+        let process = &scope.definition.process;
+        let mut concerned = BTreeMap::new();
+        for changes in changes.chunk_by(|one, other| one.scope_key == other.scope_key) {
+            let of = |id: &str| {
+                let event = event_of(process, id);
+                changes.iter().filter(move |change| event.is_some_and(|it| concerns(change, it)))
             };
-            if !sees || self.fired_conditions.contains(&key) {
-                continue;
+            let Some(first) = changes.first() else { continue };
+            let wanted = |id: &str| of(id).next().is_some();
+            for (key, record) in self.state.conditions_inside(first.scope_key, &wanted) {
+                if of(&record.catch_event_id).any(|change| self.sees(record.scope_key, change)) {
+                    concerned.insert((record.element_instance_key, key), record);
+                }
             }
-            // An earlier one may have ended it.
-            let id = (record.process_instance_key, key);
-            let Ok(current) = self.current(record.element_instance_key) else { continue };
-            let element = current.definition.process.find(&record.catch_event_id);
-            let Some(EventDefinition::Conditional(event)) =
-                element.and_then(|(_, element)| element.kind.event())
-            else {
-                continue;
-            };
-            let matters = name.is_empty()
-                || (if created { event.on_create } else { event.on_update })
-                    && event.condition.variables().iter().any(|one| **one == *name)
-                    && (event.variable_names.is_empty()
-                        || event.variable_names.iter().any(|one| **one == *name));
-            if !matters
-                || !self.state.conditional_subscriptions.contains(&id)
-                || self.evaluate_boolean(&event.condition, record.scope_key) != Ok(true)
+        }
+        for record in concerned.into_values() {
+            let event = event_of(process, &record.catch_event_id);
+            if self.still_waits(record.element_instance_key)
+                && event.is_some_and(|event| self.holds(event, record.scope_key))
             {
-                continue;
+                self.queue_firing(record);
             }
-            self.fired_conditions.insert(key);
-            let (element_instance_key, event_id) =
-                (record.element_instance_key, record.catch_event_id.clone());
-            let intent = ConditionalSubscriptionIntent::Triggered;
-            self.event(key, Payload::ConditionalSubscription(intent, record));
-            self.trigger(element_instance_key, &event_id, bytes::Bytes::new());
+        }
+    }
+
+    /// Whether no variable of the same name hides the changed one from a scope inside its own.
+    fn sees(&self, scope_key: Key, change: &Change) -> bool {
+        let scopes = variables::scopes(&self.state, scope_key);
+        let mut between = scopes.iter().take_while(|scope| **scope != change.scope_key);
+        !between.any(|scope| self.state.variables.contains(&(*scope, change.name.clone())))
+    }
+
+    /// The result of an element does not trigger its own events.
+    fn still_waits(&self, key: Key) -> bool {
+        self.state.element_instances.read(&key, |it| it.is(Lifecycle::Completing)) == Some(false)
+    }
+
+    fn queue_firing(&mut self, record: ConditionalSubscriptionRecord) {
+        let (key, element_id) = (record.element_instance_key, record.catch_event_id);
+        self.step(Step::FireCondition { key, element_id });
+    }
+
+    /// Fires an event whose condition held, unless its element or a scope around it has been interrupted since.
+    pub(crate) fn fire_condition(&mut self, key: Key, event_id: &str) {
+        let subscription = self.conditions_of(key, &|id| id == event_id).pop();
+        let (Some((subscription, record)), Ok(current)) = (subscription, self.current(key)) else {
+            return;
+        };
+        let around = variables::scopes(&self.state, current.flow_scope_key());
+        if !self.still_waits(key)
+            || !self.takes_trigger(&current, event_id)
+            || !around.into_iter().all(|scope| self.scope_runs(scope))
+        {
+            return;
+        }
+        let (queued, interrupting) = (self.steps.len(), record.interrupting);
+        let intent = ConditionalSubscriptionIntent::Triggered;
+        self.event(subscription, Payload::ConditionalSubscription(intent, record));
+        self.trigger(key, event_id, Bytes::new());
+        if interrupting {
+            // The interruption overtakes what the update set in motion: the next element, and other conditions.
+            self.steps.rotate_right(self.steps.len() - queued);
+        }
+    }
+
+    /// Evaluates conditions for a step that an earlier release queued. An empty name stands for all conditions of the
+    /// element instance.
+    pub(crate) fn check_conditions(&mut self, key: Key, name: &str, created: bool) {
+        if !name.is_empty() {
+            self.variable_changed(key, name, created);
+            return self.variables_updated();
+        }
+        let Ok(current) = self.current(key) else { return };
+        for (_, record) in self.conditions_of(key, &|_| true) {
+            let event = event_of(&current.definition.process, &record.catch_event_id);
+            if event.is_some_and(|event| self.holds(event, record.scope_key)) {
+                self.queue_firing(record);
+            }
         }
     }
 }

@@ -88,13 +88,16 @@ impl Context<'_> {
         thrown: Thrown<'_>,
     ) -> Outcome<Result<Catch, Vec<String>>> {
         let mut known = Vec::new();
-        let (mut at, mut inside) = (key, false);
+        // The job of an ad-hoc sub-process throws from inside it.
+        let (mut at, mut inside) = (key, true);
         for _ in 0..SCOPE_DEPTH_MAX * CALL_DEPTH_MAX.max(self.limits.call_depth) as usize {
             let Ok(current) = self.current(at) else { break };
-            if !current.instance.is(Lifecycle::Terminating)
-                && let Some((event_id, interrupting)) =
-                    catching(&current, inside, thrown, &mut known)
+            // The thrower is about to be terminated with all that is in this scope or call activity.
+            if current.instance.is(Lifecycle::Terminating) || at != key && !current.instance.runs()
             {
+                break;
+            }
+            if let Some((event_id, interrupting)) = catching(&current, inside, thrown, &mut known) {
                 return Ok(Ok(Catch { current, event_id, interrupting }));
             }
             inside = current.flow_scope_key() != NO_KEY;

@@ -24,6 +24,7 @@ use crate::context::Context;
 use crate::element::Current;
 use crate::problem::Outcome;
 
+pub(crate) use condition::Change;
 pub(crate) use error::{Thrown, unhandled};
 pub(crate) use message::to_message_side;
 pub(crate) use moved::MovedEvents;
@@ -116,7 +117,7 @@ impl Context<'_> {
                 Ok(())
             }
             EventDefinition::Conditional(event) => {
-                waits.conditions.push(condition::wait(event, place));
+                waits.conditions.push(self.evaluate_condition(event, place));
                 Ok(())
             }
             // Whoever throws an error looks for the event that catches it.

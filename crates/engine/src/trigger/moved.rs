@@ -89,9 +89,8 @@ impl Context<'_> {
     }
 
     fn move_conditions(&mut self, next: &Current, events: &MovedEvents) {
-        for (key, old) in self.conditions_around(next.key) {
-            let id = events.get(&old.catch_event_id);
-            let Some(id) = id.filter(|_| old.element_instance_key == next.key) else { continue };
+        for (key, old) in self.conditions_of(next.key, &|_| true) {
+            let Some(id) = events.get(&old.catch_event_id) else { continue };
             let element = next.definition.process.find(id);
             let Some(EventDefinition::Conditional(event)) =
                 element.and_then(|(_, element)| element.kind.event())

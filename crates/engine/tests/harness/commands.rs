@@ -23,6 +23,7 @@
 //! | `unreachable N`, `reachable N` | what brokers tell their engines |
 //! | `state`, `distributions`, `variables SCOPE`, `notifications`, `repeat N COMMAND` | looking at things |
 //! | `exported ELEMENT,ELEMENT`, `exported last=N` | the events about elements, or the last records, as exporters write them |
+//! | `summary` | active elements, open incidents and completed end events |
 //! | `once` | the script is long: it runs plainly only |
 //!
 //! Commands that change running instances are in `changes.rs`.
@@ -182,6 +183,7 @@ fn run_control(world: &mut World, arguments: &Arguments<'_>) -> bool {
         // For the whole script, before it runs (`script.rs`).
         "once" => {}
         "state" => show_state(world),
+        "summary" => super::summary::show(world),
         "exported" => match arguments.get("last") {
             Some(_) => exported::show_last(world, arguments.number("last", 1)),
             None => exported::show_events(world, &arguments.elements()),

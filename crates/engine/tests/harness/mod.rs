@@ -10,6 +10,7 @@ mod released;
 mod roots;
 pub(crate) mod script;
 mod store;
+mod summary;
 mod text;
 mod trace;
 pub(crate) mod world;

@@ -120,7 +120,7 @@ fn process(id: &str, attributes: Vec<Word>) -> Process {
 }
 
 fn chain(process: &mut Process, line: &str) {
-    let (scope, line) = match line.strip_prefix("in ").and_then(|rest| rest.split_once(": ")) {
+    let (mut scope, line) = match line.strip_prefix("in ").and_then(|rest| rest.split_once(": ")) {
         Some((scope, rest)) => (scope.trim().to_owned(), rest),
         None => (String::new(), line),
     };
@@ -129,7 +129,12 @@ fn chain(process: &mut Process, line: &str) {
         let mut words = words(&part);
         assert!(!words.is_empty(), "an element is missing in `{line}`");
         let condition = words[0].text.starts_with('(').then(|| words.remove(0).text);
+        let is_boundary = words[0].text == "boundary";
         let id = element(process, words, &scope);
+        if is_boundary {
+            // The chain goes on in the scope of its host.
+            scope.clone_from(&process.nodes.last().unwrap().scope);
+        }
         if let Some(source) = previous.replace(id.clone()) {
             flow(process, source, id, condition);
         }
@@ -501,9 +506,14 @@ fn event_definition(node: &Node, globals: &mut Globals) -> String {
         return format!("<compensateEventDefinition{}/>", activity.unwrap_or_default());
     }
     if let Some(condition) = value(attributes, "condition") {
-        let filter = value(attributes, "of").map(|names| {
-            let names = xml(&names);
-            format!(r#"<extensionElements><z:conditionalFilter variableNames="{names}"/></extensionElements>"#)
+        let filter: String = [("of", "variableNames"), ("changes", "variableEvents")]
+            .iter()
+            .filter_map(|(name, xml_name)| {
+                Some(format!(r#" {xml_name}="{}""#, xml(&value(attributes, name)?)))
+            })
+            .collect();
+        let filter = (!filter.is_empty()).then(|| {
+            format!("<extensionElements><z:conditionalFilter{filter}/></extensionElements>")
         });
         return format!(
             "<conditionalEventDefinition>{}<condition>{}</condition></conditionalEventDefinition>",

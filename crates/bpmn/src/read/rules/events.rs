@@ -107,6 +107,26 @@ fn check_links(report: &mut Report, draft: &ProcessDraft<'_>, scope: &ElementDra
     }
 }
 
+/// A condition starts a process at one place.
+pub(super) fn check_start_conditions(
+    report: &mut Report,
+    draft: &ProcessDraft<'_>,
+    process: &ElementDraft<'_>,
+) {
+    let mut conditions = BTreeSet::new();
+    for start in start_events(draft, process) {
+        if let Some(ElementKind::StartEvent(EventDefinition::Conditional(event))) = &start.kind
+            && !conditions.insert(event.condition.text().trim())
+        {
+            let reason = format!(
+                "the condition `{}` is that of another start event of this process; keep one",
+                shorten(event.condition.text().trim())
+            );
+            report.refuse_deployment(start.node, reason);
+        }
+    }
+}
+
 /// Rule 15: what is named to be compensated can be.
 fn check_compensated(report: &mut Report, draft: &ProcessDraft<'_>, scope: &ElementDraft<'_>) {
     for (_, child) in draft.select(&scope.children) {
@@ -120,7 +140,8 @@ fn check_compensated(report: &mut Report, draft: &ProcessDraft<'_>, scope: &Elem
         let Some(activity) = activity else { continue };
         let found = draft.elements_by_id.get(&**activity).and_then(|index| draft.element(*index));
         let fits = found.is_some_and(|found| {
-            found.scope == child.scope
+            let is_around = scope.tag == Tag::EventSubProcess && found.scope == scope.scope;
+            (found.scope == child.scope || is_around)
                 && (found.compensation_handler.is_some()
                     || matches!(found.tag, Tag::SubProcess | Tag::AdHocSubProcess))
         });
