@@ -40,6 +40,8 @@ impl Field {
 pub enum FieldKind {
     /// A key, in decimal digits.
     Key,
+    /// A key that the contract allows to be any string: other strings match nothing.
+    OpaqueKey,
     /// An id or a name.
     Text,
     /// A text for people: values are phrases in it.

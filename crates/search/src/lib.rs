@@ -8,8 +8,10 @@
 #![deny(clippy::indexing_slicing)]
 
 mod field;
+mod json;
 mod search;
 mod value;
+mod variable;
 
 pub use field::{Field, FieldKind};
 pub use search::{Alternative, Condition, Order, Row, Search, Test, compare};

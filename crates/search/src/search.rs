@@ -50,6 +50,9 @@ pub struct Condition {
     /// The variable whose value, as JSON, is meant; empty when the field itself is.
     #[prost(string, tag = "4")]
     pub variable: String,
+    /// The comparison of [`Test::Json`].
+    #[prost(enumeration = "Test", tag = "5")]
+    pub json_test: i32,
 }
 
 /// Ways to compare.
@@ -80,6 +83,33 @@ pub enum Test {
     NoPhrase = 10,
     /// A text that is like this pattern or has such a word in it, in whatever letters.
     LikeWord = 11,
+    /// A variable, or a path into one, is read as JSON and compared by `json_test` with sorted operands. It is a test of its
+    /// own so that earlier releases reject it instead of comparing text.
+    Json = 12,
+}
+
+impl Test {
+    /// Whether it holds where [`Self::positive`] does not.
+    #[must_use]
+    pub fn is_negated(self) -> bool {
+        self != self.positive()
+    }
+
+    /// The test that it negates, or itself.
+    #[must_use]
+    pub fn positive(self) -> Self {
+        match self {
+            Self::NotIn => Self::In,
+            Self::Missing => Self::Exists,
+            test => test,
+        }
+    }
+
+    /// Whether it is one of `>`, `>=`, `<` and `<=`.
+    #[must_use]
+    pub fn is_ordering(self) -> bool {
+        matches!(self, Self::Above | Self::AtLeast | Self::Below | Self::AtMost)
+    }
 }
 
 /// A field that rows are ordered by.
@@ -114,7 +144,7 @@ impl Search {
     /// Whether this version knows everything in it; `F` are the fields of the table.
     pub fn is_known<F: TryFrom<i32>>(&self) -> bool {
         self.fields().all(|field| F::try_from(field).is_ok())
-            && self.all_conditions().all(|condition| Test::try_from(condition.test).is_ok())
+            && self.all_conditions().all(Condition::is_known)
     }
 
     /// Whether a row fulfils the conditions, none of which is about a variable.
@@ -139,9 +169,19 @@ impl Search {
 }
 
 impl Condition {
+    /// Whether this version knows its test.
+    #[must_use]
+    pub fn is_known(&self) -> bool {
+        Test::try_from(self.test).is_ok() && Test::try_from(self.json_test).is_ok()
+    }
+
     /// Whether a field that holds this fulfils the condition.
     #[must_use]
     pub fn holds(&self, cell: Cell<'_>) -> bool {
+        self.holds_as(self.test(), cell)
+    }
+
+    pub(crate) fn holds_as(&self, test: Test, cell: Cell<'_>) -> bool {
         let is_one = || {
             self.operands.iter().map(Value::cell).any(|operand| match (cell, operand) {
                 (Cell::Texts(texts), Cell::Text(operand)) => texts.iter().any(|it| it == operand),
@@ -152,7 +192,9 @@ impl Condition {
             let operand = self.operands.first().map_or(Cell::Missing, Value::cell);
             cell != Cell::Missing && wanted(cell.cmp(&operand))
         };
-        match self.test() {
+        match test {
+            // See `is_match`.
+            Test::Json => false,
             Test::In => is_one(),
             Test::NotIn => !is_one(),
             Test::Exists => cell != Cell::Missing,
@@ -161,7 +203,11 @@ impl Condition {
             Test::AtLeast => compared(Ordering::is_ge),
             Test::Below => compared(Ordering::is_lt),
             Test::AtMost => compared(Ordering::is_le),
-            Test::Like => self.texts(cell).any(|(text, pattern)| is_like(text, pattern)),
+            Test::Like => match cell {
+                // Keys are strings to clients.
+                Cell::Number(key) => self.holds_as(test, Cell::Text(&key.to_string())),
+                _ => self.texts(cell).any(|(text, pattern)| is_like(text, pattern)),
+            },
             Test::Phrase => self.has_phrase(cell),
             Test::NoPhrase => !self.has_phrase(cell),
             Test::LikeWord => self.texts(cell).any(|(text, pattern)| {
@@ -190,6 +236,7 @@ impl Condition {
                 .texts(cell)
                 .map(|(text, operand)| text.len().saturating_mul(operand.len()))
                 .sum(),
+            Test::In | Test::NotIn => self.operands.len().saturating_sub(1) * size_of::<i64>(),
             _ => 0,
         }
     }

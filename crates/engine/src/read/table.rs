@@ -233,13 +233,15 @@ fn holds<T: Entity>(condition: &Condition, row: &T, lookup: &mut Lookup<'_>) -> 
     if condition.variable.is_empty() {
         return condition.holds(row.cell(condition.field));
     }
-    let id = (row.scope(condition.field), condition.variable.clone());
-    let Some(variable) = lookup.state.variables.get(&id) else {
-        return condition.holds(Cell::Missing);
-    };
-    let value = json_of(variable.value);
-    lookup.spend(1 + value.len() / LIKE_BYTES_PER_ROW);
-    condition.holds(Cell::Text(&value))
+    let is_match = condition.variable_names().any(|name| {
+        let id = (row.scope(condition.field), name.to_owned());
+        let Some(variable) = lookup.state.variables.get(&id) else { return false };
+        let value = json_of(variable.value);
+        let compared = value.len() + condition.bytes_compared(Cell::Missing);
+        lookup.spend(1 + compared / LIKE_BYTES_PER_ROW);
+        condition.is_match(name, &value)
+    });
+    is_match != condition.value_test().is_negated()
 }
 
 /// How many rows the comparisons with this one count for: long texts take long to compare with patterns.
