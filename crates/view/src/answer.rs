@@ -45,7 +45,7 @@ impl Writer {
                     Shown::No | Shown::Always | Shown::OrNull => append_json_text(&text, json),
                 }
             }
-            (ValueRef::Integer(key), FieldKind::Key) => {
+            (ValueRef::Integer(key), FieldKind::Key | FieldKind::OpaqueKey) => {
                 let _ = write!(json, "\"{key}\"");
             }
             (ValueRef::Integer(time), FieldKind::Time) => append_json_text(&rfc3339(time), json),
@@ -63,6 +63,8 @@ impl Writer {
                 json.push_str(match (column.shown, kind) {
                     (Shown::Json(missing), _) => missing,
                     (Shown::OrNull, _) => "null",
+                    // Clients parse every key that is not null as a number.
+                    (_, FieldKind::Key) => "\"-1\"",
                     (_, FieldKind::Integer) => "0",
                     (_, FieldKind::Boolean) => "false",
                     _ => "\"\"",

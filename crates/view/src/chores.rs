@@ -10,6 +10,7 @@ use crate::batch::Batch;
 use crate::clock::RetentionClock;
 use crate::erase;
 use crate::error::ViewError;
+use crate::fetching::has_room;
 use crate::limits::{
     CHORES_PAUSE, GIVE_BACK_STEPS, INSTANCES_EXPIRED_MAX, MORE_CHORES_PAUSE, REMOVED_PER_TERM_PAGE,
     ROWS_REMOVED_MIN, SPACE_LOW_BYTES, WAL_BYTES_KEPT,
@@ -17,12 +18,7 @@ use crate::limits::{
 use crate::partition::Partition;
 use crate::retention::{History, Retention};
 use crate::view::View;
-use crate::{states, term};
-
-/// Instances are listed by their start. A large database of schema 1 gets it when it can be searched already: it takes a
-/// second for each million instances, in which nothing new is written.
-const LATE_INDEX: &str =
-    "CREATE INDEX IF NOT EXISTS process_instance_started ON process_instance (started)";
+use crate::{indexes, states, term};
 
 /// See the module.
 pub(crate) struct Chores {
@@ -36,7 +32,7 @@ pub(crate) struct Chores {
     /// Rows that were removed since terms were looked through, and the last page of them.
     rows_removed: usize,
     terms_seen: i64,
-    /// The index that schema 1 did not have is there.
+    /// No index is left to be added.
     is_indexed: bool,
     /// People know that history goes before its time.
     is_warned: bool,
@@ -124,11 +120,31 @@ impl Chores {
             database.settle()?;
         }
         let is_counting = database.change(states::count_older)?;
-        if !is_counting && !self.is_indexed {
-            database.change(|it| it.execute_batch(LATE_INDEX))?;
-            self.is_indexed = true;
+        if !is_counting {
+            self.add_index()?;
         }
         Ok(is_counting || is_removing || is_freeing)
+    }
+
+    /// Adds one missing index, when the disk has room for it, its WAL and its sorting.
+    fn add_index(&mut self) -> Result<(), ViewError> {
+        let database = self.partition.database();
+        if self.is_indexed || !has_room(self.view.free_bytes(), database.bytes() / 2) {
+            return Ok(());
+        }
+        self.is_indexed = match database.change(|it| indexes::add_next(it)) {
+            Ok(is_added) => !is_added,
+            Err(error) if error.is_damage() => return Err(error),
+            Err(error) => {
+                tracing::warn!(
+                    %error,
+                    "the view could not add an index, so some searches stay slow until the next start; sorting needs a \
+                     writable folder with free space in SQLITE_TMPDIR"
+                );
+                true
+            }
+        };
+        Ok(())
     }
 
     /// On a nearly full disk returns free pages to it. Evicts only when that is done and was not enough.

@@ -8,9 +8,9 @@ use skep_protocol::{Key, NO_KEY};
 use skep_search::{Kind, Search, Test, Value};
 
 use crate::error::ViewError;
+use crate::filter::Query;
 use crate::limits::ANSWER_BYTES_MAX;
 use crate::question::{Answer, Counted, Group};
-use crate::search::Query;
 use crate::states;
 use crate::statistic::Statistic;
 
@@ -19,9 +19,12 @@ pub(crate) fn run(connection: &Connection, counted: &Counted) -> Result<Answer, 
     let statistic = Statistic::named(&counted.statistic).ok_or(ViewError::Unknown)?;
     let mut query = match statistic.counted.zip(definition(statistic, &counted.search)) {
         Some((sql, key)) if states::are_counted(connection, key)? => {
-            Query { sql: sql.to_owned(), parameters: vec![key.cast_signed().into()] }
+            let mut query = Query::new(connection);
+            query.sql.push_str(sql);
+            query.parameter(key.cast_signed().into());
+            query
         }
-        _ => found(statistic, counted)?,
+        _ => found(connection, statistic, counted)?,
     };
     let mut statement = connection.prepare_cached(&query.sql)?;
     // A statistic without a filter has no parameters.
@@ -41,8 +44,13 @@ pub(crate) fn run(connection: &Connection, counted: &Counted) -> Result<Answer, 
 }
 
 /// Counts what a search finds.
-fn found(statistic: &Statistic, counted: &Counted) -> Result<Query, ViewError> {
-    let mut query = Query { parameters: vec![counted.step_ms.max(1).into()], ..Query::default() };
+fn found<'a>(
+    connection: &'a Connection,
+    statistic: &Statistic,
+    counted: &Counted,
+) -> Result<Query<'a>, ViewError> {
+    let mut query = Query::new(connection);
+    query.parameter(counted.step_ms.max(1).into());
     let over = statistic.over;
     query.sql = format!("FROM {} WHERE ", over.from);
     query.conditions(over, &counted.search)?;
@@ -58,7 +66,7 @@ fn definition(statistic: &Statistic, search: &Search) -> Option<Key> {
         ([only], []) if only.test() == Test::In => {
             let column = statistic.over.column(only.field)?;
             match (column.name, only.operands.as_slice()) {
-                ("processDefinitionKey", [Value { kind: Some(Kind::Number(key)) }]) => {
+                ("processDefinitionKey", [Value { kind: Some(Kind::Number(key)) }]) if *key > 0 => {
                     Some(key.cast_unsigned())
                 }
                 _ => None,
@@ -87,8 +95,8 @@ pub(crate) fn keys(
 ) -> Result<Answer, ViewError> {
     let entity = crate::entity::Entity::named(entity).ok_or(ViewError::Unknown)?;
     let key = entity.columns.first().ok_or(ViewError::Unknown)?.sql;
-    let mut query =
-        Query { sql: format!("SELECT {key} FROM {} WHERE ", entity.from), ..Query::default() };
+    let mut query = Query::new(connection);
+    query.sql = format!("SELECT {key} FROM {} WHERE ", entity.from);
     query.conditions(entity, search)?;
     // In no order, so that the conditions lead to their rows.
     let _ = write!(query.sql, " LIMIT {}", search.limit);

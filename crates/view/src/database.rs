@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 use parking_lot::Mutex;
@@ -14,11 +14,11 @@ use crate::batch::Batch;
 use crate::coverage::Coverage;
 use crate::error::ViewError;
 use crate::limits::{
-    BUSY_TIMEOUT, CACHE_KIB, LOG_PAGES, PAGES_GIVEN_BACK, SEARCH_TIME_MAX, STEPS_BETWEEN_LOOKS,
-    WAL_BYTES_KEPT,
+    BUSY_TIMEOUT, CACHE_KIB, INDEXED_AT_START_BYTES, LOG_PAGES, PAGES_GIVEN_BACK, SEARCH_TIME_MAX,
+    STEPS_BETWEEN_LOOKS, WAL_BYTES_KEPT,
 };
 use crate::snapshot::Snapshot;
-use crate::{checksum, erase, files, functions, schema, states};
+use crate::{checksum, erase, files, functions, indexes, schema, states};
 
 /// See the module.
 #[derive(Debug)]
@@ -219,17 +219,26 @@ impl Database {
         Ok(self.path.is_none() || truncate_wal(&self.writer.lock())?)
     }
 
-    /// Runs a search, and ends it when it takes too long.
+    #[cfg(test)]
     pub(crate) fn read<T>(
         &self,
         search: impl FnOnce(&Connection) -> Result<T, ViewError>,
     ) -> Result<T, ViewError> {
+        self.read_counting(None, search)
+    }
+
+    /// Runs a search, and ends it when it takes too long; or adds the steps of SQLite's virtual machine to a counter.
+    pub(crate) fn read_counting<T>(
+        &self,
+        steps: Option<Arc<AtomicU64>>,
+        search: impl FnOnce(&Connection) -> Result<T, ViewError>,
+    ) -> Result<T, ViewError> {
         let Some(path) = &self.path else {
-            return in_time(&self.writer.lock(), search);
+            return in_time(&self.writer.lock(), steps, search);
         };
         let kept = self.readers.lock().pop();
         let found = kept.map_or_else(|| open_reader(path), Ok).and_then(|connection| {
-            let found = in_time(&connection, search);
+            let found = in_time(&connection, steps, search);
             self.readers.lock().push(connection);
             found
         });
@@ -254,7 +263,13 @@ fn truncate_wal(connection: &Connection) -> Result<bool, ViewError> {
 fn prepare(connection: &mut Connection, version: i64) -> Result<(), ViewError> {
     functions::add(connection)?;
     connection.set_prepared_statement_cache_capacity(64);
-    schema::migrate(connection, version)
+    schema::migrate(connection, version)?;
+    let bytes = "SELECT page_count * page_size FROM pragma_page_count, pragma_page_size";
+    if connection.query_row(bytes, [], |row| row.get::<_, u64>(0))? <= INDEXED_AT_START_BYTES {
+        // Maintenance tries again, and reports a failure.
+        while indexes::add_next(connection).unwrap_or(false) {}
+    }
+    Ok(())
 }
 
 /// A file that lost its end looks whole until somebody needs the end.
@@ -285,11 +300,22 @@ pub(crate) fn open_reader(path: &Path) -> Result<Connection, ViewError> {
 
 fn in_time<T>(
     connection: &Connection,
+    steps: Option<Arc<AtomicU64>>,
     search: impl FnOnce(&Connection) -> Result<T, ViewError>,
 ) -> Result<T, ViewError> {
     let started = Instant::now();
     let is_late = move || started.elapsed() > SEARCH_TIME_MAX;
-    connection.progress_handler(STEPS_BETWEEN_LOOKS, Some(is_late));
+    match steps {
+        None => connection.progress_handler(STEPS_BETWEEN_LOOKS, Some(is_late)),
+        // Without a time limit, so that the count does not depend on the machine.
+        Some(steps) => connection.progress_handler(
+            1,
+            Some(move || {
+                steps.fetch_add(1, Ordering::Relaxed);
+                false
+            }),
+        ),
+    }
     let found = search(connection);
     connection.progress_handler(0, None::<fn() -> bool>);
     found.map_err(|error| match error {
@@ -298,6 +324,21 @@ fn in_time<T>(
         {
             ViewError::TooWide { seconds: SEARCH_TIME_MAX.as_secs() }
         }
+        ViewError::Database(rusqlite::Error::SqliteFailure(_, Some(message)))
+            if SQLITE_LIMITS.iter().any(|words| message.contains(words)) =>
+        {
+            ViewError::TooComplex
+        }
         error => error,
     })
 }
+
+/// How SQLite says that a statement exceeds one of its limits; they have no error code of their own.
+const SQLITE_LIMITS: &[&str] = &[
+    "too many",
+    "too large",
+    "too big",
+    "too complex",
+    "Recursion limit",
+    "variable number must be",
+];

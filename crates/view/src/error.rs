@@ -107,6 +107,11 @@ pub enum ViewError {
         /// How long it may take.
         seconds: u64,
     },
+    /// A filter is beyond a limit of SQLite.
+    #[error(
+        "the filter is too complex: use fewer conditions, or a list with $in instead of alternatives, or send several requests"
+    )]
+    TooComplex,
     /// A statistic has more groups than an answer has room for.
     #[error(
         "the statistic has more than {groups} groups, and one answer has no room for them: ask for less, by its filter"
@@ -134,6 +139,13 @@ pub enum ViewError {
 
 impl From<rusqlite::Error> for ViewError {
     fn from(error: rusqlite::Error) -> Self {
+        let error = match error {
+            // Its message would have the whole statement in it.
+            rusqlite::Error::SqlInputError { error, msg, .. } => {
+                rusqlite::Error::SqliteFailure(error, Some(msg))
+            }
+            error => error,
+        };
         match error.sqlite_error().map(|it| it.extended_code) {
             Some(ffi::SQLITE_IOERR_DATA) => Self::Checksum,
             Some(ffi::SQLITE_FULL | ffi::SQLITE_IOERR_SHMSIZE) => Self::NoSpace,
@@ -162,7 +174,7 @@ impl ViewError {
             || matches!(self, Self::Disk { source, .. } if source.kind() == std::io::ErrorKind::StorageFull)
     }
 
-    fn sqlite_code(&self) -> Option<rusqlite::ErrorCode> {
+    pub(crate) fn sqlite_code(&self) -> Option<rusqlite::ErrorCode> {
         let Self::Database(error) = self else { return None };
         error.sqlite_error_code()
     }

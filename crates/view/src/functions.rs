@@ -17,6 +17,8 @@ pub(crate) fn add(connection: &Connection) -> rusqlite::Result<()> {
     // Triggers use it.
     connection.create_scalar_function("term", 2, flags | FunctionFlags::SQLITE_INNOCUOUS, sum)?;
     connection.create_scalar_function("variables_with", 2, flags, variables_with)?;
+    connection.create_scalar_function("variables_with_any", 2, flags, variables_with_any)?;
+    connection.create_scalar_function("is_match", 3, flags, is_match)?;
     connection.create_scalar_function("meets", 2, flags, meets)
 }
 
@@ -29,7 +31,19 @@ fn sum(context: &Context<'_>) -> rusqlite::Result<Option<u32>> {
 /// `variables_with(page, sum)`: see [`term::keys`].
 fn variables_with(context: &Context<'_>) -> rusqlite::Result<Option<String>> {
     let page = context.get_raw(0).as_blob().unwrap_or_default();
-    Ok(term::keys(page, context.get(1)?))
+    Ok(term::keys(page, &[context.get(1)?]))
+}
+
+/// `variables_with_any(page, sums)`: the same for a JSON array of checksums.
+fn variables_with_any(context: &Context<'_>) -> rusqlite::Result<Option<String>> {
+    let sums: Arc<Vec<u32>> = context.get_or_create_aux(1, |json| {
+        let sums = serde_json::from_str::<Vec<u32>>(json.as_str().unwrap_or_default());
+        sums.map(|mut sums| {
+            sums.sort_unstable();
+            sums
+        })
+    })?;
+    Ok(term::keys(context.get_raw(0).as_blob().unwrap_or_default(), &sums))
 }
 
 /// `words(known, more)`: both lists of words, each word once; one of them may be missing.
@@ -61,12 +75,25 @@ pub(crate) fn java_hash(text: &str) -> i32 {
     text.encode_utf16().fold(0, |sum: i32, unit| sum.wrapping_mul(31).wrapping_add(unit.into()))
 }
 
-/// `meets(value, condition)`: whether a text fulfils an encoded condition.
-fn meets(context: &Context<'_>) -> rusqlite::Result<bool> {
-    let condition: Arc<Condition> = context.get_or_create_aux(1, |bytes| {
+/// The encoded condition in an argument, decoded once for each statement.
+fn condition(context: &Context<'_>, argument: i32) -> rusqlite::Result<Arc<Condition>> {
+    context.get_or_create_aux(argument, |bytes| {
         let bytes = bytes.as_blob().map_err(|error| Error::UserFunctionError(Box::new(error)))?;
         Condition::decode(bytes).map_err(|error| Error::UserFunctionError(Box::new(error)))
-    })?;
+    })
+}
+
+/// `is_match(name, value, condition)`: see [`Condition::is_match`].
+fn is_match(context: &Context<'_>) -> rusqlite::Result<bool> {
+    let (Ok(name), Ok(value)) = (context.get_raw(0).as_str(), context.get_raw(1).as_str()) else {
+        return Ok(false);
+    };
+    Ok(condition(context, 2)?.is_match(name, value))
+}
+
+/// `meets(value, condition)`: whether a text fulfils an encoded condition.
+fn meets(context: &Context<'_>) -> rusqlite::Result<bool> {
+    let condition = condition(context, 1)?;
     let cell = match context.get_raw(0) {
         ValueRef::Text(text) => match std::str::from_utf8(text) {
             Ok(text) => Cell::Text(text),

@@ -23,6 +23,20 @@ pub(crate) const ACKNOWLEDGE_PAUSE: Duration = Duration::from_secs(5);
 /// Tests have few rows.
 pub(crate) const ROWS_NEAR: usize = if cfg!(test) { 10 } else { 10_000 };
 
+/// Values of a list that are bound one by one; a longer list is one JSON parameter, because SQLite takes 32 766 at most.
+pub(crate) const VALUES_BOUND_MAX: usize = 4;
+
+/// Element instances with an id up to which their process instances are collected first, some hundred milliseconds. Of a more
+/// common element a page of instances is found sooner by testing one after the other.
+pub(crate) const ELEMENTS_COLLECTED_MAX: usize = if cfg!(test) { 6 } else { 100_000 };
+
+/// Checksums that are looked up one by one in each run of terms. For more it is quicker to read every page once: a run has up to
+/// some thousand.
+pub(crate) const TERMS_SOUGHT_MAX: usize = 200;
+
+/// Bytes up to which a database gets missing indexes before it is served: some ten milliseconds.
+pub(crate) const INDEXED_AT_START_BYTES: u64 = 16 * 1024 * 1024;
+
 /// Longest time that one search may take on a partition.
 pub(crate) const SEARCH_TIME_MAX: Duration = Duration::from_secs(2);
 

@@ -316,9 +316,13 @@ impl Partition {
     }
 
     /// Answers a question; takes as long as the database does.
-    pub(crate) fn answer(&self, asked: &Asked) -> Result<Answer, ViewError> {
+    pub(crate) fn answer(
+        &self,
+        asked: &Asked,
+        steps: Option<Arc<AtomicU64>>,
+    ) -> Result<Answer, ViewError> {
         let position = self.position();
-        let answer = self.database.read(|connection| match &asked.question {
+        let answer = self.database.read_counting(steps, |connection| match &asked.question {
             Some(Question::Search(searched)) => search::run(connection, searched),
             Some(Question::File(filed)) => search::file(connection, filed),
             Some(Question::Count(counted)) => count::run(connection, counted),

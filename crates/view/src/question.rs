@@ -229,6 +229,8 @@ pub enum ProblemKind {
     TooWide = 2,
     /// There is no view.
     Off = 3,
+    /// The request has to be changed.
+    Invalid = 4,
 }
 
 impl Answer {
@@ -245,6 +247,7 @@ impl Answer {
             | ViewError::NoSpace
             | ViewError::Stopped { .. } => ProblemKind::Unavailable,
             ViewError::TooWide { .. } | ViewError::TooManyGroups { .. } => ProblemKind::TooWide,
+            ViewError::TooComplex => ProblemKind::Invalid,
             ViewError::Database(_)
             | ViewError::Newer { .. }
             | ViewError::Torn { .. }
@@ -257,7 +260,15 @@ impl Answer {
             | ViewError::NoHistory
             | ViewError::Unknown => ProblemKind::Broken,
         };
-        let problem = Problem { kind: kind.into(), reason: error.to_string() };
+        // SQLite's messages quote parts of the statement, which are for the log only.
+        let reason = if let ViewError::Database(_) = error {
+            tracing::error!(%error, "a query of the view failed");
+            let code = error.sqlite_code().map(|code| format!(" ({code:?})")).unwrap_or_default();
+            format!("a query of the view failed{code}; the log of the broker has the cause")
+        } else {
+            error.to_string()
+        };
+        let problem = Problem { kind: kind.into(), reason };
         let is_overloaded = matches!(error, ViewError::Overloaded);
         Self { problem: Some(problem), is_overloaded, ..Self::default() }
     }

@@ -8,7 +8,9 @@ use std::fmt::Write;
 use rusqlite::Transaction;
 use skep_protocol::Key;
 
-use crate::limits::{RUN_TERMS_MIN, RUNS_MERGED, TERM_BYTES_MAX, TERM_PAGE_BYTES};
+use crate::limits::{
+    RUN_TERMS_MIN, RUNS_MERGED, TERM_BYTES_MAX, TERM_PAGE_BYTES, TERMS_SOUGHT_MAX,
+};
 
 /// A checksum, and a variable that has it.
 pub(crate) type Term = (u32, Key);
@@ -23,13 +25,20 @@ pub(crate) fn term(name: &str, value: &str) -> Option<u32> {
     })
 }
 
-/// The keys of variables that may have the checksum in the parameter of this name.
-pub(crate) fn variables_with(sum: &str) -> String {
+/// The keys of variables that may have one of `count` checksums; `sums` names a parameter with them as a JSON array.
+pub(crate) fn variables_with(sums: &str, count: usize) -> String {
+    let of_pages = if count > TERMS_SOUGHT_MAX {
+        format!("term_page page CROSS JOIN json_each(variables_with_any(page.terms, {sums})) found")
+    } else {
+        format!(
+            "json_each({sums}) sought CROSS JOIN term_run r CROSS JOIN term_page page ON page.id = \
+             (SELECT max(id) FROM term_page WHERE id BETWEEN r.id << 32 AND (r.id << 32) + sought.value) \
+             CROSS JOIN json_each(variables_with(page.terms, sought.value)) found"
+        )
+    };
     format!(
-        "SELECT found.value FROM term_run r JOIN term_page page ON page.id = \
-         (SELECT max(id) FROM term_page WHERE id BETWEEN r.id << 32 AND (r.id << 32) + {sum}) \
-         JOIN json_each(variables_with(page.terms, {sum})) found \
-         UNION ALL SELECT variable FROM old_term WHERE sum = {sum}"
+        "SELECT found.value FROM {of_pages} \
+         UNION ALL SELECT variable FROM json_each({sums}) sought CROSS JOIN old_term ON sum = sought.value"
     )
 }
 
@@ -210,12 +219,18 @@ fn read_number(bytes: &mut &[u8]) -> Option<u64> {
     None
 }
 
-/// The keys of a page that have a checksum, as a JSON array; nothing when there are none.
-pub(crate) fn keys(page: &[u8], sum: u32) -> Option<String> {
-    let behind = read(page).skip_while(|(found, _)| *found < sum);
-    let found = behind.take_while(|(found, _)| *found == sum);
+/// The keys of a page that have one of these sorted checksums, as a JSON array; nothing when there are none.
+pub(crate) fn keys(page: &[u8], mut sums: &[u32]) -> Option<String> {
     let mut json = String::new();
-    for (_, key) in found {
+    for (found, key) in read(page) {
+        if sums.first().is_some_and(|next| *next < found) {
+            sums = sums.get(sums.partition_point(|sum| *sum < found)..).unwrap_or_default();
+        }
+        match sums.first() {
+            None => break,
+            Some(next) if *next != found => continue,
+            Some(_) => {}
+        }
         json.push(if json.is_empty() { '[' } else { ',' });
         let _ = write!(json, "{}", key.cast_signed());
     }
@@ -237,9 +252,9 @@ mod tests {
         (runs.unwrap(), pages.unwrap().map(Result::unwrap).sum())
     }
 
-    fn found(connection: &Connection, sum: u32) -> Vec<Key> {
-        let mut found = connection.prepare(&variables_with("?1")).unwrap();
-        let found = found.query_map([sum], |row| row.get(0)).unwrap();
+    fn found(connection: &Connection, sum: u32, count: usize) -> Vec<Key> {
+        let mut found = connection.prepare(&variables_with("?1", count)).unwrap();
+        let found = found.query_map([format!("[{sum},2]")], |row| row.get(0)).unwrap();
         let mut found: Vec<Key> = found.map(Result::unwrap).collect();
         found.sort_unstable();
         found
@@ -280,7 +295,9 @@ mod tests {
                     let all = (0..120_000).filter(|it| sum(*it) == wanted);
                     let mut all: Vec<Key> = all.map(key).collect();
                     all.sort_unstable();
-                    assert_eq!(found(connection, wanted), all, "{wanted}");
+                    for count in [2, TERMS_SOUGHT_MAX + 1] {
+                        assert_eq!(found(connection, wanted, count), all, "{wanted}");
+                    }
                 }
                 Ok(())
             })

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::fmt;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
-use std::sync::atomic::Ordering;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use parking_lot::Mutex;
@@ -97,6 +97,7 @@ struct Inner {
     transient_bytes: Mutex<Option<FreeBytes>>,
     ballast: Option<Ballast>,
     searches: SearchSlots,
+    steps: OnceLock<Arc<AtomicU64>>,
     others: Mutex<Option<Arc<dyn Others>>>,
     partitions: Mutex<BTreeMap<PartitionId, Seat>>,
 }
@@ -142,6 +143,7 @@ impl View {
             transient_bytes,
             ballast,
             searches,
+            steps: OnceLock::new(),
             others,
             partitions,
         }))
@@ -289,6 +291,13 @@ impl View {
         }
     }
 
+    /// For tests of how queries scale: the steps of SQLite's virtual machine in all queries since the first call. From that
+    /// call on queries are slower, and have no time limit.
+    #[must_use]
+    pub fn query_steps(&self) -> u64 {
+        self.0.steps.get_or_init(Arc::default).load(Ordering::Relaxed)
+    }
+
     /// Whether it is in memory only.
     #[must_use]
     pub fn is_in_memory(&self) -> bool {
@@ -342,13 +351,14 @@ impl View {
             _ => asked.position.max(partition.first_seen(committed)),
         };
         partition.reach(position, patience).await?;
+        let steps = self.0.steps.get().cloned();
         if self.is_in_memory() {
-            return partition.answer(&asked);
+            return partition.answer(&asked, steps);
         }
         let slot = self.0.searches.acquire().await?;
         blocking::run(move || {
             let _slot = slot;
-            partition.answer(&asked)
+            partition.answer(&asked, steps)
         })
         .await
     }

@@ -159,7 +159,7 @@ impl Inner {
             (None, ProblemKind::Off) => ReplicaHistory::Off,
             // An earlier release waits for the position, and then rejects the query.
             (None, ProblemKind::Broken) => ReplicaHistory::Legacy,
-            (None, ProblemKind::Unavailable | ProblemKind::TooWide) => {
+            (None, ProblemKind::Unavailable | ProblemKind::TooWide | ProblemKind::Invalid) => {
                 ReplicaHistory::NotReady(problem.reason)
             }
         }

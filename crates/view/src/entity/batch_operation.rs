@@ -1,7 +1,7 @@
 //! Batch operations, as far as one partition has a part in them, and their items.
 
 use super::state::BatchState;
-use super::{Entity, choice, integer, key, text, time};
+use super::{Entity, choice, integer, key, opaque_key, text, time};
 
 /// The part of one partition in each operation: the gateway adds the parts before clients see them.
 pub const BATCH_OPERATIONS: Entity = Entity {
@@ -9,7 +9,7 @@ pub const BATCH_OPERATIONS: Entity = Entity {
     one: "a part of a batch operation",
     from: "batch_operation b",
     columns: &[
-        integer("key", "b.key"),
+        integer("key", "b.key").lookup(),
         integer("operation_type", "b.kind"),
         choice("state", "b.state", BatchState::NAMES),
         integer("started_ms", "b.started"),
@@ -35,9 +35,12 @@ pub const BATCH_ITEMS: Entity = Entity {
     one: "an item of a batch operation",
     from: "batch_item t LEFT JOIN batch_operation b ON b.key = t.operation",
     columns: &[
-        key("batchOperationKey", "t.operation"),
-        key("itemKey", "t.item").also_key(),
-        key("processInstanceKey", PROCESS_INSTANCE),
+        opaque_key("batchOperationKey", "t.operation").subset(),
+        opaque_key("itemKey", "t.item").also_key().lookup(),
+        key("processInstanceKey", PROCESS_INSTANCE).led(
+            "t.item IN ($ UNION ALL SELECT key FROM incident WHERE instance IN ($) \
+             UNION ALL SELECT key FROM job WHERE instance IN ($))",
+        ),
         key(
             "rootProcessInstanceKey",
             "(SELECT root FROM process_instance WHERE key = coalesce((SELECT instance FROM incident \

@@ -14,7 +14,7 @@ pub const DECISION_DEFINITIONS: Entity = Entity {
 };
 
 const COLUMNS: &[Column] = &[
-    key("decisionDefinitionKey", "d.key"),
+    key("decisionDefinitionKey", "d.key").lookup(),
     text("decisionDefinitionId", "d.id"),
     text("name", "d.name"),
     integer("version", "d.version"),

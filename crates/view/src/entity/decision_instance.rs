@@ -1,7 +1,10 @@
 //! Decision instances: what one decision said in an evaluation.
 
 use super::state::{DecisionKind, DecisionState};
-use super::{Column, Entity, choice, integer, key, tenant, text, time};
+use super::{
+    Column, Entity, choice, instances_of_business_ids, instances_of_elements, integer, key, tenant,
+    text, time,
+};
 
 /// See the module.
 pub const DECISION_INSTANCES: Entity = Entity {
@@ -15,8 +18,8 @@ pub const DECISION_INSTANCES: Entity = Entity {
 };
 
 const COLUMNS: &[Column] = &[
-    text("decisionEvaluationInstanceKey", "i.key"),
-    key("decisionEvaluationKey", "i.evaluation"),
+    text("decisionEvaluationInstanceKey", "i.key").lookup(),
+    key("decisionEvaluationKey", "i.evaluation").lookup(),
     choice("state", "i.state", DecisionState::NAMES),
     time("evaluationDate", "i.evaluated"),
     text("evaluationFailure", "i.failure").or_null(),
@@ -27,11 +30,15 @@ const COLUMNS: &[Column] = &[
     choice("decisionDefinitionType", "i.kind", DecisionKind::NAMES),
     key("rootDecisionDefinitionKey", "i.root_decision"),
     key("decisionRequirementsKey", "i.requirements").hidden().only_filters(),
-    key("processDefinitionKey", "nullif(i.definition, 0)").or_null(),
-    key("processInstanceKey", "nullif(i.instance, 0)").or_null(),
+    // These three are -1 without a process: the Java client cannot read null in them.
+    key("processDefinitionKey", "nullif(i.definition, 0)"),
+    key("processInstanceKey", "nullif(i.instance, 0)").led("i.instance != 0 AND i.instance IN ($)"),
     key("rootProcessInstanceKey", "p.root").or_null().only_shown(),
-    key("elementInstanceKey", "nullif(i.element, 0)").or_null(),
-    text("businessId", "nullif(p.business_id, '')").or_null(),
+    key("elementInstanceKey", "nullif(i.element, 0)")
+        .led(concat!("i.instance != 0 AND i.instance IN ", instances_of_elements!())),
+    text("businessId", "nullif(p.business_id, '')")
+        .or_null()
+        .led(concat!("i.instance != 0 AND i.instance IN ", instances_of_business_ids!())),
     tenant(),
     text("result", "i.result").only_shown(),
     text("evaluatedInputs", "i.inputs").only_shown().json("[]").detail(),

@@ -14,7 +14,7 @@ pub const DECISION_REQUIREMENTS: Entity = Entity {
 };
 
 const COLUMNS: &[Column] = &[
-    key("decisionRequirementsKey", "r.key"),
+    key("decisionRequirementsKey", "r.key").lookup(),
     text("decisionRequirementsName", "r.name"),
     text("decisionRequirementsId", "r.id"),
     integer("version", "r.version"),

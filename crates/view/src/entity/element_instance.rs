@@ -1,7 +1,9 @@
 //! Element instances.
 
 use super::state::ElementState;
-use super::{Column, Entity, boolean, choice, key, tenant, text, time};
+use super::{
+    Column, Entity, boolean, choice, element_id, instances_of_elements, key, tenant, text, time,
+};
 
 /// See the module.
 pub const ELEMENT_INSTANCES: Entity = Entity {
@@ -53,23 +55,28 @@ pub(super) const TYPES: &[&str] = &[
 ];
 
 const COLUMNS: &[Column] = &[
-    key("elementInstanceKey", "e.key").walked(),
-    key("processInstanceKey", "e.instance"),
+    key("elementInstanceKey", "e.key").walked().lookup(),
+    key("processInstanceKey", "e.instance").lookup(),
     key("rootProcessInstanceKey", "(SELECT root FROM process_instance WHERE key = e.instance)")
         .or_null()
         .only_shown(),
     key("processDefinitionKey", "e.definition"),
     text("processDefinitionId", "d.id"),
     time("startDate", "e.started"),
-    time("endDate", "e.ended").or_null(),
-    text("elementId", "e.element_id"),
+    time("endDate", "e.ended").end(),
+    element_id("e.element_id"),
     text("elementName", "coalesce(n.name, e.element_id)"),
     choice("type", "e.kind", TYPES),
     choice("state", "e.state", ElementState::NAMES).implies(&["ACTIVE"], "e.ended IS NULL"),
-    boolean("hasIncident", "(e.key IN (SELECT place FROM trouble))"),
-    key("incidentKey", "(SELECT min(incident) FROM trouble WHERE place = e.key)").or_null(),
+    boolean("hasIncident", "(e.key IN (SELECT place FROM trouble))").subset(),
+    key("incidentKey", "(SELECT min(incident) FROM trouble WHERE place = e.key)")
+        .or_null()
+        .led("e.key IN (SELECT place FROM trouble WHERE incident IN ($))"),
     tenant(),
-    key("elementInstanceScopeKey", "e.scope").hidden().only_filters(),
+    key("elementInstanceScopeKey", "e.scope")
+        .hidden()
+        .only_filters()
+        .led(concat!("e.instance IN ", instances_of_elements!())),
 ];
 
 #[cfg(test)]

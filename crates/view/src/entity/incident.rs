@@ -3,7 +3,7 @@
 use skep_search::FieldKind;
 
 use super::state::IncidentState;
-use super::{Column, Entity, choice, key, relation, tenant, text, time};
+use super::{Column, Entity, choice, element_id, key, relation, tenant, text, time};
 
 /// See the module.
 pub const INCIDENTS: Entity = Entity {
@@ -44,20 +44,22 @@ const ERROR_TYPES: &[&str] = &[
 ];
 
 const COLUMNS: &[Column] = &[
-    key("incidentKey", "i.key"),
+    key("incidentKey", "i.key").walked().lookup(),
     key("processDefinitionKey", "i.definition"),
     text("processDefinitionId", "d.id"),
-    key("processInstanceKey", "i.instance"),
+    key("processInstanceKey", "i.instance").lookup(),
     key("rootProcessInstanceKey", "(SELECT root FROM process_instance WHERE key = i.instance)")
         .or_null()
         .only_shown(),
     choice("errorType", "i.error_type", ERROR_TYPES),
     Column::new("errorMessage", FieldKind::Prose, "i.error_message"),
-    text("elementId", "i.element_id"),
-    key("elementInstanceKey", "i.element"),
+    element_id("i.element_id"),
+    key("elementInstanceKey", "i.element").lookup(),
     time("creationTime", "i.created"),
     choice("state", "i.state", IncidentState::NAMES).implies(&["ACTIVE"], "i.ended IS NULL"),
-    key("jobKey", "nullif(i.job, 0)").or_null(),
+    key("jobKey", "nullif(i.job, 0)")
+        .or_null()
+        .led("i.instance IN (SELECT instance FROM job WHERE key IN ($))"),
     tenant(),
     relation(
         OF_PROCESS_INSTANCE,
@@ -66,7 +68,7 @@ const COLUMNS: &[Column] = &[
     ),
     relation(
         OF_ELEMENT_INSTANCE,
-        "(i.element = $ OR i.key IN (SELECT incident FROM trouble WHERE place = $))",
+        "i.key IN (SELECT key FROM incident WHERE element = $ UNION ALL SELECT incident FROM trouble WHERE place = $)",
     ),
 ];
 

@@ -1,7 +1,10 @@
 //! Jobs.
 
 use super::state::JobState;
-use super::{Column, Entity, boolean, choice, integer, key, tenant, text, time};
+use super::{
+    Column, Entity, boolean, choice, element_id, instances_of_elements, integer, key, tenant, text,
+    time,
+};
 
 /// See the module.
 pub const JOBS: Entity = Entity {
@@ -32,11 +35,22 @@ const LISTENER_EVENTS: &[&str] = &[
     "CANCEL",
 ];
 
+/// States that only open jobs have. One that threw an error may be open or not.
+const OPEN: &[&str] = &[
+    "CREATED",
+    "FAILED",
+    "RETRIES_UPDATED",
+    "TIMEOUT_UPDATED",
+    "PRIORITY_UPDATED",
+    "TIMED_OUT",
+    "MIGRATED",
+];
+
 const COLUMNS: &[Column] = &[
-    key("jobKey", "j.key"),
+    key("jobKey", "j.key").walked().lookup(),
     text("type", "j.job_type"),
     text("worker", "coalesce(j.worker, '')"),
-    choice("state", "j.state", JobState::NAMES),
+    choice("state", "j.state", JobState::NAMES).implies(OPEN, "j.ended IS NULL"),
     choice("kind", "j.kind", KINDS),
     choice("listenerEventType", "j.listener_event", LISTENER_EVENTS),
     integer("retries", "j.retries"),
@@ -47,11 +61,11 @@ const COLUMNS: &[Column] = &[
     text("errorMessage", "nullif(j.error_message, '')").or_null(),
     boolean("isDenied", "j.is_denied").or_null(),
     text("deniedReason", "nullif(j.denied_reason, '')").or_null(),
-    text("elementId", "j.element_id").or_null(),
-    key("elementInstanceKey", "j.element"),
+    element_id("j.element_id").or_null(),
+    key("elementInstanceKey", "j.element").led(concat!("j.instance IN ", instances_of_elements!())),
     text("processDefinitionId", "d.id"),
     key("processDefinitionKey", "j.definition"),
-    key("processInstanceKey", "j.instance"),
+    key("processInstanceKey", "j.instance").lookup(),
     key("rootProcessInstanceKey", "(SELECT root FROM process_instance WHERE key = j.instance)")
         .or_null()
         .only_shown(),
@@ -63,7 +77,7 @@ const COLUMNS: &[Column] = &[
     .only_shown(),
     time("creationTime", "j.created").or_null(),
     time("lastUpdateTime", "j.updated").or_null().only_filters(),
-    time("endTime", "j.ended").or_null(),
+    time("endTime", "j.ended").end(),
     tenant(),
     text("customHeaders", "j.headers").only_shown().json("{}"),
 ];

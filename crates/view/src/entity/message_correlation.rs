@@ -1,6 +1,9 @@
 //! Correlated message subscriptions: messages that elements and start events took.
 
-use super::{Column, Entity, integer, key, tenant, text, time};
+use super::{
+    Column, Entity, element_id, instances_of_business_ids, instances_of_elements, integer, key,
+    tenant, text, time,
+};
 
 /// See the module.
 pub const MESSAGE_CORRELATIONS: Entity = Entity {
@@ -15,25 +18,30 @@ pub const MESSAGE_CORRELATIONS: Entity = Entity {
 };
 
 const COLUMNS: &[Column] = &[
-    key("messageKey", "c.message"),
+    key("messageKey", "c.message").lookup(),
     // A message goes to one instance of each process.
-    key("processInstanceKey", "c.instance").also_key(),
+    key("processInstanceKey", "c.instance").also_key().lookup(),
     // The log does not say which subscription of a start event it was: there is one at a time.
     key(
         "subscriptionKey",
         "coalesce(c.subscription, (SELECT max(key) FROM message_subscription \
          WHERE kind = 0 AND definition = c.definition AND element_id = c.element_id))",
     )
-    .or_null(),
+    .or_null()
+    .led(
+        "c.key IN (SELECT o.key FROM message_subscription s CROSS JOIN message_correlation o ON o.instance = s.instance \
+         WHERE s.key IN ($) UNION ALL SELECT key FROM message_correlation WHERE element_id IN \
+         (SELECT element_id FROM message_subscription WHERE key IN ($) AND +kind = 0))",
+    ),
     text("messageName", "c.message_name"),
     text("correlationKey", "nullif(c.correlation_key, '')").or_null(),
     time("correlationTime", "c.correlated"),
-    text("elementId", "c.element_id"),
-    key("elementInstanceKey", "nullif(c.element, 0)").or_null(),
+    element_id("c.element_id"),
+    key("elementInstanceKey", "nullif(c.element, 0)").or_null().led(concat!("c.instance IN ", instances_of_elements!())),
     integer("partitionId", "(c.instance >> 51)"),
     key("processDefinitionKey", "c.definition"),
     text("processDefinitionId", "d.id"),
     key("rootProcessInstanceKey", "p.root").or_null().only_shown(),
-    text("businessId", "nullif(p.business_id, '')").or_null(),
+    text("businessId", "nullif(p.business_id, '')").or_null().led(concat!("c.instance IN ", instances_of_business_ids!())),
     tenant(),
 ];

@@ -1,7 +1,10 @@
 //! Message subscriptions: elements and start events that wait for messages, or did.
 
 use super::state::{SubscriptionKind, SubscriptionState};
-use super::{Column, Entity, choice, integer, key, tenant, text, time};
+use super::{
+    Column, Entity, choice, element_id, instances_of_business_ids, instances_of_elements, integer,
+    key, tenant, text, time,
+};
 
 /// See the module.
 pub const MESSAGE_SUBSCRIPTIONS: Entity = Entity {
@@ -19,21 +22,28 @@ pub const MESSAGE_SUBSCRIPTIONS: Entity = Entity {
 };
 
 const COLUMNS: &[Column] = &[
-    key("messageSubscriptionKey", "s.key"),
-    choice("messageSubscriptionState", "s.state", SubscriptionState::NAMES),
+    key("messageSubscriptionKey", "s.key").lookup(),
+    choice("messageSubscriptionState", "s.state", SubscriptionState::NAMES)
+        .implies(&["CREATED"], "s.state = 0"),
     choice("messageSubscriptionType", "s.kind", SubscriptionKind::NAMES),
     text("messageName", "s.message_name"),
     text("correlationKey", "nullif(s.correlation_key, '')").or_null(),
     time("lastUpdatedDate", "s.updated"),
-    text("elementId", "s.element_id"),
-    key("elementInstanceKey", "nullif(s.element, 0)").or_null(),
-    key("processInstanceKey", "nullif(s.instance, 0)").or_null(),
+    element_id("s.element_id"),
+    key("elementInstanceKey", "nullif(s.element, 0)")
+        .or_null()
+        .led(concat!("s.instance != 0 AND s.instance IN ", instances_of_elements!())),
+    key("processInstanceKey", "nullif(s.instance, 0)")
+        .or_null()
+        .led("s.instance != 0 AND s.instance IN ($)"),
     key("rootProcessInstanceKey", "p.root").or_null().only_shown(),
     key("processDefinitionKey", "s.definition").or_null().only_filters(),
     text("processDefinitionId", "d.id"),
     text("processDefinitionName", "d.name").or_null(),
     integer("processDefinitionVersion", "d.version").or_null(),
-    text("businessId", "nullif(p.business_id, '')").or_null(),
+    text("businessId", "nullif(p.business_id, '')")
+        .or_null()
+        .led(concat!("s.instance != 0 AND s.instance IN ", instances_of_business_ids!())),
     tenant(),
     text("toolName", "n.properties ->> '$.\"io.camunda.tool:name\"'").or_null(),
     text("inboundConnectorType", "n.properties ->> '$.\"inbound.type\"'").or_null(),

@@ -143,23 +143,67 @@ pub(crate) struct Column {
     pub(crate) is_also_key: bool,
     /// Only the answer about one row has it.
     pub(crate) is_detail: bool,
-    /// Rows of another table have it: the condition on the row, in which `$` stands for conditions on one of them.
-    /// All conditions in the same words have to hold for the same one.
-    pub(crate) beside: Option<&'static str>,
+    /// Rows of another table have it. All conditions on that table have to hold for the same row.
+    pub(crate) beside: Option<&'static Related>,
     /// What holds for every row of the entity that fulfils the condition for one of these: it leads to an index.
     pub(crate) implies: Option<(&'static [&'static str], &'static str)>,
     /// Rows can be read in the order of it.
     pub(crate) is_walked: bool,
-    /// What leads to the rows that have one of some values, which `$` stands for.
+    /// An indexed condition that holds for all rows with one of some values; `$` is a query for those.
     pub(crate) led: Option<&'static str>,
+    /// How many rows have one of its values.
+    pub(crate) selectivity: Selectivity,
+    /// It is NULL exactly for open rows, which have an index.
+    pub(crate) is_end: bool,
 }
+
+/// How many rows a condition leaves, the fewest first. SQLite has no statistics and takes all indexes for equally good, so
+/// this decides which ones it may use.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Selectivity {
+    /// Those of one key or instance, however long the history is.
+    Lookup,
+    /// Those that are open, have a variable with a value, or are in a batch operation.
+    Subset,
+    /// Those of one element of a model: a share of the history.
+    Element,
+    /// Unknown.
+    Any,
+}
+
+/// Rows of another table that belong to a row, as conditions in which `$` stands for the conditions on them.
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Related {
+    /// Finds those rows first, and by them the rows of the entity.
+    pub(crate) collect: &'static str,
+    /// Tests one row of the entity.
+    pub(crate) probe: &'static str,
+    /// For tables that grow with the history: the rows that `collect` would read.
+    pub(crate) estimate: Option<&'static str>,
+}
+
+/// For [`Column::led`]: the process instances of the element instances `$`. A process is its own element.
+macro_rules! instances_of_elements {
+    () => {
+        "(SELECT coalesce((SELECT instance FROM element_instance WHERE key = k.value), k.value) FROM ($) k)"
+    };
+}
+use instances_of_elements;
+
+/// For [`Column::led`]: the process instances with the business ids `$`.
+macro_rules! instances_of_business_ids {
+    () => {
+        "(SELECT key FROM process_instance WHERE business_id IN ($) AND business_id != '')"
+    };
+}
+use instances_of_business_ids;
 
 /// How a field stands in answers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Shown {
     /// Not at all.
     No,
-    /// There is always a value.
+    /// There is always a value; a key that is missing is -1.
     Always,
     /// As null when there is none.
     OrNull,
@@ -191,6 +235,8 @@ impl Column {
             implies: None,
             is_walked: false,
             led: None,
+            selectivity: Selectivity::Any,
+            is_end: false,
         }
     }
 
@@ -226,8 +272,8 @@ impl Column {
         Self { is_detail: true, ..self }
     }
 
-    const fn beside(self, condition: &'static str) -> Self {
-        Self { beside: Some(condition), sorts: false, shown: Shown::No, ..self }
+    const fn beside(self, related: &'static Related) -> Self {
+        Self { beside: Some(related), sorts: false, shown: Shown::No, ..self }
     }
 
     const fn implies(self, choices: &'static [&'static str], sql: &'static str) -> Self {
@@ -239,7 +285,19 @@ impl Column {
     }
 
     const fn led(self, sql: &'static str) -> Self {
-        Self { led: Some(sql), ..self }
+        Self { led: Some(sql), ..self.lookup() }
+    }
+
+    const fn lookup(self) -> Self {
+        Self { selectivity: Selectivity::Lookup, ..self }
+    }
+
+    const fn subset(self) -> Self {
+        Self { selectivity: Selectivity::Subset, ..self }
+    }
+
+    const fn end(self) -> Self {
+        Self { is_end: true, ..self.or_null() }
     }
 
     const fn only_shown(self) -> Self {
@@ -249,6 +307,16 @@ impl Column {
 
 pub(crate) const fn key(name: &'static str, sql: &'static str) -> Column {
     Column::new(name, FieldKind::Key, sql)
+}
+
+/// The key of a batch operation or of its item.
+const fn opaque_key(name: &'static str, sql: &'static str) -> Column {
+    Column::new(name, FieldKind::OpaqueKey, sql)
+}
+
+/// The id of an element in a table that has an index of them.
+const fn element_id(sql: &'static str) -> Column {
+    Column { selectivity: Selectivity::Element, ..text("elementId", sql) }
 }
 
 pub(crate) const fn text(name: &'static str, sql: &'static str) -> Column {
@@ -289,7 +357,7 @@ pub(crate) const fn bound(name: &'static str, sql: &'static str) -> Column {
 
 /// What requests do not name, but paths: `$` is the key in them.
 pub(crate) const fn relation(name: &'static str, sql: &'static str) -> Column {
-    Column { is_relation: true, ..key(name, sql).only_shown().hidden() }
+    Column { is_relation: true, ..key(name, sql).only_shown().hidden().lookup() }
 }
 
 /// There is one tenant.

@@ -15,7 +15,7 @@ pub const PROCESS_DEFINITIONS: Entity = Entity {
 };
 
 const COLUMNS: &[Column] = &[
-    key("processDefinitionKey", "d.key"),
+    key("processDefinitionKey", "d.key").lookup(),
     text("name", "d.name").or_null(),
     text("resourceName", "d.resource_name"),
     integer("version", "d.version"),

@@ -3,7 +3,10 @@
 use skep_search::FieldKind;
 
 use super::state::{ElementState, InstanceState};
-use super::{Column, Entity, boolean, choice, integer, key, tenant, text, texts, time, variables};
+use super::{
+    Column, Entity, Related, boolean, choice, element_id, instances_of_elements, integer, key,
+    opaque_key, tenant, text, texts, time, variables,
+};
 
 /// See the module.
 pub const PROCESS_INSTANCES: Entity = Entity {
@@ -21,29 +24,38 @@ pub const PROCESS_INSTANCES: Entity = Entity {
 };
 
 const COLUMNS: &[Column] = &[
-    key("processInstanceKey", "p.key").walked(),
+    key("processInstanceKey", "p.key").walked().lookup(),
     text("processDefinitionId", "d.id"),
     text("processDefinitionName", "d.name").or_null(),
     integer("processDefinitionVersion", "d.version"),
     text("processDefinitionVersionTag", "nullif(d.version_tag, '')").or_null(),
     key("processDefinitionKey", "p.definition"),
-    key("parentProcessInstanceKey", "nullif(p.parent, 0)").or_null(),
-    key("parentElementInstanceKey", "nullif(p.parent_element, 0)").or_null(),
+    key("parentProcessInstanceKey", "nullif(p.parent, 0)")
+        .or_null()
+        .led("p.parent != 0 AND p.parent IN ($)"),
+    key("parentElementInstanceKey", "nullif(p.parent_element, 0)")
+        .or_null()
+        .led(concat!("p.parent != 0 AND p.parent IN ", instances_of_elements!())),
     key("rootProcessInstanceKey", "p.root").or_null().only_shown(),
     time("startDate", "p.started").walked(),
-    time("endDate", "p.ended").or_null(),
+    time("endDate", "p.ended").end(),
     time("suspendedDate", "nullif(p.suspended, 0)").or_null(),
     choice("state", "p.state", InstanceState::NAMES)
         .implies(&["ACTIVE", "SUSPENDED"], "p.ended IS NULL"),
-    boolean("hasIncident", "(p.key IN (SELECT place FROM trouble))"),
+    boolean("hasIncident", "(p.key IN (SELECT place FROM trouble))").subset(),
     tenant(),
-    text("businessId", "nullif(p.business_id, '')").or_null(),
+    text("businessId", "nullif(p.business_id, '')")
+        .or_null()
+        .led("p.business_id != '' AND p.business_id IN ($)"),
     texts("tags", "p.tags"),
     variables("variables", "p.key"),
-    Column::new("errorMessage", FieldKind::Prose, "i.error_message").beside(OF_INCIDENT),
-    integer("incidentErrorHashCode", "i.error_hash").beside(OF_INCIDENT),
-    boolean("hasRetriesLeft", HAS_RETRIES_LEFT).hidden().only_filters(),
-    text("elementId", "e.element_id").beside(OF_ELEMENT),
+    Column::new("errorMessage", FieldKind::Prose, "i.error_message").subset().beside(OF_INCIDENT),
+    integer("incidentErrorHashCode", "i.error_hash").subset().beside(OF_INCIDENT),
+    boolean("hasRetriesLeft", HAS_RETRIES_LEFT)
+        .hidden()
+        .only_filters()
+        .implies(&["true"], WITH_RETRIES_LEFT),
+    element_id("e.element_id").beside(OF_ELEMENT),
     choice("elementInstanceState", "e.state", ElementState::NAMES)
         .implies(&["ACTIVE"], "p.ended IS NULL")
         .beside(OF_ELEMENT),
@@ -51,22 +63,37 @@ const COLUMNS: &[Column] = &[
     boolean("hasElementInstanceIncident", "(+e.key IN (SELECT place FROM trouble))")
         .implies(&["true"], "p.key IN (SELECT place FROM trouble)")
         .beside(OF_ELEMENT),
-    key("batchOperationKey", "b.operation").beside(OF_BATCH),
+    opaque_key("batchOperationKey", "b.operation").subset().beside(OF_BATCH),
     // What clients before 8.8 send.
-    key("batchOperationId", "b.operation").beside(OF_BATCH),
+    opaque_key("batchOperationId", "b.operation").subset().beside(OF_BATCH),
 ];
 
-/// Open incidents are few: they lead to their instances.
-const OF_INCIDENT: &str =
-    "p.key IN (SELECT i.instance FROM incident i WHERE i.ended IS NULL AND $)";
+/// Open incidents.
+const OF_INCIDENT: &Related = &Related {
+    collect: "p.key IN (SELECT i.instance FROM incident i WHERE i.ended IS NULL AND $)",
+    probe: "EXISTS (SELECT 1 FROM incident i WHERE i.instance = p.key AND +i.ended IS NULL AND $)",
+    estimate: None,
+};
 
-/// Elements are many: an instance leads to its own.
-const OF_ELEMENT: &str = "EXISTS (SELECT 1 FROM element_instance e WHERE e.instance = p.key AND $)";
+/// Element instances.
+const OF_ELEMENT: &Related = &Related {
+    collect: "p.key IN (SELECT e.instance FROM element_instance e WHERE $)",
+    probe: "EXISTS (SELECT 1 FROM element_instance e WHERE e.instance = p.key AND $)",
+    estimate: Some("SELECT 1 FROM element_instance e WHERE $"),
+};
 
-/// Jobs that failed are few, too.
-const HAS_RETRIES_LEFT: &str = "(p.key IN (SELECT j.instance FROM job j WHERE j.failed IS NOT NULL AND j.state = 2 \
-                                AND j.retries > 0))";
+/// Items of operations, which are instances, their incidents or their jobs.
+const OF_BATCH: &Related = &Related {
+    collect: "p.key IN (SELECT coalesce((SELECT instance FROM job WHERE key = b.item), \
+              (SELECT instance FROM incident WHERE key = b.item), b.item) FROM batch_item b WHERE $)",
+    probe: "EXISTS (SELECT 1 FROM batch_item b WHERE b.item IN (SELECT p.key UNION ALL SELECT key FROM job \
+            WHERE instance = p.key UNION ALL SELECT key FROM incident WHERE instance = p.key) AND $)",
+    estimate: None,
+};
 
-/// Items of operations are instances, their incidents or their jobs.
-const OF_BATCH: &str = "p.key IN (SELECT coalesce((SELECT instance FROM job WHERE key = b.item), \
-                        (SELECT instance FROM incident WHERE key = b.item), b.item) FROM batch_item b WHERE $)";
+const HAS_RETRIES_LEFT: &str =
+    "EXISTS (SELECT 1 FROM job j WHERE j.instance = p.key AND j.state = 2 AND j.retries > 0)";
+
+/// A job that has failed is open.
+const WITH_RETRIES_LEFT: &str =
+    "p.key IN (SELECT instance FROM job WHERE ended IS NULL AND state = 2)";

@@ -14,7 +14,7 @@ pub const RESOURCES: Entity = Entity {
 };
 
 const COLUMNS: &[Column] = &[
-    key("resourceKey", "r.key"),
+    key("resourceKey", "r.key").lookup(),
     text("resourceName", "r.name"),
     text("resourceId", "r.id"),
     integer("version", "r.version"),

@@ -1,7 +1,10 @@
 //! User tasks.
 
 use super::state::TaskState;
-use super::{Column, Entity, choice, integer, key, tenant, text, texts, time, variables};
+use super::{
+    Column, Entity, choice, element_id, instances_of_business_ids, integer, key, tenant, text,
+    texts, time, variables,
+};
 
 /// See the module.
 pub const USER_TASKS: Entity = Entity {
@@ -16,19 +19,22 @@ pub const USER_TASKS: Entity = Entity {
     has_alternatives: true,
 };
 
+/// States of tasks that have not ended.
+const OPEN: &[&str] = &["CREATING", "CREATED", "ASSIGNING", "UPDATING", "COMPLETING", "CANCELING"];
+
 const COLUMNS: &[Column] = &[
-    key("userTaskKey", "u.key"),
+    key("userTaskKey", "u.key").walked().lookup(),
     text("name", "coalesce(n.name, u.element_id)").or_null(),
-    choice("state", "u.state", TaskState::NAMES),
+    choice("state", "u.state", TaskState::NAMES).implies(OPEN, "u.ended IS NULL"),
     text("assignee", "nullif(u.assignee, '')").or_null(),
-    text("elementId", "u.element_id"),
+    element_id("u.element_id"),
     texts("candidateGroups", "u.candidate_groups").only_shown(),
     texts("candidateUsers", "u.candidate_users").only_shown(),
     text("candidateGroup", "u.candidate_groups").list().hidden().only_filters(),
     text("candidateUser", "u.candidate_users").list().hidden().only_filters(),
     text("processDefinitionId", "d.id"),
     time("creationDate", "u.created"),
-    time("completionDate", "u.ended").or_null(),
+    time("completionDate", "u.ended").end().walked(),
     time("followUpDate", "nullif(u.follow_up, 0)").or_null(),
     time("dueDate", "nullif(u.due, 0)").or_null(),
     tenant(),
@@ -36,12 +42,14 @@ const COLUMNS: &[Column] = &[
     integer("processDefinitionVersion", "d.version").only_shown(),
     text("customHeaders", "u.headers").only_shown().json("{}"),
     integer("priority", "u.priority"),
-    key("elementInstanceKey", "u.element"),
+    key("elementInstanceKey", "u.element").lookup(),
     text("processName", "d.name").or_null().only_shown(),
     key("processDefinitionKey", "u.definition"),
-    key("processInstanceKey", "u.instance"),
+    key("processInstanceKey", "u.instance").lookup(),
     key("rootProcessInstanceKey", "p.root").or_null().only_shown(),
-    text("businessId", "nullif(p.business_id, '')").or_null(),
+    text("businessId", "nullif(p.business_id, '')")
+        .or_null()
+        .led(concat!("u.instance IN ", instances_of_business_ids!())),
     key("formKey", "nullif(u.form, 0)").or_null().only_shown(),
     texts("tags", "p.tags"),
     variables("processInstanceVariables", "u.instance"),

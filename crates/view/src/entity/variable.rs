@@ -1,6 +1,6 @@
 //! Variables.
 
-use super::{Column, Entity, Shown, boolean, key, relation, tenant, text};
+use super::{Column, Entity, Shown, boolean, instances_of_elements, key, relation, tenant, text};
 use crate::limits::VALUE_CHARS_MAX;
 
 /// See the module.
@@ -15,19 +15,43 @@ pub const VARIABLES: Entity = Entity {
 };
 
 const COLUMNS: &[Column] = &[
-    key("variableKey", "v.key").walked(),
+    key("variableKey", "v.key").walked().lookup(),
     text("name", "v.name"),
     Column { shown: Shown::Value, ..text("value", "v.value") },
     key("scopeKey", "v.scope")
-        .led("v.key IN (SELECT variable FROM variable_of_scope WHERE scope IN ($))"),
+        .led(concat!(
+            "v.key IN (SELECT w.key FROM variable_span s CROSS JOIN variable_row w ON w.key BETWEEN s.first \
+             AND s.first + s.more WHERE s.owner IN ($) AND s.is_inner = 0 \
+             UNION ALL SELECT key FROM old_variable WHERE instance IN ",
+            instances_of_elements!(),
+            ")"
+        )),
     key("processInstanceKey", "v.instance")
-        .led("v.key IN (SELECT variable FROM variable_of_instance WHERE instance IN ($))"),
+        .led(
+        "v.key IN (SELECT w.key FROM variable_span s CROSS JOIN variable_row w ON w.key BETWEEN s.first \
+         AND s.first + s.more WHERE s.owner IN ($) UNION ALL SELECT key FROM old_variable WHERE instance IN ($))",
+    ),
     key("rootProcessInstanceKey", "(SELECT root FROM process_instance WHERE key = v.instance)")
         .or_null()
         .only_shown(),
     tenant(),
     boolean("isTruncated", "(length(v.value) > 8191)").hidden().only_filters(),
 ];
+
+/// The variables in the scopes around the user task `$`, each with its distance from the task. It joins the tables: SQLite
+/// would materialize the whole of the views over them.
+macro_rules! seen_by_task {
+    () => {
+        "(WITH RECURSIVE up (scope, instance, height) AS (SELECT element, instance, 0 FROM user_task WHERE key = $ \
+         UNION ALL SELECT e.scope, up.instance, up.height + 1 FROM up CROSS JOIN element_instance e ON e.key = up.scope) \
+         SELECT w.key AS key, w.name AS name, up.height AS height FROM up \
+         CROSS JOIN variable_span s ON s.owner = up.scope AND s.is_inner = 0 \
+         CROSS JOIN variable_row w ON w.key BETWEEN s.first AND s.first + s.more \
+         WHERE coalesce(w.scope, w.key - w.distance) = up.scope \
+         UNION ALL SELECT w.key, w.name, up.height FROM up \
+         CROSS JOIN old_variable w ON w.instance = up.instance AND w.scope = up.scope)"
+    };
+}
 
 /// The variables that a user task sees, or saw before it ended.
 pub const TASK_VARIABLES: Entity = Entity {
@@ -42,21 +66,15 @@ pub const TASK_VARIABLES: Entity = Entity {
             .or_null()
             .only_shown(),
         tenant().only_sorts(),
-        relation(
-            VISIBLE_TO_TASK,
-            "v.key IN (WITH RECURSIVE up (scope, instance) AS (SELECT element, instance FROM user_task WHERE key = $ \
-             UNION SELECT e.scope, up.instance FROM up JOIN element_instance e ON e.key = up.scope) \
-             SELECT v.key FROM up JOIN variable_of_scope s ON s.scope = up.scope JOIN variable v ON v.key = s.variable \
-             AND v.scope = up.scope)",
-        ),
+        relation(VISIBLE_TO_TASK, concat!("v.key IN (SELECT key FROM ", seen_by_task!(), ")")),
         // Of a name the innermost one: the row of a minimum is the one that SQLite takes the key from.
         relation(
             EFFECTIVE_FOR_TASK,
-            "v.key IN (SELECT key FROM (WITH RECURSIVE up (scope, instance, height) AS (SELECT element, instance, 0 \
-             FROM user_task WHERE key = $ UNION SELECT e.scope, up.instance, up.height + 1 FROM up \
-             JOIN element_instance e ON e.key = up.scope) SELECT w.key AS key, min(up.height) FROM up \
-             JOIN variable_of_scope s ON s.scope = up.scope JOIN variable w ON w.key = s.variable \
-             AND w.scope = up.scope GROUP BY w.name))",
+            concat!(
+                "v.key IN (SELECT key FROM (SELECT key, min(height) FROM ",
+                seen_by_task!(),
+                " GROUP BY name))"
+            ),
         ),
     ],
     of_its_partition: &[VISIBLE_TO_TASK, EFFECTIVE_FOR_TASK],

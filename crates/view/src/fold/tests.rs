@@ -84,14 +84,14 @@ impl Told {
         };
         let searched = Searched { entity: entity.name.to_owned(), search, values: values.into() };
         let asked = Asked { position: 0, question: Some(Question::Search(searched)) };
-        let answer = self.partition.answer(&asked).unwrap();
+        let answer = self.partition.answer(&asked, None).unwrap();
         answer.rows.iter().map(|found| serde_json::from_str(&found.json).unwrap()).collect()
     }
 
     fn file(&self, entity: &Entity, key: Key) -> Option<bytes::Bytes> {
         let filed = Filed { entity: entity.name.to_owned(), key };
         let asked = Asked { position: 0, question: Some(Question::File(filed)) };
-        self.partition.answer(&asked).unwrap().file
+        self.partition.answer(&asked, None).unwrap().file
     }
 }
 

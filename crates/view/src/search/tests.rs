@@ -1,14 +1,16 @@
 //! Random searches give what a look at each row gives.
 
+use std::collections::BTreeMap;
+
 use rand::rngs::SmallRng;
 use rand::seq::IndexedRandom;
 use rand::{Rng, SeedableRng};
-use skep_search::{Cell, Row, compare};
+use skep_search::{Alternative, Cell, Condition, Row, Test, Value, compare};
 
 use super::*;
 use crate::batch::{Batch, Element};
 use crate::database::{Database, Written};
-use crate::entity::{ALL, PROCESS_INSTANCES, USER_TASKS};
+use crate::entity::{ALL, Column, PROCESS_INSTANCES, USER_TASKS};
 use crate::question::Values;
 
 const TEXTS: [&str; 6] = ["", "order", "Order", "pay me", "ordér", "a_b%c"];
@@ -188,7 +190,10 @@ fn condition(random: &mut SmallRng, entity: &Entity, rows: &[Whole]) -> Option<C
     .choose(random)?;
     let operands = match test {
         Test::Exists | Test::Missing => Vec::new(),
-        Test::In | Test::NotIn => vec![value(random)?, value(random)?],
+        // Short and long lists are bound differently.
+        Test::In | Test::NotIn => {
+            (0..random.random_range(1..8)).map(|_| value(random)).collect::<Option<_>>()?
+        }
         Test::Like | Test::Phrase if is_text => vec!["?rd*".into()],
         _ if is_number => vec![value(random)?],
         _ => return None,
@@ -289,9 +294,10 @@ fn variables_lead_to_whose_they_are() {
                 test: test.into(),
                 operands,
                 variable: "a".to_owned(),
+                ..Condition::default()
             };
             // The variables of each row that fulfil what the condition says or denies.
-            let says = Condition { test: positive(test).into(), ..condition.clone() };
+            let says = Condition { test: test.positive().into(), ..condition.clone() };
             let mut expected: BTreeMap<i64, bool> = BTreeMap::new();
             let read = database.read(|connection| {
                 let mut rows = connection.prepare(sql)?;
@@ -317,5 +323,49 @@ fn variables_lead_to_whose_they_are() {
             let found: Vec<Value> = answer.rows.iter().map(|row| row.place[0].clone()).collect();
             assert_eq!(found, expected, "seed {seed}: {searched:?}");
         }
+    }
+}
+
+#[test]
+fn an_element_leads_to_its_instances_whether_it_is_rare_or_common() {
+    let field =
+        PROCESS_INSTANCES.fields().into_iter().find(|it| it.name == "elementId").expect("a field");
+    for seed in 0..5 {
+        let database = database(&mut SmallRng::seed_from_u64(seed));
+        for id in TEXTS {
+            let condition = Condition {
+                field: field.number,
+                operands: vec![id.into()],
+                ..Condition::default()
+            };
+            let search =
+                Search { conditions: vec![condition], count_max: 100, ..Search::default() };
+            let expected =
+                "SELECT count(DISTINCT instance) FROM element_instance WHERE element_id = ?";
+            let (found, expected) = database
+                .read(|it| {
+                    Ok((
+                        count(it, &PROCESS_INSTANCES, &search)?,
+                        it.query_row(expected, [id], |row| row.get::<_, u64>(0))?,
+                    ))
+                })
+                .expect("counts");
+            assert_eq!(found, expected, "seed {seed}: {id}");
+        }
+    }
+}
+
+#[test]
+fn a_failed_query_does_not_show_its_sql() {
+    let database = Database::in_memory().expect("a database");
+    let problem = |sql: &str| {
+        let error = database.read(|it| Ok(it.execute_batch(sql)?)).expect_err("a failure");
+        Answer::failed(&error).problem.expect("a problem")
+    };
+    let broken = problem("SELECT secret FROM place");
+    assert_eq!(broken.kind(), crate::ProblemKind::Broken);
+    assert!(!broken.reason.contains("secret"), "{}", broken.reason);
+    for sql in [format!("SELECT 1{}", " OR id".repeat(1_001)), "SELECT ?40000".to_owned()] {
+        assert_eq!(problem(&sql).kind(), crate::ProblemKind::Invalid);
     }
 }

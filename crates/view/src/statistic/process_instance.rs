@@ -4,13 +4,13 @@ use super::{Merge, Statistic};
 use crate::entity::PROCESS_INSTANCES;
 
 /// Element instances by element: id, active ones, canceled ones, those with an incident, completed ones. One with an
-/// incident is not counted as active, too.
+/// incident is not counted as active, too. The plus keeps SQLite from reading all elements in the order of their ids.
 pub const ELEMENTS: Statistic = Statistic {
     name: "elements",
     over: &PROCESS_INSTANCES,
     sql: "SELECT e.element_id, sum(e.state = 0 AND e.key NOT IN (SELECT place FROM trouble)), sum(e.state = 2), \
           sum(e.key IN (SELECT place FROM trouble)), sum(e.state = 1) FROM element_instance e \
-          WHERE e.instance IN (SELECT p.key $found) GROUP BY e.element_id",
+          WHERE e.instance IN (SELECT p.key $found) GROUP BY +e.element_id",
     counted: Some(
         "SELECT element_id, sum(active), sum(canceled), sum(troubled), sum(completed) FROM ( \
          SELECT element_id, (state = 0) * count AS active, (state = 2) * count AS canceled, 0 AS troubled, \

@@ -75,6 +75,36 @@ async fn an_earlier_database_gets_checksums_as_soon_as_there_is_room() {
     assert!(has_checksums(&database));
 }
 
+#[tokio::test(start_paused = true)]
+async fn a_large_database_gets_its_indexes_while_it_is_served_and_there_is_room() {
+    let (log, folder) = (Log::new(), tempfile::tempdir().unwrap());
+    commit(&log);
+    let database = unpack(2, folder.path());
+    let large = "INSERT INTO decision_requirements (key, resource) VALUES (9, zeroblob(17000000))";
+    rusqlite::Connection::open(&database).unwrap().execute_batch(large).unwrap();
+    let (view, free) = on_disk_with(folder.path(), false, 50 * MB);
+    let work = Work::begin(view, &log).await;
+    let position = log.commit(3, begun(300, 0));
+    assert_eq!(work.keys("process-instances", position).await, [100, 200, 300]);
+    assert!(!has_last_index(&database));
+    // Room for the indexes, but not for the copy that adds checksums.
+    free.store(112_000_000, Ordering::Relaxed);
+    tokio::time::sleep(Duration::from_secs(30)).await;
+    assert_eq!(work.keys("process-instances", position).await, [100, 200, 300]);
+    work.end().await;
+    assert!(has_last_index(&database));
+}
+
+/// Indexes are added in order.
+fn has_last_index(database: &Path) -> bool {
+    let flags = rusqlite::OpenFlags::SQLITE_OPEN_READ_ONLY;
+    let database = rusqlite::Connection::open_with_flags(database, flags).unwrap();
+    let mut index = database
+        .prepare("SELECT 1 FROM sqlite_schema WHERE name = 'element_instance_element_id'")
+        .unwrap();
+    index.exists([]).unwrap()
+}
+
 /// Its pages have reserved bytes.
 fn has_checksums(database: &Path) -> bool {
     std::fs::read(database).unwrap()[20] != 0
@@ -113,5 +143,6 @@ async fn is_opened_and_goes_on(schema: u32) {
     let completed = rows.iter().filter(|row| row.json.contains(r#""state":"COMPLETED""#));
     assert_eq!(completed.count(), 2);
     work.end().await;
+    assert!(has_last_index(&database));
     assert!(has_checksums(&database));
 }

@@ -1,0 +1,106 @@
+//! Conditions on variables as SQL.
+
+use prost::Message;
+use skep_search::{Cell, Condition, FieldKind, Test};
+
+use super::Query;
+use crate::entity::{Column, Entity, VARIABLES};
+use crate::error::ViewError;
+use crate::term::{term, variables_with};
+
+impl Query<'_> {
+    /// A condition on a variable of the process instance or scope that a column names.
+    pub(super) fn variable(
+        &mut self,
+        column: &Column,
+        condition: &Condition,
+        is_indexed: bool,
+    ) -> Result<String, ViewError> {
+        let (owner, is_local) = (column.sql, column.name == "localVariables");
+        let test = condition.value_test();
+        let names: Vec<&str> = condition.variable_names().collect();
+        let is_path = match names.get(1) {
+            Some(root) => self.is_variable_name(root)?,
+            None => false,
+        };
+        let is_json = condition.test() == Test::Json && (is_path || test.positive() != Test::In);
+        let names: Vec<String> = names
+            .iter()
+            .take(1 + usize::from(is_path))
+            .map(|it| self.parameter((*it).to_owned().into()))
+            .collect();
+        let value = if is_json {
+            format!(
+                "is_match(v.name, v.value, {})",
+                self.parameter(condition.encode_to_vec().into())
+            )
+        } else {
+            self.test("v.value", FieldKind::Text, test.positive(), condition)
+        };
+        let matches = format!("v.name IN ({}) AND {value}", names.join(", "));
+        if is_indexed
+            && !is_json
+            && test == Test::In
+            && let Some(found) = self.with_terms(&condition.variable, condition)
+        {
+            let of = if is_local { "scope" } else { "instance" };
+            return Ok(format!(
+                "{owner} IN (SELECT v.{of} FROM variable v WHERE v.key IN ({found}) AND {matches})"
+            ));
+        }
+        let (owns, owned) = if is_local {
+            (
+                format!("span.is_inner = 0 AND coalesce(v.scope, v.key - v.distance) = {owner}"),
+                format!(
+                    "(SELECT instance FROM element_instance WHERE key = {owner}) AND v.scope = {owner}"
+                ),
+            )
+        } else {
+            (format!("v.key - v.distance = {owner}"), owner.to_owned())
+        };
+        // Whoever has no such variable has none with this value either.
+        let not = if test.is_negated() { "NOT " } else { "" };
+        Ok(format!(
+            "{not}EXISTS (SELECT 1 FROM variable_span span CROSS JOIN variable_row v ON v.key BETWEEN span.first \
+             AND span.first + span.more WHERE span.owner = {owner} AND {owns} AND {matches} \
+             UNION ALL SELECT 1 FROM old_variable v WHERE v.instance = {owned} AND {matches})"
+        ))
+    }
+
+    /// For a search of variables with one name and some values: an indexed condition that holds for all of them.
+    pub(super) fn by_name_and_value(
+        &mut self,
+        entity: &Entity,
+        conditions: &[Condition],
+    ) -> Option<String> {
+        if entity.name != VARIABLES.name {
+            return None;
+        }
+        let equal = |name| {
+            let is_named =
+                |it: &Condition| entity.column(it.field).is_some_and(|it| it.name == name);
+            conditions.iter().find(|it| it.test() == Test::In && is_named(it))
+        };
+        let [name] = equal("name")?.operands.as_slice() else { return None };
+        let Cell::Text(name) = name.cell() else { return None };
+        Some(format!("v.key IN ({})", self.with_terms(name, equal("value")?)?))
+    }
+
+    /// A query for the variables that may have a name and one of the operands; none when one is too long to be indexed.
+    fn with_terms(&mut self, name: &str, condition: &Condition) -> Option<String> {
+        let sums = condition.operands.iter().map(|operand| match operand.cell() {
+            Cell::Text(value) => term(name, value),
+            _ => None,
+        });
+        let sums: Vec<u32> = sums.collect::<Option<_>>()?;
+        let count = sums.len();
+        let sums = self.parameter(serde_json::Value::from(sums).to_string().into());
+        Some(variables_with(&sums, count))
+    }
+
+    /// Whether any variable ever had this name. If not, a name that begins with it and a dot is no path, and has an index.
+    fn is_variable_name(&self, name: &str) -> Result<bool, ViewError> {
+        let known = "SELECT 1 FROM variable_name WHERE name = ?";
+        Ok(self.connection.prepare_cached(known)?.exists([name])?)
+    }
+}
