@@ -149,6 +149,18 @@ pub const VARIABLE_CHARS_MAX: u32 = 8_191;
 /// The texts of 10 000 incidents can have hundreds of megabytes.
 pub const SEARCH_BYTES_MAX: usize = 8 * 1024 * 1024;
 
+/// Characters of the id of a new global listener, as the contract has it.
+pub const LISTENER_ID_CHARS_MAX: usize = 256;
+
+/// Values in all `$in` and `$notIn` lists of a filter: as many keys as a batch operation has, in half of the largest request.
+pub const FILTER_VALUES_MAX: usize = 100_000;
+
+/// Alternatives in `$or`: each may be tested on every row, and needs memory in the query.
+pub const FILTER_ALTERNATIVES_MAX: usize = 1_000;
+
+/// Conditions of a filter, those in its alternatives included: each has up to ten of the 32 766 parameters that SQLite takes.
+pub const FILTER_CONDITIONS_MAX: usize = 3_000;
+
 /// Process instances or jobs that an operation on many has at most: what the engine takes.
 pub const OPERATION_ITEMS_MAX: usize = 100_000;
 

@@ -26,7 +26,7 @@ use tokio::sync::Notify;
 
 mod real;
 
-pub(crate) use real::real;
+pub(crate) use real::{real, real_with};
 
 use crate::backend::{
     Backend, BoxFuture, ClockControl, Delivery, JobStream, OpenStream, SubmitError,

@@ -54,7 +54,7 @@ def identity(row: Any) -> str:
 def field_of(row: Any, name: str) -> Any:
     """The value of a field; keys are numbers, and sorted as such."""
     value = row[name]
-    is_key = name.endswith("Key") and isinstance(value, str) and value.isdigit()
+    is_key = name.endswith("Key") and isinstance(value, str) and value.removeprefix("-").isdigit()
     return int(value) if is_key else value
 
 

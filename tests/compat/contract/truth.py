@@ -4,6 +4,9 @@ import re
 from datetime import datetime
 from typing import Any
 
+# What decision instances without a process have as its keys.
+NO_KEY = "-1"
+
 
 def comparable(value: Any, is_time: bool) -> Any:
     """Times are compared as such: the same one can be written in many ways."""
@@ -13,7 +16,7 @@ def comparable(value: Any, is_time: bool) -> Any:
 def holds(value: Any, operator: str, operand: Any, is_time: bool) -> bool:
     """Whether a row with this value fulfils a condition. A field without a value is different from every value."""
     if operator == "$exists":
-        return (value is not None) == operand
+        return (value not in (None, NO_KEY)) == operand
     if operator in ("$in", "$notIn"):
         is_one = any(holds(value, "$eq", one, is_time) for one in operand)
         return is_one == (operator == "$in")

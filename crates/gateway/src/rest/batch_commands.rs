@@ -10,9 +10,12 @@ use skep_protocol::{
     BatchOperationRecord, BatchOperationType, Caller, Command, MoveInstruction, NO_KEY,
     PartitionId, Payload, ProcessInstanceModificationRecord,
 };
+use skep_view::entity::PROCESS_INSTANCES;
 
 use super::batch_items::items;
-use super::body::{Body, OnlyReference, OperationReference, OptionalBody, PathKey, Query};
+use super::body::{
+    BatchKey, Body, OnlyReference, OperationReference, OptionalBody, PathKey, Query,
+};
 use super::by::{By, call};
 use super::changes::MigrationPlan;
 use super::jobs::Changeset;
@@ -21,7 +24,7 @@ use super::problem::Problem;
 use crate::call::Operation;
 use crate::changes::source;
 use crate::check;
-use crate::error::GatewayError;
+use crate::error::{ErrorKind, GatewayError};
 use crate::gateway::Gateway;
 use crate::limits::REQUEST_TIMEOUT_DEFAULT;
 
@@ -153,6 +156,12 @@ pub(super) async fn resolve_incidents_of(
 ) -> Result<Response, Problem> {
     let record = async {
         let (_, key) = gateway.locate(process_instance_key)?;
+        // Without a view the operation itself tells that the instance is missing.
+        if let Err(error) = gateway.find_in_view(&PROCESS_INSTANCES, process_instance_key).await
+            && error.kind == ErrorKind::NotFound
+        {
+            return Err(error);
+        }
         Ok(BatchOperationRecord {
             batch_operation_type: BatchOperationType::ResolveIncident as i32,
             item_keys: vec![key],
@@ -243,7 +252,7 @@ macro_rules! changes {
         pub(super) async fn $name(
             State(gateway): State<Gateway>,
             By(caller): By,
-            PathKey(key): PathKey,
+            BatchKey(key): BatchKey,
             OptionalBody(request): OptionalBody<OnlyReference>,
         ) -> Result<StatusCode, Problem> {
             let intent = BatchOperationLifecycleIntent::$intent;

@@ -135,6 +135,24 @@ impl<S: Send + Sync> FromRequestParts<S> for PathKey {
     }
 }
 
+/// The key of a batch operation in a path. The contract allows any string, so one that is no number is not found.
+pub(crate) struct BatchKey(pub(crate) i64);
+
+impl<S: Send + Sync> FromRequestParts<S> for BatchKey {
+    type Rejection = Problem;
+
+    async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<Self, Problem> {
+        let Path(text) = Path::<String>::from_request_parts(parts, state)
+            .await
+            .map_err(|_| Problem::bad_request("Expected one key in the path"))?;
+        parse_key(&text).map(Self).ok_or_else(|| {
+            let key = crate::check::shown(&text);
+            let reason = format!("Expected a batch operation with key '{key}', but there is none");
+            GatewayError::new(crate::error::ErrorKind::NotFound, reason).into()
+        })
+    }
+}
+
 /// Longest key, in characters.
 const KEY_CHARS_MAX: usize = 25;
 

@@ -16,7 +16,7 @@ use crate::call::Operation;
 use crate::check;
 use crate::error::GatewayError;
 use crate::gateway::Gateway;
-use crate::limits::REQUEST_TIMEOUT_DEFAULT;
+use crate::limits::{LISTENER_ID_CHARS_MAX, REQUEST_TIMEOUT_DEFAULT};
 use crate::search::{ALL_EVENTS, Entity, LISTENER_EVENTS, LISTENERS_PARTITION, Wanted};
 
 /// Retries of a job when nobody says how many.
@@ -77,6 +77,18 @@ fn record(listener: Creation) -> Result<GlobalListenerRecord, GatewayError> {
     })
 }
 
+/// Clients cannot read a listener whose id is outside the contract. One that exists already can still be changed and deleted.
+fn check_id(id: &str) -> Result<(), GatewayError> {
+    let is_allowed = |it: char| it.is_ascii_alphanumeric() || "_~@.+-".contains(it);
+    if id.len() <= LISTENER_ID_CHARS_MAX && id.chars().all(is_allowed) {
+        return Ok(());
+    }
+    Err(GatewayError::invalid(format!(
+        "Expected the id of a listener to have at most {LISTENER_ID_CHARS_MAX} ASCII letters, digits and _~@.+-, but found '{}'",
+        check::shown(id)
+    )))
+}
+
 async fn change(
     gateway: &Gateway,
     caller: &Caller,
@@ -102,7 +114,8 @@ pub(super) async fn create(
     By(caller): By,
     Body(request): Body<Creation>,
 ) -> Result<Response, Problem> {
-    let created = change(&gateway, &caller, GlobalListenerIntent::Create, record(request)).await?;
+    let record = check_id(&request.id).and_then(|()| record(request));
+    let created = change(&gateway, &caller, GlobalListenerIntent::Create, record).await?;
     Ok((StatusCode::CREATED, created.answer()).into_response())
 }
 

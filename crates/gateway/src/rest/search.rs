@@ -10,11 +10,11 @@ use skep_protocol::Caller;
 use skep_view::{Values, entity};
 
 use super::Json;
-use super::body::{OptionalBody, PathKey, Query};
+use super::body::{BatchKey, OptionalBody, PathKey, Query};
 use super::by::{By, call};
 use super::problem::Problem;
 use crate::call::Operation;
-use crate::error::GatewayError;
+use crate::error::{ErrorKind, GatewayError};
 use crate::gateway::Gateway;
 use crate::search::{Entity, ViewSearch, Wanted};
 
@@ -140,7 +140,8 @@ pub(super) async fn incidents_of_instance(
     PathKey(key): PathKey,
     OptionalBody(request): OptionalBody<Value>,
 ) -> Result<Response, Problem> {
-    incidents_at(&gateway, &caller, entity::OF_PROCESS_INSTANCE, key, &request).await
+    let instance = gateway.find_in_view(&entity::PROCESS_INSTANCES, key);
+    incidents_at(&gateway, &caller, instance, entity::OF_PROCESS_INSTANCE, key, &request).await
 }
 
 /// Incidents of one element instance, and of what is inside it.
@@ -150,19 +151,35 @@ pub(super) async fn incidents_of_element(
     PathKey(key): PathKey,
     OptionalBody(request): OptionalBody<Value>,
 ) -> Result<Response, Problem> {
-    incidents_at(&gateway, &caller, entity::OF_ELEMENT_INSTANCE, key, &request).await
+    let element = async {
+        match gateway.find_in_view(&entity::ELEMENT_INSTANCES, key).await {
+            // A process instance is the element instance of its process.
+            Err(error) if error.kind == ErrorKind::NotFound => gateway
+                .find_in_view(&entity::PROCESS_INSTANCES, key)
+                .await
+                .map_err(|other| if other.kind == ErrorKind::NotFound { error } else { other }),
+            found => found,
+        }
+    };
+    incidents_at(&gateway, &caller, element, entity::OF_ELEMENT_INSTANCE, key, &request).await
 }
 
+/// The incidents with a relation to `owner`, which fails when nothing has the key.
 async fn incidents_at(
     gateway: &Gateway,
     caller: &Caller,
+    owner: impl Future<Output = Result<String, GatewayError>>,
     relation: &str,
     key: i64,
     request: &Value,
 ) -> Result<Response, Problem> {
-    let search = ViewSearch::read(&entity::INCIDENTS, request, Values::Cut);
-    let search = search.map(|search| search.with_key(relation, key));
-    view_page(gateway, Operation::SearchIncidents, caller, search).await
+    let answer = async {
+        let search = ViewSearch::read(&entity::INCIDENTS, request, Values::Cut)?;
+        owner.await?;
+        let found = gateway.search_view(&search.with_key(relation, key)).await?;
+        Ok(found.complete()?.json().answer())
+    };
+    Ok(gateway.run(call(Operation::SearchIncidents, caller), answer).await?)
 }
 
 macro_rules! view_files {
@@ -223,7 +240,7 @@ pub(super) async fn batch_operations(
 pub(super) async fn batch_operation(
     State(gateway): State<Gateway>,
     By(caller): By,
-    PathKey(key): PathKey,
+    BatchKey(key): BatchKey,
 ) -> Result<Response, Problem> {
     let answer = async { Ok(gateway.batch_operation(key).await?.json().answer()) };
     Ok(gateway.run(call(Operation::GetBatch, &caller), answer).await?)

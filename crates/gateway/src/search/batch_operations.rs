@@ -4,14 +4,15 @@ use std::collections::BTreeMap;
 
 use serde::Deserialize;
 use skep_broker::read::{
-    BatchOperation, BatchOperationField, Cell, Finding, Page, Question, Search,
+    BatchOperation, BatchOperationField, Cell, Condition, Finding, Page, Question, Search, Test,
+    Value,
 };
 use skep_env::rfc3339;
 use skep_protocol::Key;
 use skep_view::entity::BATCH_OPERATIONS;
 
 use super::entity::{Entity, Found, Wanted, none};
-use super::{Field, Kind, ViewSearch};
+use super::{Field, Kind};
 use crate::error::{ErrorKind, GatewayError};
 use crate::gateway::Gateway;
 use crate::rest::Json;
@@ -47,7 +48,7 @@ const fn field(name: &'static str, field: BatchOperationField, kind: Kind) -> Fi
 }
 
 const FIELDS: &[Field] = &[
-    field("batchOperationKey", BatchOperationField::BatchOperationKey, Kind::Key),
+    field("batchOperationKey", BatchOperationField::BatchOperationKey, Kind::OpaqueKey),
     field("operationType", BatchOperationField::OperationType, Kind::Choice(TYPES)),
     field("state", BatchOperationField::State, Kind::Choice(STATES)),
     field("startDate", BatchOperationField::StartDate, Kind::Time).only_sorts(),
@@ -100,29 +101,45 @@ impl Entity for BatchOperation {
 }
 
 impl Gateway {
-    /// A page of operations. There are few of them, so all partitions are asked for all.
+    /// A page of operations. There are few of them, so all partitions are asked for all, unless the filter names keys.
     pub(crate) async fn batch_operations(
         &self,
         wanted: &Wanted<BatchOperation>,
     ) -> Result<Found<BatchOperation>, GatewayError> {
-        let parts = self.search_view(&ViewSearch::newest(&BATCH_OPERATIONS)).await?.complete()?;
+        let names_keys = |it: &&Condition| {
+            it.field == BatchOperationField::BatchOperationKey as i32 && it.test() == Test::In
+        };
+        let keys = wanted.conditions().iter().find(names_keys).map(|it| it.operands.clone());
+        Ok(wanted.pick(self.operations_with(keys).await?))
+    }
+
+    /// The operation with this key.
+    pub(crate) async fn batch_operation(&self, key: i64) -> Result<BatchOperation, GatewayError> {
+        let found = self.operations_with(Some(vec![key.into()])).await?.pop();
+        found.ok_or_else(|| {
+            none(BatchOperation::ONE, Key::try_from(key).unwrap_or_default(), BatchOperation::GONE)
+        })
+    }
+
+    /// The operations with these keys, or all.
+    async fn operations_with(
+        &self,
+        keys: Option<Vec<Value>>,
+    ) -> Result<Vec<BatchOperation>, GatewayError> {
+        let by_key = keys.map(|operands| Condition {
+            test: Test::In as i32,
+            operands,
+            ..Condition::default()
+        });
         let mut operations: BTreeMap<Key, BatchOperation> = BTreeMap::new();
-        for part in parts.rows().map(read_part) {
-            let part = part?;
+        for part in self.all_in_view(&BATCH_OPERATIONS, by_key.into_iter().collect()).await? {
+            let part = read_part(&part)?;
             match operations.get_mut(&part.key) {
                 Some(operation) => add(operation, &part),
                 None => drop(operations.insert(part.key, part)),
             }
         }
-        Ok(wanted.pick(operations.into_values().collect()))
-    }
-
-    /// The operation with this key.
-    pub(crate) async fn batch_operation(&self, key: i64) -> Result<BatchOperation, GatewayError> {
-        let key = Key::try_from(key).unwrap_or_default();
-        let mut found = self.batch_operations(&Wanted::all()).await?.items.into_iter();
-        let found = found.find(|operation| operation.key == key);
-        found.ok_or_else(|| none(BatchOperation::ONE, key, BatchOperation::GONE))
+        Ok(operations.into_values().collect())
     }
 }
 

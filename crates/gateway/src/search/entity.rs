@@ -18,7 +18,7 @@ use super::view::incomplete;
 use super::{Field, Query, page};
 use crate::error::{ErrorKind, GatewayError};
 use crate::gateway::Gateway;
-use crate::limits::{REQUEST_TIMEOUT_DEFAULT, SEARCH_BYTES_MAX, SEARCH_WINDOW_MAX};
+use crate::limits::{REQUEST_TIMEOUT_DEFAULT, SEARCH_BYTES_MAX};
 use crate::rest::Json as Writer;
 
 /// What partitions can be searched for.
@@ -109,13 +109,9 @@ impl<E: Entity> Wanted<E> {
         Ok(Self { query, ask: Box::new(E::question), partition: None, entity: PhantomData })
     }
 
-    /// All that there are, as many as a page can have.
-    pub(super) fn all() -> Self {
-        let order = (0..E::KEYS).filter_map(|key| E::FIELDS.get(key));
-        let order = order.map(|key| Order { field: key.number, descending: false }).collect();
-        let page = page::Page { limit: SEARCH_WINDOW_MAX, begin: Begin::At(0) };
-        let query = Query { conditions: Vec::new(), any: Vec::new(), order, page };
-        Self { query, ask: Box::new(E::question), partition: None, entity: PhantomData }
+    /// The conditions that all rows fulfil.
+    pub(super) fn conditions(&self) -> &[Condition] {
+        &self.query.conditions
     }
 
     /// The same in one partition, which is asked in another way.

@@ -1,10 +1,9 @@
 //! One field of a filter: a plain value, or an object of operators that all have to hold.
 
 use serde_json::Value as Json;
-use skep_search::{Condition, Kind as Held, Test, Value, is_like};
+use skep_search::{Condition, Test, Value, is_like};
 
-use super::{Field, Kind};
-use crate::transcode::{document_to_msgpack, msgpack_to_json};
+use super::{Field, Kind, variables};
 
 /// Adds the conditions of a field, or what is wrong with them.
 pub(super) fn read(
@@ -25,9 +24,19 @@ pub(super) fn read(
             }
             return;
         }
-        Kind::Variables => return variables(field, wanted, conditions, problems),
+        Kind::Variables => return variables::read(field, wanted, conditions, problems),
         _ => {}
     }
+    operators(field, wanted, conditions, problems);
+}
+
+/// The same for a field that holds one value.
+pub(super) fn operators(
+    field: &Field,
+    wanted: &Json,
+    conditions: &mut Vec<Condition>,
+    problems: &mut Vec<String>,
+) {
     let Json::Object(operators) = wanted else {
         return add(field, "$eq", wanted, conditions, problems);
     };
@@ -54,34 +63,6 @@ fn all(field: &Field, wanted: &Json, conditions: &mut Vec<Condition>, problems: 
     }
 }
 
-/// Every one of these variables has to have such a value.
-fn variables(
-    field: &Field,
-    wanted: &Json,
-    conditions: &mut Vec<Condition>,
-    problems: &mut Vec<String>,
-) {
-    let value_of = Field { kind: Kind::Text, ..*field };
-    for variable in wanted.as_array().map_or(&[] as &[Json], Vec::as_slice) {
-        let name = variable["name"].as_str().unwrap_or_default();
-        if name.is_empty() || variable["value"].is_null() {
-            problems.push(format!("Expected name and value of each variable in {}", field.name));
-            continue;
-        }
-        let first = conditions.len();
-        read(&value_of, &variable["value"], conditions, problems);
-        for condition in conditions.iter_mut().skip(first) {
-            name.clone_into(&mut condition.variable);
-            condition.operands.iter_mut().for_each(normalize);
-            let whole: Vec<Value> = condition.operands.iter().filter_map(whole).collect();
-            condition.operands.extend(whole);
-        }
-    }
-    if !wanted.is_array() {
-        problems.push(format!("Expected an array of {{name, value}} for {}", field.name));
-    }
-}
-
 fn add(
     field: &Field,
     operator: &str,
@@ -97,8 +78,10 @@ fn add(
 
 fn condition(field: &Field, operator: &str, operand: &Json) -> Result<Condition, String> {
     let is_prose = matches!(field.kind, Kind::Prose);
-    let is_text = is_prose || matches!(field.kind, Kind::Text);
-    let is_number = matches!(field.kind, Kind::Time | Kind::Integer);
+    let is_text = is_prose || matches!(field.kind, Kind::Text | Kind::Variables);
+    let is_key = matches!(field.kind, Kind::Key | Kind::OpaqueKey);
+    let is_number = matches!(field.kind, Kind::Time | Kind::Integer | Kind::Variables);
+    let has_wildcards = operand.as_str().is_none_or(|it| it.contains(['*', '?', '\\']));
     let test = match operator {
         "$eq" | "$in" if is_prose => Test::Phrase,
         "$neq" | "$notIn" if is_prose => Test::NoPhrase,
@@ -120,7 +103,9 @@ fn condition(field: &Field, operator: &str, operand: &Json) -> Result<Condition,
         "$lt" if is_number => Test::Below,
         "$lte" if is_number => Test::AtMost,
         "$like" if is_prose => Test::LikeWord,
-        "$like" if is_text || matches!(field.kind, Kind::Choice(_) | Kind::Key) => Test::Like,
+        // Equality can use an index.
+        "$like" if is_text && !has_wildcards => Test::In,
+        "$like" if is_text || is_key || matches!(field.kind, Kind::Choice(_)) => Test::Like,
         _ => return Err(format!("{} has no operator '{operator}'", field.name)),
     };
     if let (Kind::Choice(choices), "$like", Json::String(pattern)) = (field.kind, operator, operand)
@@ -131,7 +116,7 @@ fn condition(field: &Field, operator: &str, operand: &Json) -> Result<Condition,
         return Ok(Condition { field: field.number, test, operands, ..Condition::default() });
     }
     // Keys are texts to clients.
-    if let (Kind::Key, "$like", Json::String(pattern)) = (field.kind, operator, operand) {
+    if let (true, "$like", Json::String(pattern)) = (is_key, operator, operand) {
         let operands = vec![Value::from(pattern.as_str())];
         let test = Test::Like as i32;
         return Ok(Condition { field: field.number, test, operands, ..Condition::default() });
@@ -142,6 +127,9 @@ fn condition(field: &Field, operator: &str, operand: &Json) -> Result<Condition,
         }
         ("$in" | "$notIn", _) => {
             return Err(format!("Expected an array for {operator} of {}", field.name));
+        }
+        (_, bound) if test.is_ordering() && matches!(field.kind, Kind::Variables) => {
+            vec![variables::bound(operator, bound)?]
         }
         (_, one) => vec![value(field, one)?],
     };
@@ -155,15 +143,17 @@ fn value(field: &Field, json: &Json) -> Result<Value, String> {
         (Kind::Key, Json::String(text)) => {
             text.parse::<i64>().map(Value::from).map_err(|_| expected("a key in decimal digits"))
         }
+        // No key is negative.
+        (Kind::OpaqueKey, Json::String(text)) => Ok(Value::from(text.parse().unwrap_or(-1_i64))),
         // What clients before 8.8 send.
-        (Kind::Key, Json::Number(number)) => {
+        (Kind::Key | Kind::OpaqueKey, Json::Number(number)) => {
             number.as_i64().map(Value::from).ok_or_else(|| expected("a key in decimal digits"))
         }
         (Kind::Integer, Json::Number(number)) => {
             number.as_i64().map(Value::from).ok_or_else(|| expected("a whole number"))
         }
         (Kind::Integer, _) => Err(expected("a whole number")),
-        (Kind::Text | Kind::Prose | Kind::All, Json::String(text)) => {
+        (Kind::Text | Kind::Prose | Kind::All | Kind::Variables, Json::String(text)) => {
             Ok(Value::from(text.as_str()))
         }
         (Kind::Choice(choices), Json::String(text)) => {
@@ -183,23 +173,6 @@ fn value(field: &Field, json: &Json) -> Result<Value, String> {
         (Kind::Time, _) => Err(expected("a time like 2026-01-31T12:00:00Z")),
         _ => Err(expected("a text")),
     }
-}
-
-/// Writes JSON as variables are kept, so that `1.0` finds `1`. What is no JSON, a pattern for example, stays.
-fn normalize(value: &mut Value) {
-    let Some(Held::Text(text)) = &mut value.kind else { return };
-    let document = document_to_msgpack(&format!("{{\"\":{text}}}"));
-    let json = document.and_then(|document| msgpack_to_json(&document));
-    if let Some(json) = json.ok().as_deref().and_then(|json| json.strip_prefix("{\"\":")) {
-        *text = json.strip_suffix('}').unwrap_or(json).to_owned();
-    }
-}
-
-/// A whole number that is written with a fraction, without it: both are the same value.
-fn whole(value: &Value) -> Option<Value> {
-    let Some(Held::Text(text)) = &value.kind else { return None };
-    let number = text.strip_suffix(".0")?;
-    number.parse::<i64>().ok().map(|_| Value::from(number))
 }
 
 #[cfg(test)]

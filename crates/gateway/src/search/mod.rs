@@ -15,12 +15,14 @@ mod filter;
 mod global_listeners;
 mod incidents;
 mod page;
+mod size;
 mod user_tasks;
+mod variables;
 mod view;
 mod wait_states;
 
 use serde_json::Value;
-use skep_search::{Alternative, Condition, Field, FieldKind as Kind, Order, Search};
+use skep_search::{Alternative, Condition, Field, FieldKind as Kind, Order, Search, Test};
 
 use crate::error::GatewayError;
 use crate::limits::SEARCH_WINDOW_MAX;
@@ -72,16 +74,26 @@ impl Query {
             }
         }
         let filter = &body["filter"];
-        let conditions = conditions(filter, fields, &mut problems);
+        size::check_lists(filter)?;
+        let mut conditions = conditions(filter, fields, &mut problems);
         let mut any = Vec::new();
         if fields.iter().any(|field| matches!(field.kind, Kind::Or)) && !filter[OR].is_null() {
             any = alternatives(&filter[OR], fields, &mut problems);
+        }
+        size::check_conditions(
+            conditions.len() + any.iter().map(|it| it.conditions.len()).sum::<usize>(),
+        )?;
+        let mut any = merged(any);
+        if let [only] = any.as_mut_slice() {
+            conditions.append(&mut only.conditions);
+            any.clear();
         }
         let order = order(&body["sort"], fields, keys, &mut problems);
         let page = Page::read(&body["page"], &order, &mut problems);
         if problems.is_empty() {
             return Ok(Self { conditions, any, order, page });
         }
+        problems.dedup();
         Err(GatewayError::invalid(problems.join("; ")))
     }
 }
@@ -119,6 +131,28 @@ fn alternatives(filters: &Value, fields: &[Field], problems: &mut Vec<String>) -
     }
     let read = |filter| Alternative { conditions: conditions(filter, fields, problems) };
     filters.iter().map(read).collect()
+}
+
+/// Alternatives that only name values of the same field become one list, which takes one lookup for each row.
+fn merged(alternatives: Vec<Alternative>) -> Vec<Alternative> {
+    let (mut merged, mut lists) = (Vec::new(), Vec::<Condition>::new());
+    for mut alternative in alternatives {
+        match alternative.conditions.as_mut_slice() {
+            [only] if only.value_test() == Test::In => {
+                let is_same = |list: &&mut Condition| {
+                    list.field == only.field && list.variable == only.variable
+                };
+                match lists.iter_mut().find(is_same) {
+                    Some(list) => list.operands.append(&mut only.operands),
+                    None => lists.append(&mut alternative.conditions),
+                }
+            }
+            _ => merged.push(alternative),
+        }
+    }
+    lists.iter_mut().for_each(Condition::sort_operands);
+    merged.extend(lists.into_iter().map(|list| Alternative { conditions: vec![list] }));
+    merged
 }
 
 /// The members of an object that are not null; nothing when there is no object.

@@ -13,12 +13,12 @@ use skep_view::{
     Answer, Asked, Entity, Filed, Found, Placed, ProblemKind, Question, Searched, Values,
 };
 
-use super::page::{Begin, Page};
+use super::page::Begin;
 use super::{ALTERNATIVES, Query, page};
 use crate::check::shown;
 use crate::error::{ErrorKind, GatewayError};
 use crate::gateway::Gateway;
-use crate::limits::{REQUEST_TIMEOUT_DEFAULT, SEARCH_BYTES_MAX, SEARCH_WINDOW_MAX};
+use crate::limits::{REQUEST_TIMEOUT_DEFAULT, SEARCH_BYTES_MAX};
 use crate::rest::Json as Writer;
 
 /// A search that is understood.
@@ -64,14 +64,6 @@ impl ViewSearch {
         Ok(Self { entity, query, values })
     }
 
-    /// As many as a page can have, the newest first.
-    pub(super) fn newest(entity: &'static Entity) -> Self {
-        let page = Page { limit: SEARCH_WINDOW_MAX, begin: Begin::At(0) };
-        let order = vec![Order { field: 0, descending: true }];
-        let query = Query { conditions: Vec::new(), any: Vec::new(), order, page };
-        Self { entity, query, values: Values::Cut }
-    }
-
     /// The same, of those that have this field or relation to a key.
     pub(crate) fn with_key(mut self, name: &str, key: i64) -> Self {
         self.query.conditions.extend(condition(self.entity, name, key));
@@ -103,7 +95,10 @@ pub(super) fn partitions_of(
     }
     let mut partitions: BTreeSet<PartitionId> = (1..=all).collect();
     let fields = entity.fields();
-    for condition in conditions.iter().filter(|it| it.test() == Test::In) {
+    // Any partition may have rows without such a key.
+    let names_keys =
+        |it: &&Condition| it.test() == Test::In && !it.operands.contains(&Value::from(-1));
+    for condition in conditions.iter().filter(names_keys) {
         let field = fields.iter().find(|field| field.number == condition.field);
         if field.is_some_and(|field| entity.of_its_partition.contains(&field.name)) {
             let made_by = |operand: &Value| match operand.kind {
@@ -201,6 +196,26 @@ impl Gateway {
         Ok(page)
     }
 
+    /// All rows of all partitions that fulfil the conditions, as JSON: for entities of which there are few.
+    pub(super) async fn all_in_view(
+        &self,
+        entity: &'static Entity,
+        conditions: Vec<Condition>,
+    ) -> Result<Vec<String>, GatewayError> {
+        let partitions = partitions_of(entity, &conditions, self.partitions()?);
+        let wanted = ViewSearch::read(entity, &Json::Null, Values::Cut)?;
+        let search = Search { conditions, order: wanted.query.order.clone(), ..Search::default() };
+        let ask = |it: &_| self.view_rows(*it, &wanted, search.clone(), usize::MAX, usize::MAX);
+        let (mut all, mut missing) = (Vec::new(), Vec::new());
+        for (partition, rows) in partitions.iter().zip(join_all(partitions.iter().map(ask)).await) {
+            match rows {
+                Ok(rows) => all.extend(rows.rows.into_iter().map(|row| row.json)),
+                Err(error) => missing.push((*partition, error)),
+            }
+        }
+        incomplete(&missing).map_or(Ok(all), Err)
+    }
+
     /// The first rows of a partition: asked for again until there are enough or they have so many bytes, because
     /// one answer has a bounded size.
     async fn view_rows(
@@ -249,6 +264,7 @@ impl Gateway {
         let kind = match problem.kind() {
             ProblemKind::Broken => ErrorKind::Internal,
             ProblemKind::Unavailable | ProblemKind::Off => ErrorKind::Unavailable,
+            ProblemKind::Invalid => ErrorKind::InvalidArgument,
             ProblemKind::TooWide => ErrorKind::DeadlineExceeded,
         };
         Err(GatewayError::new(kind, problem.reason))
@@ -339,11 +355,6 @@ impl Gateway {
 }
 
 impl ViewPage {
-    /// The rows, as JSON.
-    pub(super) fn rows(&self) -> impl Iterator<Item = &str> {
-        self.items.iter().map(|item| item.json.as_str())
-    }
-
     /// The page that begins there, of rows that are all known.
     pub(super) fn of(
         items: Vec<Found>,

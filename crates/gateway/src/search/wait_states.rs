@@ -8,7 +8,7 @@ use skep_protocol::ListenerEvent;
 use super::elements::TYPES;
 use super::entity::Entity;
 use super::{Field, Kind};
-use crate::error::GatewayError;
+use crate::error::{ErrorKind, GatewayError};
 use crate::gateway::Gateway;
 use crate::limits::REQUEST_TIMEOUT_DEFAULT;
 use crate::rest::Json;
@@ -115,7 +115,11 @@ fn details(state: &WaitState) -> Json {
 impl Gateway {
     /// How many instances of each element of a process instance wait.
     pub(crate) async fn wait_counts(&self, key: i64) -> Result<WaitCounts, GatewayError> {
-        let (partition, key) = self.locate(key)?;
+        let (partition, key) = match self.locate(key) {
+            // As for any other instance that does not exist: the contract has no 404 here.
+            Err(error) if error.kind == ErrorKind::NotFound => return Ok(WaitCounts::default()),
+            located => located?,
+        };
         let question = Question::WaitCounts(key);
         match self.backend().read(partition, question, REQUEST_TIMEOUT_DEFAULT).await? {
             Finding::WaitCounts(counts) => Ok(counts),

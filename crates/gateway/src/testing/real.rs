@@ -9,8 +9,11 @@ use skep_view::{Place, View};
 use crate::gateway::{Address, Gateway};
 
 pub(crate) async fn real(partitions: u32) -> (Gateway, RunningNode) {
-    let view = Some(View::new(Place::Memory));
-    let config = BrokerConfig { partitions, view, ..BrokerConfig::default() };
+    real_with(partitions, View::new(Place::Memory)).await
+}
+
+pub(crate) async fn real_with(partitions: u32, view: View) -> (Gateway, RunningNode) {
+    let config = BrokerConfig { partitions, view: Some(view), ..BrokerConfig::default() };
     let broker = RunningNode::start(config, Environment::virtual_time()).await.unwrap();
     let address = Address { host: "127.0.0.1".to_owned(), port: 26_500 };
     (Gateway::new(Arc::new(broker.clone()), Arc::new(SystemClock), address), broker)

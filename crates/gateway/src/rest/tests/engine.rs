@@ -2,18 +2,20 @@
 
 use futures::StreamExt;
 use skep_broker::RunningNode;
+use skep_view::{Place, View};
 
 use super::*;
 use crate::grpc::GrpcService;
 use crate::proto;
 use crate::proto::gateway_server::Gateway as _;
-use crate::testing::real;
+use crate::testing::real_with;
 
 pub(super) struct Engine {
     pub(super) gateway: Gateway,
     pub(super) router: Router,
     pub(super) grpc: GrpcService,
     pub(super) broker: RunningNode,
+    pub(super) view: View,
 }
 
 /// A model with the namespaces that it needs.
@@ -27,13 +29,23 @@ pub(super) fn model(process: &str) -> String {
 impl Engine {
     /// With the process `p` of this model.
     pub(super) async fn with(process: &str) -> Self {
-        let (gateway, broker) = real(1).await;
+        Self::with_files(process, &[]).await
+    }
+
+    /// The same with further files, by name and content.
+    pub(super) async fn with_files(process: &str, files: &[(&str, &str)]) -> Self {
+        let view = View::new(Place::Memory);
+        let (gateway, broker) = real_with(1, view.clone()).await;
         let (router, grpc) = (router(gateway.clone()), GrpcService::new(gateway.clone()));
-        let content = model(process).into_bytes();
-        let resources = vec![proto::Resource { name: "p.bpmn".to_owned(), content }];
+        let model = model(process);
+        let resource = |(name, content): (&str, &str)| proto::Resource {
+            name: name.to_owned(),
+            content: content.into(),
+        };
+        let resources = files.iter().copied().chain([("p.bpmn", &*model)]).map(resource).collect();
         let request = proto::DeployResourceRequest { resources, tenant_id: String::new() };
         grpc.deploy_resource(tonic::Request::new(request)).await.unwrap();
-        Self { gateway, router, grpc, broker }
+        Self { gateway, router, grpc, broker, view }
     }
 
     pub(super) async fn post(&self, path: &str, body: Value) -> (u16, Value) {

@@ -1,0 +1,76 @@
+//! Every route is measured, or is listed here as one that does not read the view.
+
+use std::collections::BTreeSet;
+
+use super::*;
+
+/// Commands, static pages, and the endless stream of changes.
+const NOT_MEASURED: &str = "
+    PUT /v2/clock, POST /v2/clock/reset, POST /v2/deployments, POST /v2/resources/{}/deletion,
+    POST /v2/expression/evaluation, POST /v2/decision-definitions/evaluation, POST /v2/conditionals/evaluation,
+    POST /v2/process-instances, POST /v2/process-instances/{}/cancellation, POST /v2/process-instances/{}/deletion,
+    POST /v2/process-instances/{}/business-id-assignment, POST /v2/process-instances/{}/modification,
+    POST /v2/process-instances/{}/migration, POST /v2/process-instances/{}/suspension,
+    POST /v2/process-instances/{}/resumption, POST /v2/process-instances/{}/incident-resolution,
+    POST /v2/process-instances/cancellation, POST /v2/process-instances/suspension, POST /v2/process-instances/deletion,
+    POST /v2/process-instances/migration, POST /v2/process-instances/modification,
+    POST /v2/process-instances/incident-resolution, POST /v2/jobs/batch-update,
+    POST /v2/batch-operations/{}/cancellation, POST /v2/batch-operations/{}/suspension,
+    POST /v2/batch-operations/{}/resumption,
+    POST /v2/global-task-listeners, PUT /v2/global-task-listeners/{}, DELETE /v2/global-task-listeners/{},
+    PUT /v2/element-instances/{}/variables, POST /v2/element-instances/ad-hoc-activities/{}/activation,
+    POST /v2/jobs/activation, PATCH /v2/jobs/{}, POST /v2/jobs/{}/completion, POST /v2/jobs/{}/failure,
+    POST /v2/jobs/{}/error, POST /v2/incidents/{}/resolution,
+    POST /v2/messages/publication, POST /v2/messages/correlation, POST /v2/signals/broadcast,
+    PATCH /v1/user-tasks/{}, POST /v1/user-tasks/{}/completion, POST /v1/user-tasks/{}/assignment,
+    DELETE /v1/user-tasks/{}/assignee,
+    PATCH /v2/user-tasks/{}, POST /v2/user-tasks/{}/completion, POST /v2/user-tasks/{}/assignment,
+    DELETE /v2/user-tasks/{}/assignee,
+    GET /, GET /console, GET /console/, GET /console/{}, GET /operate, GET /operate/, GET /operate/{}, GET /tasklist,
+    GET /tasklist/, GET /tasklist/{}, GET /console/api/changes";
+
+/// A path with `with` in place of each parameter.
+pub(super) fn filled(path: &str, mut with: impl FnMut(&str) -> String) -> String {
+    let segments = path.split('/').map(|segment| match segment.strip_prefix('{') {
+        Some(name) => with(name.trim_end_matches('}')),
+        None => segment.to_owned(),
+    });
+    segments.collect::<Vec<_>>().join("/")
+}
+
+/// Methods and paths that a router serves. Axum lists its paths only in its debug output, and their methods in the `Allow`
+/// header of a 405.
+async fn served(router: &Router, listed: &BTreeSet<String>) -> BTreeSet<String> {
+    let debug = format!("{router:?}");
+    let mut served = BTreeSet::new();
+    for path in debug.split('"').filter(|text| text.starts_with('/')) {
+        let uri = filled(path, |_| "1".to_owned());
+        let refused = respond(router, "TRACE", &uri, &Value::Null).await;
+        let allowed = refused.headers().get("allow").map_or("", |it| it.to_str().unwrap());
+        for method in allowed.split(',').filter(|it| !["", "HEAD"].contains(it)) {
+            let route = format!("{method} {}", filled(path, |_| "{}".to_owned()));
+            if listed.contains(&route)
+                || respond(router, method, &uri, &Value::Null).await.status() != 501
+            {
+                served.insert(route);
+            }
+        }
+    }
+    served
+}
+
+pub(super) async fn assert_all_are_read(engine: &Engine, reads: &[Read]) {
+    let measured = reads.iter().map(|read| filled(&read.route, |_| "{}".to_owned()));
+    let listed = measured.chain(NOT_MEASURED.split(',').map(|it| it.trim().to_owned())).collect();
+    let mut all = BTreeSet::new();
+    for router in routers(engine) {
+        all.extend(served(&router, &listed).await);
+    }
+    let new: Vec<_> = all.difference(&listed).collect();
+    assert!(
+        new.is_empty(),
+        "add a request for {new:?} to requests.rs, or a command to NOT_MEASURED"
+    );
+    let gone: Vec<_> = listed.difference(&all).collect();
+    assert!(gone.is_empty(), "the routers do not list {gone:?}");
+}
