@@ -18,7 +18,7 @@ const DEFINITIONS_MAX: usize = 10_000;
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   skep list instances --process order --where orderId=4711
-  skep list instances --state incident --where total=30
+  skep list instances --state incident --where 'total>=30' --where customer.id=C7
   skep list jobs --state failed --watch
   skep list variables --instance 2251799813685251 --csv
   skep list decisions --name discount --process order
@@ -132,7 +132,7 @@ impl HistoryArgs {
             let cells = kind
                 .columns
                 .iter()
-                .map(|(heading, field)| ((*heading).to_owned(), shown(&item[*field])));
+                .map(|(heading, field)| ((*heading).to_owned(), shown(field, &item[*field])));
             Value::Object(cells.collect())
         };
         self.narrow.print(format, found, &headings, row, |rows| {
@@ -156,9 +156,10 @@ fn unknown(option: &str, kind: &Kind) -> Failure {
     ))
 }
 
-/// A value for people: a mark instead of true, and nothing instead of false.
-fn shown(value: &Value) -> Value {
+/// A value for people: a mark instead of true, and nothing instead of false or the key -1.
+fn shown(field: &str, value: &Value) -> Value {
     match value {
+        Value::String(key) if key == "-1" && field.ends_with("InstanceKey") => Value::Null,
         Value::Bool(true) => "yes".into(),
         Value::Bool(false) => Value::Null,
         value => value.clone(),

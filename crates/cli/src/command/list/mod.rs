@@ -1,5 +1,6 @@
 //! `skep list ...`: what needs attention, and what happened.
 
+mod condition;
 mod csv;
 mod history;
 mod incidents;

@@ -6,6 +6,7 @@ use clap::Args;
 use serde_json::{Value, json};
 use skep_client::Client;
 
+use super::condition;
 use super::csv::csv;
 use super::place::PlaceArgs;
 use crate::failure::Failure;
@@ -28,9 +29,10 @@ pub(super) struct NarrowArgs {
     #[arg(long, value_name = "STATE")]
     pub(super) state: Option<String>,
 
-    /// Only what belongs to process instances that have a variable with this value; may be given several times
-    #[arg(long = "where", value_name = "NAME=VALUE", value_parser = variable)]
-    variables: Vec<(String, String)>,
+    /// Only what belongs to process instances with such a variable: orderId=4711, 'amount>=10', customer.id=C7. The
+    /// operators are = != < <= > >= and ~ (contains); may be given several times
+    #[arg(long = "where", value_name = "CONDITION", value_parser = condition::parse)]
+    variables: Vec<Value>,
 
     /// Look again every two seconds, until ctrl-c
     #[arg(long)]
@@ -39,26 +41,6 @@ pub(super) struct NarrowArgs {
     /// Print CSV, for spreadsheets
     #[arg(long, conflicts_with = "watch")]
     pub(super) csv: bool,
-}
-
-/// A variable with its value.
-fn variable(text: &str) -> Result<(String, String), String> {
-    match text.split_once('=') {
-        Some((name, value)) if !name.trim().is_empty() => {
-            Ok((name.trim().to_owned(), value.trim().to_owned()))
-        }
-        _ => Err("expected NAME=VALUE, for example total=30".to_owned()),
-    }
-}
-
-/// The values that somebody may mean who types this: 4711 is a number or a text.
-fn meant(value: &str) -> Value {
-    let text = Value::from(value).to_string();
-    match serde_json::from_str::<Value>(value) {
-        Ok(json) if !json.is_string() => json!({"$in": [json.to_string(), text]}),
-        Ok(json) => json.to_string().into(),
-        Err(_) => text.into(),
-    }
 }
 
 impl NarrowArgs {
@@ -70,9 +52,7 @@ impl NarrowArgs {
 
     /// The variables as a filter has them; nothing without `--where`.
     pub(super) fn variables(&self) -> Option<Value> {
-        let variables = self.variables.iter();
-        let variables = variables.map(|(name, value)| json!({"name": name, "value": meant(value)}));
-        (!self.variables.is_empty()).then(|| variables.collect())
+        (!self.variables.is_empty()).then(|| self.variables.clone().into())
     }
 
     /// The process instances there that have the variables; nothing without `--where`.
@@ -138,16 +118,6 @@ pub(super) fn keys(found: &Found, field: &str) -> Value {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn what_is_typed_is_a_number_or_a_text() {
-        assert_eq!(meant("30"), json!({"$in": ["30", "\"30\""]}));
-        assert_eq!(meant("jane"), json!("\"jane\""));
-        assert_eq!(meant("\"jane\""), json!("\"jane\""));
-        assert_eq!(meant("true"), json!({"$in": ["true", "\"true\""]}));
-        assert!(variable("total").is_err() && variable("=3").is_err());
-        assert_eq!(variable("total = 30").expect("a variable"), ("total".into(), "30".into()));
-    }
 
     #[test]
     fn keys_are_a_condition() {
