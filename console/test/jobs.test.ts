@@ -60,6 +60,24 @@ it("where is order 4711? two steps by its business id, by a variable and by its 
   expect(await me.page.getByText("where-4712").count()).toBe(0);
 });
 
+it("which orders are large? comparisons and paths, and a fault instead of an empty list", async () => {
+  await deploy({ "large.bpmn": line("large", "Large", [task("large-work", "Work")]) });
+  await start("large", { weight: 9, buyer: { id: "C7" } }, "large-9");
+  await start("large", { weight: 100, buyer: { id: "C8" } }, "large-100");
+  for (const [text, seen] of [
+    ["weight >= 10", "large-100"],
+    ["buyer.id = C7", "large-9"],
+    ["weight >= ten", /is no condition/],
+  ] as const) {
+    const me = await Person.at(browser, "/");
+    await me.type("Search", text);
+    await me.key("Enter");
+    await me.sees(seen);
+    expect(await me.page.getByText("1 found").count()).toBe(typeof seen === "string" ? 1 : 0);
+    await me.leave();
+  }
+});
+
 it("why does it stand still? the page says what it waits for, the newest first", async () => {
   await deploy({
     "why.bpmn": line("why", "Why", [task("why-first", "First"), task("why-second", "Second")]),

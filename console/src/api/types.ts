@@ -160,8 +160,9 @@ export interface DecisionInstance {
   decisionDefinitionVersion: number;
   decisionDefinitionType: string;
   rootDecisionDefinitionKey: string;
-  processInstanceKey: string | null;
-  elementInstanceKey: string | null;
+  /** "-1" without a process, as is the next one. */
+  processInstanceKey: string;
+  elementInstanceKey: string;
   businessId: string | null;
   /** JSON text. */
   result: string;

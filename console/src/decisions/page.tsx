@@ -17,6 +17,9 @@ import { Graph } from "./graph.tsx";
 import { type Decision, type DecisionTable, readDecisions } from "./table.ts";
 import "./decisions.css";
 
+/** The process instance of a decision that was evaluated by itself. */
+const NO_KEY = "-1";
+
 export function DecisionPage({ decision }: { decision: string }) {
   const trace = useQuery({
     queryKey: ["decision", decision],
@@ -70,7 +73,7 @@ function Shown({ trace }: { trace: DecisionTrace }) {
         <span class="quiet">
           version {trace.decisionDefinitionVersion}, decided <Time at={trace.evaluationDate} />
         </span>
-        {trace.processInstanceKey && (
+        {trace.processInstanceKey !== NO_KEY && (
           <a href={address(["instances", trace.processInstanceKey], { tab: "decisions" })}>
             for {trace.businessId ?? trace.processInstanceKey}
           </a>
@@ -168,7 +171,7 @@ interface Evaluated {
 
 /** The same decision with other inputs: those of the process, where it was one that asked. */
 function WhatIf({ trace }: { trace: DecisionTrace }) {
-  const instance = trace.processInstanceKey;
+  const instance = trace.processInstanceKey === NO_KEY ? null : trace.processInstanceKey;
   const variables = useQuery({
     queryKey: ["decided-with", instance],
     queryFn: ({ signal }) =>

@@ -9,6 +9,7 @@ import { useKeys } from "../keys.ts";
 import { Dialog } from "../parts/dialog.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { Copy, Failed, Loading, Nothing } from "../parts/small.tsx";
+import { equality } from "../search/condition.ts";
 
 /** Values beyond it are found by their beginning only. */
 const FINDABLE_MAX = 200;
@@ -70,7 +71,7 @@ export function Variables({ page, element }: Props) {
                       title="Find instances with this value"
                       href={address(["instances"], {
                         state: "all",
-                        where: `${it.name} = ${it.value}`,
+                        where: equality(it.name, it.value),
                       })}
                     >
                       <Icon name="search" />

@@ -1,6 +1,6 @@
 /** The filter of the list of instances: as it stands in the address, and as the API takes it. */
 import type { Query } from "../address.ts";
-import { parseCondition, variableFilter } from "../search/meaning.ts";
+import { parseCondition } from "../search/condition.ts";
 
 export const STATES = {
   running: "running",
@@ -73,11 +73,11 @@ const SORTS: Record<string, string> = {
 
 /** What keeps a filter from being sent, said to whoever typed it. */
 export function faults(filter: Filter): string[] {
-  const faults = filter.where
-    .filter((one) => !parseCondition(one))
-    .map(
-      (one) => `"${one}" is no condition: write name = value, name != value or name ~ part of it`,
-    );
+  const faults = filter.where.flatMap((one) => {
+    const read = parseCondition(one);
+    return typeof read === "string" ? [`"${one}" is no condition: ${read}`] : [];
+  });
+  if (!/^(-?\d+)?$/.test(filter.error)) faults.push(`"${filter.error}" is no hash of an error`);
   if (filter.version !== "" && !/^\d+$/.test(filter.version))
     faults.push(`"${filter.version}" is no version`);
   for (const day of [filter.from, filter.to]) {
@@ -97,8 +97,8 @@ export function apiFilter(filter: Filter): Record<string, unknown> {
   }
   if (filter.error) wanted.incidentErrorHashCode = Number(filter.error);
   if (filter.parent) wanted.parentProcessInstanceKey = filter.parent;
-  const conditions = filter.where.map(parseCondition).filter((one) => one !== undefined);
-  if (conditions.length > 0) wanted.variables = conditions.map(variableFilter);
+  // The server rejects one that is not understood: left out, it would widen the search.
+  if (filter.where.length > 0) wanted.variables = filter.where.map(parseCondition);
   const started = {
     ...(filter.from && { $gte: new Date(filter.from).toISOString() }),
     ...(filter.to && { $lt: new Date(filter.to).toISOString() }),

@@ -6,7 +6,7 @@ import { useVersions } from "../api/ask.ts";
 import { post } from "../api/client.ts";
 import type { Definition, Found } from "../api/types.ts";
 import { Icon } from "../parts/icon.tsx";
-import { escaped } from "../search/meaning.ts";
+import { escaped } from "../search/condition.ts";
 import { type Filter, STATES } from "./filter.ts";
 
 export function Filters({
@@ -138,7 +138,7 @@ function Chips({ filter, elementName }: { filter: Filter; elementName: (id: stri
 }
 
 const MORE = {
-  where: { title: "variable", hint: "country = DE" },
+  where: { title: "variable", hint: "amount >= 10" },
   business: { title: "business id", hint: "order-47*" },
   element: { title: "id of an element", hint: "payment" },
   from: { title: "started from", hint: "2026-01-31" },

@@ -44,7 +44,8 @@ export function InstancesPage() {
   useLive(versions ? { definitions: versions } : {}, () =>
     client.invalidateQueries({ queryKey: ["changing"], predicate: isShort }),
   );
-  const total = found.data?.pages[0]?.page;
+  // The list of the filter before stays while the next one loads, but not under a wrong one.
+  const total = problems.length === 0 ? found.data?.pages[0]?.page : undefined;
   return (
     <>
       <div class="row">
@@ -52,7 +53,7 @@ export function InstancesPage() {
         <span class="end" />
         <Saved text={text} />
         <Choice shown={shown} />
-        <Csv list="process-instances" search={searchOf(filter)} />
+        {problems.length === 0 && <Csv list="process-instances" search={searchOf(filter)} />}
       </div>
       <Filters filter={filter} elementName={(id) => model.data?.elements.get(id)?.name ?? id} />
       {problems.map((problem) => (

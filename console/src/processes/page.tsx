@@ -12,7 +12,7 @@ import { Dialog } from "../parts/dialog.tsx";
 import { Failed, Key, Loading, Nothing } from "../parts/small.tsx";
 import { type Column, Table } from "../parts/table.tsx";
 import { Tabs, useTab } from "../parts/tabs.tsx";
-import { escaped } from "../search/meaning.ts";
+import { escaped } from "../search/condition.ts";
 import { DropField } from "./drop.tsx";
 import { StartDialog } from "./start.tsx";
 import "./processes.css";
