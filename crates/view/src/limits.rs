@@ -30,9 +30,12 @@ pub(crate) const VALUES_BOUND_MAX: usize = 4;
 /// common element a page of instances is found sooner by testing one after the other.
 pub(crate) const ELEMENTS_COLLECTED_MAX: usize = if cfg!(test) { 6 } else { 100_000 };
 
-/// Checksums that are looked up one by one in each run of terms. For more it is quicker to read every page once: a run has up to
-/// some thousand.
-pub(crate) const TERMS_SOUGHT_MAX: usize = 200;
+/// Checksums that are always sought one by one in each run of terms: too few to be worth an estimate of a scan.
+pub(crate) const TERMS_SOUGHT_MIN: usize = 8;
+
+/// Variables with a value up to which they lead the search alone, and other conditions on variables are tested on their
+/// instances: about a millisecond.
+pub(crate) const VARIABLES_FEW: usize = if cfg!(test) { 3 } else { 100 };
 
 /// Bytes up to which a database gets missing indexes before it is served: some ten milliseconds.
 pub(crate) const INDEXED_AT_START_BYTES: u64 = 16 * 1024 * 1024;

@@ -5,15 +5,18 @@
 
 use std::fmt::Write;
 
-use rusqlite::Transaction;
+use rusqlite::{Connection, Transaction};
 use skep_protocol::Key;
 
 use crate::limits::{
-    RUN_TERMS_MIN, RUNS_MERGED, TERM_BYTES_MAX, TERM_PAGE_BYTES, TERMS_SOUGHT_MAX,
+    RUN_TERMS_MIN, RUNS_MERGED, TERM_BYTES_MAX, TERM_PAGE_BYTES, TERMS_SOUGHT_MIN,
 };
 
 /// A checksum, and a variable that has it.
 pub(crate) type Term = (u32, Key);
+
+/// A checksum and the distance of a key take so many bytes at most, unless somebody changes very old variables.
+const TERM_BYTES: usize = 5;
 
 /// What a variable is found by; nothing when it is too long.
 pub(crate) fn term(name: &str, value: &str) -> Option<u32> {
@@ -25,9 +28,9 @@ pub(crate) fn term(name: &str, value: &str) -> Option<u32> {
     })
 }
 
-/// The keys of variables that may have one of `count` checksums; `sums` names a parameter with them as a JSON array.
-pub(crate) fn variables_with(sums: &str, count: usize) -> String {
-    let of_pages = if count > TERMS_SOUGHT_MAX {
+/// The keys of variables that may have one of some checksums; `sums` names a parameter with them as a JSON array.
+pub(crate) fn variables_with(sums: &str, reads_all_pages: bool) -> String {
+    let of_pages = if reads_all_pages {
         format!("term_page page CROSS JOIN json_each(variables_with_any(page.terms, {sums})) found")
     } else {
         format!(
@@ -40,6 +43,22 @@ pub(crate) fn variables_with(sums: &str, count: usize) -> String {
         "SELECT found.value FROM {of_pages} \
          UNION ALL SELECT variable FROM json_each({sums}) sought CROSS JOIN old_term ON sum = sought.value"
     )
+}
+
+/// Whether reading every page once is quicker than seeking so many checksums in each run.
+pub(crate) fn is_scan_quicker(connection: &Connection, sums: usize) -> rusqlite::Result<bool> {
+    if sums <= TERMS_SOUGHT_MIN {
+        return Ok(false);
+    }
+    let mut levels = connection.prepare_cached("SELECT level FROM term_run")?;
+    let (mut seeks, mut pages) = (0, 0);
+    for level in levels.query_map([], |row| row.get(0))? {
+        // The middle of the lengths that runs of this level have.
+        let terms = RUNS_MERGED.saturating_pow(level?).saturating_mul(RUNS_MERGED.isqrt());
+        pages += terms.div_ceil(TERM_PAGE_BYTES / TERM_BYTES);
+        seeks += sums;
+    }
+    Ok(pages < seeks)
 }
 
 /// Adds terms, which are in the order of their keys.
@@ -161,8 +180,7 @@ fn page(terms: &[Term]) -> (Vec<u8>, usize) {
     let mut count = 0;
     let mut bytes = 0;
     for same in terms.chunk_by(|one, other| one.0 == other.0) {
-        // A checksum and the distance of a key take five bytes at most, unless somebody changes very old variables.
-        bytes += same.len() * 5;
+        bytes += same.len() * TERM_BYTES;
         if count > 0 && bytes > TERM_PAGE_BYTES {
             break;
         }
@@ -239,8 +257,6 @@ pub(crate) fn keys(page: &[u8], mut sums: &[u32]) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use rusqlite::Connection;
-
     use super::*;
     use crate::database::Database;
 
@@ -252,8 +268,8 @@ mod tests {
         (runs.unwrap(), pages.unwrap().map(Result::unwrap).sum())
     }
 
-    fn found(connection: &Connection, sum: u32, count: usize) -> Vec<Key> {
-        let mut found = connection.prepare(&variables_with("?1", count)).unwrap();
+    fn found(connection: &Connection, sum: u32, is_scan: bool) -> Vec<Key> {
+        let mut found = connection.prepare(&variables_with("?1", is_scan)).unwrap();
         let found = found.query_map([format!("[{sum},2]")], |row| row.get(0)).unwrap();
         let mut found: Vec<Key> = found.map(Result::unwrap).collect();
         found.sort_unstable();
@@ -295,8 +311,8 @@ mod tests {
                     let all = (0..120_000).filter(|it| sum(*it) == wanted);
                     let mut all: Vec<Key> = all.map(key).collect();
                     all.sort_unstable();
-                    for count in [2, TERMS_SOUGHT_MAX + 1] {
-                        assert_eq!(found(connection, wanted, count), all, "{wanted}");
+                    for is_scan in [false, true] {
+                        assert_eq!(found(connection, wanted, is_scan), all, "{wanted}");
                     }
                 }
                 Ok(())

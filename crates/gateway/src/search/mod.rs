@@ -15,6 +15,7 @@ mod filter;
 mod global_listeners;
 mod incidents;
 mod page;
+mod simplify;
 mod size;
 mod user_tasks;
 mod variables;
@@ -22,7 +23,7 @@ mod view;
 mod wait_states;
 
 use serde_json::Value;
-use skep_search::{Alternative, Condition, Field, FieldKind as Kind, Order, Search, Test};
+use skep_search::{Alternative, Condition, Field, FieldKind as Kind, Order, Search};
 
 use crate::error::GatewayError;
 use crate::limits::SEARCH_WINDOW_MAX;
@@ -83,11 +84,7 @@ impl Query {
         size::check_conditions(
             conditions.len() + any.iter().map(|it| it.conditions.len()).sum::<usize>(),
         )?;
-        let mut any = merged(any);
-        if let [only] = any.as_mut_slice() {
-            conditions.append(&mut only.conditions);
-            any.clear();
-        }
+        let any = simplify::alternatives(any, &mut conditions);
         let order = order(&body["sort"], fields, keys, &mut problems);
         let page = Page::read(&body["page"], &order, &mut problems);
         if problems.is_empty() {
@@ -131,28 +128,6 @@ fn alternatives(filters: &Value, fields: &[Field], problems: &mut Vec<String>) -
     }
     let read = |filter| Alternative { conditions: conditions(filter, fields, problems) };
     filters.iter().map(read).collect()
-}
-
-/// Alternatives that only name values of the same field become one list, which takes one lookup for each row.
-fn merged(alternatives: Vec<Alternative>) -> Vec<Alternative> {
-    let (mut merged, mut lists) = (Vec::new(), Vec::<Condition>::new());
-    for mut alternative in alternatives {
-        match alternative.conditions.as_mut_slice() {
-            [only] if only.value_test() == Test::In => {
-                let is_same = |list: &&mut Condition| {
-                    list.field == only.field && list.variable == only.variable
-                };
-                match lists.iter_mut().find(is_same) {
-                    Some(list) => list.operands.append(&mut only.operands),
-                    None => lists.append(&mut alternative.conditions),
-                }
-            }
-            _ => merged.push(alternative),
-        }
-    }
-    lists.iter_mut().for_each(Condition::sort_operands);
-    merged.extend(lists.into_iter().map(|list| Alternative { conditions: vec![list] }));
-    merged
 }
 
 /// The members of an object that are not null; nothing when there is no object.

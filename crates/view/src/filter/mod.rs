@@ -65,11 +65,13 @@ impl<'a> Query<'a> {
         let mut terms = Vec::new();
         let mut related = RelatedTests::new();
         let mut collected = Vec::new();
+        let rare = if best == Selectivity::Lookup { None } else { self.rare_variable(conditions)? };
         for condition in conditions {
             let column = entity.column(condition.field).filter(|_| condition.is_known());
             let column = column.ok_or(ViewError::Unknown)?;
             let is_indexed = match selectivity_of(column, condition) {
                 Selectivity::Lookup => true,
+                _ if rare.is_some() => rare == Some(condition),
                 Selectivity::Subset | Selectivity::Any => best != Selectivity::Lookup,
                 Selectivity::Element => best == Selectivity::Element,
             };
@@ -101,7 +103,7 @@ impl<'a> Query<'a> {
             });
         }
         if best != Selectivity::Lookup {
-            terms.extend(self.by_name_and_value(entity, conditions));
+            terms.extend(self.by_name_and_value(entity, conditions)?);
         }
         Ok((terms, related))
     }

@@ -1,12 +1,14 @@
 //! Conditions on variables as SQL.
 
 use prost::Message;
+use rusqlite::params_from_iter;
 use skep_search::{Cell, Condition, FieldKind, Test};
 
 use super::Query;
 use crate::entity::{Column, Entity, VARIABLES};
 use crate::error::ViewError;
-use crate::term::{term, variables_with};
+use crate::limits::VARIABLES_FEW;
+use crate::term::{is_scan_quicker, term, variables_with};
 
 impl Query<'_> {
     /// A condition on a variable of the process instance or scope that a column names.
@@ -41,7 +43,7 @@ impl Query<'_> {
         if is_indexed
             && !is_json
             && test == Test::In
-            && let Some(found) = self.with_terms(&condition.variable, condition)
+            && let Some(found) = self.with_terms(&condition.variable, condition)?
         {
             let of = if is_local { "scope" } else { "instance" };
             return Ok(format!(
@@ -67,35 +69,65 @@ impl Query<'_> {
         ))
     }
 
+    /// Of several conditions on variables, one that few variables fulfil. To collect those of the others as well could take
+    /// as long as the history is.
+    pub(super) fn rare_variable<'c>(
+        &self,
+        conditions: &'c [Condition],
+    ) -> Result<Option<&'c Condition>, ViewError> {
+        let equal =
+            || conditions.iter().filter(|it| !it.variable.is_empty() && it.test() == Test::In);
+        if equal().count() < 2 {
+            return Ok(None);
+        }
+        for condition in equal() {
+            let mut query = Self::new(self.connection);
+            let Some(found) = query.with_terms(&condition.variable, condition)? else { continue };
+            let mut beyond = self
+                .connection
+                .prepare_cached(&format!("{found} LIMIT 1 OFFSET {VARIABLES_FEW}"))?;
+            if !beyond.exists(params_from_iter(query.parameters))? {
+                return Ok(Some(condition));
+            }
+        }
+        Ok(None)
+    }
+
     /// For a search of variables with one name and some values: an indexed condition that holds for all of them.
     pub(super) fn by_name_and_value(
         &mut self,
         entity: &Entity,
         conditions: &[Condition],
-    ) -> Option<String> {
-        if entity.name != VARIABLES.name {
-            return None;
-        }
+    ) -> Result<Option<String>, ViewError> {
         let equal = |name| {
             let is_named =
                 |it: &Condition| entity.column(it.field).is_some_and(|it| it.name == name);
             conditions.iter().find(|it| it.test() == Test::In && is_named(it))
         };
-        let [name] = equal("name")?.operands.as_slice() else { return None };
-        let Cell::Text(name) = name.cell() else { return None };
-        Some(format!("v.key IN ({})", self.with_terms(name, equal("value")?)?))
+        if entity.name == VARIABLES.name
+            && let Some((name, value)) = equal("name").zip(equal("value"))
+            && let [name] = name.operands.as_slice()
+            && let Cell::Text(name) = name.cell()
+        {
+            return Ok(self.with_terms(name, value)?.map(|found| format!("v.key IN ({found})")));
+        }
+        Ok(None)
     }
 
     /// A query for the variables that may have a name and one of the operands; none when one is too long to be indexed.
-    fn with_terms(&mut self, name: &str, condition: &Condition) -> Option<String> {
+    fn with_terms(
+        &mut self,
+        name: &str,
+        condition: &Condition,
+    ) -> Result<Option<String>, ViewError> {
         let sums = condition.operands.iter().map(|operand| match operand.cell() {
             Cell::Text(value) => term(name, value),
             _ => None,
         });
-        let sums: Vec<u32> = sums.collect::<Option<_>>()?;
-        let count = sums.len();
+        let Some(sums) = sums.collect::<Option<Vec<u32>>>() else { return Ok(None) };
+        let reads_all_pages = is_scan_quicker(self.connection, sums.len())?;
         let sums = self.parameter(serde_json::Value::from(sums).to_string().into());
-        Some(variables_with(&sums, count))
+        Ok(Some(variables_with(&sums, reads_all_pages)))
     }
 
     /// Whether any variable ever had this name. If not, a name that begins with it and a dot is no path, and has an index.

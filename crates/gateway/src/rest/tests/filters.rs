@@ -79,6 +79,9 @@ async fn variables_are_compared_by_value_and_found_by_path() {
             service.search(tonic::Request::new(request)).await.unwrap().into_inner().answer;
         assert_eq!(business_ids(&serde_json::from_str(&answer).unwrap()), expected, "{variables}");
     }
+    let both =
+        json!([{"name": "amount", "value": "9"}, {"name": "due", "value": "\"2026-01-31\""}]);
+    assert_eq!(found(&engine, "process-instances", json!({"variables": both})).await, "a");
     let large = json!({"filter": {"variables": [{"name": "amount", "value": {"$gte": "10"}}]}});
     let (_, operation) = engine.post("/v2/process-instances/suspension", large).await;
     assert_eq!(
@@ -121,8 +124,8 @@ async fn long_lists_work_up_to_their_limits() {
         and(count, key.to_string()).into_iter().map(one).collect::<Value>()
     };
     let by_key = |key| json!({"processInstanceKey": key});
-    let by_three =
-        |key| json!({"processInstanceKey": key, "state": "ACTIVE", "elementId": "check"});
+    // Nothing is common to them, so each is a part of the query.
+    let by_three = |key: String| json!({"processInstanceKey": key, "businessId": {"$neq": key}, "elementId": {"$in": ["check", key]}});
     let by_variable = |id| json!({"variables": [{"name": "in.id", "value": id}]});
     for (filter, expected) in [
         (json!({"processInstanceKey": {"$in": keys}}), odd),

@@ -396,6 +396,11 @@ impl Requests {
                 json!({"variables": by_path, "businessId": subject.order}),
                 Constant,
             ),
+            (
+                "process-instances",
+                json!({"variables": [by_order[0], {"name": "a", "value": "\"a\""}]}),
+                Terms,
+            ),
             ("user-tasks", json!({"processInstanceVariables": by_order}), Terms),
             ("user-tasks", json!({"localVariables": is("local", json!(order))}), Terms),
             ("user-tasks", json!({"processInstanceVariables": large, "state": "CREATED"}), Open),
