@@ -76,7 +76,7 @@ impl HistoryArgs {
             missing.extend(found.missing);
         }
         if kind.variables.is_none()
-            && let Some(found) = self.narrow.instances(client, &self.place).await?
+            && let Some(found) = self.narrow.instances(client, &self.place, None).await?
         {
             filter["processInstanceKey"] = keys(&found, "processInstanceKey");
             missing.extend(found.missing);

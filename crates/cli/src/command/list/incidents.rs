@@ -63,7 +63,9 @@ impl IncidentsArgs {
     async fn find(&self, client: &Client) -> Result<Found, Failure> {
         let mut filter = self.place.filter("errorType", self.error_type.as_deref());
         let mut missing = Vec::new();
-        if let Some(instances) = self.narrow.instances(client, &self.place).await? {
+        // A comparison may match most instances, of which few have an open incident.
+        let has_incident = self.narrow.state.is_none().then_some(true);
+        if let Some(instances) = self.narrow.instances(client, &self.place, has_incident).await? {
             filter["processInstanceKey"] = keys(&instances, "processInstanceKey");
             missing = instances.missing;
         }

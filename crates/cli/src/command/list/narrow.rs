@@ -60,11 +60,13 @@ impl NarrowArgs {
         &self,
         client: &Client,
         place: &PlaceArgs,
+        has_incident: Option<bool>,
     ) -> Result<Option<Found>, Failure> {
         let Some(variables) = self.variables() else { return Ok(None) };
         let filter = json!({
             "processInstanceKey": place.instance.map(|key| key.to_string()),
             "processDefinitionId": place.process.as_ref().map(|id| json!({ "$like": id })),
+            "hasIncident": has_incident,
             "variables": variables,
         });
         let sort = json!([{"field": "processInstanceKey"}]);
