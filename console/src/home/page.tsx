@@ -127,6 +127,8 @@ const PROCESSES: readonly Column<ProcessCount>[] = [
 ];
 
 function Errors() {
+  // The dialog outlives the row of its error, which goes when the retry succeeds.
+  const [keys, setKeys] = useState<string[]>();
   const errors = useQuery({
     queryKey: ["changing", "errors"],
     queryFn: ({ signal }) =>
@@ -147,7 +149,7 @@ function Errors() {
       <ul class="plain errors">
         {errors.data?.items.map((it) => (
           <li key={it.errorHashCode}>
-            <OneError error={it} />
+            <OneError error={it} onRetry={setKeys} />
           </li>
         ))}
       </ul>
@@ -157,12 +159,14 @@ function Errors() {
           <a href={address(["instances"], { state: "incident" })}>{many(rest, "more error")}</a>
         </p>
       )}
+      {keys && (
+        <PlanDialog action={ACTIONS.repair} keys={keys} onClose={() => setKeys(undefined)} />
+      )}
     </section>
   );
 }
 
-function OneError({ error }: { error: ErrorCount }) {
-  const [keys, setKeys] = useState<string[]>();
+function OneError({ error, onRetry }: { error: ErrorCount; onRetry: (keys: string[]) => void }) {
   const [failure, setFailure] = useState<unknown>();
   const first = useQuery({
     queryKey: ["changing", "first-incident", error.errorHashCode],
@@ -181,7 +185,7 @@ function OneError({ error }: { error: ErrorCount }) {
   // Those that have it now are the ones that are retried.
   const repair = () =>
     allKeys({ filter: { incidentErrorHashCode: error.errorHashCode, hasIncident: true } }).then(
-      setKeys,
+      onRetry,
       setFailure,
     );
   return (
@@ -201,9 +205,6 @@ function OneError({ error }: { error: ErrorCount }) {
       <button type="button" onClick={repair}>
         Retry all
       </button>
-      {keys && (
-        <PlanDialog action={ACTIONS.repair} keys={keys} onClose={() => setKeys(undefined)} />
-      )}
     </article>
   );
 }
