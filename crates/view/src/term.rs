@@ -41,7 +41,8 @@ pub(crate) fn variables_with(sums: &str, reads_all_pages: bool) -> String {
     };
     format!(
         "SELECT found.value FROM {of_pages} \
-         UNION ALL SELECT variable FROM json_each({sums}) sought CROSS JOIN old_term ON sum = sought.value"
+         UNION ALL SELECT variable FROM (SELECT 1 FROM old_term LIMIT 1) \
+         CROSS JOIN json_each({sums}) sought CROSS JOIN old_term ON sum = sought.value"
     )
 }
 

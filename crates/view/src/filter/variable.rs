@@ -45,9 +45,16 @@ impl Query<'_> {
             && test == Test::In
             && let Some(found) = self.with_terms(&condition.variable, condition)?
         {
-            let of = if is_local { "scope" } else { "instance" };
+            let (of, of_old) = if is_local {
+                ("coalesce(v.scope, v.key - v.distance)", "v.scope")
+            } else {
+                ("v.key - v.distance", "v.instance")
+            };
+            // Most databases have no variables of schema 1, and then do not read the terms twice.
             return Ok(format!(
-                "{owner} IN (SELECT v.{of} FROM variable v WHERE v.key IN ({found}) AND {matches})"
+                "{owner} IN (SELECT {of} FROM variable_row v WHERE v.key IN ({found}) AND {matches} \
+                 UNION ALL SELECT {of_old} FROM (SELECT 1 FROM old_variable LIMIT 1) CROSS JOIN old_variable v \
+                 WHERE v.key IN ({found}) AND {matches})"
             ));
         }
         let (owns, owned) = if is_local {
