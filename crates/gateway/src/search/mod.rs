@@ -15,7 +15,10 @@ mod filter;
 mod global_listeners;
 mod incidents;
 mod page;
+mod simplify;
+mod size;
 mod user_tasks;
+mod variables;
 mod view;
 mod wait_states;
 
@@ -72,16 +75,22 @@ impl Query {
             }
         }
         let filter = &body["filter"];
-        let conditions = conditions(filter, fields, &mut problems);
+        size::check_lists(filter)?;
+        let mut conditions = conditions(filter, fields, &mut problems);
         let mut any = Vec::new();
         if fields.iter().any(|field| matches!(field.kind, Kind::Or)) && !filter[OR].is_null() {
             any = alternatives(&filter[OR], fields, &mut problems);
         }
+        size::check_conditions(
+            conditions.len() + any.iter().map(|it| it.conditions.len()).sum::<usize>(),
+        )?;
+        let any = simplify::alternatives(any, &mut conditions);
         let order = order(&body["sort"], fields, keys, &mut problems);
         let page = Page::read(&body["page"], &order, &mut problems);
         if problems.is_empty() {
             return Ok(Self { conditions, any, order, page });
         }
+        problems.dedup();
         Err(GatewayError::invalid(problems.join("; ")))
     }
 }
