@@ -83,6 +83,12 @@ fn a_leaving_replica_that_restarts_waits_for_the_other_views() {
     holds("a-leaving-replica-restarts-while-a-view-catches-up");
 }
 
+/// It waited for ever for a quorum to renew the lease.
+#[test]
+fn a_leader_that_becomes_the_only_voter_goes_on() {
+    holds("a-leader-becomes-the-only-voter-while-its-lease-is-expired");
+}
+
 /// It had a vote by then, and did not ask again.
 #[test]
 fn a_crash_before_whom_to_help_is_known_is_made_up_for() {

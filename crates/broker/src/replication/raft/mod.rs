@@ -188,7 +188,11 @@ impl RaftReplication {
             let may_propose = {
                 let metrics = metrics.borrow_and_update();
                 let leads = metrics.state == ServerState::Leader && metrics.current_term == term;
-                !leads || metrics.last_quorum_acked.is_some_and(|at| at.elapsed() < lease)
+                // The others may have left meanwhile, and then nobody renews the lease.
+                let is_alone = metrics.membership_config.voter_ids().eq([self.core.node_id]);
+                !leads
+                    || is_alone
+                    || metrics.last_quorum_acked.is_some_and(|at| at.elapsed() < lease)
             };
             if may_propose || metrics.changed().await.is_err() {
                 return;
