@@ -8,28 +8,20 @@ use crate::node::{Comparison, Kind, Node, Span};
 use crate::value::{equal, order};
 use crate::{Dialect, Range, Value, WarningKind};
 
-/// What a comparison says; an error if the values cannot be compared (with what to say instead).
-///
-/// Values of different types are not equal, with a warning (null in DMN's dialect); they have no
-/// order, which is null.
+/// What a comparison says; none if the values cannot be compared, as those of different types.
 pub(super) fn compare_values(
     comparison: Comparison,
     left: &Value,
     right: &Value,
     dialect: Dialect,
-) -> Result<bool, Option<bool>> {
+) -> Option<bool> {
     match comparison {
-        Comparison::Equal => {
-            equal(left, right, dialect).map_err(|_| (!dialect.is_dmn()).then_some(false))
-        }
-        Comparison::NotEqual => match equal(left, right, dialect) {
-            Ok(equal) => Ok(!equal),
-            Err(_) => Err((!dialect.is_dmn()).then_some(true)),
-        },
-        Comparison::LessEqual => order(left, right, dialect).map(Ordering::is_le).ok_or(None),
-        Comparison::GreaterEqual => order(left, right, dialect).map(Ordering::is_ge).ok_or(None),
-        Comparison::Less => order(left, right, dialect).map(Ordering::is_lt).ok_or(None),
-        Comparison::Greater => order(left, right, dialect).map(Ordering::is_gt).ok_or(None),
+        Comparison::Equal => equal(left, right, dialect).ok(),
+        Comparison::NotEqual => equal(left, right, dialect).ok().map(|equal| !equal),
+        Comparison::LessEqual => order(left, right, dialect).map(Ordering::is_le),
+        Comparison::GreaterEqual => order(left, right, dialect).map(Ordering::is_ge),
+        Comparison::Less => order(left, right, dialect).map(Ordering::is_lt),
+        Comparison::Greater => order(left, right, dialect).map(Ordering::is_gt),
     }
 }
 
@@ -171,13 +163,11 @@ impl Evaluator<'_> {
         span: Span,
     ) -> Evaluated {
         self.spend_comparison(left, right)?;
-        match compare_values(comparison, left, right, self.dialect()) {
-            Ok(result) => Ok(Value::Boolean(result)),
-            Err(instead) => {
-                self.warn_not_comparable(left, right, span);
-                Ok(instead.into())
-            }
+        let result = compare_values(comparison, left, right, self.dialect());
+        if result.is_none() {
+            self.warn_not_comparable(left, right, span);
         }
+        Ok(result.into())
     }
 
     /// Counts the work of comparing two values.

@@ -37,13 +37,11 @@ impl Evaluator<'_> {
         let input = self.eval(&test.input)?;
         let bound = self.eval(&test.bound)?;
         self.spend_comparison(&input, &bound)?;
-        Ok(match compare_values(comparison, &input, &bound, self.dialect()) {
-            Ok(result) => Value::Boolean(result),
-            Err(instead) => {
-                self.warn_not_comparable(&input, &bound, span);
-                instead.into()
-            }
-        })
+        let result = compare_values(comparison, &input, &bound, self.dialect());
+        if result.is_none() {
+            self.warn_not_comparable(&input, &bound, span);
+        }
+        Ok(result.into())
     }
 
     pub(super) fn test_value(&mut self, test: &TestValue, span: Span) -> Evaluated {
