@@ -48,6 +48,7 @@ pub(crate) fn read<'a>(report: &mut Report, globals: &Globals<'a>, draft: &mut P
         let multi_instance = multi_instance::read(report, node, tag);
         let listeners = listeners::of_element(report, &extensions, tag, multi_instance.is_some());
         let kind = kind(report, globals, draft, index, node, tag, &extensions);
+        listeners::check_reachable(report, node, kind.as_ref(), &listeners);
         if let Some(ElementKind::BoundaryEvent(boundary)) = &kind {
             let (host, handler) = match boundary.definition {
                 EventDefinition::Compensation { .. } => {

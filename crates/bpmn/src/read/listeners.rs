@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use skep_xml::{Report, shorten};
 
-use crate::model::{Listener, Listening};
+use crate::model::{ElementKind, EventDefinition, Listener, Listening};
 use crate::read::extensions::{Extensions, check_extension_attributes};
 use crate::read::tag::Tag;
 use crate::read::tasks::{headers_in, job_of};
@@ -31,6 +31,29 @@ pub(crate) fn of_element(
         "cancel" if tag == Tag::Process => Err("cancel listeners are not supported yet; remove it"),
         _ => Err("the eventType is not known; use `start` or `end`"),
     })
+}
+
+/// Refuses end listeners on events that never complete.
+pub(crate) fn check_reachable(
+    report: &mut Report,
+    node: Node<'_>,
+    kind: Option<&ElementKind>,
+    listeners: &[Listener],
+) {
+    let reason = match kind {
+        Some(ElementKind::EndEvent(EventDefinition::Error { .. })) => {
+            "error end events cannot have end listeners; put them on the event that catches the error"
+        }
+        Some(ElementKind::BoundaryEvent(event))
+            if matches!(event.definition, EventDefinition::Compensation { .. }) =>
+        {
+            "compensation boundary events cannot have listeners; put them on the compensation handler"
+        }
+        _ => return,
+    };
+    if listeners.iter().any(|listener| listener.event == Listening::End) {
+        report.refuse_deployment(node, reason);
+    }
 }
 
 /// Reads the listeners of a user task.
