@@ -66,15 +66,17 @@ pub(crate) fn document(what: &str, json: &str) -> Result<Bytes, GatewayError> {
     }
 }
 
-/// Tags of a process instance: few, unique, of the documented form.
-pub(crate) fn tags(tags: &[String]) -> Result<(), GatewayError> {
+/// The tags of a process instance without duplicates: few, and of the documented form.
+pub(crate) fn tags(given: &[String]) -> Result<Vec<String>, GatewayError> {
+    let mut seen = std::collections::BTreeSet::new();
+    let tags: Vec<String> = given.iter().filter(|tag| seen.insert(*tag)).cloned().collect();
     if tags.len() > TAGS_MAX {
         return Err(GatewayError::invalid(format!(
             "Expected at most {TAGS_MAX} tags, but found {}",
             tags.len()
         )));
     }
-    for (index, tag) in tags.iter().enumerate() {
+    for tag in &tags {
         let mut symbols = tag.chars();
         let starts = symbols.next().is_some_and(|first| first.is_ascii_alphabetic());
         let goes_on =
@@ -85,13 +87,8 @@ pub(crate) fn tags(tags: &[String]) -> Result<(), GatewayError> {
                 shown(tag)
             )));
         }
-        if tags.iter().take(index).any(|other| other == tag) {
-            return Err(GatewayError::invalid(format!(
-                "Expected every tag once, but found '{tag}' twice"
-            )));
-        }
     }
-    Ok(())
+    Ok(tags)
 }
 
 /// A business id, when there is one.
@@ -148,7 +145,8 @@ mod tests {
         for wrong in ["", "9a", "_a", "a b", "ä", &"a".repeat(101)] {
             assert!(check(&[wrong]).is_err(), "{wrong}");
         }
-        assert!(check(&["a", "a"]).is_err());
+        assert_eq!(check(&["a"; 11]).unwrap(), ["a"]);
+        assert_eq!(check(&["b", "a", "b", "A"]).unwrap(), ["b", "a", "A"]);
         let many: Vec<String> = (0..11).map(|n| format!("t{n}")).collect();
         assert!(tags(&many).is_err());
     }

@@ -94,10 +94,10 @@ impl Gateway {
         caller: &Caller,
         operation_reference: u64,
         intent: ProcessInstanceCreationIntent,
-        record: ProcessInstanceCreationRecord,
+        mut record: ProcessInstanceCreationRecord,
         timeout: Duration,
     ) -> Result<Accepted, GatewayError> {
-        check::tags(&record.tags)?;
+        record.tags = check::tags(&record.tags)?;
         check::text("a process id", &record.bpmn_process_id)?;
         check::texts("the name of a variable", &record.fetch_variables)?;
         check::texts("the id of a start element", &record.start_element_ids)?;
