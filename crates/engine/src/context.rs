@@ -317,7 +317,10 @@ impl<'a> Context<'a> {
 
     /// Queues a step, which continues the path of the one that runs.
     pub(crate) fn step(&mut self, step: Step) {
-        self.steps.push_back(Queued { step, path: self.path });
+        let mut path = self.path;
+        path.is_modification &=
+            matches!(step, Step::Terminate { .. } | Step::TerminateChildren { .. });
+        self.steps.push_back(Queued { step, path });
     }
 
     /// The definition with this key.

@@ -154,6 +154,8 @@ pub(crate) struct Path {
     pub(crate) idle: u32,
     /// Thrown signals that led to it, each caused by the one before.
     pub(crate) hops: u32,
+    /// The step is part of a termination that a modification asked for.
+    pub(crate) is_modification: bool,
 }
 
 impl Path {
@@ -182,9 +184,10 @@ impl Queued {
     ) -> Vec<Bytes> {
         let mut header = Some((lane.to_owned(), parked_by));
         let encode = |queued: Self| {
-            let Path { elements, idle, hops } = queued.path;
+            let Path { elements, idle, hops, is_modification } = queued.path;
             let (lane, parked_by) = header.take().unwrap_or_default();
-            StepRecord { elements, idle, hops, lane, parked_by, ..queued.step.into_record() }
+            let step = queued.step.into_record();
+            StepRecord { elements, idle, hops, lane, parked_by, is_modification, ..step }
                 .encode_to_vec()
                 .into()
         };
@@ -194,7 +197,8 @@ impl Queued {
     /// Reads it back; `None` when it is none that this version knows.
     pub(crate) fn decode(bytes: Bytes) -> Option<Self> {
         let record = StepRecord::decode(bytes).ok()?;
-        let path = Path { elements: record.elements, idle: record.idle, hops: record.hops };
+        let StepRecord { elements, idle, hops, is_modification, .. } = record;
+        let path = Path { elements, idle, hops, is_modification };
         Some(Self { step: Step::from_record(record)?, path })
     }
 }
@@ -230,6 +234,8 @@ struct StepRecord {
     lane: String,
     #[prost(uint64, tag = "14")]
     parked_by: Key,
+    #[prost(bool, tag = "15")]
+    is_modification: bool,
 }
 
 /// The fields of an encoded step that the scheduler reads.
@@ -469,7 +475,10 @@ mod tests {
             },
         ] {
             assert_eq!(Step::decode(step.clone().encode()), Some(step.clone()));
-            let queued = Queued { step, path: Path { elements: 7, idle: 3, hops: 2 } };
+            let queued = Queued {
+                step,
+                path: Path { elements: 7, idle: 3, hops: 2, is_modification: true },
+            };
             let mut steps = Queued::encode_all([queued.clone()], "order", 5);
             assert_eq!(
                 Scheduling::of(&steps),

@@ -120,6 +120,7 @@ intents! {
     /// Intents of MESSAGE_START_EVENT_SUBSCRIPTION.
     MessageStartEventSubscriptionIntent {
         Created = 0 "CREATED", Correlated = 1 "CORRELATED", Deleted = 2 "DELETED",
+        Migrated = 20 "MIGRATED",
     }
     /// Intents of SIGNAL.
     SignalIntent { Broadcast = 0 "BROADCAST", Broadcasted = 1 "BROADCASTED", }

@@ -25,16 +25,30 @@ pub(crate) fn apply(
                     .insert((value.message_key, value.bpmn_process_id.clone()), ());
             }
             if !value.correlation_key.is_empty() {
-                let lock = MessageLock {
-                    bpmn_process_id: value.bpmn_process_id.clone(),
-                    correlation_key: value.correlation_key.clone(),
-                };
-                let id = (lock.bpmn_process_id.clone(), lock.correlation_key.clone());
-                let holder = state.message_locks.get(&id);
-                assert!(holder.is_none(), "{holder:?} holds the lock {id:?} already");
-                state.message_locks.insert(id, value.process_instance_key);
-                state.message_locks_held.insert(value.process_instance_key, lock);
+                lock(state, value);
+            }
+        }
+        // The instance that it started belongs to another process now, where the key may be taken.
+        MessageStartEventSubscriptionIntent::Migrated => {
+            let old = state.message_locks_held.expect(&value.process_instance_key);
+            state.message_locks_held.remove(&value.process_instance_key);
+            state.message_locks.remove(&(old.bpmn_process_id, old.correlation_key));
+            let id = (value.bpmn_process_id.clone(), value.correlation_key.clone());
+            if !state.message_locks.contains(&id) {
+                lock(state, value);
             }
         }
     }
+}
+
+fn lock(state: &mut State, value: &MessageStartEventSubscriptionRecord) {
+    let lock = MessageLock {
+        bpmn_process_id: value.bpmn_process_id.clone(),
+        correlation_key: value.correlation_key.clone(),
+    };
+    let id = (lock.bpmn_process_id.clone(), lock.correlation_key.clone());
+    let holder = state.message_locks.get(&id);
+    assert!(holder.is_none(), "{holder:?} holds the lock {id:?} already");
+    state.message_locks.insert(id, value.process_instance_key);
+    state.message_locks_held.insert(value.process_instance_key, lock);
 }

@@ -214,6 +214,26 @@ impl Context<'_> {
         }
     }
 
+    /// The assignee of a user task; empty for none. Null means none, unless it comes with a warning, as that of a
+    /// missing variable does.
+    pub(crate) fn evaluate_assignee(
+        &self,
+        value: Option<&ModelValue>,
+        scope_key: Key,
+    ) -> Outcome<String> {
+        let expression = match value {
+            None => return Ok(String::new()),
+            Some(ModelValue::Static(text)) => return Ok(text.to_string()),
+            Some(ModelValue::Expression(expression)) => expression,
+        };
+        let evaluated = self.evaluate_with_warnings(expression, scope_key)?;
+        match &evaluated.value {
+            Value::String(text) => self.name(&evaluated, text),
+            Value::Null if evaluated.warnings.is_empty() => Ok(String::new()),
+            _ => Err(self.wrong_type(&evaluated, "STRING")),
+        }
+    }
+
     /// A text that becomes a key of the state: what is sent has the same limit, static texts of a model too.
     fn name(&self, evaluated: &Evaluated<'_>, text: &str) -> Outcome<String> {
         if text.len() <= NAME_BYTES_MAX {
@@ -240,11 +260,12 @@ impl Context<'_> {
             }),
             ModelValue::Expression(expression) => {
                 let evaluated = self.evaluate_with_warnings(expression, scope_key)?;
-                let number = match &evaluated.value {
-                    Value::Number(number) => number.to_i64(),
-                    _ => None,
-                };
-                number.ok_or_else(|| self.wrong_type(&evaluated, "NUMBER"))
+                match &evaluated.value {
+                    Value::Number(number) => {
+                        number.to_i64().ok_or_else(|| self.wrong_type(&evaluated, "INTEGER"))
+                    }
+                    _ => Err(self.wrong_type(&evaluated, "NUMBER")),
+                }
             }
         }
     }

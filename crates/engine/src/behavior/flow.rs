@@ -53,12 +53,17 @@ impl Context<'_> {
         }
     }
 
-    /// Ends the process instance if it was created to go no further than this element.
-    fn ends_behind(&mut self, current: &Current) -> bool {
+    /// Terminates the process instance if a runtime instruction names this element, which has completed or was
+    /// terminated.
+    pub(crate) fn ends_behind(&mut self, current: &Current) -> bool {
         let key = current.instance.record.process_instance_key;
         let ends = !self.state.ends_behind.is_unused()
-            && self.state.ends_behind.contains(&(key, current.element().id.to_string()));
+            && self.state.ends_behind.contains(&(key, current.element().id.to_string()))
+            && !current.is_one_of_many()
+            && !current.is_ad_hoc_path()
+            && self.process_instance(key).is_some();
         if ends {
+            self.respond_with_segment_result(key);
             self.step(Step::Terminate { key });
         }
         ends

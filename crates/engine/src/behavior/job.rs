@@ -3,14 +3,17 @@
 use std::sync::Arc;
 
 use skep_bpmn::model::{JobTask, UserTaskDetails};
-use skep_protocol::{Header, JobIntent, JobKind, JobRecord, Key, ListenerEvent, NO_KEY, Payload};
+use skep_feel::Value;
+use skep_protocol::{
+    ErrorType, Header, JobIntent, JobKind, JobRecord, Key, ListenerEvent, NO_KEY, Payload,
+};
 
 use super::forms::FoundForm;
 use crate::context::Context;
 use crate::element::Current;
 use crate::limits::JOB_RETRIES_DEFAULT;
 use crate::outcome::Effect;
-use crate::problem::Outcome;
+use crate::problem::{Outcome, Problem};
 use crate::state::ElementInstance;
 
 /// Job type of job-based user tasks.
@@ -33,12 +36,10 @@ impl JobProperties {
         Self { job_type, retries, headers, priority: 0, kind, listener }
     }
 
-    /// Adds headers of the model whose names are not there.
-    pub(crate) fn add_missing_headers(&mut self, model: &[(Arc<str>, Arc<str>)]) {
-        let is_missing =
-            |added: &Header| !self.headers.iter().any(|header| header.key == added.key);
-        let missing: Vec<Header> = headers(model).into_iter().filter(is_missing).collect();
-        self.headers.extend(missing);
+    /// Adds the headers whose names are not there.
+    pub(crate) fn add_missing_headers(&mut self, mut added: Vec<Header>) {
+        added.retain(|added| !self.headers.iter().any(|header| header.key == added.key));
+        self.headers.extend(added);
     }
 
     pub(crate) fn add_headers(&mut self, headers: impl IntoIterator<Item = Header>) {
@@ -54,6 +55,12 @@ pub(crate) fn headers(model: &[(Arc<str>, Arc<str>)]) -> Vec<Header> {
     model.iter().map(|(key, value)| header(key, value.as_ref())).collect()
 }
 
+/// A list as the value of a header.
+pub(crate) fn json_list(items: &[String]) -> String {
+    let items = items.iter().map(|item| Value::String(item.as_str().into()).to_json());
+    format!("[{}]", items.collect::<Vec<_>>().join(","))
+}
+
 impl Context<'_> {
     /// Evaluates the attributes of a job task.
     pub(crate) fn job_properties(
@@ -63,6 +70,11 @@ impl Context<'_> {
     ) -> Outcome<JobProperties> {
         let scope_key = current.key;
         let job_type = self.evaluate_string(&task.job_type, scope_key)?;
+        if job_type.trim().is_empty() {
+            let message = "Expected a job type, but it is blank, so no worker could activate the job. \
+                           Set the variable that it comes from.";
+            return Err(Problem::new(ErrorType::ExtractValueError, message).at_scope(scope_key));
+        }
         let retries = match &task.retries {
             Some(value) => {
                 i32::try_from(self.evaluate_integer(value, scope_key)?).unwrap_or(i32::MAX)
@@ -98,8 +110,8 @@ impl Context<'_> {
             };
             headers.push(header("io.camunda.zeebe:formKey", key));
         }
-        if let Some(assignee) = &task.assignee {
-            let assignee = self.evaluate_string(assignee, scope_key)?;
+        let assignee = self.evaluate_assignee(task.assignee.as_ref(), scope_key)?;
+        if !assignee.is_empty() {
             headers.push(header("io.camunda.zeebe:assignee", assignee));
         }
         let lists = [
@@ -109,8 +121,7 @@ impl Context<'_> {
         for (name, value) in lists {
             if let Some(value) = value {
                 let list = self.evaluate_string_list(value, scope_key)?;
-                let items: Vec<String> = list.iter().map(|item| format!("{item:?}")).collect();
-                headers.push(header(name, format!("[{}]", items.join(","))));
+                headers.push(header(name, json_list(&list)));
             }
         }
         let dates = [

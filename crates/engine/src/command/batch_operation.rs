@@ -314,6 +314,14 @@ pub(super) fn change(
             format!("Expected to {verb} batch operation '{key}', but there is none with this key");
         return context.reject(command, RejectionType::NotFound, reason);
     }
+    // Other states may differ between partitions; a cancellation holds for all.
+    let is_canceled = context.state.batch_operations.read(&key, |it| it.is(BatchState::Canceled));
+    if is_canceled == Some(true) && intent != BatchOperationLifecycleIntent::Cancel {
+        let reason = format!(
+            "Expected to {verb} batch operation '{key}', but it is canceled. Create a new one for the remaining items"
+        );
+        return context.reject(command, RejectionType::InvalidState, reason);
+    }
     if follows(context, key, intent).is_some() {
         write_change(context, key, done);
     }

@@ -23,7 +23,7 @@ pub(super) fn evaluate(
         return context.reject(command, RejectionType::InvalidArgument, reason);
     };
     let wanted = value.process_definition_key;
-    if wanted != NO_KEY && context.definition(wanted).is_none() {
+    if wanted != NO_KEY && !context.is_alive(wanted) {
         let reason = format!(
             "Expected to evaluate conditional start events of process definition '{wanted}', but there is none with this key"
         );

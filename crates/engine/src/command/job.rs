@@ -108,6 +108,11 @@ fn complete(context: &mut Context<'_>, command: &Command, job: Job, value: &JobR
     if let Err(reason) = check_result(&job.record, value) {
         return context.reject(command, RejectionType::InvalidArgument, reason);
     }
+    if corrects_modeled_assignee(context, &job.record, value) {
+        let reason = "Expected a creating listener to correct the assignee only when the model sets none, but it sets \
+                      one. Correct it in an assigning listener";
+        return context.reject(command, RejectionType::InvalidArgument, reason);
+    }
     if kind == JobKind::AdHocSubProcess
         && let Some(id) =
             value.result.as_deref().and_then(|result| context.unknown_choice(key, result))
@@ -133,6 +138,18 @@ fn complete(context: &mut Context<'_>, command: &Command, job: Job, value: &JobR
             context.ad_hoc_decided(key, &result, &variables);
         }
     }
+}
+
+fn corrects_modeled_assignee(context: &Context<'_>, job: &JobRecord, value: &JobRecord) -> bool {
+    let mut corrected = value.result.iter().flat_map(|result| &result.corrected_attributes);
+    let state = &context.state;
+    job.listener_event() == ListenerEvent::Creating
+        && corrected.any(|name| name == "assignee")
+        && state
+            .element_instances
+            .read(&job.element_instance_key, |it| it.user_task_key)
+            .and_then(|key| state.user_tasks.read(&key, |task| !task.record.assignee.is_empty()))
+            == Some(true)
 }
 
 /// What a worker may decide, by the kind of its job: nothing is dropped silently.

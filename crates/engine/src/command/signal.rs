@@ -12,7 +12,8 @@ pub(super) fn broadcast(context: &mut Context<'_>, command: &Command, value: &Si
             let payload = Payload::Signal(SignalIntent::Broadcasted, value.clone());
             context.event(command.key, payload);
             // A loop through several partitions enters at least one element for each signal.
-            context.path = Path { elements: value.hops, idle: value.hops, hops: value.hops };
+            let hops = value.hops;
+            context.path = Path { elements: hops, idle: hops, hops, ..Path::default() };
             context.spread_signal(value, false);
         });
     }

@@ -1,9 +1,11 @@
 //! PROCESS_INSTANCE SUSPEND and RESUME. Nothing begins in a suspended instance: its jobs are not handed out, and what
 //! happens to it waits until it goes on. It can be changed and cancelled meanwhile.
 
+use std::ops::ControlFlow;
+
 use skep_protocol::{
     Command, Key, NO_KEY, Payload, ProcessInstanceBatchIntent, ProcessInstanceBatchRecord,
-    ProcessInstanceIntent, RejectionType,
+    ProcessInstanceIntent, RejectionType, TimerRecord,
 };
 
 use crate::context::Context;
@@ -79,6 +81,26 @@ impl Context<'_> {
                 .is_some_and(|key| self.state.is_suspended(key))
     }
 
+    /// Whether an earlier firing of a timer waits for its process instance to be resumed.
+    pub(super) fn holds_firing_of(&self, timer: &TimerRecord) -> bool {
+        let instance = timer.process_instance_key;
+        if !self.state.is_suspended(instance) {
+            return false;
+        }
+        let firing = Some(Step::Trigger {
+            key: timer.element_instance_key,
+            element_id: timer.target_element_id.clone(),
+            variables: bytes::Bytes::new(),
+        });
+        let mut found = false;
+        let (from, to) = ((instance, NO_KEY), (instance + 1, NO_KEY));
+        self.state.batches_held.scan(&from, Some(&to), &mut |_, batch| {
+            found = batch.steps.iter().any(|step| Step::decode(step.clone()) == firing);
+            if found { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+        });
+        found
+    }
+
     /// Keeps a step until its process instance goes on.
     pub(crate) fn hold(&mut self, step: Step) {
         self.close_overtaken_messages(&step);
@@ -88,7 +110,14 @@ impl Context<'_> {
             .read(&step.key(), |instance| instance.record.process_instance_key)
             .unwrap_or_default();
         let lane = self.state.lane_of(process_instance_key).unwrap_or_default();
-        let steps = Queued::encode_all([Queued { step, path: self.path }], &lane, NO_KEY);
+        // The changes of one variable document stay together: they fire a condition once.
+        let more = if let Step::CheckConditions { key, .. } = &step {
+            self.take_condition_checks(*key)
+        } else {
+            Vec::new()
+        };
+        let steps = std::iter::once(Queued { step, path: self.path }).chain(more);
+        let steps = Queued::encode_all(steps, &lane, NO_KEY);
         let record = ProcessInstanceBatchRecord { process_instance_key, steps, is_held: true };
         let key = self.next_key();
         let intent = ProcessInstanceBatchIntent::Enqueued;

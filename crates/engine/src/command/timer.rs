@@ -8,7 +8,7 @@ use crate::context::Context;
 
 pub(super) fn trigger(context: &mut Context<'_>, command: &Command, value: &TimerRecord) {
     let id = (value.element_instance_key, command.key);
-    let Some(timer) = context.state.timers.get(&id) else {
+    let Some(mut timer) = context.state.timers.get(&id) else {
         let reason = format!(
             "Expected to trigger timer with key '{}', but no such timer was found",
             command.key
@@ -23,6 +23,11 @@ pub(super) fn trigger(context: &mut Context<'_>, command: &Command, value: &Time
         return context.retry_start_timer(command.key, &timer);
     }
     context.event(command.key, Payload::Timer(TimerIntent::Triggered, timer.clone()));
+    // All times of a cycle during a suspension fire once, as one repetition.
+    let is_held = context.holds_firing_of(&timer);
+    if is_held && timer.repetitions > 0 {
+        timer.repetitions = timer.repetitions.saturating_add(1);
+    }
     // Before what it triggers can change anything.
     if let Err(problem) = context.schedule_next(&timer) {
         match timer.element_instance_key {
@@ -32,7 +37,7 @@ pub(super) fn trigger(context: &mut Context<'_>, command: &Command, value: &Time
     }
     if timer.element_instance_key == NO_KEY {
         start_instance(context, &timer);
-    } else {
+    } else if !is_held {
         context.trigger(timer.element_instance_key, &timer.target_element_id, Bytes::new());
     }
 }

@@ -5,7 +5,9 @@ use std::collections::BTreeSet;
 use bytes::Bytes;
 use skep_bpmn::Process;
 use skep_bpmn::model::{ElementIndex, ElementKind};
-use skep_protocol::{Key, Payload, ProcessEventIntent, ProcessEventRecord, VariableInstruction};
+use skep_protocol::{
+    Key, ListenerEvent, Payload, ProcessEventIntent, ProcessEventRecord, VariableInstruction,
+};
 
 use super::Current;
 use crate::behavior::tree::way;
@@ -155,10 +157,12 @@ impl Context<'_> {
             self.write_activating(definition, index, (room, &scope.instance.record), tokens, 0);
         self.set_local_all(key, variables);
         self.path.enter();
-        if index != beginning.target {
-            self.keep_beginning(key, definition, beginning.target, beginning.variables);
+        if index == beginning.target {
+            return self.attempt(key, |context| context.activate(key, false));
         }
-        self.attempt(key, |context| context.activate(key, false));
+        // A scope around the target skips its input mappings, as it skips its start event.
+        self.keep_beginning(key, definition, beginning.target, beginning.variables);
+        self.attempt(key, |context| context.listened(key, ListenerEvent::Start as i32, 0));
     }
 
     /// Keeps with a scope where it begins, in place of its start event.

@@ -47,7 +47,17 @@ impl Context<'_> {
         let parent = Some((caller_key, current.key));
         let root = self.state.root_process_instance_key(caller_key);
         let key = self.next_key();
-        let new = NewInstance { variables, parent, root, call_depth, ..NewInstance::default() };
+        let business_id =
+            self.state.element_instances.read(&root, |it| it.record.business_id.clone());
+        let business_id = business_id.unwrap_or_default();
+        let new = NewInstance {
+            variables,
+            parent,
+            root,
+            business_id,
+            call_depth,
+            ..NewInstance::default()
+        };
         self.create_instance(key, &definition, new);
         Ok(())
     }

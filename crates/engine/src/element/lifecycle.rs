@@ -277,6 +277,8 @@ impl Context<'_> {
         self.write(current, ProcessInstanceIntent::ElementCompleted);
         if current.is_one_of_many() {
             self.one_of_many_ended(current, is_enough);
+        } else if self.ends_behind(current) {
+            return Ok(());
         } else if matches!(element.kind.event(), Some(EventDefinition::Terminate)) {
             self.terminate_rest(current.flow_scope_key());
         } else if let ElementKind::IntermediateThrowEvent(EventDefinition::Link { name }) =
@@ -397,6 +399,9 @@ impl Context<'_> {
         });
         self.write(&current, ProcessInstanceIntent::ElementTerminated);
         self.compensated(&current);
+        if self.ends_behind(&current) && self.scope_runs(current.flow_scope_key()) {
+            return Ok(());
+        }
         if let Some((trigger_key, trigger)) = trigger
             && self.scope_runs(current.flow_scope_key())
             && let Some((boundary, _)) = current.definition.process.find(&trigger.target_element_id)

@@ -6,6 +6,7 @@ use skep_bpmn::model::{ElementKind, EventDefinition, Listener, Listening};
 use skep_protocol::{JobKind, ListenerEvent};
 
 use super::Current;
+use crate::behavior::job::headers;
 use crate::context::Context;
 use crate::problem::Outcome;
 use crate::state::Lifecycle;
@@ -63,7 +64,7 @@ impl Context<'_> {
         let mut properties = self.job_properties(&listener.job, current)?;
         properties.kind = JobKind::ExecutionListener;
         properties.listener = (event_of(event), number);
-        properties.add_missing_headers(work_headers(&element.kind));
+        properties.add_missing_headers(headers(work_headers(&element.kind)));
         self.create_job(current.key, &current.instance, properties);
         Ok(true)
     }

@@ -10,7 +10,7 @@ use skep_protocol::{
 use super::Current;
 use crate::behavior::variables;
 use crate::context::Context;
-use crate::outcome::{Effect, Response};
+use crate::outcome::{Effect, RequestId, Response};
 use crate::state::Lifecycle;
 use crate::step::Step;
 
@@ -32,12 +32,7 @@ impl Context<'_> {
         let lock = self.state.message_locks_held.get(&key);
         self.write(current, ProcessInstanceIntent::ElementCompleted);
         if let Some((request, record)) = result {
-            let payload =
-                Payload::ProcessInstanceResult(ProcessInstanceResultIntent::Completed, record);
-            self.event(key, payload.clone());
-            let position = self.state.meta.last_position;
-            let response = Response::Accepted { key, position, payload: Box::new(payload) };
-            self.effect(Effect::Respond { request, response });
+            self.respond_with_result(request, record);
         }
         if parent != NO_KEY {
             self.step(Step::Complete { key: parent, variables: for_parent });
@@ -46,6 +41,24 @@ impl Context<'_> {
         if let Some(lock) = lock {
             self.start_next_by_message(&lock.bpmn_process_id, &lock.correlation_key);
         }
+    }
+
+    /// A runtime instruction ends the instance: a client that awaits it gets the variables as they are.
+    pub(crate) fn respond_with_segment_result(&mut self, key: Key) {
+        let Ok(root) = self.current(key) else { return };
+        let Some(awaited) = self.waiting.take_result(key) else { return };
+        let variables = variables::visible(&self.state, key, &awaited.fetch_variables);
+        self.respond_with_result(awaited.request, result_record(&root, variables));
+    }
+
+    fn respond_with_result(&mut self, request: RequestId, record: ProcessInstanceResultRecord) {
+        let key = record.process_instance_key;
+        let payload =
+            Payload::ProcessInstanceResult(ProcessInstanceResultIntent::Completed, record);
+        self.event(key, payload.clone());
+        let position = self.state.meta.last_position;
+        let response = Response::Accepted { key, position, payload: Box::new(payload) };
+        self.effect(Effect::Respond { request, response });
     }
 
     /// The child's root variables, if the call activity looks at them at all.

@@ -13,7 +13,7 @@ use skep_protocol::{
 use super::Current;
 use super::listener::event_of;
 use crate::behavior::forms::FoundForm;
-use crate::behavior::job::{JobProperties, header, headers};
+use crate::behavior::job::{JobProperties, header, headers, json_list};
 use crate::behavior::variables;
 use crate::context::Context;
 use crate::limits::STUCK_ELEMENTS_MAX;
@@ -74,10 +74,6 @@ impl Context<'_> {
         task: &Model,
     ) -> Outcome<UserTaskRecord> {
         let (scope_key, details) = (current.key, &task.details);
-        let text = |value: &Option<_>| match value {
-            Some(value) => self.evaluate_string(value, scope_key),
-            None => Ok(String::new()),
-        };
         let list = |value: &Option<_>| match value {
             Some(value) => self.evaluate_string_list(value, scope_key),
             None => Ok(Vec::new()),
@@ -109,7 +105,7 @@ impl Context<'_> {
         }
         let instance = &current.instance.record;
         Ok(UserTaskRecord {
-            assignee: text(&details.assignee)?,
+            assignee: self.evaluate_assignee(details.assignee.as_ref(), scope_key)?,
             candidate_groups: list(&details.candidate_groups)?,
             candidate_users: list(&details.candidate_users)?,
             due_date: date(&details.due_date)?,
@@ -184,6 +180,7 @@ impl Context<'_> {
         properties.kind = JobKind::TaskListener;
         properties.listener = (event, number);
         properties.add_headers(seen_by_listener(task.next.as_ref().unwrap_or(&task.record)));
+        properties.add_missing_headers(task.record.headers.clone());
         self.create_job(current.key, &current.instance, properties);
         Ok(())
     }
@@ -271,8 +268,9 @@ impl Context<'_> {
         state: UserTaskState,
         task: UserTask,
     ) {
+        let is_assigned_by_model = !task.record.assignee.is_empty();
         let mut record = task.next.unwrap_or(task.record);
-        let (assignee, variables) = (record.assignee.clone(), record.variables.clone());
+        let (mut assignee, variables) = (String::new(), record.variables.clone());
         if state != UserTaskState::Completing {
             // They are variables then, and no part of the task.
             record.variables.clear();
@@ -280,8 +278,10 @@ impl Context<'_> {
         let done = match state {
             UserTaskState::Created => return,
             UserTaskState::Creating => {
-                // Who is assigned by the model is so in a step of its own.
-                record.assignee.clear();
+                // The model's assignee gets a transition of its own; a listener's is a correction.
+                if is_assigned_by_model {
+                    assignee = std::mem::take(&mut record.assignee);
+                }
                 UserTaskIntent::Created
             }
             UserTaskState::Assigning | UserTaskState::Claiming => UserTaskIntent::Assigned,
@@ -299,14 +299,11 @@ impl Context<'_> {
             Some(document) => self.set_document(task.document_key, document, &variables),
             None => (key, payload),
         };
-        match self.waiting.user_tasks.remove(&key) {
-            Some(request) => {
-                let position = self.state.meta.last_position;
-                let payload = Box::new(answer);
-                let response = Response::Accepted { key: answer_key, position, payload };
-                self.effect(Effect::Respond { request, response });
-            }
-            None => self.respond_accepted(answer_key, answer),
+        if let Some(request) = self.waiting.user_tasks.remove(&key) {
+            let position = self.state.meta.last_position;
+            let payload = Box::new(answer);
+            let response = Response::Accepted { key: answer_key, position, payload };
+            self.effect(Effect::Respond { request, response });
         }
         match state {
             UserTaskState::Creating if !assignee.is_empty() => {
@@ -358,24 +355,28 @@ impl Context<'_> {
             self.effect(Effect::Respond { request, response });
         }
         self.forget_document(&task);
-        let record = UserTaskRecord { variables: Bytes::new(), ..task.record };
-        self.change_user_task(key, UserTaskIntent::Canceling, record);
+        let record = UserTaskRecord {
+            variables: Bytes::new(),
+            action: String::new(),
+            changed_attributes: Vec::new(),
+            ..task.record
+        };
+        self.event(key, Payload::UserTask(UserTaskIntent::Canceling, Box::new(record)));
+        // A modification repairs an instance, so it does not wait for listeners.
+        let listener = if self.path.is_modification { u32::MAX } else { 0 };
+        self.attempt(current.key, |context| context.go_on_with_user_task(key, listener));
     }
 }
 
 /// What a listener's worker sees of the task, as headers.
 fn seen_by_listener(task: &UserTaskRecord) -> Vec<skep_protocol::Header> {
-    let list = |items: &[String]| {
-        let items: Vec<String> = items.iter().map(|item| format!("{item:?}")).collect();
-        format!("[{}]", items.join(","))
-    };
     let number = |number: u64| if number == 0 { String::new() } else { number.to_string() };
     let all = [
         ("action", task.action.clone()),
         ("assignee", task.assignee.clone()),
-        ("candidateGroups", list(&task.candidate_groups)),
-        ("candidateUsers", list(&task.candidate_users)),
-        ("changedAttributes", list(&task.changed_attributes)),
+        ("candidateGroups", json_list(&task.candidate_groups)),
+        ("candidateUsers", json_list(&task.candidate_users)),
+        ("changedAttributes", json_list(&task.changed_attributes)),
         ("dueDate", task.due_date.clone()),
         ("followUpDate", task.follow_up_date.clone()),
         ("formKey", number(task.form_key)),

@@ -83,7 +83,10 @@ impl Context<'_> {
         let starts_inside =
             current.event_sub_processes().any(|event| *event.start.id == *target_element_id);
         let hears = current.instance.runs() && !current.instance.event_taken;
-        self.takes_triggers(current) && (!starts_inside || hears)
+        // End listeners run. A trigger that a suspension held may come after its subscription was closed.
+        let is_done =
+            current.instance.is(Lifecycle::Completing) && current.instance.job_key != NO_KEY;
+        self.takes_triggers(current) && !is_done && (!starts_inside || hears)
     }
 
     /// Everything in a scope ends first; the event sub-process follows when it is gone.

@@ -94,6 +94,7 @@ pub(super) fn fold_start(
             };
             batch.message_subscriptions.insert(key, row);
         }
+        MessageStartEventSubscriptionIntent::Migrated => {}
         MessageStartEventSubscriptionIntent::Deleted => close_start(batch, at.now, value),
         MessageStartEventSubscriptionIntent::Correlated => {
             let row = MessageCorrelation {

@@ -1,13 +1,46 @@
-//! Steps that a suspended instance holds. They are not rewritten, so they must mean the same in the target definition.
+//! Steps of an instance that are queued, or held by a suspension. They are not rewritten, so they must mean the same
+//! in the target definition.
 
+use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 
 use skep_protocol::{Key, NO_KEY};
 
 use super::plan::{Moved, Planner};
-use crate::step::Step;
+use crate::step::{Scheduling, Step};
 
 impl Planner<'_, '_> {
+    /// Queued steps come first. A batch may have the steps of several instances, or a signal that is on its way to this
+    /// one.
+    pub(super) fn check_queued(&mut self, key: Key, moved: &[Moved]) {
+        let state = &self.context.state;
+        let elements: BTreeSet<Key> = moved.iter().map(|element| element.next.key).collect();
+        let mut signals = BTreeSet::new();
+        for element in &elements {
+            let (from, to) = ((*element, NO_KEY), (element + 1, NO_KEY));
+            state.signals_awaited.scan(&from, Some(&to), &mut |_, name| {
+                signals.insert(name.clone());
+                ControlFlow::Continue(())
+            });
+        }
+        let concerns = |step: Step| match &step {
+            Step::SpreadSignal { name, .. } => signals.contains(name),
+            step => elements.contains(&step.key()),
+        };
+        let own_lane = state.lane_of(key).unwrap_or_default();
+        let mut works = false;
+        state.batches.scan(&NO_KEY, None, &mut |_, batch| {
+            let lane = Scheduling::of(&batch.steps).lane;
+            works = batch.process_instance_key == key
+                || (lane == own_lane || signals.contains(&lane))
+                    && batch.steps.iter().cloned().filter_map(Step::decode).any(concerns);
+            if works { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+        });
+        if works {
+            self.block("it is still at work: try again when it waits for something".to_owned());
+        }
+    }
+
     pub(super) fn check_held(&mut self, key: Key, moved: &[Moved]) {
         let mut steps = Vec::new();
         self.context.state.batches_held.scan(
@@ -38,12 +71,18 @@ impl Planner<'_, '_> {
                 && element.next.is_interrupted_by(id) == current.is_interrupted_by(id)
         };
         match step {
-Step::Trigger { element_id, .. } | Step::RepeatTimer { element_id, .. } if !is_kept(element_id) => self.block(format!(
+            Step::Trigger { element_id, .. } | Step::RepeatTimer { element_id, .. }
+                if !is_kept(element_id) =>
+            {
+                self.block(format!(
                     "'{element_id}' occurred during the suspension: map it to an event with the same id that \
                      interrupts in the same way, or resume the instance first"
-)),
-Step::Enter { element_id, .. } => self.block(format!("a token is about to enter '{element_id}': resume the instance first")),
-_ => {}
-}
+                ));
+            }
+            Step::Enter { element_id, .. } => self.block(format!(
+                "a token is about to enter '{element_id}': resume the instance first"
+            )),
+            _ => {}
+        }
     }
 }

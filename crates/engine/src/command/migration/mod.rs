@@ -11,13 +11,15 @@ mod user_tasks;
 use std::sync::Arc;
 
 use skep_protocol::{
-    Command, IncidentIntent, IncidentRecord, JobIntent, JobRecord, Key, NO_KEY, Payload,
+    Command, IncidentIntent, IncidentRecord, JobIntent, JobRecord, Key,
+    MessageStartEventSubscriptionIntent, MessageStartEventSubscriptionRecord, NO_KEY, Payload,
     ProcessInstanceIntent, ProcessInstanceMigrationIntent, ProcessInstanceMigrationRecord,
     RejectionType, UserTaskIntent, UserTaskRecord,
 };
 
 use super::modification::refusal;
 use crate::context::Context;
+use crate::definitions::Definition;
 use crate::element::Current;
 use crate::step::Step;
 use crate::trigger::MovedEvents;
@@ -66,6 +68,7 @@ pub(super) fn migrate(
     }
     context.move_compensation(plan.compensation);
     context.respond_accepted(key, done);
+    context.move_message_lock(key, &target);
     if old != target_key {
         context.forget_drained_definition(old);
     }
@@ -97,11 +100,27 @@ impl Context<'_> {
             self.open_waits(&next, waits);
         }
         if let Some(record) = user_task {
-            // The response is that of the migration, not of the new task.
-            let request = self.request.take();
             self.attempt(next.key, |context| context.create_user_task(record));
-            self.request = request;
         }
+    }
+
+    /// The correlation key that started an instance follows it to another process id, and is free in the old one.
+    fn move_message_lock(&mut self, key: Key, target: &Definition) {
+        let lock = self.state.message_locks_held.get(&key);
+        let Some(lock) = lock.filter(|lock| *lock.bpmn_process_id != *target.process.id) else {
+            return;
+        };
+        let record = MessageStartEventSubscriptionRecord {
+            process_definition_key: target.key,
+            bpmn_process_id: target.process.id.to_string(),
+            correlation_key: lock.correlation_key.clone(),
+            process_instance_key: key,
+            tenant_id: target.tenant_id.clone(),
+            ..MessageStartEventSubscriptionRecord::default()
+        };
+        let intent = MessageStartEventSubscriptionIntent::Migrated;
+        self.event(key, Payload::MessageStartEventSubscription(intent, record));
+        self.start_next_by_message(&lock.bpmn_process_id, &lock.correlation_key);
     }
 
     fn move_job(&mut self, next: &Current) {
@@ -160,7 +179,7 @@ impl Context<'_> {
 /// The definition that an element instance gets.
 fn with_definition(
     current: &Current,
-    definition: &Arc<crate::definitions::Definition>,
+    definition: &Arc<Definition>,
     index: skep_bpmn::model::ElementIndex,
 ) -> Current {
     let mut instance = current.instance.clone();

@@ -1,17 +1,17 @@
 //! Where each element instance goes in the new definition, and everything that stands in the way.
 
 use std::collections::BTreeMap;
-use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use skep_bpmn::Process;
 use skep_bpmn::model::{Element, ElementIndex, ElementKind};
-use skep_protocol::{EventType, Key, NO_KEY, ProcessInstanceMigrationRecord};
+use skep_protocol::{ErrorType, EventType, Key, NO_KEY, ProcessInstanceMigrationRecord};
 
 use super::compensation::MovedCompensation;
 use super::joins::MovedToken;
 use super::starts::MovedStart;
 use super::with_definition;
+use crate::behavior::variables;
 use crate::context::Context;
 use crate::definitions::Definition;
 use crate::element::{AD_HOC_PATH, Current, types};
@@ -57,7 +57,6 @@ pub(super) fn plan(
     let mut planner = Planner { context, target, mapping: BTreeMap::new(), blockers: Vec::new() };
     let root = planner.context.current(root_key).map_err(|problem| vec![problem.message])?;
     planner.read_mapping(&root, value);
-    planner.check_instance(&root);
     let mut moved = Vec::new();
     let mut open = vec![root_key];
     while let Some(key) = open.pop() {
@@ -78,6 +77,7 @@ pub(super) fn plan(
             moved.push(element);
         }
     }
+    planner.check_queued(root_key, &moved);
     if planner.blockers.is_empty() {
         let compensation = planner.place_compensation(&root, &moved);
         planner.check_held(root_key, &moved);
@@ -134,19 +134,6 @@ impl<'a> Planner<'a, '_> {
         }
     }
 
-    /// What concerns the process instance as a whole.
-    fn check_instance(&mut self, root: &Current) {
-        let key = root.key;
-        let mut works = false;
-        self.context.state.batches.scan(&NO_KEY, None, &mut |_, batch| {
-            works |= batch.process_instance_key == key;
-            if works { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
-        });
-        if works {
-            self.block("it is still at work: try again when it waits for something".to_owned());
-        }
-    }
-
     fn place(&mut self, current: &Current) -> Option<Moved> {
         let index = if current.index == ElementIndex::PROCESS {
             ElementIndex::PROCESS
@@ -155,6 +142,7 @@ impl<'a> Planner<'a, '_> {
         };
         let next = with_definition(current, self.target, index);
         self.check_state(current);
+        self.check_result(current, &next);
         let tokens = self.place_tokens(current, &next);
         let starts = self.place_starts(current, &next);
         let (old, new) = (events_of(current), events_of(&next));
@@ -182,7 +170,8 @@ impl<'a> Planner<'a, '_> {
             }
         }
         let mut waits = None;
-        if current.instance.is(Lifecycle::Activated) {
+        // A user task has its subscriptions while its creating listeners run.
+        if current.instance.is(Lifecycle::Activated) || current.instance.user_task_key != NO_KEY {
             let own = own_events(&next);
             let skips = |id: &str| {
                 events.values().any(|there| there == id)
@@ -256,6 +245,30 @@ impl<'a> Planner<'a, '_> {
             return None;
         }
         Some(index)
+    }
+
+    /// A result whose output mapping failed is in local variables, which only another mapping can propagate.
+    fn check_result(&mut self, current: &Current, next: &Current) {
+        let (state, element) = (&self.context.state, current.element());
+        let incident = state.incidents_by_element.get(&current.key);
+        let error_type = incident.and_then(|key| state.incidents.read(&key, |it| it.error_type()));
+        if !current.instance.is(Lifecycle::Completing)
+            || error_type != Some(ErrorType::IoMappingError)
+            || !next.element().outputs.is_empty()
+            || element.kind.scope().is_some()
+        {
+            return;
+        }
+        let is_input = |name: &str| {
+            element.inputs.iter().any(|input| input.target.first().is_some_and(|it| **it == *name))
+        };
+        if variables::local(state, current.key).iter().any(|(name, _)| !is_input(name)) {
+            self.block(format!(
+                "the result of '{}' waits for an output mapping, and '{}' has none, so it would be lost: give it one",
+                element.id,
+                next.element().id
+            ));
+        }
     }
 
     /// What an element instance is in the middle of.

@@ -11,7 +11,7 @@ use skep_protocol::{
 use crate::behavior::flow::token;
 use crate::context::Context;
 use crate::element::{Beginning, variables_for};
-use crate::step::Step;
+use crate::step::{Path, Queued, Step};
 use plan::{Begin, Plan};
 
 pub(super) fn modify(
@@ -50,9 +50,9 @@ pub(super) fn modify(
     }
     context.event(key, done.clone());
     context.respond_accepted(key, done);
-    for key in plan.ends {
-        context.step(Step::Terminate { key });
-    }
+    let path = Path { is_modification: true, ..context.path };
+    let terminate = |key| Queued { step: Step::Terminate { key }, path };
+    context.steps.extend(plan.ends.into_iter().map(terminate));
 }
 
 /// One text for all that stands in the way.

@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use skep_bpmn::Process;
 use skep_bpmn::model::ElementIndex;
 use skep_protocol::{
-    ActivateInstruction, Key, NO_KEY, ProcessInstanceModificationRecord, TerminateInstruction,
-    VariableInstruction,
+    ActivateInstruction, ElementType, Key, NO_KEY, ProcessInstanceModificationRecord,
+    TerminateInstruction, VariableInstruction,
 };
 
 use crate::behavior::tree::way;
@@ -224,6 +224,7 @@ impl Planner<'_, '_> {
             from = self.index_of(ancestor).filter(holds).ok_or_else(|| {
                 format!("its ancestor '{ancestor}' is not around it in the model")
             })?;
+            self.check_ancestor(ancestor)?;
             scope_key = ancestor;
         }
         let way = way(self.process, from, target);
@@ -261,6 +262,25 @@ impl Planner<'_, '_> {
         }
         let variables = instruction.variable_instructions.clone();
         Ok(Begin { scope_key, target, variables })
+    }
+
+    /// Whether an ancestor can hold a new element instance.
+    fn check_ancestor(&self, key: Key) -> Result<(), String> {
+        let instances = &self.context.state.element_instances;
+        if instances.read(&key, |it| it.record.element_type())
+            == Some(ElementType::MultiInstanceBody)
+        {
+            return Err(format!(
+                "its ancestor '{key}' is a multi-instance body: name one of its instances as the ancestor"
+            ));
+        }
+        let ends = |key: &Key| self.plan.ending.contains(key);
+        if ends(&key) || self.context.around(key).iter().any(ends) {
+            return Err(format!(
+                "the same modification terminates its ancestor '{key}': name a scope that stays"
+            ));
+        }
+        Ok(())
     }
 
     fn check_variables(
