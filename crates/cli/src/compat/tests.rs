@@ -196,8 +196,8 @@ fn a_server_is_asked_and_judged() {
 \"a\" |  | \"b\"
 1 + |  | PARSE
 1..2, 3 |  | 3
-1 = \"1\" |  | null
-#   false
+1 = \"1\" |  | false
+#   null
 function(x) x |  | function(x)
 d + @\"P1D\" | {d: @\"2020-01-01\"} | 2020-01-02
 now() |  | null
@@ -232,7 +232,7 @@ unary tests
         Verdict::Differs("\"a\"".into()),
         Verdict::Agrees,
         Verdict::Differs("PARSE".into()),
-        Verdict::Known("false".into()),
+        Verdict::Known("null".into()),
         Verdict::Agrees,
         Verdict::Agrees,
         Verdict::Skipped("the result depends on the clock".into()),
