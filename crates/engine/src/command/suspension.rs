@@ -110,14 +110,7 @@ impl Context<'_> {
             .read(&step.key(), |instance| instance.record.process_instance_key)
             .unwrap_or_default();
         let lane = self.state.lane_of(process_instance_key).unwrap_or_default();
-        // The changes of one variable document stay together: they fire a condition once.
-        let more = if let Step::CheckConditions { key, .. } = &step {
-            self.take_condition_checks(*key)
-        } else {
-            Vec::new()
-        };
-        let steps = std::iter::once(Queued { step, path: self.path }).chain(more);
-        let steps = Queued::encode_all(steps, &lane, NO_KEY);
+        let steps = Queued::encode_all([Queued { step, path: self.path }], &lane, NO_KEY);
         let record = ProcessInstanceBatchRecord { process_instance_key, steps, is_held: true };
         let key = self.next_key();
         let intent = ProcessInstanceBatchIntent::Enqueued;

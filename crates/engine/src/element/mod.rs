@@ -199,7 +199,7 @@ impl Context<'_> {
                 Ok(())
             }
             Step::CheckConditions { key, name, created } => {
-                self.check_conditions(key, name, created);
+                self.check_conditions(key, &name, created);
                 Ok(())
             }
             Step::SpreadSignal { name, variables, after, newest, starts } => {

@@ -1,10 +1,8 @@
 //! Conditions: an event fires when its condition holds after a variable that it reads has changed.
 
-use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 
-use skep_bpmn::model::{ConditionalEvent, ElementKind, EventDefinition};
-use skep_feel::Expression;
+use skep_bpmn::model::{ConditionalEvent, EventDefinition};
 use skep_protocol::{
     ConditionalSubscriptionIntent, ConditionalSubscriptionRecord, Key, NO_KEY, Payload,
 };
@@ -13,7 +11,7 @@ use super::Place;
 use crate::behavior::variables;
 use crate::context::Context;
 use crate::element::Current;
-use crate::step::{Queued, Step};
+use crate::step::Step;
 
 /// A condition that an element will wait for.
 pub(super) struct Wait {
@@ -33,17 +31,6 @@ pub(super) fn wait(event: &ConditionalEvent, place: &Place<'_>) -> Wait {
 }
 
 type Subscription = (Key, ConditionalSubscriptionRecord);
-
-/// A subscription whose condition has to be evaluated.
-struct Affected {
-    key: Key,
-    record: ConditionalSubscriptionRecord,
-    condition: Expression,
-    /// Its element instance and the scopes around that.
-    scopes: Vec<Key>,
-    /// It starts an event sub-process, which is further inside than the boundary events of the same scope.
-    starts_inside: bool,
-}
 
 impl Context<'_> {
     pub(super) fn open_conditions(&mut self, current: &Current, waits: Vec<Wait>) {
@@ -112,84 +99,43 @@ impl Context<'_> {
         }
     }
 
-    /// Fires the events whose condition holds, from outer scopes to inner ones, each at most once in a command. The
-    /// changes of one variable document count together.
-    pub(crate) fn check_conditions(&mut self, changed_key: Key, name: String, created: bool) {
-        let mut checks = vec![Step::CheckConditions { key: changed_key, name, created }];
-        checks.extend(self.take_condition_checks(changed_key).into_iter().map(|it| it.step));
-        let mut affected: Vec<Affected> = self
-            .conditions_around(changed_key)
-            .into_iter()
-            .filter_map(|subscription| self.affected(subscription, &checks))
-            .collect();
-        affected.sort_by_key(|it| (it.scopes.len(), it.starts_inside, it.record.interrupting));
-        let mut interrupted = BTreeSet::new();
-        for Affected { key, record, condition, scopes, .. } in affected {
+    /// Fires the events whose condition holds, each at most once in a command.
+    pub(crate) fn check_conditions(&mut self, changed_key: Key, name: &str, created: bool) {
+        for (key, record) in self.conditions_around(changed_key) {
+            let sees = if name.is_empty() {
+                record.element_instance_key == changed_key
+            } else {
+                variables::scopes(&self.state, record.scope_key).contains(&changed_key)
+            };
+            if !sees || self.fired_conditions.contains(&key) {
+                continue;
+            }
             // An earlier one may have ended it.
-            if scopes.iter().any(|scope| interrupted.contains(scope))
-                || !self
-                    .state
-                    .conditional_subscriptions
-                    .contains(&(record.process_instance_key, key))
-                || self.evaluate_boolean(&condition, record.scope_key) != Ok(true)
+            let id = (record.process_instance_key, key);
+            let Ok(current) = self.current(record.element_instance_key) else { continue };
+            let element = current.definition.process.find(&record.catch_event_id);
+            let Some(EventDefinition::Conditional(event)) =
+                element.and_then(|(_, element)| element.kind.event())
+            else {
+                continue;
+            };
+            let matters = name.is_empty()
+                || (if created { event.on_create } else { event.on_update })
+                    && event.condition.variables().iter().any(|one| **one == *name)
+                    && (event.variable_names.is_empty()
+                        || event.variable_names.iter().any(|one| **one == *name));
+            if !matters
+                || !self.state.conditional_subscriptions.contains(&id)
+                || self.evaluate_boolean(&event.condition, record.scope_key) != Ok(true)
             {
                 continue;
             }
             self.fired_conditions.insert(key);
-            let (element_instance_key, event_id, interrupts) =
-                (record.element_instance_key, record.catch_event_id.clone(), record.interrupting);
+            let (element_instance_key, event_id) =
+                (record.element_instance_key, record.catch_event_id.clone());
             let intent = ConditionalSubscriptionIntent::Triggered;
             self.event(key, Payload::ConditionalSubscription(intent, record));
-            if self.trigger(element_instance_key, &event_id, bytes::Bytes::new()) && interrupts {
-                interrupted.insert(element_instance_key);
-            }
+            self.trigger(element_instance_key, &event_id, bytes::Bytes::new());
         }
-    }
-
-    /// Takes the checks of a process instance that are next in the queue.
-    pub(crate) fn take_condition_checks(&mut self, element_instance_key: Key) -> Vec<Queued> {
-        let instances = &self.state.element_instances;
-        let instance_of = |key: &Key| instances.read(key, |it| it.record.process_instance_key);
-        let Some(instance) = instance_of(&element_instance_key) else { return Vec::new() };
-        let belongs = |queued: &&Queued| {
-            matches!(
-                &queued.step,
-                Step::CheckConditions { key, .. } if instance_of(key).is_none_or(|it| it == instance)
-            )
-        };
-        let count = self.steps.iter().take_while(belongs).count();
-        self.steps.drain(..count).collect()
-    }
-
-    /// The subscription, if one of the checks concerns it.
-    fn affected(&mut self, (key, record): Subscription, checks: &[Step]) -> Option<Affected> {
-        if self.fired_conditions.contains(&key) {
-            return None;
-        }
-        let current = self.current(record.element_instance_key).ok()?;
-        let (_, element) = current.definition.process.find(&record.catch_event_id)?;
-        let Some(EventDefinition::Conditional(event)) = element.kind.event() else { return None };
-        // A migrated subscription keeps the condition that it was opened with.
-        let (condition, names) = if event.condition.text() == record.condition {
-            (event.condition.clone(), &event.variable_names[..])
-        } else {
-            (Expression::parse(&record.condition).ok()?, &[][..])
-        };
-        let scopes = variables::scopes(&self.state, record.scope_key);
-        let concerns = |check: &Step| {
-            let Step::CheckConditions { key, name, created } = check else { return false };
-            if name.is_empty() {
-                return *key == record.element_instance_key;
-            }
-            let has_it = |scope: &&Key| self.state.variables.contains(&(**scope, name.clone()));
-            (if *created { event.on_create } else { event.on_update })
-                && condition.variables().iter().any(|one| **one == **name)
-                && (names.is_empty() || names.iter().any(|one| **one == **name))
-                // A variable of an inner scope hides the one that changed.
-                && scopes.iter().find(has_it) == Some(key)
-        };
-        let starts_inside = matches!(element.kind, ElementKind::StartEvent(_));
-        let is_affected = checks.iter().any(concerns);
-        is_affected.then_some(Affected { key, record, condition, scopes, starts_inside })
     }
 }

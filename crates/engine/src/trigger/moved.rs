@@ -1,9 +1,10 @@
 //! What an element waits for goes with it to another definition: timers keep their time, messages and signals their
-//! names, conditional events their conditions.
+//! names. Conditions are those of the new model.
 
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
+use skep_bpmn::model::EventDefinition;
 use skep_protocol::{
     ConditionalSubscriptionIntent, ConditionalSubscriptionRecord, Key, NO_KEY, Payload,
     ProcessMessageSubscriptionIntent, ProcessMessageSubscriptionRecord, SignalSubscriptionIntent,
@@ -91,9 +92,16 @@ impl Context<'_> {
         for (key, old) in self.conditions_around(next.key) {
             let id = events.get(&old.catch_event_id);
             let Some(id) = id.filter(|_| old.element_instance_key == next.key) else { continue };
+            let element = next.definition.process.find(id);
+            let Some(EventDefinition::Conditional(event)) =
+                element.and_then(|(_, element)| element.kind.event())
+            else {
+                continue;
+            };
             let record = ConditionalSubscriptionRecord {
                 catch_event_id: id.clone(),
                 process_definition_key: next.definition.key,
+                condition: event.condition.text().to_owned(),
                 interrupting: next.is_interrupted_by(id),
                 ..old.clone()
             };
