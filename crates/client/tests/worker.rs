@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use fake_gateway::{Call, FakeGateway};
 use skep_client::worker::WorkerEvent;
-use skep_client::{Client, Delivery, JobOutcome, Options, Worker};
+use skep_client::{Client, Delivery, ErrorKind, JobOutcome, Options, Worker};
 use tokio::sync::{Notify, mpsc};
 
 async fn client_of(gateway: &FakeGateway) -> Client {
@@ -221,7 +221,7 @@ async fn backpressure_on_completion_is_retried_and_other_refusals_are_reported()
 
     gateway.refuse_next(tonic::Status::not_found("no such job"));
     gateway.offer(2, 1);
-    assert_eq!(refused.recv().await, Some((2, skep_client::ErrorKind::NotFound)));
+    assert_eq!(refused.recv().await, Some((2, ErrorKind::NotFound)));
     worker.stop().await;
 }
 
@@ -245,6 +245,58 @@ async fn what_is_done_is_told_again_when_nobody_answered() {
     worker.stop().await;
 }
 
+/// What the server gets and what the worker reports, when the first attempts are refused and the client retries nothing.
+async fn after_refusals(
+    outcome: JobOutcome,
+    refusals: &[tonic::Code],
+) -> (Vec<String>, Result<(), ErrorKind>) {
+    let mut gateway = FakeGateway::start().await;
+    refusals.iter().for_each(|code| gateway.refuse_next(tonic::Status::new(*code, "refused")));
+    gateway.offer(1, 3);
+    let options = Options { retries_max: 0, ..Options::default() };
+    let client = Client::connect(&gateway.address, options).await.unwrap();
+    let (report, mut reports) = mpsc::channel(1);
+    let worker = Worker::new(client, "pay")
+        .with_delivery(Delivery::Poll)
+        .with_observer(move |event| match event {
+            WorkerEvent::Answered(..) => report.try_send(Ok(())).unwrap(),
+            WorkerEvent::AnswerRefused(_, _, error) => report.try_send(Err(error.kind())).unwrap(),
+            _ => {}
+        })
+        .start(move |_| std::future::ready(outcome.clone()));
+    let reported = reports.recv().await.unwrap();
+    worker.stop().await;
+    (gateway.answers_until_now(), reported)
+}
+
+#[tokio::test]
+async fn every_outcome_outlasts_backpressure() {
+    for (outcome, sent) in [
+        (JobOutcome::complete(), "complete 1 "),
+        (JobOutcome::fail("no"), "fail 1 retries=2 after=1000 no"),
+        (JobOutcome::error("EXPIRED"), "error 1 EXPIRED"),
+    ] {
+        let found = after_refusals(outcome, &[tonic::Code::ResourceExhausted; 3]).await;
+        assert_eq!(found, (vec![sent.to_owned()], Ok(())));
+    }
+}
+
+#[tokio::test]
+async fn a_failure_that_may_have_been_applied_is_not_sent_again() {
+    let refusals = [tonic::Code::ResourceExhausted, tonic::Code::Unavailable];
+    let found = after_refusals(JobOutcome::fail("no"), &refusals).await;
+    assert_eq!(found, (vec![], Err(ErrorKind::Unavailable)));
+}
+
+#[tokio::test]
+async fn a_missing_job_counts_as_completed_only_after_an_attempt_that_may_have_been_applied() {
+    use tonic::Code::{NotFound, ResourceExhausted, Unavailable};
+    let refused = after_refusals(JobOutcome::complete(), &[ResourceExhausted, NotFound]).await;
+    assert_eq!(refused.1, Err(ErrorKind::NotFound));
+    let lost = [Unavailable, ResourceExhausted, NotFound];
+    assert_eq!(after_refusals(JobOutcome::complete(), &lost).await.1, Ok(()));
+}
+
 #[tokio::test]
 async fn a_broken_stream_is_opened_again() {
     let mut gateway = FakeGateway::start().await;
@@ -262,7 +314,7 @@ async fn a_broken_stream_is_opened_again() {
 async fn the_token_goes_with_each_call_and_a_missing_one_is_explained() {
     let gateway = FakeGateway::start_with_token("t0ken").await;
     let refused = client_of(&gateway).await.topology().await.expect_err("no token");
-    assert_eq!(refused.kind(), skep_client::ErrorKind::Invalid);
+    assert_eq!(refused.kind(), ErrorKind::Invalid);
     assert!(refused.advice().contains("token"));
     let options = Options { bearer_token: Some("t0ken".into()), ..Options::default() };
     let client = Client::connect(&gateway.address, options).await.expect("listens");
@@ -278,6 +330,6 @@ async fn a_silent_server_is_given_up_on() {
         .resolve_incident(skep_client::proto::ResolveIncidentRequest::new(1))
         .await
         .expect_err("the fake never answers this");
-    assert_eq!(error.kind(), skep_client::ErrorKind::Unavailable);
+    assert_eq!(error.kind(), ErrorKind::Unavailable);
     assert!(!error.is_not_accepted());
 }

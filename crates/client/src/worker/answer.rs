@@ -1,4 +1,4 @@
-//! Tells the server what a handler decided, also when it was away for a moment.
+//! Sends a handler's outcome to the server, through backpressure and short outages.
 
 use std::time::Duration;
 
@@ -10,39 +10,47 @@ use crate::proto::ActivatedJob;
 use crate::retry::Backoff;
 use crate::{Client, Error, ErrorKind};
 
-/// Sends the decision. One that ends the job is sent until it is answered, for as long as the job is this worker's: it cannot
-/// be done twice, and without it the work would be. A worker that is stopped asks no more.
+/// Sends the outcome, and retries with backoff until the job's timeout or until the worker is stopped. A lost outcome
+/// would make the job wait for its deadline, and its work would be done again.
 pub(super) async fn send(
     client: &Client,
     job: &ActivatedJob,
     outcome: &JobOutcome,
-    patience: Duration,
+    job_timeout: Duration,
     mut stopped: watch::Receiver<bool>,
 ) -> Result<(), Error> {
-    let ends_job = matches!(outcome, JobOutcome::Complete { .. } | JobOutcome::Error { .. });
-    let first = outcome.send(client, job).await;
-    if !ends_job || !is_unanswered(&first) {
-        return first;
-    }
-    let again = async {
+    let first = match outcome.send(client, job).await {
+        Err(error) if is_retryable(outcome, &error) => error,
+        answer => return answer,
+    };
+    let mut may_be_applied = first.may_have_been_applied();
+    let retries = async {
         let mut backoff = Backoff::new(WORKER_PAUSE_MIN, WORKER_PAUSE_MAX);
         loop {
             tokio::time::sleep(backoff.next_pause()).await;
             match outcome.send(client, job).await {
-                // The one that was not answered was taken.
-                Err(error) if error.kind() == ErrorKind::NotFound => return Ok(()),
-                answer if !is_unanswered(&answer) => return answer,
-                _ => {}
+                // An earlier attempt has ended the job.
+                Err(error) if may_be_applied && error.kind() == ErrorKind::NotFound => {
+                    return Ok(());
+                }
+                Err(error) if is_retryable(outcome, &error) => {
+                    may_be_applied |= error.may_have_been_applied();
+                }
+                answer => return answer,
             }
         }
     };
     tokio::select! {
-        answer = again => answer,
-        () = tokio::time::sleep(patience) => first,
-        _ = stopped.wait_for(|is_stopped| *is_stopped) => first,
+        answer = retries => answer,
+        () = tokio::time::sleep(job_timeout) => Err(first),
+        _ = stopped.wait_for(|is_stopped| *is_stopped) => Err(first),
     }
 }
 
-fn is_unanswered(answer: &Result<(), Error>) -> bool {
-    answer.as_ref().is_err_and(|error| error.kind() == ErrorKind::Unavailable)
+/// A completion or a BPMN error ends the job, so it cannot be applied twice. A failure can: it would hit the job's next
+/// activation. So it is retried only when it certainly was not applied.
+fn is_retryable(outcome: &JobOutcome, error: &Error) -> bool {
+    let ends_job = matches!(outcome, JobOutcome::Complete { .. } | JobOutcome::Error { .. });
+    matches!(error.kind(), ErrorKind::Exhausted | ErrorKind::Unavailable)
+        && (ends_job || !error.may_have_been_applied())
 }

@@ -35,7 +35,7 @@ struct Shared {
     jobs: Mutex<VecDeque<ActivatedJob>>,
     job_offered: Notify,
     stream: Mutex<Option<mpsc::Sender<Result<ActivatedJob, Status>>>>,
-    refusal: Mutex<Option<Status>>,
+    refusals: Mutex<VecDeque<Status>>,
     calls: mpsc::Sender<Call>,
     answers: mpsc::Sender<String>,
 }
@@ -73,7 +73,7 @@ impl FakeGateway {
             jobs: Mutex::default(),
             job_offered: Notify::new(),
             stream: Mutex::default(),
-            refusal: Mutex::default(),
+            refusals: Mutex::default(),
             calls: calls_send,
             answers: answers_send,
         });
@@ -104,7 +104,7 @@ impl FakeGateway {
     }
 
     pub(crate) fn refuse_next(&self, status: Status) {
-        *self.shared.refusal.lock().unwrap() = Some(status);
+        self.shared.refusals.lock().unwrap().push_back(status);
     }
 
     pub(crate) async fn next_call(&mut self) -> Call {
@@ -126,7 +126,7 @@ fn job(key: i64, retries: i32) -> ActivatedJob {
 
 impl Service {
     fn answer<T: Default>(&self, answer: String) -> Result<Response<T>, Status> {
-        if let Some(refusal) = self.0.refusal.lock().unwrap().take() {
+        if let Some(refusal) = self.0.refusals.lock().unwrap().pop_front() {
             return Err(refusal);
         }
         self.0.answers.try_send(answer).unwrap();
