@@ -68,6 +68,8 @@ pub struct BrokerConfig {
     pub client_address: String,
     /// Folder that backups are written to, on a share that every broker of the cluster sees.
     pub backup_dir: Option<PathBuf>,
+    /// Whether this broker agrees to a purge, which deletes all data of the cluster.
+    pub allows_purge: bool,
     /// For tests and simulation: stores that live in memory and outlive a simulated crash. Without
     /// it a data folder has stores of its own.
     pub state: Option<OpenState>,
@@ -93,6 +95,7 @@ impl Default for BrokerConfig {
             state_check_interval: limits::STATE_CHECK_INTERVAL,
             client_address: String::new(),
             backup_dir: None,
+            allows_purge: false,
             state: None,
             readers: Readers::new(),
             view: None,

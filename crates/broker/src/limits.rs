@@ -337,3 +337,9 @@ pub(crate) const STATE_DIGEST_TIMEOUT: std::time::Duration = std::time::Duration
 
 /// Shortest time between two automatic resynchronisations of a replica: each costs redundancy for a while.
 pub(crate) const RESYNC_PAUSE: std::time::Duration = std::time::Duration::from_secs(3_600);
+
+/// Longest wait of a standalone node for its partitions to purge; a paused one never confirms it.
+pub const PURGE_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(10);
+
+/// Longest wait for a broker to say whether it allows a purge. One that is silent for longer counts as down.
+pub const PURGE_CONSENT_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(3);

@@ -230,6 +230,7 @@ fn broker_config(
         state_check_interval: config.state_check_interval,
         timeouts: config.timeouts,
         backup_dir: config.backup_dir.clone(),
+        allows_purge: config.allows_purge,
         readers,
         view: config.has_view.then(|| {
             let keeping = Keeping {

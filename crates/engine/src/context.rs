@@ -305,7 +305,7 @@ impl<'a> Context<'a> {
         if partition == self.settings.partition_id {
             self.local_commands.push_back(command);
         } else {
-            command.checkpoint_id = self.state.meta.checkpoint_id;
+            self.state.stamp(&mut command);
             self.effect(Effect::Send { partition, command });
         }
     }

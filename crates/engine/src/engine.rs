@@ -183,7 +183,9 @@ impl Engine {
         steps_max: usize,
     ) -> (usize, usize) {
         let mut context = self.context(request, now_ms, command, outcome);
-        command::process(&mut context, command);
+        if command::purge::catch_up(&mut context, command) {
+            command::process(&mut context, command);
+        }
         let mut steps = 0;
         loop {
             if steps >= steps_max

@@ -154,6 +154,10 @@ pub const ANSWER_WAIT_MS: i64 = 40;
 /// hardly notices.
 pub const ANSWER_WAIT_MAX_MS: i64 = 150;
 
+/// How long the response to a purge waits for the other partitions, in milliseconds. Then the caller asks which are
+/// missing, and can report them.
+pub(crate) const PURGE_ANSWER_WAIT_MS: i64 = 1_000;
+
 /// First pause before an unacknowledged distribution is sent again, in milliseconds: several times a
 /// usual round trip.
 pub const DISTRIBUTION_PAUSE_MS: i64 = 100;

@@ -126,7 +126,7 @@ impl Resending {
                 && next.partition != settings.partition_id
                 && let Some(mut command) = command_of(state, id)
             {
-                command.checkpoint_id = state.meta.checkpoint_id;
+                state.stamp(&mut command);
                 effects.push(Effect::Send { partition: next.partition, command });
                 next.pause_ms = (next.pause_ms * 2).min(RESEND_PAUSE_MAX_MS);
                 next.at_ms = now_ms.saturating_add(next.pause_ms);

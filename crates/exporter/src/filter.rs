@@ -18,7 +18,7 @@ pub(crate) static EXAMPLES: LazyLock<Vec<Payload>> = LazyLock::new(|| {
 });
 
 /// Value types that are exported only when the settings say so: what the engine does for itself.
-const NOT_BY_DEFAULT: [ValueType; 7] = [
+const NOT_BY_DEFAULT: [ValueType; 8] = [
     ValueType::JobBatch,
     ValueType::MessageBatch,
     ValueType::ProcessEvent,
@@ -26,6 +26,7 @@ const NOT_BY_DEFAULT: [ValueType; 7] = [
     ValueType::Checkpoint,
     ValueType::MultiInstance,
     ValueType::Scale,
+    ValueType::Purge,
 ];
 
 /// What Optimize reads.

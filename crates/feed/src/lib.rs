@@ -67,6 +67,9 @@ pub trait Telling: Send {
     /// The place: the log goes on behind it.
     fn place(&self) -> Place;
 
+    /// The position of the last purge; 0 when there was none. Readers delete what they have from before it.
+    fn purge_position(&self) -> u64;
+
     /// The next events; none when that were all.
     ///
     /// # Errors

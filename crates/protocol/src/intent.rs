@@ -197,6 +197,11 @@ intents! {
         PartitionBootstrapped = 6 "PARTITION_BOOTSTRAPPED",
         Bootstrap = 20 "BOOTSTRAP", Bootstrapping = 21 "BOOTSTRAPPING",
     }
+    /// Intents of PURGE: all data of the cluster is deleted.
+    PurgeIntent {
+        Purge = 0 "PURGE", Purged = 1 "PURGED", Ignored = 2 "IGNORED", Distribute = 3 "DISTRIBUTE",
+        Status = 4 "STATUS", StatusResponse = 5 "STATUS_RESPONSE",
+    }
     /// Intents of READER: how far readers of the log have come that run on leaders.
     ReaderIntent { Acknowledge = 0 "ACKNOWLEDGE", Acknowledged = 1 "ACKNOWLEDGED", }
     /// Intents of CHECKPOINT: the cut that backups of all partitions share.

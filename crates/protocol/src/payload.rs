@@ -140,6 +140,7 @@ payloads! {
     64 ConditionalEvaluation "CONDITIONAL_EVALUATION" ConditionalEvaluationIntent ConditionalEvaluationRecord,
     68 GlobalListener "GLOBAL_LISTENER" GlobalListenerIntent GlobalListenerRecord,
     74 ProcessInstanceBusinessId "PROCESS_INSTANCE_BUSINESS_ID" ProcessInstanceBusinessIdIntent ProcessInstanceBusinessIdRecord,
+    251 Purge "PURGE" PurgeIntent PurgeRecord,
     252 Reader "READER" ReaderIntent ReaderRecord,
     253 Scale "SCALE" ScaleIntent ScaleRecord,
     254 Checkpoint "CHECKPOINT" CheckpointIntent CheckpointRecord,
@@ -246,6 +247,7 @@ impl Payload {
             | Self::ResourceDeletion(..)
             | Self::MessageBatch(..)
             | Self::Scale(..)
+            | Self::Purge(..)
             | Self::Reader(..)
             | Self::Checkpoint(..) => 0,
         }

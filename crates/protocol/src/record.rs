@@ -121,6 +121,9 @@ pub struct Command {
     /// A receiver that does not have this checkpoint yet makes it first, so that no cut has the
     /// receipt of a command without its sending.
     pub checkpoint_id: u64,
+    /// The last purge of the partition that sends it, 0 when none or when no partition does. A
+    /// receiver that is behind purges first; one that is ahead rejects the command.
+    pub purge_id: u64,
     /// Of a command that is distributed to all partitions: the distribution that the receiver has to
     /// have taken before this one. [`crate::NO_KEY`] when it has taken all that came before, and on
     /// every other command.
@@ -138,6 +141,7 @@ impl Command {
             operation_reference: 0,
             caller: Caller::default(),
             checkpoint_id: 0,
+            purge_id: 0,
             predecessor: crate::NO_KEY,
             payload,
         }

@@ -21,6 +21,8 @@ pub(crate) type Rows<R> = BTreeMap<Key, R>;
 /// See the module.
 #[derive(Debug, Default)]
 pub(crate) struct Batch {
+    /// It begins with a purge: the database is emptied before its rows are written.
+    pub(crate) is_purge: bool,
     pub(crate) process_definitions: Rows<ProcessDefinition>,
     /// Elements of models, by definition and id.
     pub(crate) elements: BTreeMap<(Key, String), Element>,

@@ -154,6 +154,9 @@ impl Database {
     /// Writes a batch and how far the log is in it, both or nothing.
     pub(crate) fn write(&self, batch: &Batch, written: Written) -> Result<(), ViewError> {
         self.change(|transaction| {
+            if batch.is_purge {
+                crate::purge::clear(transaction)?;
+            }
             states::write(transaction, batch, written.is_seeding)?;
             batch.write(transaction)?;
             let mut place = transaction.prepare_cached(

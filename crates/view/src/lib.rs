@@ -31,6 +31,7 @@ mod lifecycle;
 pub mod limits;
 mod others;
 mod partition;
+mod purge;
 mod question;
 mod reader;
 mod repair;

@@ -275,6 +275,10 @@ impl Partition {
     /// Makes a batch searchable.
     pub(crate) fn write(&self, batch: &Batch, written: Written) -> Result<(), ViewError> {
         self.database.write(batch, written)?;
+        if batch.is_purge {
+            self.reload_coverage()?;
+            self.set_outdone(false);
+        }
         self.is_blocked.store(false, Ordering::Relaxed);
         self.changes.written(written.position, batch.touched.clone());
         self.written.send_replace(searchable(written));

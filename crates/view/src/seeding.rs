@@ -2,7 +2,7 @@
 //! over the state of another one, and after the database was lost.
 //!
 //! What the state of the partition has is told as events and folded like all others; what has ended and was known
-//! before stays. The gap is recorded, so that it is repaired as soon as a replica has it.
+//! before stays, unless the gap has a purge. The gap is recorded, so that it is repaired as soon as a replica has it.
 
 use skep_feed::{Feed, Place};
 
@@ -13,6 +13,7 @@ use crate::error::ViewError;
 use crate::fold::fold;
 use crate::limits::ROWS_REMOVED_MIN;
 use crate::partition::Partition;
+use crate::purge;
 
 /// Makes the view anew, and gives the place from which the log goes on; nothing when the state cannot be told now.
 pub(crate) async fn run(
@@ -26,6 +27,8 @@ pub(crate) async fn run(
     partition.reload_coverage()?;
     let under_way = Written { next_entry: 0, position: 0, is_seeding: true };
     partition.write(&Batch::default(), under_way)?;
+    partition.database().change(|it| purge::clear_if_missed(it, telling.purge_position()))?;
+    partition.reload_coverage()?;
     partition.database().change(erase::doom_open)?;
     while partition.database().change(|it| erase::sweep(it, ROWS_REMOVED_MIN))? > 0 {
         // In a simulation everything runs on this thread.

@@ -464,7 +464,7 @@ impl Replay<'_> {
             replication: self.replica.checkpoint_meta.clone(),
             engine: changes.meta().to_vec(),
         };
-        let batch = Store::batch(&*changes);
+        let batch = self.store.batch(&*changes).map_err(BackupError::target)?;
         self.store.tables.commit(batch, &meta.encode()).map_err(BackupError::target)?;
         self.engine.end_checkpoint().map_err(BackupError::target)?;
         Ok(())

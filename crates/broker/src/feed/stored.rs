@@ -11,6 +11,7 @@ use crate::partition::{CheckpointSnapshot, Store};
 /// See the module.
 pub(super) struct Stored {
     place: Place,
+    purge_position: u64,
     retelling: Retelling,
 }
 
@@ -23,7 +24,8 @@ impl Stored {
         let next = snapshot.meta.entry.index + 1;
         let retelling = Retelling::new(Arc::new(snapshot)).map_err(unreadable)?;
         let place = Place { next, position: retelling.position() };
-        Ok(Some(Box::new(Self { place, retelling })))
+        let purge_position = retelling.purge_position().map_err(unreadable)?;
+        Ok(Some(Box::new(Self { place, purge_position, retelling })))
     }
 }
 
@@ -34,6 +36,10 @@ fn unreadable(error: impl std::fmt::Display) -> StateError {
 impl Telling for Stored {
     fn place(&self) -> Place {
         self.place
+    }
+
+    fn purge_position(&self) -> u64 {
+        self.purge_position
     }
 
     fn page(&mut self) -> Result<Option<Vec<Record>>, StateError> {

@@ -284,6 +284,14 @@ impl ReplicaHost for FakeCluster {
     async fn is_redistributed(&self, partition_count: u32) -> Result<bool, HostError> {
         Ok(self.state.lock().redistributed_to >= partition_count)
     }
+
+    async fn next_purge_id(&self, _: bool) -> Result<u64, HostError> {
+        Err(HostError("these partitions hold no data".to_owned()))
+    }
+
+    async fn purge(&self, _: u64) -> Result<Vec<PartitionId>, HostError> {
+        Err(HostError("these partitions hold no data".to_owned()))
+    }
 }
 
 struct FakeNode<'a>(&'a FakeCluster, u32, &'a ClusterConfig);

@@ -81,6 +81,12 @@ pub trait ReplicaHost: Send + Sync {
 
     /// Whether all partitions of that count have all deployments.
     async fn is_redistributed(&self, partition_count: u32) -> Result<bool, HostError>;
+
+    /// The number for a new purge. Only with `is_binding` is it confirmed by a majority of partition 1, through its log.
+    async fn next_purge_id(&self, is_binding: bool) -> Result<u64, HostError>;
+
+    /// Starts this purge unless it has started, and returns the partitions that have not confirmed it.
+    async fn purge(&self, purge_id: u64) -> Result<Vec<PartitionId>, HostError>;
 }
 
 /// How a replica without data begins.

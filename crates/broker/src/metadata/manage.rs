@@ -13,7 +13,7 @@ use crate::metadata::coordinator::Coordinator;
 use crate::metadata::exporting::ExporterChange;
 use crate::metadata::group::ProposeError;
 use crate::metadata::host::{HostError, Reconfiguration};
-use crate::metadata::planner::{Wanted, plan};
+use crate::metadata::planner::{Wanted, check_idle, plan, plan_purge};
 use crate::metadata::refusal::Refusal;
 use crate::metadata::step::first_choice;
 use crate::metadata::{transition, view};
@@ -62,8 +62,11 @@ pub enum ManageRequest {
     Exporters,
     /// List, retry or discard dead letters; any node answers.
     DeadLetters(DeadLetterRequest),
-    /// Remove everything.
-    Purge,
+    /// Delete all data. Earlier releases send a variant without fields, also for a dry run; that one is not read.
+    Purge {
+        /// Only plan it.
+        dry_run: bool,
+    },
     /// Something about backups; any node with a store answers.
     Backups(BackupCall),
 }
@@ -113,10 +116,7 @@ impl Coordinator {
             ManageRequest::Backups(_) => Err(Refusal::unsupported(
                 "backups are not a matter of the coordinator; ask a broker with --backup-dir",
             )),
-            ManageRequest::Purge => Err(Refusal::unsupported(
-                "Skep does not purge a running cluster: stop it, empty the data folders of all \
-                 brokers, and start it again",
-            )),
+            ManageRequest::Purge { dry_run } => self.purge(dry_run).await,
         }
     }
 
@@ -140,6 +140,28 @@ impl Coordinator {
         })
         .await?;
         Ok(answer)
+    }
+
+    async fn purge(&self, dry_run: bool) -> Managed {
+        // The number is read after the configuration, so a purge that ends in between makes the proposal outdated.
+        let config = self.config()?;
+        check_idle(&config)?;
+        let purge_id = self.host.next_purge_id(!dry_run).await.map_err(|error| {
+            Refusal::unavailable(format!("nothing was purged: {error}; ask again"))
+        })?;
+        let plan = plan_purge(&config, purge_id);
+        let answer = view::planned(&config, &plan, config.next_change_id());
+        if dry_run {
+            return Ok(answer);
+        }
+        let next = transition::start(&config, plan.operations, self.clock.now_ms());
+        match self.group.propose(next).await {
+            Ok(()) => Ok(answer),
+            Err(ProposeError::Outdated) => {
+                Err(Refusal::conflict("the cluster configuration changed meanwhile; ask again"))
+            }
+            Err(error) => Err(Refusal::unavailable(error.to_string())),
+        }
     }
 
     /// Decides on what `next` makes of the configuration; makes it again when that has changed.

@@ -82,6 +82,11 @@ pub enum Operation {
         /// Replicas of each partition.
         replication_factor: u32,
     },
+    /// Every partition deletes all its data.
+    Purge {
+        /// Number of the purge. Partitions keep the last one, also across a restore, so it is not the change's number.
+        purge_id: u64,
+    },
 }
 
 impl Operation {

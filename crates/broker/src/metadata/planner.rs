@@ -113,12 +113,7 @@ pub struct Plan {
 /// # Errors
 /// Conflict while another change is under way; invalid when no such cluster can be.
 pub fn plan(config: &ClusterConfig, wanted: &Wanted) -> Result<Plan, Refusal> {
-    if let Some(change) = &config.pending {
-        return Err(Refusal::conflict(format!(
-            "change {} of the cluster is under way; wait for its end, or cancel it, then ask again",
-            change.id
-        )));
-    }
+    check_idle(config)?;
     let operations = match wanted {
         Wanted::Shape { brokers, partition_count, replication_factor } => {
             let shape =
@@ -135,6 +130,20 @@ pub fn plan(config: &ClusterConfig, wanted: &Wanted) -> Result<Plan, Refusal> {
     let expected = transition::expected(config, &operations);
     expected.validate()?;
     Ok(Plan { operations, expected })
+}
+
+/// Plans a purge, which leaves the topology as it is.
+pub(crate) fn plan_purge(config: &ClusterConfig, purge_id: u64) -> Plan {
+    Plan { operations: vec![Operation::Purge { purge_id }], expected: config.clone() }
+}
+
+/// Refuses while a change is under way.
+pub(super) fn check_idle(config: &ClusterConfig) -> Result<(), Refusal> {
+    let Some(change) = &config.pending else { return Ok(()) };
+    Err(Refusal::conflict(format!(
+        "change {} of the cluster is under way; wait for its end, or cancel it, then ask again",
+        change.id
+    )))
 }
 
 /// The sizes that are wanted.

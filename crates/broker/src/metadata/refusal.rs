@@ -15,6 +15,8 @@ pub enum RefusalKind {
     Conflict,
     /// Nobody can do it at the moment: ask again later.
     Unavailable,
+    /// The settings do not allow it: change them.
+    Forbidden,
     /// Skep does not do this, on purpose.
     Unsupported,
 }
@@ -55,6 +57,10 @@ impl Refusal {
 
     pub(crate) fn unavailable(reason: impl Into<String>) -> Self {
         Self::new(RefusalKind::Unavailable, reason)
+    }
+
+    pub(crate) fn forbidden(reason: impl Into<String>) -> Self {
+        Self::new(RefusalKind::Forbidden, reason)
     }
 
     pub(crate) fn unsupported(reason: impl Into<String>) -> Self {

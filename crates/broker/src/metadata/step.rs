@@ -103,6 +103,10 @@ async fn reach(
             }
             not_yet("the new partitions do not have all deployments yet")
         }
+        Operation::Purge { purge_id } => match host.purge(*purge_id).await?.as_slice() {
+            [] => done(),
+            pending => not_yet(format!("partitions {pending:?} have not confirmed the purge yet")),
+        },
         Operation::BrokerRemove { .. }
         | Operation::PartitionReconfigurePriority { .. }
         | Operation::PartitionDiscard { .. }

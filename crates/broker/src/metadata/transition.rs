@@ -111,6 +111,12 @@ pub(super) fn cancel(
     if change.status == ChangeStatus::Cancelling {
         return Err(Refusal::conflict(format!("change {id} is being cancelled already")));
     }
+    if matches!(change.pending.first(), Some(Operation::Purge { .. })) {
+        return Err(Refusal::conflict(format!(
+            "change {id} is a purge and cannot be cancelled: some partitions may have deleted \
+             their data already; wait for its end"
+        )));
+    }
     let begun = change.pending.first().filter(|_| change.begun);
     let completed = change.completed.iter().map(|done| &done.operation);
     let mut so_far = completed.chain(begun);
@@ -184,7 +190,8 @@ fn apply(config: &mut ClusterConfig, operation: &Operation, finding: &Finding) {
             config.replication_factor = *replication_factor;
         }
         Operation::StartPartitionScaleUp { .. }
-        | Operation::AwaitRedistributionCompletion { .. } => {}
+        | Operation::AwaitRedistributionCompletion { .. }
+        | Operation::Purge { .. } => {}
     }
 }
 

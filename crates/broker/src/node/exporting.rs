@@ -88,7 +88,7 @@ impl Inner {
         let Some(data) = replicas.as_ref().map(|replicas| &replicas.parts.data) else {
             return Err(Refusal::unavailable("this node is stopping"));
         };
-        let mut wishes = self.exporting.borrow().alone.clone();
+        let mut wishes = self.exporting_alone();
         change(&mut wishes);
         let failed = |error: &dyn std::fmt::Display| {
             Refusal::unavailable(format!("it cannot be written down: {error}"))
@@ -98,6 +98,11 @@ impl Inner {
             .map_err(|error| failed(&error))?;
         self.exporting.send_modify(|here| here.alone = wishes.clone());
         Ok(wishes)
+    }
+
+    /// The wishes of a node that is alone.
+    pub(super) fn exporting_alone(&self) -> Exporting {
+        self.exporting.borrow().alone.clone()
     }
 
     /// Answers what a node that is alone can answer.
@@ -122,7 +127,7 @@ impl Inner {
             | ManageRequest::Rebalance
             | ManageRequest::Exporters
             | ManageRequest::DeadLetters(_)
-            | ManageRequest::Purge
+            | ManageRequest::Purge { .. }
             | ManageRequest::Backups(_) => Err(Refusal::unsupported(
                 "this node is alone: start it as a broker of a cluster (--peers, --cluster-bind) to \
                  have one that can be changed",

@@ -1,6 +1,6 @@
 //! Requests of operators about the cluster.
 
-use crate::metadata::{ManageRequest, Managed};
+use crate::metadata::{ManageRequest, Managed, Refusal, change_view, cluster_view};
 use crate::node::RunningNode;
 
 impl RunningNode {
@@ -16,6 +16,15 @@ impl RunningNode {
             ManageRequest::Exporter { name, change } => self.0.steer(&name, change).await,
             ManageRequest::DeadLetters(request) => {
                 self.0.dead_letters(&request, self.topology().partition_count).await
+            }
+            ManageRequest::Purge { dry_run } => self.purge(dry_run).await,
+            // Clients poll these for the end of a purge.
+            ManageRequest::Cluster if self.purges_alone() => {
+                Ok(cluster_view(&self.config_alone()?, None))
+            }
+            ManageRequest::ShowChange { id } if self.purges_alone() => {
+                change_view(&self.config_alone()?, id, None)
+                    .ok_or_else(|| Refusal::not_found(format!("there is no change {id}")))
             }
             request => self.0.manage(request).await,
         }

@@ -10,6 +10,7 @@ mod manage;
 mod members;
 mod operate;
 mod portrait;
+mod purge;
 mod read;
 mod remembered;
 mod replica;
@@ -96,6 +97,8 @@ struct Inner {
     backups: Mutex<Option<RunningBackups>>,
     /// What its exporters shall do that no cluster has decided.
     exporting: exporting::Exporters,
+    /// The purges of a node that is alone.
+    purges: purge::Standalone,
     /// Fault points, when it was started for chaos.
     faults: Option<Arc<FaultPoints>>,
 }
@@ -129,6 +132,7 @@ impl RunningNode {
                 return Err(error);
             }
         }
+        broker.resume_purge().await;
         Ok(broker)
     }
 
@@ -194,7 +198,7 @@ impl RunningNode {
             cluster_size: 1,
             partition_count: self.0.shape.partitions,
             replication_factor: 1,
-            last_completed_change: None,
+            last_completed_change: self.0.purges.last().map(|change| change.id),
             brokers: vec![broker],
             assigned: (1..=self.0.shape.partitions).collect(),
         }

@@ -24,6 +24,8 @@ pub struct Portrait {
     pub views: Vec<ViewState>,
     /// By job type and name, the workers that ask it for jobs or have streams, and how many there are of this name.
     pub workers: BTreeMap<String, BTreeMap<String, u32>>,
+    /// It can purge, and its settings allow that.
+    pub allows_purge: bool,
 }
 
 /// How much room a disk has, in bytes.
@@ -87,6 +89,7 @@ impl Inner {
             faults: faults.map(|fault| fault.text).collect(),
             views: self.view.iter().flat_map(|view| view.reports()).map(view_state).collect(),
             workers: self.workers(),
+            allows_purge: self.allows_purge(),
         }
     }
 

@@ -80,6 +80,7 @@ fn idle(
         exporting: exporting::Exporters::default(),
         control: ControlPlane::default(),
         findings: Findings::default(),
+        purges: super::purge::Standalone::default(),
         faults: env.faults.clone(),
     }
 }

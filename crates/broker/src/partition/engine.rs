@@ -19,6 +19,10 @@ pub(crate) trait StateChanges: Send + Sync {
     fn position(&self) -> Processed;
     fn meta(&self) -> &[u8];
     fn visit(&self, visit: &mut dyn FnMut(u8, Vec<u8>, Option<Vec<u8>>));
+    /// Why what was visited is incomplete.
+    fn failure(&self) -> Option<BackingError> {
+        None
+    }
 }
 
 /// See [`Engine`], whose methods these are.
@@ -90,6 +94,10 @@ impl StateChanges for Checkpoint {
 
     fn visit(&self, visit: &mut dyn FnMut(u8, Vec<u8>, Option<Vec<u8>>)) {
         Self::visit(self, visit);
+    }
+
+    fn failure(&self) -> Option<BackingError> {
+        Self::failure(self)
     }
 }
 

@@ -139,10 +139,13 @@ impl Limiter {
 fn is_exempt(payload: &Payload) -> bool {
     matches!(
         payload,
-        Payload::Job(JobIntent::Complete | JobIntent::Fail | JobIntent::Yield, _)
-            | Payload::ProcessInstance(ProcessInstanceIntent::Cancel, _)
+        Payload::Job(
+            JobIntent::Complete | JobIntent::Fail | JobIntent::ThrowError | JobIntent::Yield,
+            _
+        ) | Payload::ProcessInstance(ProcessInstanceIntent::Cancel, _)
             | Payload::Deployment(DeploymentIntent::Create | DeploymentIntent::Distribute, _)
             | Payload::CommandDistribution(..)
+            | Payload::Purge(..)
     )
 }
 

@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 
 use bytes::Bytes;
 use skep_engine::{Outcome, RequestId};
-use skep_protocol::{Command, DeploymentIntent, IncidentIntent, Payload, codec};
+use skep_protocol::{Command, DeploymentIntent, IncidentIntent, Payload, PurgeIntent, codec};
 
 use crate::error::BrokerError;
 use crate::limits;
@@ -235,8 +235,15 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             self.metrics.records.increment(outcome.records.len() as u64);
             self.metrics.rejections(&outcome.records);
             for record in outcome.records.drain(..) {
-                if let Payload::Incident(IncidentIntent::Created, incident) = record.payload {
-                    round.incidents.push((record.key, incident));
+                match record.payload {
+                    Payload::Incident(IncidentIntent::Created, incident) => {
+                        round.incidents.push((record.key, incident));
+                    }
+                    Payload::Purge(PurgeIntent::Purged, purge) => {
+                        let (partition, id) = (self.parts.id, purge.purge_id);
+                        tracing::info!(partition, id, "purging: all data is deleted");
+                    }
+                    _ => {}
                 }
             }
         }

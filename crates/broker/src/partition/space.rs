@@ -38,6 +38,7 @@ impl Admits {
             | Payload::ProcessInstanceBatch(..)
             | Payload::MessageBatch(MessageBatchIntent::Expire, _)
             | Payload::HistoryDeletion(..)
+            | Payload::Purge(..)
             // An operation was admitted when it was created.
             | Payload::BatchOperationExecution(..)
             | Payload::BatchOperationLifecycle(..)

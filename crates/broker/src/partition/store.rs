@@ -100,7 +100,7 @@ impl Store {
         };
         skep_env::crash_point!("checkpoint.begin");
         self.keep_places(&job.places)?;
-        self.tables.commit(Self::batch(&*job.changes), &meta.encode())?;
+        self.tables.commit(self.batch(&*job.changes)?, &meta.encode())?;
         skep_env::crash_point!("checkpoint.written");
         Ok(())
     }
@@ -122,13 +122,14 @@ impl Store {
     }
 
     /// What a checkpoint changes.
-    pub(crate) fn batch(changes: &dyn StateChanges) -> WriteBatch {
+    pub(crate) fn batch(&self, changes: &dyn StateChanges) -> Result<WriteBatch, StateError> {
         let mut batch = WriteBatch::new();
         changes.visit(&mut |table, key, value| match value {
             Some(value) => batch.put(table, key, value),
             None => batch.delete(table, key),
         });
-        batch
+        let unread = |error| StateError::of_disk(self.home(), "read", io::Error::other(error));
+        changes.failure().map_or(Ok(batch), |error| Err(unread(error)))
     }
 }
 

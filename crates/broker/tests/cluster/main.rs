@@ -11,6 +11,7 @@ mod jobs;
 #[path = "../support/noting.rs"]
 mod noting;
 mod portraits;
+mod purge;
 mod readers;
 mod refusals;
 mod replicated;

@@ -65,7 +65,7 @@ async fn submit(broker: &RunningNode, key: Key, payload: Payload) {
 }
 
 /// Instances that wait, work, failed, are suspended or have ended.
-async fn mixed_work(broker: &RunningNode) {
+pub(crate) async fn mixed_work(broker: &RunningNode) {
     deploy(broker).await;
     deploy_text(broker, "person.bpmn", PERSON).await;
     for process in ["one_task", "one_task", "one_task", "one_task", "wait", "person"] {
@@ -142,7 +142,7 @@ async fn a_view_that_comes_later_has_what_the_first_one_had_of_what_goes_on() {
     broker.shutdown().await;
 }
 
-fn in_folder(folder: &Path, backups: &Path) -> BrokerConfig {
+pub(crate) fn in_folder(folder: &Path, backups: &Path) -> BrokerConfig {
     let view = View::new(Place::Folder(folder.join(VIEW_FOLDER)));
     BrokerConfig {
         data: DataLocation::Folder(folder.to_owned()),

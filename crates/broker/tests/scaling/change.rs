@@ -130,8 +130,8 @@ async fn requests_reach_the_coordinator_from_everywhere() {
         assert_eq!(shown["version"], 1);
         let missing = manage(broker, ManageRequest::ShowChange { id: 4 }).await.unwrap_err();
         assert_eq!(missing.kind, RefusalKind::NotFound);
-        let purged = manage(broker, ManageRequest::Purge).await.unwrap_err();
-        assert_eq!(purged.kind, RefusalKind::Unsupported);
+        let purged = manage(broker, ManageRequest::Purge { dry_run: false }).await.unwrap_err();
+        assert_eq!(purged.kind, RefusalKind::Forbidden);
     }
     let state = Some(skep_broker::metadata::ExportingState::Paused);
     manage(cluster.any(), ManageRequest::Exporting { state }).await.unwrap();

@@ -149,6 +149,7 @@ impl History {
                 assert_eq!(value.checkpoint_position, record.position);
                 self.checkpoint_id = value.checkpoint_id;
             }
+            Payload::Purge(PurgeIntent::Purged, _) => self.purge(),
             Payload::Job(intent, value) => self.note_job(key, *intent, value),
             Payload::JobBatch(JobBatchIntent::Activated, value) => {
                 for key in &value.job_keys {
@@ -249,6 +250,12 @@ impl History {
             Payload::Error(_, value) => panic!("the engine failed: {}", value.exception_message),
             other => self.note_event_subscription(key, other),
         }
+    }
+
+    /// Nothing lives any more; positions and keys go on.
+    fn purge(&mut self) {
+        let Self { partition, last_position, checkpoint_id, newest, .. } = *self;
+        *self = Self { partition, last_position, checkpoint_id, newest, ..Self::default() };
     }
 
     fn note_event_subscription(&mut self, key: Key, payload: &Payload) {

@@ -127,6 +127,10 @@ pub(crate) struct ServerOptions {
     #[arg(long, value_name = "BOOL", num_args = 0..=1, default_missing_value = "true")]
     pub(crate) virtual_time: Option<bool>,
 
+    /// Allow POST /actuator/cluster/purge, which deletes all data; a cluster needs it on every broker [default: with --virtual-time]
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, default_missing_value = "true")]
+    pub(crate) allow_purge: Option<bool>,
+
     /// Keep everything in memory: all is gone when the server stops
     #[arg(long, value_name = "BOOL", num_args = 0..=1, default_missing_value = "true")]
     pub(crate) in_memory: Option<bool>,
@@ -227,6 +231,7 @@ impl Options for ServerOptions {
         ("SKEP_JOIN", "join"),
         ("SKEP_BACKUP_DIR", "backup-dir"),
         ("SKEP_VIRTUAL_TIME", "virtual-time"),
+        ("SKEP_ALLOW_PURGE", "allow-purge"),
         ("SKEP_IN_MEMORY", "in-memory"),
         ("SKEP_HEARTBEAT_INTERVAL", "heartbeat-interval"),
         ("SKEP_ELECTION_TIMEOUT", "election-timeout"),
@@ -266,6 +271,7 @@ impl Options for ServerOptions {
             "join" => self.join = parse_switch(text)?,
             "backup-dir" => self.backup_dir = Some(PathBuf::from(text)),
             "virtual-time" => self.virtual_time = parse_switch(text)?,
+            "allow-purge" => self.allow_purge = parse_switch(text)?,
             "in-memory" => self.in_memory = parse_switch(text)?,
             "heartbeat-interval" => self.heartbeat_interval = parse(text)?,
             "election-timeout" => self.election_timeout = parse(text)?,
@@ -331,6 +337,8 @@ pub(crate) struct ServerConfig {
     /// Where backups go, if anywhere.
     pub(crate) backup_dir: Option<PathBuf>,
     pub(crate) virtual_time: bool,
+    /// Whether all data may be deleted through the management port.
+    pub(crate) allows_purge: bool,
     pub(crate) in_memory: bool,
     /// Whether what happened is kept searchable.
     pub(crate) has_view: bool,
@@ -402,6 +410,7 @@ impl ServerConfig {
             contact_points::check(&layers)?;
         }
         let is_alone = settings == ClusterSettings::default();
+        let virtual_time = layers.get(|it| &it.virtual_time).unwrap_or(false);
         let config = Self {
             data_dir,
             timeouts: timeouts(&layers),
@@ -419,7 +428,8 @@ impl ServerConfig {
             node_id,
             cluster: (!is_alone).then_some(settings),
             backup_dir: layers.get(|it| &it.backup_dir),
-            virtual_time: layers.get(|it| &it.virtual_time).unwrap_or(false),
+            virtual_time,
+            allows_purge: layers.get(|it| &it.allow_purge).unwrap_or(virtual_time),
             in_memory,
             has_view: layers.get(|it| &it.view).unwrap_or(true),
             history: layers.get(|it| &it.history).unwrap_or_default().0,

@@ -21,6 +21,20 @@ fn the_defaults_are_the_documented_ones() {
 }
 
 #[test]
+fn a_purge_is_allowed_by_its_setting_or_else_by_virtual_time() {
+    let allows = |variables: &[(&str, &str)], text: &str| {
+        let (flags, file) = (ServerOptions::default(), file(text));
+        let config = ServerConfig::resolve(&flags, &environment(variables), Some(file.path()));
+        config.unwrap().allows_purge
+    };
+    assert!(!allows(&[], "in-memory: true\n"));
+    assert!(allows(&[], "allow-purge: true\n"));
+    assert!(allows(&[], "virtual-time: true\n"));
+    assert!(allows(&[("SKEP_ALLOW_PURGE", "true")], "in-memory: true\n"));
+    assert!(!allows(&[("SKEP_ALLOW_PURGE", "false")], "virtual-time: true\n"));
+}
+
+#[test]
 fn flags_win_over_environment_over_file_over_defaults() {
     let file = file("rest-port: 1\ngrpc-port: 1\nmanagement-port: 1\nmemory: 2GB\n");
     let environment = environment(&[("SKEP_REST_PORT", "2"), ("SKEP_GRPC_PORT", "2")]);

@@ -22,6 +22,7 @@ mod message_subscription;
 mod multi_instance;
 mod process_instance;
 mod process_message_subscription;
+mod purge;
 mod reader;
 mod scale;
 mod signal_subscription;
@@ -136,6 +137,7 @@ pub(crate) fn apply(state: &mut State, partition_id: PartitionId, record: &Recor
             batch_operation::apply_lifecycle(state, *intent, value, record.timestamp_ms);
         }
         Payload::Scale(intent, value) => scale::apply(state, key, *intent, value),
+        Payload::Purge(intent, value) => purge::apply(state, key, *intent, value),
         Payload::Reader(intent, value) => reader::apply(state, *intent, value),
         Payload::Checkpoint(intent, value) => checkpoint::apply(state, *intent, value),
         // These state facts for exporters; what they change is in the events around them.

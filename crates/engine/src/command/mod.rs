@@ -21,6 +21,7 @@ mod migration;
 mod modification;
 mod process_instance;
 mod process_message_subscription;
+pub(crate) mod purge;
 mod reader;
 mod resource_deletion;
 pub(crate) mod scale;
@@ -148,6 +149,7 @@ pub(crate) fn process(context: &mut Context<'_>, command: &Command) {
             batch::go_on(context, command)
         }
         Payload::Scale(intent, value) => scale::process(context, command, *intent, value),
+        Payload::Purge(intent, value) => purge::process(context, command, *intent, value),
         Payload::Checkpoint(CheckpointIntent::Create, value) => {
             checkpoint::create(context, value);
         }

@@ -5,6 +5,7 @@ use skep_protocol::{
     Payload, RejectionType, key::partition_of,
 };
 
+use crate::command::purge;
 use crate::context::Context;
 
 /// Does what a distributed command says, unless it was done already or another has to come first.
@@ -13,6 +14,9 @@ pub(crate) fn receive(
     command: &Command,
     apply: impl FnOnce(&mut Context<'_>),
 ) {
+    if purge::is_outdated(context, command) {
+        return purge::reject_outdated(context, command);
+    }
     let origin = partition_of(command.key);
     let last = context.state.distributions_received.get(&origin).unwrap_or_default();
     let known = command.key <= last;

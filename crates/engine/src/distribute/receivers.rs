@@ -119,7 +119,7 @@ impl Receiver {
             }
             self.in_flight.push_back((key, bytes));
             self.bytes += bytes;
-            command.checkpoint_id = state.meta.checkpoint_id;
+            state.stamp(&mut command);
             effects.push(Effect::Send { partition, command });
         }
     }

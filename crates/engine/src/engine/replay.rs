@@ -2,10 +2,11 @@
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use skep_protocol::{Payload, Record, RecordType};
+use skep_protocol::{Payload, PurgeIntent, Record, RecordType};
 
 use super::{Engine, panic_message};
 use crate::apply;
+use crate::definitions::Definitions;
 
 /// A record cannot be applied: this replica must stop.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -79,6 +80,7 @@ impl Engine {
             Payload::DecisionRequirements(_, graph) => {
                 self.definitions.graphs.forget(graph.decision_requirements_key);
             }
+            Payload::Purge(PurgeIntent::Purged, _) => self.definitions = Definitions::default(),
             _ => {}
         }
     }

@@ -73,6 +73,15 @@ impl Retelling {
         self.state.meta.last_position
     }
 
+    /// The position of the last purge in the state; 0 when there was none. Readers delete what they have of before.
+    ///
+    /// # Errors
+    /// When the backing cannot be read.
+    pub fn purge_position(&self) -> Result<u64, BackingError> {
+        let position = self.state.last_purge().record.purge_position;
+        self.state.take_failure().map_or(Ok(position), Err)
+    }
+
     /// The next events; none when that were all.
     ///
     /// # Errors

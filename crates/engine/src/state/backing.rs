@@ -88,6 +88,10 @@ pub struct Checkpoint {
 /// The changes of one table.
 pub(crate) trait CheckpointSection: Send + Sync {
     fn visit(&self, visit: &mut dyn FnMut(u8, Vec<u8>, Option<Vec<u8>>));
+
+    fn failure(&self) -> Option<BackingError> {
+        None
+    }
 }
 
 impl Checkpoint {
@@ -108,6 +112,13 @@ impl Checkpoint {
         for section in &self.sections {
             section.visit(visit);
         }
+    }
+
+    /// Why the changes that were visited are incomplete and must not be committed. After a purge they are read from the
+    /// backing.
+    #[must_use]
+    pub fn failure(&self) -> Option<BackingError> {
+        self.sections.iter().find_map(|section| section.failure())
     }
 }
 

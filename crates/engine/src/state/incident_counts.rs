@@ -23,6 +23,11 @@ pub(crate) struct IncidentCounts {
 }
 
 impl IncidentCounts {
+    /// The counts of an empty table.
+    pub(super) fn empty() -> Self {
+        Self { complete: true, ..Self::default() }
+    }
+
     /// An incident was raised.
     pub(crate) fn created(&mut self, key: Key, error_type: i32) {
         if self.covers(key) {

@@ -13,6 +13,7 @@ mod job_heads;
 mod key;
 mod lanes;
 mod outputs;
+mod purge;
 mod rows;
 mod table;
 mod tree;
@@ -39,6 +40,7 @@ pub(crate) use incident_counts::IncidentCounts;
 pub(crate) use job_heads::JobHeads;
 pub(crate) use key::TableKey;
 pub(crate) use outputs::Outputs;
+pub(crate) use purge::LastPurge;
 pub(crate) use rows::*;
 pub(crate) use table::{Table, TableValue};
 
@@ -95,12 +97,22 @@ macro_rules! tables {
             /// Undoes everything since the last commit.
             pub(crate) fn rollback(&mut self) {
                 self.meta.clone_from(&self.meta_undo);
+                self.forget_derived();
+                self.incident_counts = self.incident_counts_undo;
+                $(self.$name.rollback();)*
+            }
+
+            /// Drops the indexes that are rebuilt from the tables on demand.
+            fn forget_derived(&mut self) {
                 self.job_heads.forget();
                 self.counts.take();
                 self.lanes.take();
                 self.compensation_indexes.take();
-                self.incident_counts = self.incident_counts_undo;
-                $(self.$name.rollback();)*
+            }
+
+            /// Empties every table whose name is not listed.
+            fn clear_tables_except(&mut self, kept: &[&str]) {
+                $(if !kept.contains(&stringify!($name)) { self.$name.clear(); })*
             }
 
             pub(crate) fn recent_bytes(&self) -> usize {
@@ -316,6 +328,8 @@ tables! {
     74 batches_held: (Key, Key) => ProcessInstanceBatchRecord,
     /// Task listeners of all processes, by their ids.
     75 global_listeners: String => GlobalListenerRecord,
+    /// One row after the first purge. Not in the meta bytes: an earlier release would drop it there.
+    90 last_purge: u8 => LastPurge,
 }
 
 impl State {

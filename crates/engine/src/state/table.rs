@@ -9,6 +9,8 @@
 //! Writers say what they believe: a row is new, or it is there. A belief that is wrong is a panic, at which
 //! the engine takes back the command or stops the replay. Only [`Table::remove_if_there`] takes what may be gone.
 
+mod clear;
+
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::marker::PhantomData;
@@ -17,6 +19,7 @@ use std::sync::Arc;
 
 use prost::Message;
 
+use self::clear::Clearing;
 use super::backing::{Backing, BackingError, CheckpointSection};
 use super::key::TableKey;
 use super::{RowVisitor, WrittenVisitor};
@@ -47,6 +50,7 @@ pub(crate) struct Table<K, V> {
     /// Largest key that the backing ever held; keys above it need no look-up there.
     backing_last: Option<Vec<u8>>,
     undo: Vec<(K, Option<Slot<V>>)>,
+    clearing: Clearing<K, V>,
     /// What was written since somebody asked, if somebody does ([`Table::watch`]).
     written: Option<BTreeSet<K>>,
     /// No live key is smaller. Queues (due dates, deadlines) are read from the front again and
@@ -75,6 +79,7 @@ impl<K: TableKey, V: TableValue> Table<K, V> {
             backing: Arc::clone(backing),
             backing_last: backing.last_key(id)?,
             undo: Vec::new(),
+            clearing: Clearing::default(),
             written: None,
             head: RefCell::new(K::smallest()),
             recent_bytes: 0,
@@ -420,11 +425,19 @@ impl<K: TableKey, V: TableValue> Table<K, V> {
             written.extend(self.undo.drain(..).map(|(key, _)| key));
         }
         self.undo.clear();
+        self.clearing.commit();
         self.looked_up.get_mut().clear();
     }
 
     /// Undoes everything since the last [`Table::commit`].
     pub(crate) fn rollback(&mut self) {
+        self.undo_writes();
+        while self.undo_clear() {
+            self.undo_writes();
+        }
+    }
+
+    fn undo_writes(&mut self) {
         while let Some((key, old)) = self.undo.pop() {
             if let Some(written) = &mut self.written {
                 written.insert(key.clone());
@@ -452,19 +465,25 @@ impl<K: TableKey, V: TableValue> Table<K, V> {
     pub(crate) fn freeze(&mut self) -> Option<Box<dyn CheckpointSection>> {
         // What is frozen already would be lost, and what can be undone would be written.
         assert!(self.frozen.is_none() && self.undo.is_empty(), "a checkpoint at the wrong time");
-        if self.recent.is_empty() {
+        self.clearing.is_frozen = std::mem::take(&mut self.clearing.is_pending);
+        if self.recent.is_empty() && !self.clearing.is_frozen {
             return None;
         }
         let frozen = Arc::new(std::mem::take(&mut self.recent));
         self.recent_bytes = 0;
         self.frozen = Some(Arc::clone(&frozen));
-        Some(Box::new(Section { id: self.id, layer: frozen, marker: PhantomData }))
+        let section = Box::new(Section { id: self.id, layer: frozen, marker: PhantomData });
+        if self.clearing.is_frozen {
+            return Some(self.clearing_section(section));
+        }
+        Some(section)
     }
 
     /// Nobody writes the frozen layer any more: it is part of the recent changes, as far as it was not
     /// changed since.
     pub(crate) fn unfreeze(&mut self) {
         let Some(frozen) = self.frozen.take() else { return };
+        self.clearing.is_pending |= self.clearing.is_frozen;
         let frozen = Arc::try_unwrap(frozen).unwrap_or_else(|shared| (*shared).clone());
         let since = std::mem::replace(&mut self.recent, frozen);
         for slot in self.recent.values_mut() {

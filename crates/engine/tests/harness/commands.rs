@@ -14,6 +14,7 @@
 //! | `publish NAME [key=] [ttl=] [id=] {JSON}`, `correlate NAME [key=] {JSON}` | messages |
 //! | `set-variables SCOPE [local] {JSON}`, `resolve INCIDENT`, `cancel INSTANCE`, `delete DEFINITION v1`, `broadcast NAME` | |
 //! | `checkpoint ID [partition=]` | a partition's part of the cut for a backup |
+//! | `purge ID` | deletes all data on all partitions |
 //! | `scale N`, `scale-status` | more partitions, which are started first |
 //! | `advance PT1H` (stops wherever something is due), `jump PT1H` (as after a downtime), `restart`, `upgrade` (from the first released version), `downgrade` (from one to come) | time and restarts |
 //! | `hold-due`, `run-due` | timers, deadlines and queued slices wait, and go on |
@@ -21,7 +22,7 @@
 //! | `limits [tokens=] [signals=] [depth=] [loop=]` | the limits on runaway models |
 //! | `partitions N`, `drop KIND INTENT`, `duplicate KIND INTENT`, `hold KIND INTENT`, `release`, `cut-off N`, `reconnect N` | the network |
 //! | `unreachable N`, `reachable N` | what brokers tell their engines |
-//! | `state`, `distributions`, `variables SCOPE`, `notifications`, `repeat N COMMAND` | looking at things |
+//! | `state`, `tables`, `distributions`, `variables SCOPE`, `notifications`, `repeat N COMMAND` | looking at things |
 //! | `exported ELEMENT,ELEMENT`, `exported last=N` | the events about elements, or the last records, as exporters write them |
 //! | `once` | the script is long: it runs plainly only |
 //!
@@ -182,6 +183,11 @@ fn run_control(world: &mut World, arguments: &Arguments<'_>) -> bool {
         // For the whole script, before it runs (`script.rs`).
         "once" => {}
         "state" => show_state(world),
+        "tables" => {
+            let names: Vec<_> =
+                world.rows().into_keys().map(skep_engine::state::table_name).collect();
+            world.print(format!("tables with rows: {}", names.join(", ")));
+        }
         "exported" => match arguments.get("last") {
             Some(_) => exported::show_last(world, arguments.number("last", 1)),
             None => exported::show_events(world, &arguments.elements()),
@@ -430,6 +436,11 @@ fn run_on_a_partition(world: &mut World, arguments: &Arguments<'_>, label: &str)
             let record = CheckpointRecord { checkpoint_id, ..CheckpointRecord::default() };
             let payload = Payload::Checkpoint(CheckpointIntent::Create, record);
             (arguments.number("partition", 1), payload)
+        }
+        "purge" => {
+            let purge_id = arguments.subject().parse().expect("a number");
+            let record = PurgeRecord { purge_id, ..PurgeRecord::default() };
+            (arguments.number("partition", 1), Payload::Purge(PurgeIntent::Purge, record))
         }
         "acknowledge" => {
             let record = ReaderRecord {

@@ -355,6 +355,7 @@ fn describe(names: &Names, record: &Record) -> (String, String) {
         Payload::Reader(_, value) => {
             (value.name.clone(), format!(" up to entry {}", value.next_entry))
         }
+        Payload::Purge(_, value) => (value.purge_id.to_string(), String::new()),
         Payload::Checkpoint(_, value) => (value.checkpoint_id.to_string(), String::new()),
         Payload::Signal(_, value) => (value.signal_name.clone(), variables(&value.variables)),
         Payload::SignalSubscription(_, value) => {

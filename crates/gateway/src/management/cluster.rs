@@ -25,6 +25,7 @@ impl From<Refusal> for Problem {
             RefusalKind::NotFound => (StatusCode::NOT_FOUND, "NOT_FOUND"),
             RefusalKind::Conflict => (StatusCode::CONFLICT, "CONFLICT"),
             RefusalKind::Unavailable => (StatusCode::SERVICE_UNAVAILABLE, "UNAVAILABLE"),
+            RefusalKind::Forbidden => (StatusCode::FORBIDDEN, "FORBIDDEN"),
             RefusalKind::Unsupported => (StatusCode::NOT_IMPLEMENTED, "Not Implemented"),
         };
         Self::new(status, title, refusal.reason)
@@ -218,8 +219,19 @@ async fn cancel_change(State(management): State<Management>, Path(id): Path<Stri
     ask(&management, StatusCode::OK, ManageRequest::CancelChange { id }).await
 }
 
-async fn purge(State(management): State<Management>) -> Answer {
-    ask(&management, StatusCode::ACCEPTED, ManageRequest::Purge).await
+/// Strict, because a misspelt `dryRun` must not purge.
+#[derive(Debug, Default, Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+struct PurgeFlags {
+    #[serde(default)]
+    dry_run: bool,
+}
+
+async fn purge(
+    State(management): State<Management>,
+    Query(PurgeFlags { dry_run }): Query<PurgeFlags>,
+) -> Answer {
+    ask(&management, StatusCode::ACCEPTED, ManageRequest::Purge { dry_run }).await
 }
 
 async fn rebalance(State(management): State<Management>) -> Answer {

@@ -18,7 +18,7 @@ mod user_task;
 mod variable;
 
 use skep_protocol::codec::Outline;
-use skep_protocol::{Payload, ProcessInstanceIntent, Record, RecordType, ValueType};
+use skep_protocol::{Payload, ProcessInstanceIntent, PurgeIntent, Record, RecordType, ValueType};
 
 use crate::batch::Batch;
 use message::Moment;
@@ -82,6 +82,9 @@ pub(crate) fn fold(batch: &mut Batch, record: &Record) {
         Payload::BatchOperationLifecycle(intent, value) => {
             batch_operation::fold_lifecycle(batch, now, *intent, value);
         }
+        Payload::Purge(PurgeIntent::Purged, _) => {
+            *batch = Batch { is_purge: true, times: Some((now, now)), ..Batch::default() };
+        }
         Payload::Deployment(..)
         | Payload::HistoryDeletion(..)
         | Payload::Message(..)
@@ -110,6 +113,7 @@ pub(crate) fn fold(batch: &mut Batch, record: &Record) {
         | Payload::ConditionalEvaluation(..)
         | Payload::GlobalListener(..)
         | Payload::Scale(..)
+        | Payload::Purge(..)
         | Payload::Reader(..)
         | Payload::Checkpoint(..) => {}
     }

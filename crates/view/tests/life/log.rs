@@ -28,6 +28,8 @@ struct Content {
     /// What the state has at its place.
     state: Option<(Place, Vec<Record>)>,
     acknowledged: Place,
+    /// Position of the last PURGED event.
+    purge_position: u64,
 }
 
 impl Log {
@@ -41,6 +43,9 @@ impl Log {
         let mut content = self.0.content.lock();
         let last = content.entries.last().map_or(0, |entry| entry.position);
         let records = records(last, time, events);
+        if let Some(purge) = records.iter().rfind(|it| matches!(it.payload, Payload::Purge(..))) {
+            content.purge_position = purge.position;
+        }
         let mut batch = Vec::new();
         encode_entry(&records, &mut batch);
         let position = last + records.len() as u64;
@@ -134,8 +139,9 @@ impl Feed for Reading {
     }
 
     fn state(&self) -> Result<Option<Box<dyn Telling>>, StateError> {
-        let state = self.log.0.content.lock().state.clone();
-        Ok(state.map(|(place, records)| Box::new(Told { place, records }) as Box<dyn Telling>))
+        let content = self.log.0.content.lock();
+        let Some((place, records)) = content.state.clone() else { return Ok(None) };
+        Ok(Some(Box::new(Told { place, purge_position: content.purge_position, records })))
     }
 
     fn acknowledge(&self, place: Place) {
@@ -145,12 +151,17 @@ impl Feed for Reading {
 
 struct Told {
     place: Place,
+    purge_position: u64,
     records: Vec<Record>,
 }
 
 impl Telling for Told {
     fn place(&self) -> Place {
         self.place
+    }
+
+    fn purge_position(&self) -> u64 {
+        self.purge_position
     }
 
     fn page(&mut self) -> Result<Option<Vec<Record>>, StateError> {

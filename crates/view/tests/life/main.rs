@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used, reason = "the helpers of a test may fail as it may")]
 
 mod log;
+mod purge;
 mod replicas;
 mod schema;
 

@@ -8,7 +8,7 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use parking_lot::Mutex;
 use skep_engine::Response;
-use skep_protocol::{Command, NO_KEY, PartitionId, Payload, ScaleIntent, ScaleRecord};
+use skep_protocol::{Command, NO_KEY, PartitionId, Payload, PurgeIntent, ScaleIntent, ScaleRecord};
 
 use super::request::{NodeRequest, decode, encode};
 use crate::metadata::{GroupStatus, HostError, Reconfiguration, ReplicaHistory, ReplicaHost};
@@ -132,5 +132,17 @@ impl ReplicaHost for Nodes {
         let used = known.map_or(1, |config| config.partition_count);
         Ok(status.desired_partition_count >= partition_count
             && (used + 1..=partition_count).all(|partition| ready.contains(&partition)))
+    }
+
+    async fn next_purge_id(&self, is_binding: bool) -> Result<u64, HostError> {
+        // No purge has the number 0, so the command only logs the last one.
+        let intent = if is_binding { PurgeIntent::Purge } else { PurgeIntent::Status };
+        let broker = RunningNode(self.inner()?);
+        Ok(broker.submit_purge(intent, 0, COMMAND_TIMEOUT).await?.purge_id + 1)
+    }
+
+    async fn purge(&self, purge_id: u64) -> Result<Vec<PartitionId>, HostError> {
+        let broker = RunningNode(self.inner()?);
+        Ok(broker.advance_purge(purge_id, COMMAND_TIMEOUT).await?.pending_partitions)
     }
 }

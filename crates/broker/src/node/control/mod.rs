@@ -258,6 +258,9 @@ impl Inner {
     }
 
     async fn coordinate(&self, request: ManageRequest) -> Managed {
+        if matches!(request, ManageRequest::Purge { .. }) {
+            self.check_purge_allowed()?;
+        }
         match self.control.coordinator() {
             Some(coordinator) => coordinator.manage(request).await,
             None => Err(Refusal::unavailable("this node does not coordinate the cluster")),

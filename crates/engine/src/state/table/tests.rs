@@ -102,3 +102,82 @@ fn a_row_that_cannot_be_read_is_a_failure_of_the_disk_and_no_contradiction() {
     );
     assert!(table.take_failure().is_some());
 }
+
+/// A table with the rows 1 and 2 stored, 3 in a checkpoint that is being written, and 4 in memory.
+fn layered() -> Table<u64, u32> {
+    let stored = [1_u64, 2].map(|key| (key.bytes(), 1_u32.encode_to_vec()));
+    let backing: Arc<dyn Backing> = Arc::new(Stored(stored.into()));
+    let mut table = Table::new(1, &backing).unwrap();
+    table.insert(3, 1);
+    table.commit();
+    table.freeze();
+    table.insert(4, 1);
+    table.commit();
+    table
+}
+
+fn keys(table: &Table<u64, u32>) -> Vec<u64> {
+    let mut keys = Vec::new();
+    table.scan(&0, None, &mut |key, _| {
+        keys.push(*key);
+        ControlFlow::Continue(())
+    });
+    keys
+}
+
+/// Begins a checkpoint: the keys in it, and whether each is written or deleted.
+fn checkpoint(table: &mut Table<u64, u32>) -> Vec<(u64, bool)> {
+    let mut changes = Vec::new();
+    table.freeze().unwrap().visit(&mut |_, key, value| {
+        changes.push((<u64 as TableKey>::decode(&mut key.as_slice()).unwrap(), value.is_some()));
+    });
+    changes
+}
+
+#[test]
+fn a_clear_is_undone_with_the_writes_around_it() {
+    let mut table = layered();
+    table.remove(&1);
+    for _ in 0..2 {
+        table.clear();
+        table.insert(9, 2);
+        assert_eq!((keys(&table), table.first()), (vec![9], Some((9, 2))));
+    }
+    table.rollback();
+    assert_eq!((keys(&table), table.first()), (vec![1, 2, 3, 4], Some((1, 1))));
+    table.thaw().unwrap();
+    assert_eq!(checkpoint(&mut table), [(4, true)]);
+}
+
+#[test]
+fn the_checkpoint_after_a_clear_deletes_the_stored_rows_even_after_failed_attempts() {
+    for is_written in [true, false] {
+        let mut table = layered();
+        table.clear();
+        table.insert(2, 2);
+        table.commit();
+        if is_written {
+            table.thaw().unwrap()
+        } else {
+            table.unfreeze()
+        }
+        for _attempt in 0..2 {
+            assert_eq!((keys(&table), table.get(&1)), (vec![2], None));
+            assert_eq!(checkpoint(&mut table), [(1, false), (2, true)]);
+            assert_eq!(keys(&table), [2]);
+            table.unfreeze();
+        }
+    }
+}
+
+#[test]
+fn a_clear_does_not_read_the_store_and_its_checkpoint_reports_that_it_cannot() {
+    let backing: Arc<dyn Backing> = Arc::new(Gone);
+    let mut table: Table<u64, u32> = Table::new(1, &backing).unwrap();
+    table.clear();
+    table.commit();
+    assert_eq!((keys(&table), table.take_failure()), (vec![], None));
+    let section = table.freeze().unwrap();
+    section.visit(&mut |_, _, _| {});
+    assert_eq!(section.failure().unwrap().0, "the disk is gone");
+}

@@ -61,6 +61,10 @@ async fn everything_else_is_asked_for() {
     assert_eq!(shown, ManageRequest::ShowChange { id: 7 });
     let cancelled = asked("DELETE", "/actuator/cluster/changes/7", "").await;
     assert_eq!(cancelled, ManageRequest::CancelChange { id: 7 });
+    let purged = asked("POST", "/actuator/cluster/purge", "").await;
+    assert_eq!(purged, ManageRequest::Purge { dry_run: false });
+    let planned = asked("POST", "/actuator/cluster/purge?dryRun=true", "").await;
+    assert_eq!(planned, ManageRequest::Purge { dry_run: true });
     let rebalanced = asked("POST", "/actuator/rebalance", "").await;
     assert_eq!(rebalanced, ManageRequest::Rebalance);
     for (path, state) in [
@@ -87,6 +91,8 @@ async fn what_cannot_be_read_is_refused() {
         ("POST", "/actuator/cluster/brokers/1?replicationFactor=2", ""),
         ("DELETE", "/actuator/cluster/brokers/1/partitions/-1", ""),
         ("GET", "/actuator/cluster/changes/last", ""),
+        ("POST", "/actuator/cluster/purge?dryrun=true", ""),
+        ("POST", "/actuator/cluster/purge?dryRun", ""),
     ] {
         let (status, text) = call(&router, method, path, body).await;
         assert_eq!(status, 400, "{method} {path}: {text}");
@@ -103,6 +109,7 @@ async fn refusals_keep_their_kind() {
     let Fixture { broker, router, .. } = fixture(FakeBroker::echo(1));
     for (kind, expected) in [
         (RefusalKind::Invalid, 400),
+        (RefusalKind::Forbidden, 403),
         (RefusalKind::NotFound, 404),
         (RefusalKind::Conflict, 409),
         (RefusalKind::Unavailable, 503),

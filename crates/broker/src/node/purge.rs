@@ -1,0 +1,174 @@
+//! Purge: who may ask for it, the commands for partition 1, and the whole of it on a standalone node.
+//!
+//! In a cluster a purge is a change that the coordinator carries out. See `docs/adr/0026-purge.md`.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use parking_lot::Mutex;
+use skep_engine::Response;
+use skep_protocol::{Command, NO_KEY, Payload, PurgeIntent, PurgeRecord};
+
+use crate::cluster::CLUSTER_ID_DEFAULT;
+use crate::limits::{PURGE_CONSENT_TIMEOUT, PURGE_TIMEOUT};
+use crate::metadata::{
+    ChangeStatus, ClusterConfig, FinishedChange, HostError, ManageRequest, Managed, Refusal,
+    plan_purge, planned_view,
+};
+use crate::node::{Inner, RunningNode};
+
+/// A standalone node has no metadata group. Its only changes are purges, and they have the purge's number.
+#[derive(Default)]
+pub(super) struct Standalone {
+    /// Held during a purge.
+    running: tokio::sync::Mutex<()>,
+    last: Mutex<Option<FinishedChange>>,
+}
+
+impl Standalone {
+    /// The last purge that all partitions have confirmed.
+    pub(super) fn last(&self) -> Option<FinishedChange> {
+        self.last.lock().clone()
+    }
+}
+
+impl Inner {
+    pub(super) fn allows_purge(&self) -> bool {
+        self.replicas.lock().as_ref().is_some_and(|replicas| replicas.parts.config.allows_purge)
+    }
+
+    /// Refuses unless this broker allows a purge. A standalone gateway has no say.
+    pub(super) fn check_purge_allowed(&self) -> Result<(), Refusal> {
+        match self.shape.node_id.filter(|_| !self.allows_purge()) {
+            None => Ok(()),
+            Some(node) if self.cluster.is_some() => Err(forbidden_by(node)),
+            Some(_) => Err(Refusal::forbidden(
+                "a purge deletes all data, and this server does not allow it; start it with \
+                 --allow-purge (SKEP_ALLOW_PURGE=true) or --virtual-time",
+            )),
+        }
+    }
+}
+
+fn forbidden_by(node: u32) -> Refusal {
+    Refusal::forbidden(format!(
+        "a purge deletes all data, and broker {node} does not allow it or runs a release without \
+         purge; start every broker with --allow-purge (SKEP_ALLOW_PURGE=true)"
+    ))
+}
+
+impl RunningNode {
+    /// Purges a standalone node, or asks the coordinator if every broker that responds allows it.
+    pub(super) async fn purge(&self, dry_run: bool) -> Managed {
+        self.0.check_purge_allowed()?;
+        if self.0.cluster.is_none() {
+            return self.purge_alone(dry_run).await;
+        }
+        for (node, portrait) in self.portraits(PURGE_CONSENT_TIMEOUT).await {
+            if portrait.is_some_and(|it| !it.allows_purge) {
+                return Err(forbidden_by(node));
+            }
+        }
+        self.0.manage(ManageRequest::Purge { dry_run }).await
+    }
+
+    /// Submits a PURGE command to partition 1.
+    pub(super) async fn submit_purge(
+        &self,
+        intent: PurgeIntent,
+        purge_id: u64,
+        timeout: Duration,
+    ) -> Result<PurgeRecord, HostError> {
+        let record = PurgeRecord { purge_id, ..PurgeRecord::default() };
+        let command = Command::new(NO_KEY, Payload::Purge(intent, record));
+        let response = self.submit(1, command, timeout).await;
+        let unexpected = || HostError("partition 1 gave a response of another kind".to_owned());
+        match response.map_err(|error| HostError(error.to_string()))? {
+            Response::Accepted { payload, .. } => match *payload {
+                Payload::Purge(_, record) => Ok(record),
+                _ => Err(unexpected()),
+            },
+            Response::Rejected { rejection, .. } => Err(HostError(rejection.reason)),
+            Response::Jobs { .. } => Err(unexpected()),
+        }
+    }
+
+    /// Starts a purge unless it has started, waits a moment for the other partitions, and returns its status.
+    pub(super) async fn advance_purge(
+        &self,
+        purge_id: u64,
+        timeout: Duration,
+    ) -> Result<PurgeRecord, HostError> {
+        self.submit_purge(PurgeIntent::Purge, purge_id, timeout).await?;
+        let status = self.submit_purge(PurgeIntent::Status, 0, timeout).await?;
+        if status.purge_id < purge_id {
+            return Err(HostError("a former leader of partition 1 responded".to_owned()));
+        }
+        Ok(status)
+    }
+
+    /// Whether this is a standalone node that allows purges.
+    pub(super) fn purges_alone(&self) -> bool {
+        self.0.cluster.is_none() && self.0.allows_purge()
+    }
+
+    /// A standalone node as a cluster of one broker.
+    pub(super) fn config_alone(&self) -> Result<ClusterConfig, Refusal> {
+        let brokers = BTreeMap::from([(self.0.shape.node_id.unwrap_or_default(), String::new())]);
+        let config = ClusterConfig::initial(CLUSTER_ID_DEFAULT, &brokers, self.partitions(), 1)?;
+        let exporting = self.0.exporting_alone().state;
+        Ok(ClusterConfig { last: self.0.purges.last(), exporting, ..config })
+    }
+
+    /// Responds when all partitions have purged.
+    async fn purge_alone(&self, dry_run: bool) -> Managed {
+        let _running = self.0.purges.running.lock().await;
+        let last = self.submit_purge(PurgeIntent::Status, 0, PURGE_TIMEOUT).await;
+        let last =
+            last.map_err(|error| Refusal::unavailable(format!("nothing was purged: {error}")))?;
+        let (config, purge_id) = (self.config_alone()?, last.purge_id + 1);
+        if !dry_run {
+            self.complete_purge(purge_id).await.map_err(|error| {
+                Refusal::unavailable(format!("the purge may have begun: {error}; ask again"))
+            })?;
+        }
+        Ok(planned_view(&config, &plan_purge(&config, purge_id), purge_id))
+    }
+
+    async fn complete_purge(&self, purge_id: u64) -> Result<(), HostError> {
+        let deadline = tokio::time::Instant::now() + PURGE_TIMEOUT;
+        loop {
+            let status = self.advance_purge(purge_id, PURGE_TIMEOUT).await?;
+            if status.pending_partitions.is_empty() {
+                self.note_purge(&status, self.clock().now_ms());
+                return Ok(());
+            }
+            if tokio::time::Instant::now() >= deadline {
+                let pending = status.pending_partitions;
+                return Err(HostError(format!("partitions {pending:?} have not confirmed it yet")));
+            }
+        }
+    }
+
+    fn note_purge(&self, purge: &PurgeRecord, completed_ms: i64) {
+        let (id, started_ms, status) = (purge.purge_id, purge.purged_ms, ChangeStatus::Completed);
+        *self.0.purges.last.lock() = Some(FinishedChange { id, status, started_ms, completed_ms });
+    }
+
+    /// At the start of a standalone node: loads its last purge, and completes one that a crash interrupted.
+    pub(super) async fn resume_purge(&self) {
+        if !self.purges_alone() {
+            return;
+        }
+        let resumed = match self.submit_purge(PurgeIntent::Status, 0, PURGE_TIMEOUT).await {
+            Ok(last) if !last.pending_partitions.is_empty() => {
+                self.complete_purge(last.purge_id).await
+            }
+            Ok(last) if last.purge_id == 0 => Ok(()),
+            last => last.map(|last| self.note_purge(&last, last.purged_ms)),
+        };
+        if let Err(error) = resumed {
+            tracing::warn!(%error, "the status of the last purge is unknown");
+        }
+    }
+}

@@ -1,0 +1,47 @@
+//! The state's part of a purge: which tables it empties, and the row that records it.
+
+use skep_protocol::{Command, Key, PurgeRecord};
+
+use super::{IncidentCounts, State};
+
+/// Key of the only row of `last_purge`.
+const ROW: u8 = 0;
+
+/// Tables about the cluster instead of its processes: positions and dead letters of exporters, and scaling in progress.
+const TABLES_KEPT: &[&str] = &["readers", "bootstraps", "last_purge"];
+
+/// The last PURGED event of a partition.
+#[derive(Clone, PartialEq, prost::Message)]
+pub(crate) struct LastPurge {
+    #[prost(message, required, tag = "1")]
+    pub(crate) record: PurgeRecord,
+    /// On the partition that began it, the key of its distribution.
+    #[prost(uint64, tag = "2")]
+    pub(crate) key: Key,
+}
+
+impl State {
+    /// The last purge; all zero before the first.
+    pub(crate) fn last_purge(&self) -> LastPurge {
+        self.last_purge.get(&ROW).unwrap_or_default()
+    }
+
+    /// Number of the last purge; 0 before the first.
+    pub(crate) fn purge_id(&self) -> u64 {
+        self.last_purge.read(&ROW, |row| row.record.purge_id).unwrap_or_default()
+    }
+
+    /// Deletes all data. The counters in the meta bytes stay, so positions and keys are never reused.
+    pub(crate) fn purge(&mut self, row: LastPurge) {
+        self.clear_tables_except(TABLES_KEPT);
+        self.forget_derived();
+        self.incident_counts = IncidentCounts::empty();
+        self.last_purge.insert(ROW, row);
+    }
+
+    /// Marks a command for another partition with this partition's last checkpoint and purge.
+    pub(crate) fn stamp(&self, command: &mut Command) {
+        command.checkpoint_id = self.meta.checkpoint_id;
+        command.purge_id = self.purge_id();
+    }
+}
