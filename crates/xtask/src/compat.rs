@@ -5,6 +5,7 @@
 
 mod cluster;
 mod options;
+mod process_test;
 
 use crate::server::{Ports, Server};
 use crate::shell::{self, Outcome};
@@ -26,15 +27,24 @@ struct Suite {
     run: fn(&Places) -> Command,
     /// Arguments with which it only searches for what it has just created, if it can.
     searches: Option<&'static [&'static str]>,
+    /// Flags of its `skep serve`. A suite that needs any runs on no other server.
+    server_flags: &'static [&'static str],
+    /// The folder of the repository that has its sources, under its name.
+    parent: &'static str,
 }
 
-const SUITES: [Suite; 7] = [
+/// The folder of the programs for official clients.
+const CLIENTS: &str = "tests/compat";
+
+const SUITES: [Suite; 8] = [
     Suite {
         name: "java-8.5",
         tools: &[("java", "-version"), ("mvn", "-v")],
         prepare: maven_compile,
         run: maven_run,
         searches: None,
+        server_flags: &[],
+        parent: CLIENTS,
     },
     Suite {
         name: "java-8.8",
@@ -42,13 +52,18 @@ const SUITES: [Suite; 7] = [
         prepare: maven_compile,
         run: maven_run,
         searches: Some(&["-Dexec.args=searches"]),
+        server_flags: &[],
+        parent: CLIENTS,
     },
+    process_test::SUITE,
     Suite {
         name: "node",
         tools: &[("node", "-v"), ("npm", "-v")],
         prepare: node_install,
         run: node_run,
         searches: Some(&["searches"]),
+        server_flags: &[],
+        parent: CLIENTS,
     },
     Suite {
         name: "python",
@@ -56,6 +71,8 @@ const SUITES: [Suite; 7] = [
         prepare: python_install,
         run: python_run,
         searches: None,
+        server_flags: &[],
+        parent: CLIENTS,
     },
     Suite {
         name: "python-rest",
@@ -63,6 +80,8 @@ const SUITES: [Suite; 7] = [
         prepare: python_install,
         run: python_run,
         searches: Some(&[]),
+        server_flags: &[],
+        parent: CLIENTS,
     },
     Suite {
         name: "go",
@@ -70,6 +89,8 @@ const SUITES: [Suite; 7] = [
         prepare: go_build,
         run: go_run,
         searches: None,
+        server_flags: &[],
+        parent: CLIENTS,
     },
     Suite {
         name: "contract",
@@ -77,6 +98,8 @@ const SUITES: [Suite; 7] = [
         prepare: python_install,
         run: python_run,
         searches: None,
+        server_flags: &[],
+        parent: CLIENTS,
     },
 ];
 
@@ -91,6 +114,8 @@ struct Places {
 struct Against {
     grpc: String,
     rest: String,
+    /// Known only of a server that is started here.
+    management: Option<String>,
     /// REST addresses of all gateways, with commas, for those that go from one to the other.
     gateways: Option<String>,
 }
@@ -197,8 +222,11 @@ fn run_suite(suite: &Suite, session: &Session<'_>) -> Verdict {
     if let Some((tool, _)) = missing {
         return skipped(&format!("{tool} is not installed"));
     }
+    if !suite.server_flags.is_empty() && session.against.is_some() {
+        return Verdict::Skipped("it runs only on a server of its own".to_owned());
+    }
     let places = Places {
-        sources: session.root.join("tests/compat").join(suite.name),
+        sources: session.root.join(suite.parent).join(suite.name),
         made: session.target.join("compat").join(suite.name),
     };
     let outcome = std::fs::create_dir_all(&places.made)
@@ -243,11 +271,13 @@ fn execute_on_own_server(
     let data = places.made.join(format!("server-{}", std::process::id()));
     let log = places.made.join("server.log");
     let _ = std::fs::remove_file(&log);
+    let ports = Ports::free()?;
     let outcome =
-        Server::start(session.binary, &data, &log, Ports::free()?, &[]).and_then(|server| {
+        Server::start(session.binary, &data, &log, ports, suite.server_flags).and_then(|server| {
             let against = Against {
                 grpc: server.grpc_address(),
                 rest: server.rest_address(),
+                management: Some(format!("127.0.0.1:{}", ports.management)),
                 gateways: None,
             };
             execute(suite, places, session, &against)
@@ -269,6 +299,9 @@ fn execute(
         .env("SKEP_REST_ADDRESS", &against.rest)
         .env("SKEP_COMPAT_MODELS", session.root.join("models/compat"))
         .stdin(Stdio::null());
+    if let Some(management) = &against.management {
+        command.env("SKEP_MANAGEMENT_ADDRESS", management);
+    }
     if let Some(gateways) = &against.gateways {
         command.env("SKEP_COMPAT_GATEWAYS", gateways);
     }
@@ -286,12 +319,13 @@ fn execute(
     Ok((text, started.elapsed()))
 }
 
-/// The counts of the last line `N passed, N failed`.
+/// The counts of the last line `N passed, N failed`, or of Surefire's summary.
 fn last_counts(text: &str) -> Option<(u64, u64)> {
-    text.lines().rev().find_map(|line| {
+    let counts = |line: &str| {
         let (passed, failed) = line.trim().split_once(" passed, ")?;
         Some((passed.parse().ok()?, failed.strip_suffix(" failed")?.parse().ok()?))
-    })
+    };
+    text.lines().rev().find_map(|line| counts(line).or_else(|| process_test::counts(line)))
 }
 
 fn report(verdicts: &[(&str, Verdict)]) -> Outcome {

@@ -57,8 +57,12 @@ impl LocalCluster {
             .iter()
             .filter(|node| node["kind"] == "gateway")
             .map(|node| {
-                let against =
-                    Against { grpc: text(node, "grpc"), rest: text(node, "rest"), gateways: None };
+                let against = Against {
+                    grpc: text(node, "grpc"),
+                    rest: text(node, "rest"),
+                    management: None,
+                    gateways: None,
+                };
                 (text(node, "name"), against)
             })
             .collect();

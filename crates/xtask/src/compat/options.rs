@@ -48,6 +48,6 @@ impl Options {
     /// The server that is there already.
     pub(super) fn against(&self) -> Option<Against> {
         let (grpc, rest) = self.against_grpc.clone().zip(self.against_rest.clone())?;
-        Some(Against { grpc, rest, gateways: None })
+        Some(Against { grpc, rest, management: None, gateways: None })
     }
 }
