@@ -16,17 +16,18 @@ pub(crate) struct Store {
 impl Store {
     /// Writes a checkpoint, as the storage of a partition does.
     pub(crate) fn write(&self, checkpoint: &Checkpoint) {
+        // Gathered before the lock is taken: after a purge the checkpoint reads the store.
+        let mut changes = Vec::new();
+        checkpoint.visit(&mut |table, key, value| changes.push(((table, key), value)));
+        let is_ordered = changes.is_sorted_by(|one, next| one.0 < next.0);
+        assert!(is_ordered, "changes of a checkpoint come in order, each once");
         let mut content = self.content.write().unwrap();
-        let mut last = None;
-        checkpoint.visit(&mut |table, key, value| {
-            let id = (table, key);
-            assert!(last.as_ref() < Some(&id), "changes of a checkpoint come in order, each once");
-            last = Some(id.clone());
+        for (id, value) in changes {
             match value {
                 Some(value) => content.0.insert(id, value),
                 None => content.0.remove(&id),
             };
-        });
+        }
         content.1 = Some(checkpoint.meta().to_vec());
     }
 }
