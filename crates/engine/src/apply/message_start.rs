@@ -45,6 +45,7 @@ fn lock(state: &mut State, value: &MessageStartEventSubscriptionRecord) {
     let lock = MessageLock {
         bpmn_process_id: value.bpmn_process_id.clone(),
         correlation_key: value.correlation_key.clone(),
+        message_key: value.message_key,
     };
     let id = (lock.bpmn_process_id.clone(), lock.correlation_key.clone());
     let holder = state.message_locks.get(&id);

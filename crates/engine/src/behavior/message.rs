@@ -11,6 +11,7 @@ use skep_protocol::{
 
 use super::creation::NewInstance;
 use crate::context::Context;
+use crate::state::MessageLock;
 
 /// What a message found.
 #[derive(Default)]
@@ -91,9 +92,12 @@ impl Context<'_> {
         value: &MessageSubscriptionRecord,
     ) -> bool {
         let mut correlated = false;
-        while let Some((message_key, message)) =
-            self.oldest_message(&value.message_name, &value.correlation_key, &value.bpmn_process_id)
-        {
+        while let Some((message_key, message)) = self.oldest_message(
+            &value.message_name,
+            &value.correlation_key,
+            &value.bpmn_process_id,
+            NO_KEY,
+        ) {
             self.correlate_to_subscription(subscription_key, value, message_key, &message);
             correlated = true;
             if value.interrupting {
@@ -195,8 +199,10 @@ impl Context<'_> {
     }
 
     /// The instance that held the lock of a correlation key ended: the next buffered message for it
-    /// starts the next instance.
-    pub(crate) fn start_next_by_message(&mut self, bpmn_process_id: &str, correlation_key: &str) {
+    /// starts the next instance. Messages from before the one that took the lock did not wait for it: they
+    /// were published before the start event was deployed.
+    pub(crate) fn start_next_by_message(&mut self, lock: &MessageLock) {
+        let MessageLock { bpmn_process_id, correlation_key, message_key } = lock;
         let Some(definition_key) = self.latest_definition_key(bpmn_process_id) else { return };
         let Some(definition) = self.definition(definition_key) else { return };
         let mut oldest: Option<(Key, MessageRecord, MessageStartEventSubscriptionRecord)> = None;
@@ -209,7 +215,7 @@ impl Context<'_> {
                 continue;
             };
             if let Some((key, message)) =
-                self.oldest_message(&name, correlation_key, bpmn_process_id)
+                self.oldest_message(&name, correlation_key, bpmn_process_id, *message_key)
                 && oldest.as_ref().is_none_or(|(other, ..)| key < *other)
             {
                 oldest = Some((key, message, subscription));
@@ -220,15 +226,16 @@ impl Context<'_> {
         }
     }
 
-    /// The oldest buffered message that has not been correlated to the process yet.
+    /// The oldest buffered message after a key that has not been correlated to the process yet.
     pub(crate) fn oldest_message(
         &self,
         name: &str,
         correlation_key: &str,
         bpmn_process_id: &str,
+        after: Key,
     ) -> Option<(Key, MessageRecord)> {
         let mut found = None;
-        let from = (name.to_owned(), correlation_key.to_owned(), NO_KEY);
+        let from = (name.to_owned(), correlation_key.to_owned(), after + 1);
         let to = (name.to_owned(), correlation_key.to_owned(), Key::MAX);
         self.state.messages_by_name.scan(&from, Some(&to), &mut |(_, _, key), ()| {
             let correlated =

@@ -39,7 +39,7 @@ impl Context<'_> {
         }
         self.forget_drained_definition(current.definition.key);
         if let Some(lock) = lock {
-            self.start_next_by_message(&lock.bpmn_process_id, &lock.correlation_key);
+            self.start_next_by_message(&lock);
         }
     }
 
@@ -88,7 +88,7 @@ impl Context<'_> {
         }
         self.forget_drained_definition(current.definition.key);
         if let Some(lock) = lock {
-            self.start_next_by_message(&lock.bpmn_process_id, &lock.correlation_key);
+            self.start_next_by_message(&lock);
         }
     }
 }

@@ -268,6 +268,9 @@ pub(crate) struct MessageLock {
     pub(crate) bpmn_process_id: String,
     #[prost(string, tag = "2")]
     pub(crate) correlation_key: String,
+    /// The message that started the instance; 0 after a migration, or when an earlier release wrote the lock.
+    #[prost(uint64, tag = "3")]
+    pub(crate) message_key: Key,
 }
 
 /// A subscription on the message's side.

@@ -120,7 +120,7 @@ impl Context<'_> {
         };
         let intent = MessageStartEventSubscriptionIntent::Migrated;
         self.event(key, Payload::MessageStartEventSubscription(intent, record));
-        self.start_next_by_message(&lock.bpmn_process_id, &lock.correlation_key);
+        self.start_next_by_message(&lock);
     }
 
     fn move_job(&mut self, next: &Current) {
