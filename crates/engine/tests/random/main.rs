@@ -89,7 +89,7 @@ fn the_engine_does_what_blocks_mean() {
 #[test]
 fn suspension_migration_and_resolved_failures_leave_the_outcome_unchanged() {
     let mut work = invariants::unchanged::Work::default();
-    for model in 0..12 {
+    for model in 14..26 {
         invariants::unchanged::run(model, 0, false, &mut work);
     }
     let counts = [work.held, work.migrations, work.failed_jobs, work.failed_expressions];
