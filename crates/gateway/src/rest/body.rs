@@ -117,6 +117,11 @@ impl<S: Send + Sync, T: DeserializeOwned> FromRequestParts<S> for Query<T> {
     }
 }
 
+async fn key_text<S: Send + Sync>(parts: &mut Parts, state: &S) -> Result<String, Problem> {
+    let path = Path::<String>::from_request_parts(parts, state).await;
+    path.map(|Path(text)| text).map_err(|_| Problem::bad_request("Expected one key in the path"))
+}
+
 /// A key in a path.
 pub(crate) struct PathKey(pub(crate) i64);
 
@@ -124,9 +129,7 @@ impl<S: Send + Sync> FromRequestParts<S> for PathKey {
     type Rejection = Problem;
 
     async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<Self, Problem> {
-        let Path(text) = Path::<String>::from_request_parts(parts, state)
-            .await
-            .map_err(|_| Problem::bad_request("Expected one key in the path"))?;
+        let text = key_text(parts, state).await?;
         parse_key(&text).map(Self).ok_or_else(|| {
             Problem::bad_request(format!(
                 "Expected a key of 64 bits in decimal digits in the path, but found '{text}'"
@@ -142,9 +145,7 @@ impl<S: Send + Sync> FromRequestParts<S> for BatchKey {
     type Rejection = Problem;
 
     async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<Self, Problem> {
-        let Path(text) = Path::<String>::from_request_parts(parts, state)
-            .await
-            .map_err(|_| Problem::bad_request("Expected one key in the path"))?;
+        let text = key_text(parts, state).await?;
         parse_key(&text).map(Self).ok_or_else(|| {
             let key = crate::check::shown(&text);
             let reason = format!("Expected a batch operation with key '{key}', but there is none");
