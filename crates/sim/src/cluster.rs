@@ -164,6 +164,7 @@ impl SimCluster {
         let cluster = self.settings(id);
         Box::new(move |life, node| {
             NodeConfig::Broker(Box::new(BrokerConfig {
+                allows_purge: false,
                 data: DataLocation::Folder("/data".into()),
                 node_id: id.0,
                 partitions: config.partitions,

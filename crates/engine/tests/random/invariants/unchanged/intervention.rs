@@ -33,11 +33,11 @@ impl Run<'_> {
     pub(super) fn before_step(&mut self, intervention: Intervention, work: &mut Work) {
         match intervention {
             Intervention::SuspendBetweenSteps => {
-                self.to_all_instances(ProcessInstanceIntent::Suspend);
-                self.to_all_instances(ProcessInstanceIntent::Resume);
+                self.send_to_all(ProcessInstanceIntent::Suspend);
+                self.send_to_all(ProcessInstanceIntent::Resume);
             }
             Intervention::SuspendDuringSteps => {
-                self.to_all_instances(ProcessInstanceIntent::Suspend);
+                self.send_to_all(ProcessInstanceIntent::Suspend);
             }
             Intervention::Migrate => {
                 for key in self.instances() {
@@ -74,7 +74,7 @@ impl Run<'_> {
                 let is_held = |payload: &Payload| matches!(payload, Payload::ProcessInstanceBatch(_, it) if it.is_held);
                 let (held, is_overtaken) = self.delays(begin, is_held);
                 work.held += held;
-                self.to_all_instances(ProcessInstanceIntent::Resume);
+                self.send_to_all(ProcessInstanceIntent::Resume);
                 if !is_accepted {
                     self.apply(stimulus);
                 }
@@ -117,7 +117,7 @@ impl Run<'_> {
         instances.map(|(key, _)| *key).collect()
     }
 
-    fn to_all_instances(&mut self, intent: ProcessInstanceIntent) {
+    fn send_to_all(&mut self, intent: ProcessInstanceIntent) {
         for key in self.instances() {
             let history = self.history();
             let is_suspended = history.suspended.contains(&key);
