@@ -59,7 +59,7 @@ impl Context<'_> {
         }
     }
 
-    fn holds(&self, event: &ConditionalEvent, scope_key: Key) -> bool {
+    pub(super) fn holds(&self, event: &ConditionalEvent, scope_key: Key) -> bool {
         self.evaluate_boolean(&event.condition, scope_key) == Ok(true)
     }
 
@@ -157,7 +157,7 @@ impl Context<'_> {
         self.state.element_instances.read(&key, |it| it.is(Lifecycle::Completing)) == Some(false)
     }
 
-    fn queue_firing(&mut self, record: ConditionalSubscriptionRecord) {
+    pub(super) fn queue_firing(&mut self, record: ConditionalSubscriptionRecord) {
         let (key, element_id) = (record.element_instance_key, record.catch_event_id);
         self.step(Step::FireCondition { key, element_id });
     }

@@ -1,5 +1,5 @@
 //! What an element waits for goes with it to another definition: timers keep their time, messages and signals their
-//! names. Conditions are those of the new model.
+//! names. Conditions are those of the new model, and are evaluated when they differ.
 
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
@@ -104,11 +104,15 @@ impl Context<'_> {
                 interrupting: next.is_interrupted_by(id),
                 ..old.clone()
             };
+            let fires = record.condition != old.condition && self.holds(event, record.scope_key);
             let deleted = ConditionalSubscriptionIntent::Deleted;
             self.event(key, Payload::ConditionalSubscription(deleted, old));
             let key = self.next_key();
             let created = ConditionalSubscriptionIntent::Created;
-            self.event(key, Payload::ConditionalSubscription(created, record));
+            self.event(key, Payload::ConditionalSubscription(created, record.clone()));
+            if fires {
+                self.queue_firing(record);
+            }
         }
     }
 

@@ -68,7 +68,7 @@ impl Planner<'_, '_> {
     fn read(&mut self, value: &ProcessInstanceModificationRecord) {
         let mut moves = Vec::new();
         for instruction in &value.terminate_instructions {
-            if self.remove_tokens(instruction) {
+            if !self.remove_tokens(instruction).is_empty() {
                 continue;
             }
             let ends = self.named(instruction);
@@ -79,17 +79,15 @@ impl Planner<'_, '_> {
                 self.blockers.push("a move instruction names no source or no target".to_owned());
                 continue;
             };
-            let sources = self.named(source);
-            self.plan.ending.extend(&sources);
-            moves.push((sources, target, instruction.infers_ancestor));
+            moves.push((self.leave(source), target, instruction.infers_ancestor));
         }
         for instruction in &value.activate_instructions {
             self.activate(instruction, instruction.ancestor_scope_key);
         }
         for (sources, target, infers_ancestor) in moves {
-            for source in sources {
+            for around in sources {
                 let ancestor = if infers_ancestor {
-                    self.common_scope(source, &target.element_id)
+                    self.common_scope(&around, &target.element_id)
                 } else {
                     target.ancestor_scope_key
                 };
@@ -101,30 +99,43 @@ impl Planner<'_, '_> {
         }
     }
 
-    /// Plans to terminate a join at which tokens wait; `false`: the instruction names none.
-    fn remove_tokens(&mut self, instruction: &TerminateInstruction) -> bool {
+    /// Plans to end the source of a move. Returns the scopes around each place that is left, the innermost first.
+    fn leave(&mut self, source: &TerminateInstruction) -> Vec<Vec<Key>> {
+        let context = self.context;
+        let scopes = self.remove_tokens(source);
+        if !scopes.is_empty() {
+            let with_outer = |scope| std::iter::once(scope).chain(context.around(scope)).collect();
+            return scopes.into_iter().map(with_outer).collect();
+        }
+        let sources = self.named(source);
+        self.plan.ending.extend(&sources);
+        sources.into_iter().map(|key| context.around(key)).collect()
+    }
+
+    /// Plans to terminate a join, and returns the scopes in which tokens wait at it.
+    fn remove_tokens(&mut self, instruction: &TerminateInstruction) -> BTreeSet<Key> {
         let found = self
             .process
             .find(&instruction.element_id)
             .filter(|(_, it)| it.kind.joins() && instruction.element_instance_key == NO_KEY);
-        let Some((index, join)) = found else { return false };
+        let Some((index, join)) = found else { return BTreeSet::new() };
         let context = self.context;
         let scopes = context.instances_of(
             self.process,
             self.root_key,
             join.scope.unwrap_or(ElementIndex::PROCESS),
         );
-        let mut any = false;
+        let mut waiting = BTreeSet::new();
         for scope in scopes.into_iter().flat_map(|key| context.rooms_of(key)) {
             context.each_waiting(scope, |gateway, flow, count| {
                 if *gateway == *join.id {
-                    any = true;
+                    waiting.insert(scope);
                     self.plan.tokens.insert((scope, flow.to_owned()), count);
                 }
             });
         }
         self.plan.ending.extend(context.instances_of(self.process, self.root_key, index));
-        any
+        waiting
     }
 
     /// The element instances that an instruction ends.
@@ -138,8 +149,11 @@ impl Planner<'_, '_> {
             if is_here {
                 return vec![key];
             }
-            let hint =
-                if key == self.root_key { ": cancel the process instance instead" } else { "" };
+            let hint = if key == self.root_key {
+                ": cancel the process instance instead, or name a join by its element id"
+            } else {
+                ""
+            };
             self.blockers.push(format!(
                 "there is no element instance '{key}' in it that can be terminated{hint}"
             ));
@@ -162,9 +176,8 @@ impl Planner<'_, '_> {
     }
 
     /// The innermost scope around a source that the target is in, too.
-    fn common_scope(&self, source: Key, target_id: &str) -> Key {
+    fn common_scope(&self, around: &[Key], target_id: &str) -> Key {
         let Some((target, _)) = self.process.find(target_id) else { return NO_KEY };
-        let around = self.context.around(source);
         let holds = |key: &&Key| {
             let index = self.index_of(**key);
             index.is_some_and(|index| !way(self.process, index, target).is_empty())
