@@ -30,6 +30,7 @@ describe("a condition on a variable", () => {
     "$.a=1",
     "a=1 and b=2",
     "a='x'",
+    'a="x',
   ])("rejects %s", (typed) => {
     expect(parseCondition(typed)).toBeTypeOf("string");
   });

@@ -32,6 +32,8 @@ export function parseCondition(text: string): VariableFilter | string {
     return "add each condition by itself, or put the value in double quotes";
   if (/^'.*'$/s.test(value)) return "write a string without quotes, or in double quotes";
   const json = meant(value);
+  if (value.startsWith('"') && json !== value)
+    return 'close the double quotes, and write one inside them as \\"';
   const isString = json.startsWith('"');
   if (operator === "~")
     return { name, value: { $like: `*${escaped(isString ? JSON.parse(json) : value)}*` } };

@@ -83,14 +83,16 @@ async fn pages(
     }
 }
 
-/// Ids of the elements at which an instance stands; only Skep tells.
+/// Ids of the elements at which an instance stands, joins with waiting tokens among them; only Skep tells.
 pub(crate) async fn active_elements(client: &Client, key: i64) -> Result<Vec<String>, Failure> {
     let filter = json!({"processInstanceKey": key.to_string(), "state": "ACTIVE"});
     let found =
         search(client, "element-instances", &filter, "elementInstanceKey", ELEMENTS_MAX).await?;
     let is_inside = |item: &&Value| item["type"] != "PROCESS";
     let ids = found.items.iter().filter(is_inside).filter_map(|item| item["elementId"].as_str());
-    Ok(ids.map(str::to_owned).collect())
+    let joins = joins(client, &filter["processInstanceKey"], ELEMENTS_MAX).await;
+    let joins = joins.iter().filter_map(|join| join["elementId"].as_str());
+    Ok(ids.chain(joins).map(str::to_owned).collect())
 }
 
 /// The wait states of the gateways at which tokens of an instance wait; none when the partition does not answer.

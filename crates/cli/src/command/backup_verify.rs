@@ -49,9 +49,12 @@ impl VerifyArgs {
     pub(super) fn run(self, format: Format) -> Result<(), Failure> {
         let store = FolderStore::new(Arc::new(OsDisk), self.folder()?);
         let parent = self.scratch_dir.clone().unwrap_or_else(std::env::temp_dir);
-        let scratch = tempfile::Builder::new().prefix("skep-verify-").tempdir_in(parent);
-        let scratch =
-            scratch.map_err(|error| failed(BackupError::Target { reason: error.to_string() }))?;
+        let scratch = tempfile::Builder::new().prefix("skep-verify-").tempdir_in(&parent);
+        let scratch = scratch.map_err(|error| {
+            let reason =
+                format!("cannot create a folder in {}: {}", parent.display(), error.kind());
+            Failure::guided(2, reason, "Name an existing, writable folder with --scratch-dir.")
+        })?;
         let (id, machine) = (self.id, Environment::system());
         let verifying = verify(&store, id, scratch.path(), &machine);
         let restored = server::runtime()?.block_on(verifying).map_err(failed)?;

@@ -34,6 +34,9 @@ pub(super) fn parse(text: &str) -> Result<Value, String> {
     if json.is_none() && value.starts_with('\'') && value.ends_with('\'') {
         return Err("write a string without quotes, or in double quotes".to_owned());
     }
+    if json.is_none() && value.starts_with('"') {
+        return Err("close the double quotes, and write one inside them as \\\"".to_owned());
+    }
     let string = Value::from(value).to_string();
     let operand = match (operator, json) {
         // 4711 is a number or a string.
@@ -153,6 +156,7 @@ mod tests {
             "a=1 and b=2",
             "a=1,b=2",
             "a='x'",
+            "a=\"x",
             "`a=1",
         ] {
             assert!(parse(typed).is_err(), "{typed}");
