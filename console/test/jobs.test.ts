@@ -230,7 +230,7 @@ it("shows a variable beside each instance, under a name of one's own", async () 
   await me.page.goto(`${SERVER}/console/instances`);
   await me.page.getByText("Saved", { exact: true }).click();
   await me.press("with totals");
-  await me.page.getByRole("cell", { name: "4711" }).waitFor();
+  await me.page.getByRole("cell", { name: "4711", exact: true }).waitFor();
 });
 
 it("shows the brokers and their partitions", async () => {
