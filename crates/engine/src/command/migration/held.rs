@@ -71,7 +71,9 @@ impl Planner<'_, '_> {
                 && element.next.is_interrupted_by(id) == current.is_interrupted_by(id)
         };
         match step {
-            Step::Trigger { element_id, .. } | Step::RepeatTimer { element_id, .. }
+            Step::Trigger { element_id, .. }
+            | Step::RepeatTimer { element_id, .. }
+            | Step::FireCondition { element_id, .. }
                 if !is_kept(element_id) =>
             {
                 self.block(format!(
