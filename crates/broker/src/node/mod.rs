@@ -4,6 +4,7 @@ mod backups;
 mod control;
 mod data;
 mod exporting;
+mod first_partition;
 mod history;
 mod local;
 mod manage;

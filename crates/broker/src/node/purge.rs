@@ -6,8 +6,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use skep_engine::Response;
-use skep_protocol::{Command, NO_KEY, Payload, PurgeIntent, PurgeRecord};
+use skep_protocol::{Payload, PurgeIntent, PurgeRecord};
 
 use crate::cluster::CLUSTER_ID_DEFAULT;
 use crate::limits::{PURGE_CONSENT_TIMEOUT, PURGE_TIMEOUT};
@@ -15,6 +14,7 @@ use crate::metadata::{
     ChangeStatus, ClusterConfig, FinishedChange, HostError, ManageRequest, Managed, Refusal,
     plan_purge, planned_view,
 };
+use crate::node::first_partition::unexpected_response;
 use crate::node::{Inner, RunningNode};
 
 /// A standalone node has no metadata group. Its only changes are purges, and they have the purge's number.
@@ -80,16 +80,9 @@ impl RunningNode {
         timeout: Duration,
     ) -> Result<PurgeRecord, HostError> {
         let record = PurgeRecord { purge_id, ..PurgeRecord::default() };
-        let command = Command::new(NO_KEY, Payload::Purge(intent, record));
-        let response = self.submit(1, command, timeout).await;
-        let unexpected = || HostError("partition 1 gave a response of another kind".to_owned());
-        match response.map_err(|error| HostError(error.to_string()))? {
-            Response::Accepted { payload, .. } => match *payload {
-                Payload::Purge(_, record) => Ok(record),
-                _ => Err(unexpected()),
-            },
-            Response::Rejected { rejection, .. } => Err(HostError(rejection.reason)),
-            Response::Jobs { .. } => Err(unexpected()),
+        match self.submit_to_first(Payload::Purge(intent, record), timeout).await? {
+            Payload::Purge(_, record) => Ok(record),
+            _ => Err(unexpected_response()),
         }
     }
 

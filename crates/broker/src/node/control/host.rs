@@ -7,11 +7,11 @@ use std::time::Duration;
 use async_trait::async_trait;
 use bytes::Bytes;
 use parking_lot::Mutex;
-use skep_engine::Response;
-use skep_protocol::{Command, NO_KEY, PartitionId, Payload, PurgeIntent, ScaleIntent, ScaleRecord};
+use skep_protocol::{PartitionId, Payload, PurgeIntent, ScaleIntent, ScaleRecord};
 
 use super::request::{NodeRequest, decode, encode};
 use crate::metadata::{GroupStatus, HostError, Reconfiguration, ReplicaHistory, ReplicaHost};
+use crate::node::first_partition::unexpected_response;
 use crate::node::{Inner, RunningNode};
 
 /// Longest wait for a leader's answer: a hand-over lets the other side catch up first.
@@ -70,16 +70,9 @@ impl Nodes {
         record: ScaleRecord,
     ) -> Result<ScaleRecord, HostError> {
         let broker = RunningNode(self.inner()?);
-        let command = Command::new(NO_KEY, Payload::Scale(intent, record));
-        let answer = broker.submit(1, command, COMMAND_TIMEOUT).await;
-        let unexpected = || HostError("partition 1 answered something else".to_owned());
-        match answer.map_err(|error| HostError(error.to_string()))? {
-            Response::Accepted { payload, .. } => match *payload {
-                Payload::Scale(_, record) => Ok(record),
-                _ => Err(unexpected()),
-            },
-            Response::Rejected { rejection, .. } => Err(HostError(rejection.reason)),
-            _ => Err(unexpected()),
+        match broker.submit_to_first(Payload::Scale(intent, record), COMMAND_TIMEOUT).await? {
+            Payload::Scale(_, record) => Ok(record),
+            _ => Err(unexpected_response()),
         }
     }
 }
