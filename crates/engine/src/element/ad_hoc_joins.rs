@@ -96,7 +96,7 @@ impl Context<'_> {
             let at = self.state.element_instances.read(&child, |it| index(&it.record.element_id));
             tokens.at.extend(at.flatten());
         }
-        self.each_waiting(activation, |gateway, flow, _| {
+        self.state.each_waiting(activation, |gateway, flow, _| {
             tokens.at.extend(index(gateway));
             tokens.waiting.insert(flow.to_owned());
         });

@@ -152,7 +152,7 @@ impl Context<'_> {
         }
         // A join takes the tokens that wait at it: left behind, they would keep the scope from completing.
         let mut tokens = 0;
-        self.each_waiting(room, |gateway, _, _| tokens += u32::from(*gateway == *element.id));
+        self.state.each_waiting(room, |gateway, _, _| tokens += u32::from(*gateway == *element.id));
         let key =
             self.write_activating(definition, index, (room, &scope.instance.record), tokens, 0);
         self.set_local_all(key, variables);

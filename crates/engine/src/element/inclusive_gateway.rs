@@ -143,7 +143,7 @@ impl Context<'_> {
     /// (gateway, flow) of all tokens that wait at joins of a scope.
     fn waiting_tokens(&self, scope_key: Key) -> Vec<(String, String)> {
         let mut waiting = Vec::new();
-        self.each_waiting(scope_key, |gateway, flow, _| {
+        self.state.each_waiting(scope_key, |gateway, flow, _| {
             waiting.push((gateway.to_owned(), flow.to_owned()));
         });
         waiting
@@ -151,18 +151,8 @@ impl Context<'_> {
 
     fn count_waiting(&self, scope_key: Key) -> u32 {
         let mut all = 0;
-        self.each_waiting(scope_key, |_, _, count| all += count);
+        self.state.each_waiting(scope_key, |_, _, count| all += count);
         all
-    }
-
-    /// Gateway, flow and number of all tokens that wait at joins of a scope.
-    pub(crate) fn each_waiting(&self, scope_key: Key, mut see: impl FnMut(&str, &str, u32)) {
-        let from = (scope_key, String::new(), String::new());
-        let to = (scope_key + 1, String::new(), String::new());
-        self.state.flows_taken.scan(&from, Some(&to), &mut |(_, gateway, flow), count| {
-            see(gateway, flow, *count);
-            ControlFlow::Continue(())
-        });
     }
 
     fn any_child_is_at(&self, scope: &Current, places: &BTreeSet<ElementIndex>) -> bool {

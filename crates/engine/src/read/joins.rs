@@ -1,7 +1,6 @@
 //! Tokens that wait at joining gateways. They are no element instances, so their scope reports them.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::ControlFlow;
 
 use skep_protocol::Key;
 
@@ -16,11 +15,8 @@ const FLOWS_NAMED: usize = 5;
 /// Official clients reject kinds of waits that their contract lacks, so it is a condition: that of the gateway's activation.
 pub(super) fn joins_of(lookup: &mut Lookup<'_>, scope_key: Key, definition_key: Key) -> Vec<Wait> {
     let mut arrived: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
-    let from = (scope_key, String::new(), String::new());
-    let to = (scope_key.saturating_add(1), String::new(), String::new());
-    lookup.state.flows_taken.scan(&from, Some(&to), &mut |(_, gateway, flow), _| {
-        arrived.entry(gateway.clone()).or_default().insert(flow.clone());
-        ControlFlow::Continue(())
+    lookup.state.each_waiting(scope_key, |gateway, flow, _| {
+        arrived.entry(gateway.to_owned()).or_default().insert(flow.to_owned());
     });
     if arrived.is_empty() {
         return Vec::new();

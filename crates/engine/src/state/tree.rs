@@ -18,6 +18,16 @@ impl State {
         children
     }
 
+    /// Gateway, flow and number of all tokens that wait at joins of a scope.
+    pub(crate) fn each_waiting(&self, scope_key: Key, mut see: impl FnMut(&str, &str, u32)) {
+        let from = (scope_key, String::new(), String::new());
+        let to = (scope_key + 1, String::new(), String::new());
+        self.flows_taken.scan(&from, Some(&to), &mut |(_, gateway, flow), count| {
+            see(gateway, flow, *count);
+            ControlFlow::Continue(())
+        });
+    }
+
     /// An element instance and all inside it, through call activities; at most `most`.
     pub(crate) fn call_tree(&self, key: Key, most: usize) -> Vec<Key> {
         let (mut found, mut open) = (Vec::new(), vec![key]);

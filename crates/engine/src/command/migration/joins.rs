@@ -29,7 +29,7 @@ impl Planner<'_, '_> {
             return Vec::new();
         }
         let mut waiting = Vec::new();
-        self.context.each_waiting(current.key, |gateway, flow, count| {
+        self.context.state.each_waiting(current.key, |gateway, flow, count| {
             waiting.push((gateway.to_owned(), flow.to_owned(), count));
         });
         if waiting.iter().map(|(_, _, count)| count).sum::<u32>() != current.instance.flows_active {

@@ -127,7 +127,7 @@ impl Planner<'_, '_> {
         );
         let mut waiting = BTreeSet::new();
         for scope in scopes.into_iter().flat_map(|key| context.rooms_of(key)) {
-            context.each_waiting(scope, |gateway, flow, count| {
+            context.state.each_waiting(scope, |gateway, flow, count| {
                 if *gateway == *join.id {
                     waiting.insert(scope);
                     self.plan.tokens.insert((scope, flow.to_owned()), count);

@@ -98,7 +98,7 @@ impl<K: TableKey, V: TableValue> Table<K, V> {
     }
 }
 
-/// The changes of a cleared table: a deletion for every stored row that is not written anew.
+/// The changes of a cleared table: a deletion for every stored row that is not rewritten.
 struct ClearingSection {
     id: u8,
     backing: Arc<dyn Backing>,

@@ -1,4 +1,4 @@
-//! What a user can see of a step, without keys, which an intervention shifts.
+//! The observable effects of a step. Keys are normalised, because an intervention shifts them.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! What operators and failures do to a run, and must not show in its outcome.
+//! Interventions: suspensions, migrations and injected failures, none of which may change the outcome.
 
 use std::collections::BTreeSet;
 

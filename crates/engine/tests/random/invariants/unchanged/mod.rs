@@ -1,4 +1,4 @@
-//! Suspension, migration to an identical copy and a failure that is resolved leave the outcome unchanged.
+//! Suspension, migration to an identical copy and a failure that is resolved leave the outcome unchanged: a metamorphic test.
 //!
 //! A model runs twice with the same stimuli, once with an intervention at every step. Each step must have the same effects
 //! in the same order, and end with the same wait states.

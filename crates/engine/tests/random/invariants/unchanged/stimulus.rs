@@ -1,4 +1,4 @@
-//! What workers, clients and the clock do to a run. Candidates are drawn by their order, never by their keys.
+//! Stimuli: commands of workers and clients, and clock advances. Candidates are drawn by their order, never by their keys.
 
 use bytes::Bytes;
 use skep_protocol::*;
