@@ -39,7 +39,7 @@ mod signal;
 mod template;
 mod tolerance;
 mod variables;
-pub mod yaml;
+pub use skep_yaml as yaml;
 
 pub use document::{Document, Finding, Language, LoadError, Position, Positions, load, read};
 pub use explain::explain;

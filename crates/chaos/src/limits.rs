@@ -9,9 +9,6 @@ pub(crate) const DOCUMENT_BYTES_MAX: u64 = 16 * 1024 * 1024;
 /// Deepest nesting of values in a document, levels: an experiment has about eight, and reading recurses.
 pub(crate) const DEPTH_MAX: usize = 128;
 
-/// Values that aliases of a YAML text may stand for, values: a text of a few hundred bytes could otherwise fill the memory.
-pub(crate) const ALIASED_NODES_MAX: usize = 200_000;
-
 /// What is kept of each output of a process, bytes: the journal has all of it, and more would not be read by anybody.
 pub(crate) const OUTPUT_BYTES_MAX: u64 = 4 * 1024 * 1024;
 

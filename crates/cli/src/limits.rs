@@ -17,9 +17,6 @@ pub(crate) const SCRIPT_HEAD_BYTES: u64 = 256;
 /// an end.
 pub(crate) const FOLDER_DEPTH_MAX: usize = 32;
 
-/// Processes whose history is kept longer or shorter than that of others: each is one more look at what has ended.
-pub(crate) const HISTORY_PROCESSES_MAX: usize = 50;
-
 /// Models that are taken at once: all are in memory together, and a repository has hundreds.
 pub(crate) const MODELS_MAX: usize = 10_000;
 
@@ -28,54 +25,6 @@ pub(crate) const DEPLOYMENT_BYTES_MAX: usize = 4 * 1024 * 1024 - 256 * 1024;
 
 /// Files of one deployment; a gateway takes no more.
 pub(crate) const DEPLOYMENT_FILES_MAX: usize = 1_000;
-
-/// Receive window of one stream of the load generator, bytes: large, so that flow control never
-/// becomes what is measured.
-pub(crate) const BENCH_STREAM_WINDOW_BYTES: u32 = 16 * 1024 * 1024;
-
-/// Receive window of a whole connection of the load generator, bytes; as above.
-pub(crate) const BENCH_CONNECTION_WINDOW_BYTES: u32 = 64 * 1024 * 1024;
-
-/// How long the load generator owns a job. Long, so that no job is offered twice because the
-/// cluster or the generator is slow.
-pub(crate) const BENCH_JOB_TIMEOUT: Duration = Duration::from_secs(60);
-
-/// Most jobs of one poll of the load generator.
-pub(crate) const BENCH_JOBS_PER_POLL: i32 = 100;
-
-/// How long a poll of the load generator waits for jobs.
-pub(crate) const BENCH_POLL_WAIT: Duration = Duration::from_secs(10);
-
-/// Polls of the load generator under way at once: while the jobs of one are worked on, the next
-/// already waits.
-pub(crate) const BENCH_POLLERS: usize = 2;
-
-/// Pause between the polls beside a job stream, for jobs from before the stream was open.
-pub(crate) const BENCH_BACKLOG_POLL_INTERVAL: Duration = Duration::from_secs(1);
-
-/// How long the load generator waits for the result of an instance.
-pub(crate) const BENCH_RESULT_WAIT: Duration = Duration::from_secs(60);
-
-/// How long the instances in flight may take to finish after the measurement.
-pub(crate) const BENCH_DRAIN_MAX: Duration = Duration::from_secs(15);
-
-/// Most instances in flight in an open loop: beyond it the cluster is hopelessly behind, and
-/// starts wait here, with their latency still counted from when they were due.
-pub(crate) const BENCH_OPEN_IN_FLIGHT_MAX: usize = 20_000;
-
-/// Pause after a refusal for lack of capacity, before the next attempt.
-pub(crate) const BENCH_REFUSED_PAUSE: Duration = Duration::from_millis(5);
-
-/// Least memory for the state of a server, bytes: below it every checkpoint would be forced.
-pub(crate) const MEMORY_BYTES_MIN: usize = 64 * 1024 * 1024;
-
-/// Most partitions of one server: each is a thread with a log stream of its own, and a machine
-/// with more cores than this takes several servers.
-pub(crate) const PARTITIONS_MAX: u32 = 256;
-
-/// Worker threads of the server's runtime at most. Partitions have threads of their own; these
-/// only carry connections, and more of them than cores only get in each other's way.
-pub(crate) const SERVER_THREADS_MAX: usize = 8;
 
 /// How long the demo waits for its last orders: the slowest of them wait 5 s for goods that never
 /// come; the rest is room for a slow machine.
@@ -101,7 +50,3 @@ pub(crate) const COMPAT_PATIENCE_SECONDS_ALONE: u64 = 10;
 
 /// How much longer than its patience the answer of a probe of `skep compat` is awaited.
 pub(crate) const COMPAT_ANSWER_WAIT: Duration = Duration::from_secs(30);
-
-/// Open files and connections below which a server warns, a number: usual systems allow half a million, and
-/// each client, partition and other broker takes some.
-pub(crate) const DESCRIPTORS_FEW: u64 = 1_024;

@@ -1,5 +1,5 @@
-//! The skep binary: a client's everyday verbs against any Zeebe-compatible cluster, a load
-//! generator, and (in their own modules) the server itself.
+//! The skep binary: arguments and output. The server is `skep-server`, the load generator
+//! `skep-bench`, and local clusters and chaos experiments are `skep-lab` (feature `lab`, Linux only).
 //!
 //! `main` only parses, runs one command and turns its outcome into an exit code.
 // This surface talks to a person at a terminal: it may look at the clock and the environment,
@@ -7,28 +7,19 @@
 #![allow(clippy::disallowed_methods)]
 #![forbid(unsafe_code)]
 
-mod bench;
 mod command;
 mod compat;
-mod config;
-mod evidence;
-mod exporters;
 mod help;
 mod hints;
 mod limits;
-mod logging;
 mod models;
 mod output;
 mod rest;
 mod search;
-mod server;
-mod web_console;
 
 use std::process::ExitCode;
 
 use clap::Parser;
-#[cfg(target_os = "linux")]
-use skep_lab::{cluster, lock_file, zbchaos};
 use skep_terminal::{connection, duration, failure, signals, variables};
 
 use command::Command;

@@ -95,10 +95,11 @@ impl OpenFiles {
     /// As it is now.
     #[must_use]
     pub fn now() -> Self {
-        let limits = fs::read_to_string("/proc/self/limits").unwrap_or_default();
-        let open = fs::read_dir("/proc/self/fd").map(Iterator::count);
-        match (soft_limit(&limits), open) {
-            (Some(limit), Ok(open)) => Self { limit, open },
+        let open = fs::read_dir("/dev/fd").map(Iterator::count);
+        match (system::limit(), open) {
+            (Ok(limit), Ok(open)) => {
+                Self { limit: usize::try_from(limit.rlim_cur).unwrap_or(usize::MAX), open }
+            }
             _ => USUAL,
         }
     }
@@ -110,32 +111,33 @@ impl OpenFiles {
     }
 }
 
-/// The limit in force in the table of a process's limits.
-fn soft_limit(limits: &str) -> Option<usize> {
-    let line = limits.lines().find_map(|line| line.strip_prefix("Max open files"))?;
-    match line.split_whitespace().next()? {
-        "unlimited" => Some(usize::MAX),
-        number => number.parse().ok(),
-    }
-}
-
 /// The limit of the process, which the standard library does not offer.
 mod system {
     #![allow(unsafe_code, reason = "getrlimit and setrlimit have no safe wrapper in std")]
 
     use std::io;
 
-    pub(super) fn raise_limit() -> io::Result<u64> {
+    /// `OPEN_MAX` of macOS, whose hard limit is infinite but cannot be set as the soft limit.
+    const FALLBACK: libc::rlim_t = 10_240;
+
+    pub(super) fn limit() -> io::Result<libc::rlimit> {
         let mut limit = libc::rlimit { rlim_cur: 0, rlim_max: 0 };
         // SAFETY: the call fills the structure that it is given.
         if unsafe { libc::getrlimit(libc::RLIMIT_NOFILE, &raw mut limit) } != 0 {
             return Err(io::Error::last_os_error());
         }
-        let raised = libc::rlimit { rlim_cur: limit.rlim_max, ..limit };
-        // SAFETY: the call only reads the structure.
-        let is_raised = limit.rlim_cur < limit.rlim_max
-            && unsafe { libc::setrlimit(libc::RLIMIT_NOFILE, &raw const raised) } == 0;
-        Ok(if is_raised { raised.rlim_cur } else { limit.rlim_cur })
+        Ok(limit)
+    }
+
+    pub(super) fn raise_limit() -> io::Result<u64> {
+        let limit = limit()?;
+        let raised = [limit.rlim_max, FALLBACK].into_iter().find(|&rlim_cur| {
+            let raised = libc::rlimit { rlim_cur, ..limit };
+            // SAFETY: the call only reads the structure.
+            limit.rlim_cur < rlim_cur
+                && unsafe { libc::setrlimit(libc::RLIMIT_NOFILE, &raw const raised) } == 0
+        });
+        Ok(raised.unwrap_or(limit.rlim_cur))
     }
 }
 
@@ -167,18 +169,6 @@ mod tests {
         assert!(is_exhausted(&exhausted.unwrap_err()));
         assert_eq!(held(), 0);
         replenish();
-    }
-
-    #[test]
-    fn the_limit_in_force_is_read() {
-        let table = |soft: &str| {
-            format!(
-                "Limit  Soft Limit  Hard Limit  Units\nMax open files            {soft}      4096    files\n"
-            )
-        };
-        assert_eq!(soft_limit(&table("1024")), Some(1024));
-        assert_eq!(soft_limit(&table("unlimited")), Some(usize::MAX));
-        assert_eq!(soft_limit(""), None);
     }
 
     #[test]

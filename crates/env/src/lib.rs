@@ -13,15 +13,12 @@ pub mod fault;
 #[cfg(unix)]
 mod hangup;
 pub mod net;
-mod priority;
-#[cfg(target_os = "linux")]
-pub mod process;
+mod platform;
+mod process_group;
 mod random;
 mod rfc3339;
 pub mod simulation;
 pub mod task;
-#[cfg(target_os = "linux")]
-pub mod tunnel;
 pub mod watch;
 
 pub use clock::{ChangeListener, Clock, ControlledClock, SystemClock};
@@ -32,7 +29,8 @@ pub use disk::{
 #[cfg(unix)]
 pub use hangup::is_hangup_ignored;
 pub use net::{Network, TcpNetwork};
-pub use priority::give_way;
+pub use platform::*;
+pub use process_group::kill_group;
 pub use random::{OsRandom, Random, SeededRandom};
 pub use rfc3339::rfc3339;
 pub use task::{LocalTasks, OsTasks, Tasks};

@@ -11,6 +11,7 @@
 
 mod declaration;
 mod format;
+pub mod markup;
 mod unreadable;
 
 use std::borrow::Cow;

@@ -5,7 +5,6 @@ pub(crate) mod check;
 mod json;
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
 use std::fmt;
 use std::fs::File;
 use std::io::Read;
@@ -15,24 +14,7 @@ use serde_json::Value;
 
 use crate::limits::DOCUMENT_BYTES_MAX;
 use crate::yaml::{self, Version};
-
-/// A place in a text; both count from 1, columns in characters.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Position {
-    /// The line.
-    pub line: usize,
-    /// The column.
-    pub column: usize,
-}
-
-impl fmt::Display for Position {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}:{}", self.line, self.column)
-    }
-}
-
-/// The place of every value, by the path to it (a JSON pointer without escapes).
-pub type Positions = BTreeMap<String, Position>;
+pub use crate::yaml::{Position, Positions};
 
 /// An experiment, read but not checked.
 #[derive(Debug, Clone)]

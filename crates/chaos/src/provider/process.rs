@@ -152,7 +152,7 @@ impl Drop for Group {
     fn drop(&mut self) {
         if let Some(id) = self.0 {
             // Whoever is not there any more needs no killing.
-            let _ = skep_env::process::kill_group(id);
+            let _ = skep_env::kill_group(id);
         }
     }
 }

@@ -8,7 +8,7 @@ use skep_gateway::server::BoundAddresses;
 
 use crate::failure::Failure;
 use crate::output::is_gone;
-use crate::server::reachable;
+use skep_server::reachable;
 
 /// Milliseconds since then.
 pub(super) fn took_ms(started: Instant) -> u64 {

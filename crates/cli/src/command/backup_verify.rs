@@ -12,7 +12,7 @@ use skep_env::OsDisk;
 use super::backup::TargetArgs;
 use crate::failure::Failure;
 use crate::output::Format;
-use crate::server;
+use skep_server as server;
 
 #[derive(Debug, Args)]
 #[command(after_help = AFTER_HELP)]

@@ -5,14 +5,14 @@ use std::time::Duration;
 
 use clap::{Args, ValueEnum};
 
-use crate::bench::{
-    Api, Delivery, Pace, Payload, Probes, Report, RunOptions, Size, Workload, measure_sizes,
-    probe_table, run, run_on_null_server, svg,
-};
 use crate::connection::ConnectionArgs;
 use crate::duration;
 use crate::failure::Failure;
 use crate::output::{Format, note, print_line};
+use skep_bench::{
+    Api, Delivery, Pace, Payload, Probes, Report, RunOptions, Size, Workload, measure_sizes,
+    probe_table, run, run_on_null_server, svg,
+};
 
 /// Connections of a REST run unless said otherwise: each carries one request at a time.
 const REST_CONNECTIONS: usize = 64;

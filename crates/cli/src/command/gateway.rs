@@ -8,11 +8,11 @@ use skep_gateway::server::BoundAddresses;
 
 use crate::command::announce;
 use crate::command::serve::{environment, serve_until_stopped};
-use crate::config::{GatewayOptions, GatewaySettings, LogFormat};
 use crate::failure::Failure;
-use crate::logging;
-use crate::server::{self, Server};
 use crate::signals::StopSignals;
+use skep_config::{GatewayOptions, GatewaySettings, LogFormat};
+use skep_server::logging;
+use skep_server::{self as server, Server};
 
 #[derive(Debug, Args)]
 #[command(after_help = AFTER_HELP)]
@@ -88,7 +88,7 @@ mod tests {
     use std::collections::BTreeMap;
 
     use super::*;
-    use crate::config::Addresses;
+    use skep_config::Addresses;
 
     #[test]
     fn the_banner_says_where_everything_is() {

@@ -3,19 +3,15 @@
 mod activate;
 mod announce;
 mod assign;
-#[cfg(target_os = "linux")]
 mod backup;
 mod backup_verify;
 mod bench;
 mod broadcast;
 mod cancel;
-#[cfg(target_os = "linux")]
-mod chaos;
-#[cfg(target_os = "linux")]
-mod cluster;
 mod compat;
 mod complete;
 mod completion;
+mod config;
 mod create;
 mod delete;
 mod demo;
@@ -24,6 +20,8 @@ mod evaluate;
 mod exporters;
 mod fail;
 mod gateway;
+#[cfg(all(feature = "lab", target_os = "linux"))]
+mod lab;
 mod lint;
 mod list;
 mod migrate;
@@ -35,8 +33,6 @@ mod serve;
 mod set;
 mod show;
 mod status;
-#[cfg(target_os = "linux")]
-mod testbench;
 mod throw;
 mod update;
 mod worker;
@@ -46,8 +42,6 @@ use clap::Subcommand;
 use crate::connection::ConnectionArgs;
 use crate::failure::Failure;
 use crate::output::Format;
-#[cfg(target_os = "linux")]
-use crate::zbchaos::ZbchaosArgs;
 
 /// Every command of the binary.
 #[derive(Debug, Subcommand)]
@@ -56,23 +50,14 @@ pub(crate) enum Command {
     Serve(Box<serve::ServeArgs>),
     /// Run a gateway: a server without data in front of a cluster
     Gateway(Box<gateway::GatewayArgs>),
+    /// Validate or print the settings of a server
+    #[command(subcommand)]
+    Config(config::ConfigCommand),
     /// Show a server at work: an order process under load, in one command
     Demo(Box<demo::DemoArgs>),
-    /// Run a whole cluster on this machine, and trouble it
-    #[cfg(target_os = "linux")]
-    #[command(subcommand)]
-    Cluster(cluster::ClusterCommand),
-    /// Run experiments: break a cluster on purpose, and see whether it bears that
-    #[cfg(target_os = "linux")]
-    #[command(subcommand)]
-    Chaos(chaos::ChaosCommand),
-    /// Trouble a cluster and check it, with the verbs of the chaos tool of the field
-    #[cfg(target_os = "linux")]
-    Zbchaos(Box<ZbchaosArgs>),
-    /// Test builds of Skep every night: clusters, chaos and reports, run by processes
-    #[cfg(target_os = "linux")]
-    #[command(subcommand)]
-    Testbench(testbench::TestbenchCommand),
+    #[cfg(all(feature = "lab", target_os = "linux"))]
+    #[command(flatten)]
+    Lab(lab::LabCommand),
     /// Show the brokers, the partitions and who leads them
     Status(status::StatusArgs),
     /// Say without a server what a deployment of files or folders would say
@@ -142,7 +127,6 @@ pub(crate) enum Command {
     /// Watch and steer what brings records to other systems
     Exporters(exporters::ExportersArgs),
     /// Take, show and remove backups of a running cluster
-    #[cfg(target_os = "linux")]
     #[command(subcommand)]
     Backup(backup::BackupCommand),
     /// Make a data folder from a backup, before the node is started
@@ -157,22 +141,16 @@ impl Command {
         match self {
             Self::Serve(args) => args.run(),
             Self::Gateway(args) => args.run(),
+            Self::Config(command) => command.run(format),
             Self::Demo(args) => args.run(),
             Self::Completion(args) => args.run(),
             Self::Lint(args) => args.run(format),
             Self::Restore(args) => args.run(format),
             Self::Exporters(args) => args.run(format),
-            #[cfg(target_os = "linux")]
             Self::Backup(command) => command.run(format),
-            #[cfg(target_os = "linux")]
-            Self::Cluster(command) => command.run(format),
-            #[cfg(target_os = "linux")]
-            Self::Chaos(command) => command.run(format),
+            #[cfg(all(feature = "lab", target_os = "linux"))]
+            Self::Lab(command) => command.run(connection, format),
             Self::Worker(args) => worker_runtime()?.block_on(args.run(connection, format)),
-            #[cfg(target_os = "linux")]
-            Self::Testbench(command) => worker_runtime()?.block_on(command.run(format)),
-            #[cfg(target_os = "linux")]
-            Self::Zbchaos(args) => worker_runtime()?.block_on(args.run(connection)),
             verb => client_runtime()?.block_on(verb.call(connection, format)),
         }
     }
@@ -205,21 +183,15 @@ impl Command {
             Self::Compat(command) => command.run(connection, format).await,
             Self::Serve(args) => args.run(),
             Self::Gateway(args) => args.run(),
+            Self::Config(command) => command.run(format),
             Self::Demo(args) => args.run(),
             Self::Completion(args) => args.run(),
             Self::Lint(args) => args.run(format),
             Self::Restore(args) => args.run(format),
             Self::Exporters(args) => args.run(format),
-            #[cfg(target_os = "linux")]
             Self::Backup(command) => command.run(format),
-            #[cfg(target_os = "linux")]
-            Self::Cluster(command) => command.run(format),
-            #[cfg(target_os = "linux")]
-            Self::Zbchaos(args) => args.run(connection).await,
-            #[cfg(target_os = "linux")]
-            Self::Chaos(command) => command.run(format),
-            #[cfg(target_os = "linux")]
-            Self::Testbench(command) => command.run(format).await,
+            #[cfg(all(feature = "lab", target_os = "linux"))]
+            Self::Lab(command) => command.run(connection, format),
         }
     }
 }

@@ -11,10 +11,10 @@ use skep_broker::backup::{
 use skep_broker::{BrokerConfig, Environment};
 use skep_env::OsDisk;
 
-use crate::config::Peers;
 use crate::failure::Failure;
 use crate::output::Format;
-use crate::server;
+use skep_config::Peers;
+use skep_server as server;
 
 #[derive(Debug, Args)]
 #[command(after_help = AFTER_HELP)]

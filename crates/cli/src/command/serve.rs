@@ -9,11 +9,11 @@ use clap::Args;
 use skep_gateway::server::BoundAddresses;
 
 use crate::command::announce;
-use crate::config::{LogFormat, ServerConfig, ServerOptions};
 use crate::failure::Failure;
-use crate::logging;
-use crate::server::{self, Server};
 use crate::signals::StopSignals;
+use skep_config::{LogFormat, ServerConfig, ServerOptions};
+use skep_server::logging;
+use skep_server::{self as server, Server};
 
 #[derive(Debug, Args)]
 #[command(after_help = AFTER_HELP)]

@@ -113,7 +113,7 @@ fn decision(id: &str, input: &str, tests: &str) -> String {
 
 /// Text as it stands in XML, in an attribute too, where a plain line break would become a space.
 fn escaped(text: &str) -> String {
-    skep_chaos::report::escaped(text)
+    skep_text::markup::escaped(text)
         .replace('\n', "&#10;")
         .replace('\r', "&#13;")
         .replace('\t', "&#9;")

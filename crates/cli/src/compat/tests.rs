@@ -13,8 +13,8 @@ use super::probe::{Probe, Question, probe};
 use super::run::verdicts;
 use super::table::{Case, TABLES, read};
 use super::verdict::{Answer, Verdict, deserves_patience, judge};
-use crate::config::{ServerConfig, ServerOptions};
-use crate::server::{self, Server, reachable};
+use skep_config::{ServerConfig, ServerOptions};
+use skep_server::{self as server, Server, reachable};
 
 fn case(line: &str) -> Case {
     read("t", line).expect("a table").pop().expect("a case")

@@ -2,7 +2,7 @@
 //!
 //! What the Chaos Toolkit does is in the golden files. `cargo xtask chaos-compat` installs it and holds them against it,
 //! by the second test.
-#![cfg(target_os = "linux")]
+#![cfg(all(feature = "lab", target_os = "linux"))]
 #![allow(
     clippy::disallowed_methods,
     reason = "the harness waits for other processes and serves them"

@@ -145,9 +145,9 @@ fn lock_folder(folder: &Path) -> io::Result<Option<File>> {
     }
 }
 
-/// The system calls that the standard library does not offer. The only unsafe code of this crate.
+/// The system calls that the standard library does not offer.
 mod system {
-    #![allow(unsafe_code, reason = "fallocate and statvfs have no safe wrapper in std")]
+    #![allow(unsafe_code, reason = "statvfs has no safe wrapper in std")]
 
     use std::ffi::CString;
     use std::fs::File;
@@ -162,30 +162,12 @@ mod system {
         pub(super) total: u64,
     }
 
-    #[cfg(target_os = "linux")]
     pub(super) fn preallocate(file: &File, len_bytes: u64) -> io::Result<()> {
-        use std::os::fd::AsRawFd;
-        let len = libc::off_t::try_from(len_bytes)
-            .map_err(|_| io::Error::from(io::ErrorKind::FileTooLarge))?;
-        loop {
-            // SAFETY: the descriptor is open for as long as `file` is borrowed; no memory is
-            // passed.
-            if unsafe { libc::fallocate(file.as_raw_fd(), 0, 0, len) } == 0 {
-                return Ok(());
-            }
-            let error = io::Error::last_os_error();
-            match error.raw_os_error() {
-                Some(libc::EINTR) => {}
-                // File systems without reservation (some network ones): write the zeros.
-                Some(libc::EOPNOTSUPP) => return write_zeros(file, len_bytes),
-                _ => return Err(error),
-            }
+        if crate::platform::allocate(file, len_bytes)? {
+            Ok(())
+        } else {
+            write_zeros(file, len_bytes)
         }
-    }
-
-    #[cfg(not(target_os = "linux"))]
-    pub(super) fn preallocate(file: &File, len_bytes: u64) -> io::Result<()> {
-        write_zeros(file, len_bytes)
     }
 
     /// Extends the file with real zeros, so that the space is there when it is needed.

@@ -36,10 +36,7 @@ macro_rules! crash_point {
 
 /// Ends this process as a crash does: nothing is flushed, nobody is told.
 pub fn end_this_process() -> ! {
-    #[cfg(target_os = "linux")]
-    crate::process::kill_this();
-    #[cfg(not(target_os = "linux"))]
-    std::process::abort();
+    crate::platform::kill_this();
 }
 
 static ARMED: AtomicBool = AtomicBool::new(false);

@@ -14,7 +14,6 @@ pub mod crash;
 mod disk;
 mod message;
 mod metrics;
-mod pause;
 mod points;
 mod spec;
 mod status;

@@ -13,7 +13,6 @@ use super::clock::{ChaosClock, Error};
 use super::message::Route;
 use super::{
     CrashPoint, FaultKind, FaultSpec, FaultStatus, NODE_ANY, Refusal, crash, metrics as names,
-    pause,
 };
 use crate::{Clock, SeededRandom, task};
 
@@ -358,7 +357,7 @@ impl FaultPoints {
 fn begin_pause(length: Duration) {
     task::spawn(async move {
         tokio::time::sleep(PAUSE_AFTER).await;
-        let paused = tokio::task::spawn_blocking(move || pause::pause(length)).await;
+        let paused = tokio::task::spawn_blocking(move || crate::platform::pause(length)).await;
         if let Ok(Err(error)) = paused {
             tracing::error!(%error, "the process cannot stop itself");
         }

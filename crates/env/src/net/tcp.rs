@@ -15,7 +15,7 @@ use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
 use tokio::net::{TcpListener, TcpStream};
 
 use super::{Connection, FRAME_BYTES_MAX, FrameReceiver, FrameSender, Listener, Network};
-use crate::descriptors;
+use crate::{descriptors, platform};
 
 /// The machine's network.
 #[derive(Clone, Copy, Debug, Default)]
@@ -79,8 +79,7 @@ fn connection(stream: TcpStream) -> io::Result<Connection> {
     stream.set_nodelay(true)?;
     let socket = SockRef::from(&stream);
     socket.set_tcp_keepalive(&TcpKeepalive::new().with_time(UNACKNOWLEDGED_MAX))?;
-    #[cfg(target_os = "linux")]
-    socket.set_tcp_user_timeout(Some(UNACKNOWLEDGED_MAX))?;
+    platform::set_user_timeout(&socket, UNACKNOWLEDGED_MAX)?;
     let peer = stream.peer_addr()?.to_string();
     let (read, write) = stream.into_split();
     Ok(Connection {

@@ -6,7 +6,9 @@ use super::Tree;
 /// What each crate may depend on among the crates of the workspace.
 ///
 /// Changing this table needs a decision record in `docs/adr/`.
-const LAW: [(&str, &[&str]); 23] = [
+const LAW: [(&str, &[&str]); 28] = [
+    ("yaml", &[]),
+    ("http", &[]),
     ("text", &[]),
     ("xml", &[]),
     ("protocol", &[]),
@@ -18,7 +20,7 @@ const LAW: [(&str, &[&str]); 23] = [
     ("env", &[]),
     ("storage", &["env"]),
     ("feed", &["protocol"]),
-    ("exporter", &["protocol", "feel", "feed", "env"]),
+    ("exporter", &["protocol", "feel", "feed", "env", "http"]),
     ("view", &["text", "protocol", "search", "feel", "bpmn", "feed", "exporter", "env"]),
     (
         "broker",
@@ -29,16 +31,28 @@ const LAW: [(&str, &[&str]); 23] = [
     ),
     ("gateway", &["text", "feel", "broker", "view", "search", "protocol", "env"]),
     ("client", &[]),
-    ("chaos", &["text", "client", "env"]),
+    ("chaos", &["text", "yaml", "http", "client", "env"]),
     ("check", &["protocol", "engine"]),
     ("random", &["text", "feel", "dmn", "bpmn"]),
-    ("terminal", &["text", "client", "env"]),
+    ("terminal", &["text", "http", "client", "env"]),
+    ("bench", &["text", "env", "client", "terminal"]),
+    (
+        "config",
+        &["text", "yaml", "engine", "env", "exporter", "view", "broker", "gateway", "terminal"],
+    ),
+    (
+        "server",
+        &[
+            "protocol", "env", "feed", "exporter", "view", "broker", "gateway", "check",
+            "terminal", "config",
+        ],
+    ),
     ("lab", &["terminal", "protocol", "env", "broker", "client", "chaos", "check"]),
     (
         "cli",
         &[
-            "text", "protocol", "feel", "dmn", "bpmn", "engine", "env", "storage", "feed",
-            "exporter", "view", "broker", "gateway", "client", "chaos", "check", "terminal", "lab",
+            "text", "protocol", "feel", "dmn", "bpmn", "engine", "env", "broker", "gateway",
+            "client", "chaos", "terminal", "lab", "bench", "config", "server",
         ],
     ),
     ("xtask", &["client"]),

@@ -16,12 +16,12 @@ use clap::Args;
 use skep_client::proto::DeployResourceRequest;
 use skep_client::{Client, Options};
 
-use crate::config::{ServerConfig, ServerOptions};
 use crate::failure::Failure;
 use crate::limits::DEMO_FINISH_MAX;
-use crate::logging;
-use crate::server::{self, Server, reachable};
 use crate::signals::StopSignals;
+use skep_config::{ServerConfig, ServerOptions};
+use skep_server::logging;
+use skep_server::{self as server, Server, reachable};
 
 use orders::{Counters, Load};
 use progress::Progress;
@@ -84,7 +84,7 @@ impl DemoArgs {
         }
         self.options
             .log_level
-            .get_or_insert(crate::config::Level(skep_gateway::management::LogLevel::Warn));
+            .get_or_insert(skep_config::Level(skep_gateway::management::LogLevel::Warn));
         let config = ServerConfig::resolve(&self.options, &environment, None)?;
         let outcome = server::runtime()?.block_on(self.demonstrate(&config));
         drop(folder);

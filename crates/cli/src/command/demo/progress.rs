@@ -11,9 +11,9 @@ use skep_gateway::management::MetricsHandle;
 use skep_gateway::server::BoundAddresses;
 
 use super::orders::Counters;
-use crate::config::ServerConfig;
 use crate::failure::Failure;
-use crate::server::reachable;
+use skep_config::ServerConfig;
+use skep_server::reachable;
 
 fn print(text: &str) -> Result<(), Failure> {
     let mut out = std::io::stdout().lock();

@@ -1,0 +1,285 @@
+//! `skep testbench`: one Skep tests others.
+
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use clap::{Args, Subcommand};
+use serde_json::{Value, json};
+use skep_lab::testbench::{Existing, Run, Settings, runs, under_way};
+
+use crate::duration;
+use crate::failure::Failure;
+use crate::output::{Format, rows_as_table};
+use skep_lab::cluster::launch;
+use skep_lab::cluster::plan::PlanName;
+
+/// What can be done with the testbench.
+#[derive(Debug, Subcommand)]
+pub(crate) enum TestbenchCommand {
+    /// Test a build: once, or again and again
+    Start(Box<StartArgs>),
+    /// Work on the tests that another command began
+    Worker(WorkerArgs),
+    /// Show the test that is under way, or what came of all
+    Watch(WatchArgs),
+}
+
+#[derive(Debug, Args)]
+struct FolderArgs {
+    /// Folder for clusters, reports and the engine that runs the tests
+    #[arg(long, value_name = "FOLDER", default_value = "skep-testbench")]
+    dir: PathBuf,
+}
+
+#[derive(Debug, Args)]
+#[command(after_help = "\
+The tests are processes. They take the build, start a cluster of each plan, try it, run every experiment of the plan on
+it and report. Without --on an engine is started for them, which its console shows.
+
+Exit codes: 0 the build passed; 8 it did not; 13 interrupted; 1 and 2 as everywhere.
+
+Examples:
+  skep testbench start --plan production-s --once
+  skep testbench start --every 1d --plan production-s --image /srv/builds/skep --webhook https://chat.example/hook
+  skep testbench start --once --only '*/leader-*' --on 127.0.0.1:26500
+  skep testbench start --once --cluster 10.0.0.1:26500 --cluster-management 10.0.0.1:9600,10.0.0.2:9600 --cluster-token-file chaos.token")]
+pub(crate) struct StartArgs {
+    /// A cluster plan; may be given several times
+    #[arg(long = "plan", value_enum, value_name = "PLAN", default_value = "production-s")]
+    plans: Vec<PlanName>,
+
+    /// The binary under test, read anew for each test [default: this one]
+    #[arg(long, value_name = "FILE")]
+    image: Option<PathBuf>,
+
+    /// gRPC addresses of a cluster that is tested in place of one that is made, with commas; experiments that need its
+    /// processes are left out
+    #[arg(long, value_name = "HOST:PORT", value_delimiter = ',', conflicts_with_all = ["image", "netns"],
+        requires = "cluster_management")]
+    cluster: Vec<String>,
+
+    /// Management ports of all nodes of that cluster, with commas
+    #[arg(long, value_name = "HOST:PORT", value_delimiter = ',', requires = "cluster")]
+    cluster_management: Vec<String>,
+
+    /// File with the token of its fault points, without which only a few experiments are possible
+    #[arg(long, value_name = "FILE", requires = "cluster")]
+    cluster_token_file: Option<PathBuf>,
+
+    /// Test once, print what came of it, and leave nothing behind but the report
+    #[arg(long, conflicts_with = "every")]
+    once: bool,
+
+    /// Begin a test each time, like 12h or 1d, until this is ended
+    #[arg(long, value_name = "DURATION", value_parser = duration::parse, required_unless_present = "once")]
+    every: Option<Duration>,
+
+    /// gRPC address of an engine that runs the tests
+    #[arg(long, value_name = "HOST:PORT")]
+    on: Option<String>,
+
+    /// Only experiments whose path is like this (`*` is anything); may be given several times
+    #[arg(long, value_name = "GLOB")]
+    only: Vec<String>,
+
+    /// Give each node a network namespace, so that real packets can be cut; needs root
+    #[arg(long)]
+    netns: bool,
+
+    /// Keep a cluster that failed until the task to analyse it is completed
+    #[arg(long)]
+    keep_failed: bool,
+
+    /// Where the result is posted to, as JSON
+    #[arg(long, value_name = "URL")]
+    webhook: Option<String>,
+
+    /// Seconds of the long pauses of the field's experiments
+    #[arg(long, value_name = "SECONDS", default_value_t = 1)]
+    settle: u64,
+
+    /// How long a step may fail and be tried again before its experiment has failed
+    #[arg(long, value_name = "DURATION", default_value = "5m", value_parser = duration::parse)]
+    step_max: Duration,
+
+    #[command(flatten)]
+    folder: FolderArgs,
+}
+
+#[derive(Debug, Args)]
+#[command(after_help = "Example:\n  skep testbench worker --on 127.0.0.1:26500")]
+pub(crate) struct WorkerArgs {
+    /// gRPC address of the engine that runs the tests
+    #[arg(long, value_name = "HOST:PORT")]
+    on: String,
+
+    #[command(flatten)]
+    folder: FolderArgs,
+}
+
+#[derive(Debug, Args)]
+#[command(after_help = "Examples:\n  skep testbench watch\n  skep testbench watch --history")]
+pub(crate) struct WatchArgs {
+    /// Show what came of all tests, the newest first
+    #[arg(long)]
+    history: bool,
+
+    #[command(flatten)]
+    folder: FolderArgs,
+}
+
+impl TestbenchCommand {
+    pub(crate) async fn run(self, format: Format) -> Result<(), Failure> {
+        match self {
+            Self::Start(args) => args.run(format).await,
+            Self::Worker(args) => settings(&args.folder.dir, Some(args.on))?.work().await,
+            Self::Watch(args) => args.run(format).await,
+        }
+    }
+}
+
+/// Where nobody says otherwise; tests that others began have their own.
+const STEP_MAX: Duration = Duration::from_secs(300);
+
+/// Of a test of this binary.
+pub(crate) fn settings(folder: &Path, on: Option<String>) -> Result<Settings, Failure> {
+    let image = launch::own_binary()?;
+    Ok(Settings {
+        folder: folder.to_owned(),
+        on,
+        image,
+        existing: None,
+        plans: Vec::new(),
+        only: Vec::new(),
+        has_namespaces: false,
+        keep_failed: false,
+        webhook: None,
+        settle: 1,
+        step_max: STEP_MAX,
+    })
+}
+
+impl StartArgs {
+    async fn run(self, format: Format) -> Result<(), Failure> {
+        let mut settings = settings(&self.folder.dir, self.on)?;
+        if let Some(image) = self.image {
+            // The worker may have another working directory.
+            settings.image = std::path::absolute(&image)
+                .and_then(|path| path.canonicalize())
+                .map_err(|error| Failure::file("find", &image, error))?;
+        }
+        if !self.cluster.is_empty() {
+            let token_file = self.cluster_token_file.map(|file| {
+                std::path::absolute(&file).map_err(|error| Failure::file("find", &file, error))
+            });
+            settings.existing = Some(Existing {
+                addresses: self.cluster,
+                management: self.cluster_management,
+                token_file: token_file.transpose()?,
+            });
+        }
+        settings.plans = self.plans.iter().map(|plan| plan.text().to_owned()).collect();
+        settings.only = self.only;
+        settings.has_namespaces = self.netns;
+        settings.keep_failed = self.keep_failed;
+        settings.webhook = self.webhook;
+        settings.settle = self.settle;
+        settings.step_max = self.step_max;
+        if let Some(time) = self.every {
+            return settings.every(time).await;
+        }
+        test(&settings, format).await
+    }
+}
+
+/// Tests once and prints what came of it, for commands without a runtime.
+pub(crate) fn once(settings: &Settings, format: Format) -> Result<(), Failure> {
+    super::worker_runtime()?.block_on(test(settings, format))
+}
+
+async fn test(settings: &Settings, format: Format) -> Result<(), Failure> {
+    let tested = settings.once().await?;
+    let report = tested.folder.join("report.md");
+    let text = format!("{}\n\nReport: {}", summary(&tested.report), report.display());
+    format.done(&text, &tested.report)?;
+    if tested.passed() {
+        return Ok(());
+    }
+    Err(Failure::guided(
+        8,
+        "the build did not pass".to_owned(),
+        "The report names what failed, and why.",
+    ))
+}
+
+/// What came of a test, or how far it is.
+fn summary(report: &Value) -> String {
+    let experiments = report["experiments"].as_array().cloned().unwrap_or_default();
+    let rows: Vec<Value> = experiments
+        .iter()
+        .map(|one| {
+            json!({
+                "experiment": one["title"], "verdict": one["verdict"],
+                "seconds": one["tookMs"].as_u64().unwrap_or(0) / 1_000,
+                "longest wait": format!("{} ms", one["witness"]["longestWaitMs"].as_u64().unwrap_or(0)),
+            })
+        })
+        .collect();
+    let mut text = rows_as_table(&["experiment", "verdict", "seconds", "longest wait"], &rows);
+    for failure in report["failures"].as_array().into_iter().flatten() {
+        text.push_str(&format!("\n{}", failure.as_str().unwrap_or_default()));
+    }
+    let passed = experiments.iter().filter(|one| one["passed"] == true).count();
+    let result = report["result"].as_str().unwrap_or("under way");
+    format!("{text}\n\n{result}: {passed} of {} experiments passed", experiments.len())
+}
+
+/// Pause between two looks.
+const LOOK_PAUSE: Duration = Duration::from_millis(500);
+
+impl WatchArgs {
+    async fn run(self, format: Format) -> Result<(), Failure> {
+        let folder = &self.folder.dir;
+        let run = under_way(folder).filter(|_| !self.history);
+        let Some(run) = run else { return history(&runs(folder), folder, format) };
+        let mut told = 0;
+        loop {
+            let all = runs(folder);
+            let Some(now) = all.iter().find(|one| one.id == run.id) else { return Ok(()) };
+            let experiments = now.report["experiments"].as_array().cloned().unwrap_or_default();
+            for one in experiments.iter().skip(told) {
+                let text = |name: &str| one[name].as_str().unwrap_or_default().to_owned();
+                format.done(&format!("{}: {}", text("title"), text("verdict")), one)?;
+            }
+            told = experiments.len();
+            if now.is_over {
+                return format.done(&summary(&now.report), &now.report);
+            }
+            tokio::time::sleep(LOOK_PAUSE).await;
+        }
+    }
+}
+
+fn history(runs: &[Run], folder: &Path, format: Format) -> Result<(), Failure> {
+    if runs.is_empty() {
+        return Err(Failure::guided(
+            4,
+            format!("nothing was tested in {}", folder.display()),
+            "Begin with `skep testbench start --once`, or name the folder with --dir.",
+        ));
+    }
+    let rows: Vec<Value> = runs
+        .iter()
+        .map(|run| {
+            let experiments = run.report["experiments"].as_array().map_or(0, Vec::len);
+            json!({
+                "run": run.id, "began": run.report["began"], "build": run.report["version"],
+                "result": run.report["result"].as_str().unwrap_or("under way"),
+                "experiments": experiments,
+                "longest wait": format!("{} ms", run.report["longestWaitMs"].as_u64().unwrap_or(0)),
+            })
+        })
+        .collect();
+    let columns = ["run", "began", "build", "result", "experiments", "longest wait"];
+    format.done(&rows_as_table(&columns, &rows), &json!({ "runs": rows }))
+}

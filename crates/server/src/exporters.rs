@@ -1,0 +1,145 @@
+//! The exporters of a broker, made of its settings.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use async_trait::async_trait;
+use skep_broker::metadata::ExportingState;
+use skep_broker::{RunningNode, Steering};
+use skep_exporter::{Built, Records, Wish, build};
+use skep_feed::Reader;
+use skep_gateway::management::{PullRecords, Pulled};
+use skep_gateway::version::COMPATIBLE_VERSION;
+use skep_protocol::PartitionId;
+use tokio::runtime::Handle;
+
+use skep_config::ExporterSettings;
+use skep_terminal::failure::Failure;
+
+/// See the module.
+#[derive(Debug, Default)]
+pub(crate) struct Exporters(Vec<Built>);
+
+impl Exporters {
+    /// Makes them, before anything else is opened.
+    ///
+    /// # Errors
+    /// When a setting makes no sense; the error names the exporter and the setting.
+    pub(crate) fn build(settings: &[ExporterSettings]) -> Result<Self, Failure> {
+        let runtime = Handle::current();
+        let exporters = settings.iter().map(|settings| {
+            let ExporterSettings { name, kind, arguments, is_own } = settings;
+            let mut arguments = arguments.clone();
+            let built = build(name, *kind, COMPATIBLE_VERSION, &mut arguments, &runtime)
+                .map_err(|error| Failure::Usage(format!("exporter {name}: {error}")))?;
+            let left = arguments.left().collect::<Vec<_>>().join(", ");
+            if *is_own && !left.is_empty() {
+                let message = format!("exporter {name}: no such setting: {left}");
+                return Err(Failure::Usage(message));
+            }
+            if !left.is_empty() {
+                tracing::warn!(
+                    exporter = name,
+                    settings = left,
+                    "settings of an exporter do nothing"
+                );
+            }
+            Ok(built)
+        });
+        exporters.collect::<Result<_, _>>().map(Self)
+    }
+
+    /// For the broker.
+    pub(crate) fn readers(&self) -> impl Iterator<Item = Arc<dyn Reader>> {
+        self.0.iter().map(|exporter| exporter.reader.clone())
+    }
+
+    /// Those that programs can ask, by name.
+    pub(crate) fn records(&self) -> Pull {
+        let named = |exporter: &Built| Some((exporter.name.clone(), exporter.records.clone()?));
+        Pull(self.0.iter().filter_map(named).collect())
+    }
+
+    /// Lets them do what operators want, as long as the node runs.
+    pub(crate) async fn follow(self, node: RunningNode) {
+        let mut known = None;
+        while !self.0.is_empty() {
+            let steering = node.steering(known.as_ref()).await;
+            for exporter in &self.0 {
+                exporter.control.want(wish(&steering, &exporter.name));
+            }
+            known = Some(steering);
+        }
+    }
+}
+
+/// Exporters of the kind `pull`, by name.
+pub(crate) struct Pull(Vec<(String, Records)>);
+
+#[async_trait]
+impl PullRecords for Pull {
+    async fn after(
+        &self,
+        exporter: Option<&str>,
+        partition: PartitionId,
+        position: u64,
+        log_end: u64,
+        wait: Duration,
+    ) -> Pulled {
+        let mut wanted = self.0.iter().filter(|(name, _)| exporter.is_none_or(|it| it == name));
+        let (Some((_, records)), None) = (wanted.next(), wanted.next()) else {
+            let names: Vec<_> = self.0.iter().map(|(name, _)| name.as_str()).collect();
+            return Pulled::NoExporter(if names.is_empty() {
+                "No exporter of this broker has the type pull; docs/operating/exporters.md says how to add one"
+                    .to_owned()
+            } else {
+                format!("Expected exporter= with one of these: {}", names.join(", "))
+            });
+        };
+        let Some(end) = records.export_position(partition, log_end) else {
+            return Pulled::LedElsewhere;
+        };
+        if position > end {
+            return Pulled::BeyondEnd(end);
+        }
+        let lines = records.after(partition, position, wait).await;
+        lines.map_or(Pulled::LedElsewhere, Pulled::Lines)
+    }
+}
+
+/// What one exporter shall do, of all that was said.
+fn wish(steering: &Steering, name: &str) -> Wish {
+    let Steering { exporting, is_paused } = steering;
+    let own = exporting.exporters.get(name).cloned().unwrap_or_default();
+    Wish {
+        disabled: own.disabled,
+        paused: own.paused || *is_paused || exporting.state == ExportingState::Paused,
+        paused_until_ms: own.paused_until_ms,
+        keeps_log: exporting.state == ExportingState::SoftPaused,
+        skip_to: own.skip_to,
+        resets: own.resets,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use skep_broker::metadata::{ExporterWish, Exporting};
+
+    use super::*;
+
+    #[test]
+    fn an_exporter_stands_still_when_anybody_wants_that() {
+        let steering = |state, is_paused| {
+            let own = ExporterWish { resets: 2, ..ExporterWish::default() };
+            let exporters = [("audit".to_owned(), own)].into();
+            Steering { exporting: Exporting { state, exporters }, is_paused }
+        };
+        let wish = |state, is_paused| wish(&steering(state, is_paused), "audit");
+        let goes = wish(ExportingState::Exporting, false);
+        assert_eq!(goes, Wish { resets: 2, ..Wish::default() });
+        assert!(wish(ExportingState::Exporting, true).paused);
+        assert!(wish(ExportingState::Paused, false).paused);
+        let soft = wish(ExportingState::SoftPaused, false);
+        assert!(soft.keeps_log && !soft.paused);
+    }
+}

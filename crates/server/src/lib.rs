@@ -1,0 +1,24 @@
+//! A server process: wires a broker or a standalone gateway together from its settings.
+//!
+//! | module | job |
+//! |---|---|
+//! | `node` | opens the ports and the data, starts broker and gateway, and shuts them down |
+//! | `exporters` | builds the configured exporters and applies pause and resume to them |
+//! | `logging` | installs the log subscriber and changes log levels at run time |
+//! | `console` | the web console that `build.rs` embeds |
+//! | `evidence` | records committed entries for `skep chaos soak` (feature `evidence`) |
+//!
+//! *Never:* argument parsing or terminal output; anything that a request passes through.
+// This is where the real clock and environment are chosen.
+#![allow(clippy::disallowed_methods)]
+#![forbid(unsafe_code)]
+
+mod console;
+#[cfg(feature = "evidence")]
+mod evidence;
+mod exporters;
+mod limits;
+pub mod logging;
+mod node;
+
+pub use node::{Server, reachable, runtime};

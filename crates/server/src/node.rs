@@ -1,0 +1,320 @@
+//! A running server: broker, gateway and ports, wired together.
+
+use std::net::SocketAddr;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use skep_broker::chaos;
+use skep_broker::{
+    BrokerConfig, BrokerError, DataLocation, Environment, GatewayConfig, RunningNode,
+};
+use skep_env::fault::crash::end_this_process;
+use skep_env::{SystemClock, descriptors};
+use skep_feed::{Reader, Readers};
+use skep_gateway::management::{Chaos, LogControl, Management, MetricsHandle, install_metrics};
+use skep_gateway::server::{
+    BoundAddresses, ListenAddresses, Listeners, RunningServers, TrustedHosts,
+};
+use skep_gateway::{Address, Gateway};
+use skep_view::{Keeping, Place, RetentionTime, VIEW_FOLDER, View};
+use tokio::task::JoinHandle;
+
+use crate::console;
+use crate::exporters::{Exporters, Pull};
+use crate::limits::{DESCRIPTORS_FEW, SERVER_THREADS_MAX};
+use skep_config::{GatewaySettings, Secret, ServerConfig, WhenFull};
+use skep_terminal::failure::Failure;
+
+/// Pause between two foldings of metric samples; nobody needs them fresher than scrapers come.
+const METRICS_UPKEEP: Duration = Duration::from_secs(1);
+
+/// A server that answers.
+pub struct Server {
+    node: RunningNode,
+    running: RunningServers,
+    /// What ends with it.
+    tasks: Vec<JoinHandle<()>>,
+    /// The bound addresses of its ports.
+    pub addresses: BoundAddresses,
+    /// Whether the binary has the web console.
+    pub has_console: bool,
+    /// Its metrics registry.
+    pub metrics: MetricsHandle,
+}
+
+impl Server {
+    /// Opens ports and data, in this order: a taken port must not cost a recovery.
+    ///
+    /// # Errors
+    /// When a port or the data cannot be used; the error says what to do.
+    pub async fn start(config: &ServerConfig, logs: LogControl) -> Result<Self, Failure> {
+        let exporters = Exporters::build(&config.exporters)?;
+        let opened = Opened::open(&listen_addresses(config)).await?;
+        let environment =
+            if config.virtual_time { Environment::virtual_time() } else { Environment::system() };
+        let has_disk = !config.in_memory;
+        let (environment, chaos) =
+            with_chaos(environment, config.chaos_token.as_ref(), Some(config.node_id), has_disk);
+        let node =
+            RunningNode::start(broker_config(config, &opened.addresses, &exporters)?, environment)
+                .await
+                .map_err(start_failure)?;
+        let records = exporters.records();
+        let steering = tokio::spawn(exporters.follow(node.clone()));
+        let extras = Extras { chaos, records: Some(records) };
+        let mut server = opened.serve(node, logs, extras, trusted_hosts(config));
+        server.tasks.push(steering);
+        Ok(server)
+    }
+
+    /// A gateway without data.
+    ///
+    /// # Errors
+    /// When a port cannot be used; the error says what to do.
+    pub async fn start_gateway(
+        settings: &GatewaySettings,
+        logs: LogControl,
+    ) -> Result<Self, Failure> {
+        let opened = Opened::open(&ListenAddresses {
+            bind: settings.bind,
+            rest_port: settings.rest_port,
+            grpc_port: settings.grpc_port,
+            management_port: settings.management_port,
+        })
+        .await?;
+        let config = GatewayConfig {
+            cluster_id: settings.cluster_id.clone(),
+            brokers: settings.brokers.clone(),
+            client_address: reachable(opened.addresses.grpc).to_string(),
+        };
+        let token = settings.chaos_token.as_ref();
+        let (environment, chaos) = with_chaos(Environment::system(), token, None, false);
+        let node = RunningNode::start_gateway(config, environment).await.map_err(start_failure)?;
+        let extras = Extras { chaos, records: None };
+        Ok(opened.serve(node, logs, extras, settings.trusted_hosts.clone()))
+    }
+
+    /// Resolves when this node cannot go on and somebody has to act.
+    pub async fn failure(&self) -> Failure {
+        Failure::Start(self.node.failure().await)
+    }
+
+    /// Finishes what is under way and closes everything.
+    pub async fn stop(self) {
+        self.running.shutdown().await;
+        self.node.shutdown().await;
+        self.tasks.iter().for_each(JoinHandle::abort);
+    }
+}
+
+/// What some nodes have on their management port.
+struct Extras {
+    chaos: Option<Chaos>,
+    records: Option<Pull>,
+}
+
+/// Open ports that nobody answers yet.
+struct Opened {
+    listeners: Listeners,
+    addresses: BoundAddresses,
+    metrics: MetricsHandle,
+}
+
+impl Opened {
+    async fn open(addresses: &ListenAddresses) -> Result<Self, Failure> {
+        provide_descriptors();
+        let metrics = install_metrics().map_err(Failure::Local)?;
+        let listeners =
+            Listeners::bind(addresses).await.map_err(|error| Failure::Start(error.to_string()))?;
+        let addresses = listeners
+            .addresses()
+            .map_err(|error| Failure::Local(format!("the ports cannot be read: {error}")))?;
+        Ok(Self { listeners, addresses, metrics })
+    }
+
+    fn serve(
+        self,
+        node: RunningNode,
+        logs: LogControl,
+        extras: Extras,
+        trusted: TrustedHosts,
+    ) -> Server {
+        let Self { listeners, addresses, metrics } = self;
+        let address =
+            Address { host: addresses.grpc.ip().to_string(), port: addresses.grpc.port() };
+        // Durations of requests are real time, also when the engine's clock is moved by hand.
+        let gateway = Gateway::new(Arc::new(node.clone()), Arc::new(SystemClock), address);
+        let management = Management::new(gateway.clone(), metrics.clone(), logs);
+        let management = match extras.chaos {
+            Some(chaos) => management.with_chaos(chaos),
+            None => management,
+        };
+        let management = match extras.records {
+            Some(records) => management.with_records(Arc::new(records)),
+            None => management,
+        };
+        let console = console::built_in();
+        let has_console = console.is_there();
+        let running = listeners.trusting(trusted).showing(console).serve(&gateway, management);
+        let tasks = vec![tokio::spawn(keep_up(node.clone(), metrics.clone()))];
+        Server { node, running, tasks, addresses, has_console, metrics }
+    }
+}
+
+/// Takes as many file descriptors as the system gives: every connection needs one, and so does every file.
+fn provide_descriptors() {
+    match descriptors::provide() {
+        Ok(limit) if limit < DESCRIPTORS_FEW => tracing::warn!(
+            limit,
+            "this process may have few files and connections open; raise its hard limit (ulimit -Hn, or \
+             LimitNOFILE of its service)"
+        ),
+        Ok(limit) => tracing::debug!(limit, "files and connections that may be open"),
+        Err(error) => tracing::warn!(%error, "the limit of open files cannot be read"),
+    }
+}
+
+/// Puts faults in front of the machine, when there is a token for them.
+fn with_chaos(
+    machine: Environment,
+    token: Option<&Secret>,
+    node: Option<u32>,
+    has_disk: bool,
+) -> (Environment, Option<Chaos>) {
+    let Some(Secret(token)) = token else { return (machine, None) };
+    let machine = chaos::with_faults(machine, node, has_disk, Box::new(|_| end_this_process()));
+    let chaos = machine.faults.clone().map(|points| Chaos { points, token: token.clone() });
+    tracing::warn!("started for chaos: who has the token may break this node");
+    (machine, chaos)
+}
+
+/// The hosts that are trusted. On a loopback address, where only known names are taken, the one that other
+/// brokers are told is one of them.
+fn trusted_hosts(config: &ServerConfig) -> TrustedHosts {
+    let told = config.cluster.as_ref().filter(|_| config.bind.is_loopback());
+    let told = told.and_then(|cluster| cluster.advertise.as_ref());
+    let told = told.and_then(|advertised| TrustedHosts::new([advertised]).ok());
+    config.trusted_hosts.clone().and(told.unwrap_or_default())
+}
+
+fn listen_addresses(config: &ServerConfig) -> ListenAddresses {
+    ListenAddresses {
+        bind: config.bind,
+        rest_port: config.rest_port,
+        grpc_port: config.grpc_port,
+        management_port: config.management_port,
+    }
+}
+
+fn broker_config(
+    config: &ServerConfig,
+    addresses: &BoundAddresses,
+    exporters: &Exporters,
+) -> Result<BrokerConfig, Failure> {
+    let mut readers: Readers = exporters.readers().collect();
+    if let Some(folder) = &config.evidence {
+        readers.push(evidence_writer(folder, config.node_id)?);
+    }
+    let (data, place) = if config.in_memory {
+        (DataLocation::Memory, Place::Memory)
+    } else {
+        let folder = config.data_dir.clone();
+        (DataLocation::Folder(folder.clone()), Place::Folder(folder.join(VIEW_FOLDER)))
+    };
+    Ok(BrokerConfig {
+        data,
+        node_id: config.node_id,
+        partitions: config.partitions,
+        cluster: config.cluster.clone(),
+        client_address: client_address(config, addresses.grpc),
+        memory_bytes: config.memory_bytes,
+        runaway: config.runaway,
+        state_check_interval: config.state_check_interval,
+        timeouts: config.timeouts,
+        backup_dir: config.backup_dir.clone(),
+        allows_purge: config.allows_purge,
+        readers,
+        view: config.has_view.then(|| {
+            let keeping = Keeping {
+                time: match (config.virtual_time, config.is_history_set) {
+                    (false, _) => RetentionTime::Wall(Arc::new(SystemClock)),
+                    (true, true) => RetentionTime::Log,
+                    // A test moves the clock for its timers, and then asserts on what has ended.
+                    (true, false) => RetentionTime::Stopped,
+                },
+                forgets_when_full: config.history_when_full == WhenFull::Delete,
+                ..Keeping::new(config.history.clone(), &place)
+            };
+            View::keeping(place, keeping)
+        }),
+        ..BrokerConfig::default()
+    })
+}
+
+#[cfg(feature = "evidence")]
+fn evidence_writer(folder: &Path, node: u32) -> Result<Arc<dyn Reader>, Failure> {
+    Ok(Arc::new(crate::evidence::Writer::begin(folder, node)?))
+}
+
+#[cfg(not(feature = "evidence"))]
+fn evidence_writer(_: &Path, _: u32) -> Result<Arc<dyn Reader>, Failure> {
+    Err(Failure::Usage(
+        "--evidence needs the `lab` feature, which this binary was built without; remove the setting or \
+         build with the default features"
+            .to_owned(),
+    ))
+}
+
+/// Where clients reach this broker. What listens on all addresses is reached where the other brokers
+/// reach it.
+fn client_address(config: &ServerConfig, grpc: SocketAddr) -> String {
+    let told = config.cluster.as_ref().filter(|_| grpc.ip().is_unspecified()).and_then(|cluster| {
+        let own = || cluster.peers.get(&config.node_id).cloned();
+        let (host, _) = cluster
+            .advertise
+            .clone()
+            .or_else(own)?
+            .rsplit_once(':')
+            .map(|(host, port)| (host.to_owned(), port.to_owned()))?;
+        Some(format!("{host}:{}", grpc.port()))
+    });
+    told.unwrap_or_else(|| reachable(grpc).to_string())
+}
+
+async fn keep_up(node: RunningNode, metrics: MetricsHandle) {
+    let mut ticks = tokio::time::interval(METRICS_UPKEEP);
+    loop {
+        ticks.tick().await;
+        node.publish_metrics();
+        metrics.upkeep();
+        descriptors::replenish();
+    }
+}
+
+fn start_failure(error: BrokerError) -> Failure {
+    Failure::Start(error.to_string())
+}
+
+/// The runtime of a server: connections only, so that a few threads do.
+pub fn runtime() -> Result<tokio::runtime::Runtime, Failure> {
+    let cores = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
+    tokio::runtime::Builder::new_multi_thread()
+        .worker_threads(cores.clamp(1, SERVER_THREADS_MAX))
+        .thread_name("skep-net")
+        .enable_all()
+        .build()
+        .map_err(|error| Failure::Local(format!("cannot start the runtime: {error}")))
+}
+
+/// Address to connect to: what listens on all addresses is reached on this machine.
+pub fn reachable(address: SocketAddr) -> SocketAddr {
+    if !address.ip().is_unspecified() {
+        return address;
+    }
+    let ip = match address.ip() {
+        std::net::IpAddr::V4(_) => std::net::Ipv4Addr::LOCALHOST.into(),
+        std::net::IpAddr::V6(_) => std::net::Ipv6Addr::LOCALHOST.into(),
+    };
+    SocketAddr::new(ip, address.port())
+}
