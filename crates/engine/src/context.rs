@@ -348,11 +348,11 @@ impl<'a> Context<'a> {
         }
     }
 
-    /// Writes the steps that a runaway limit stopped. They are due when the incident of their root is gone.
+    /// Writes the steps that wait behind the incident of an element. They are due when that incident is gone.
     pub(crate) fn spill_parked(&mut self) {
-        for (root, steps) in std::mem::take(&mut self.parked) {
-            let lane = self.state.lane_of(root).unwrap_or_default();
-            self.enqueue(steps, &lane, root);
+        for (element, steps) in std::mem::take(&mut self.parked) {
+            let lane = self.state.lane_of(element).unwrap_or_default();
+            self.enqueue(steps, &lane, element);
         }
     }
 

@@ -254,7 +254,7 @@ pub(crate) struct Scheduling {
     /// The queue of the batch: the id of the root process, or the name of a signal.
     #[prost(string, tag = "13")]
     pub(crate) lane: String,
-    /// The root process instance whose incident blocks the batch, 0 when none.
+    /// The element instance whose incident blocks the batch, 0 when none.
     #[prost(uint64, tag = "14")]
     pub(crate) parked_by: Key,
 }

@@ -4,13 +4,14 @@ use skep_protocol::{ErrorType, IncidentIntent, IncidentRecord, Key, NO_KEY, Payl
 
 use crate::context::Context;
 use crate::problem::Problem;
-use crate::state::{ElementInstance, Job};
+use crate::state::{ElementInstance, Job, Lifecycle};
+use crate::step::{Path, Queued, Step};
 
 impl Context<'_> {
-    /// Stops an element with an incident. One element has at most one.
+    /// Stops an element with an incident. One element has at most one: a further problem waits behind it.
     pub(crate) fn raise(&mut self, key: Key, instance: &ElementInstance, problem: Problem) {
-        if self.state.incidents_by_element.contains(&key) {
-            return;
+        if let Some(open) = self.state.incidents_by_element.get(&key) {
+            return self.defer_behind(open, instance, problem);
         }
         let path = self.path_to(key);
         let record = IncidentRecord {
@@ -33,6 +34,26 @@ impl Context<'_> {
         };
         let incident_key = self.next_key();
         self.event(incident_key, Payload::Incident(IncidentIntent::Created, record));
+    }
+
+    /// Parks the failed step until the open incident of its element is resolved. It then runs again, and raises an
+    /// incident of its own if it still fails.
+    fn defer_behind(&mut self, incident_key: Key, instance: &ElementInstance, problem: Problem) {
+        let Some(open) = self.state.incidents.get(&incident_key) else { return };
+        let key = open.element_instance_key;
+        let first = Step::decode(open.retry_step);
+        let is_cycle = matches!(first, Some(Step::RepeatTimer { .. }));
+        let step = match problem.retry {
+            Some(step) => *step,
+            None if is_cycle && instance.is(Lifecycle::Completing) => {
+                Step::ResumeCompletion { key }
+            }
+            // Resolving the open incident repeats this transition anyway.
+            None => return,
+        };
+        if first.as_ref() != Some(&step) {
+            self.parked.entry(key).or_default().push(Queued { step, path: Path::default() });
+        }
     }
 
     /// Stops a job with an incident.

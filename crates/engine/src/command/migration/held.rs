@@ -28,15 +28,20 @@ impl Planner<'_, '_> {
             step => elements.contains(&step.key()),
         };
         let own_lane = state.lane_of(key).unwrap_or_default();
-        let mut works = false;
+        let (mut works, mut is_parked) = (false, false);
         state.batches.scan(&NO_KEY, None, &mut |_, batch| {
-            let lane = Scheduling::of(&batch.steps).lane;
+            let Scheduling { lane, parked_by, .. } = Scheduling::of(&batch.steps);
+            is_parked = state.incidents_by_element.contains(&parked_by);
             works = batch.process_instance_key == key
                 || (lane == own_lane || signals.contains(&lane))
                     && batch.steps.iter().cloned().filter_map(Step::decode).any(concerns);
             if works { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
         });
-        if works {
+        if works && is_parked {
+            self.block(
+                "it has steps that wait behind an incident: resolve the incident first".to_owned(),
+            );
+        } else if works {
             self.block("it is still at work: try again when it waits for something".to_owned());
         }
     }
