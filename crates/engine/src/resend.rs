@@ -26,7 +26,7 @@ use crate::trigger::to_message_side;
 /// What was sent to another partition and has not been answered.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Unanswered {
-    /// A subscription of an element is opened or closed.
+    /// A subscription of an element is opened, migrated or closed.
     Subscription(Key, String),
     /// A message is on its way to a subscription.
     Correlating(Key, Key),
@@ -204,6 +204,8 @@ fn command_of(state: &State, id: &Unanswered) -> Option<Command> {
             let row = state.process_message_subscriptions.get(&(*element, name.clone()))?;
             let intent = if row.state == SubscriptionState::Closing as i32 {
                 MessageSubscriptionIntent::Delete
+            } else if row.is_migrating {
+                MessageSubscriptionIntent::Migrate
             } else {
                 MessageSubscriptionIntent::Create
             };

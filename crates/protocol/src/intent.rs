@@ -109,6 +109,7 @@ intents! {
         Create = 0 "CREATE", Created = 1 "CREATED", Correlate = 2 "CORRELATE",
         Correlated = 3 "CORRELATED", Reject = 4 "REJECT", Rejected = 5 "REJECTED",
         Delete = 6 "DELETE", Deleted = 7 "DELETED", Correlating = 8 "CORRELATING",
+        Migrate = 9 "MIGRATE", Migrated = 10 "MIGRATED",
     }
     /// Intents of PROCESS_MESSAGE_SUBSCRIPTION: the instance's side.
     ProcessMessageSubscriptionIntent {
@@ -116,6 +117,7 @@ intents! {
         Correlate = 3 "CORRELATE", Correlated = 4 "CORRELATED",
         Deleting = 5 "DELETING", Delete = 6 "DELETE", Deleted = 7 "DELETED", Migrated = 8 "MIGRATED",
         Acknowledge = 20 "ACKNOWLEDGE", Acknowledged = 21 "ACKNOWLEDGED",
+        ConfirmMigration = 22 "CONFIRM_MIGRATION", MigrationConfirmed = 23 "MIGRATION_CONFIRMED",
     }
     /// Intents of MESSAGE_START_EVENT_SUBSCRIPTION.
     MessageStartEventSubscriptionIntent {

@@ -71,11 +71,30 @@ pub(crate) fn apply(
             }
             remember_closed(state, key, value);
         }
+        MessageSubscriptionIntent::Migrated => migrated(state, key, value),
         MessageSubscriptionIntent::Create
+        | MessageSubscriptionIntent::Migrate
         | MessageSubscriptionIntent::Correlate
         | MessageSubscriptionIntent::Reject
         | MessageSubscriptionIntent::Delete => {}
     }
+}
+
+/// The subscription, and the messages in flight to it, count under the new process id.
+fn migrated(state: &mut State, key: Key, value: &MessageSubscriptionRecord) {
+    let row = state.message_subscriptions.expect(&key);
+    for CorrelatingMessage { message_key, .. } in row.correlating {
+        if state.messages.contains(&message_key) {
+            let old = (message_key, row.record.bpmn_process_id.clone());
+            // Another subscription of the old process may have rejected it.
+            state.message_correlations.remove_if_there(&old);
+            state.message_correlations.insert((message_key, value.bpmn_process_id.clone()), ());
+        }
+    }
+    state.message_subscriptions.update(&key, |row| {
+        row.record.bpmn_process_id.clone_from(&value.bpmn_process_id);
+        row.record.generation = value.generation;
+    });
 }
 
 fn answered(state: &mut State, key: Key, message_key: Key) {

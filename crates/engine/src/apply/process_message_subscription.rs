@@ -33,10 +33,15 @@ pub(crate) fn apply(
             if value.interrupting {
                 state.process_message_subscriptions.remove(&id);
             } else {
+                let mut is_migrating = false;
                 state.process_message_subscriptions.update(&id, |row| {
                     row.state = SubscriptionState::Open as i32;
                     row.take(value.sequence);
+                    is_migrating = row.is_migrating;
                 });
+                if is_migrating {
+                    state.process_message_subscriptions_pending.insert(id, ());
+                }
             }
         }
         ProcessMessageSubscriptionIntent::Deleting => {
@@ -49,7 +54,19 @@ pub(crate) fn apply(
             state.process_message_subscriptions_pending.insert(id, ());
         }
         ProcessMessageSubscriptionIntent::Migrated => {
-            state.process_message_subscriptions.update(&id, |row| row.record = value.clone());
+            let mut is_migrating = false;
+            state.process_message_subscriptions.update(&id, |row| {
+                row.is_migrating |= value.generation > row.record.generation;
+                is_migrating = row.is_migrating;
+                row.record = value.clone();
+            });
+            if is_migrating {
+                state.process_message_subscriptions_pending.insert(id, ());
+            }
+        }
+        ProcessMessageSubscriptionIntent::MigrationConfirmed => {
+            state.process_message_subscriptions.update(&id, |row| row.is_migrating = false);
+            state.process_message_subscriptions_pending.remove(&id);
         }
         ProcessMessageSubscriptionIntent::Deleted => {
             state.process_message_subscriptions.remove(&id);
@@ -64,6 +81,7 @@ pub(crate) fn apply(
         ProcessMessageSubscriptionIntent::Create
         | ProcessMessageSubscriptionIntent::Correlate
         | ProcessMessageSubscriptionIntent::Delete
+        | ProcessMessageSubscriptionIntent::ConfirmMigration
         | ProcessMessageSubscriptionIntent::Acknowledge => {}
     }
 }

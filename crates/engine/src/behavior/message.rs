@@ -271,6 +271,7 @@ pub(crate) fn to_instance_side(
         tenant_id: record.tenant_id.clone(),
         subscription_key: record.subscription_key,
         sequence: record.sequence,
+        generation: record.generation,
         ..ProcessMessageSubscriptionRecord::default()
     };
     let partition = partition_of(record.process_instance_key);

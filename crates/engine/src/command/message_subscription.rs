@@ -19,6 +19,7 @@ pub(super) fn process(
         MessageSubscriptionIntent::Create => create(context, command, value, found),
         MessageSubscriptionIntent::Correlate => correlated(context, command, value, found),
         MessageSubscriptionIntent::Reject => rejected(context, command, value, found),
+        MessageSubscriptionIntent::Migrate => migrate(context, command, value, found),
         MessageSubscriptionIntent::Delete => delete(context, command, value, found),
         _ => {
             let reason =
@@ -74,6 +75,38 @@ fn create(
     }
 }
 
+/// The instance has moved to another process id.
+fn migrate(
+    context: &mut Context<'_>,
+    command: &Command,
+    value: &MessageSubscriptionRecord,
+    found: Option<(Key, MessageSubscription)>,
+) {
+    let element = value.element_instance_key;
+    // It is closed here only after the instance's side closed it, so nobody waits for a confirmation.
+    let Some((key, row)) = found else {
+        let reason = format!(
+            "Expected to migrate the subscription of element with key '{element}', but there is none"
+        );
+        return context.reject(command, RejectionType::NotFound, reason);
+    };
+    if value.generation > row.record.generation {
+        let record = MessageSubscriptionRecord {
+            bpmn_process_id: value.bpmn_process_id.clone(),
+            generation: value.generation,
+            ..row.record
+        };
+        context
+            .event(key, Payload::MessageSubscription(MessageSubscriptionIntent::Migrated, record));
+    } else {
+        let reason = format!(
+            "Expected to migrate the subscription of element with key '{element}', but it is migrated already"
+        );
+        context.reject(command, RejectionType::InvalidState, reason);
+    }
+    context.send_to_instance_side(value, ProcessMessageSubscriptionIntent::ConfirmMigration);
+}
+
 /// The instance took the message.
 fn correlated(
     context: &mut Context<'_>,
@@ -123,13 +156,16 @@ fn rejected(
     found: Option<(Key, MessageSubscription)>,
 ) {
     // Only once: the message may be on its way to another subscription already.
-    let Some((key, _)) = found.filter(|(_, row)| is_correlating(row, value.message_key)) else {
+    let Some((key, row)) = found.filter(|(_, row)| is_correlating(row, value.message_key)) else {
         let reason = format!(
             "Expected message '{}' to be on its way to the subscription, but it is not",
             value.message_key
         );
         return context.reject(command, RejectionType::InvalidState, reason);
     };
+    // A migration may have changed the process id while the message was in flight.
+    let value =
+        &MessageSubscriptionRecord { bpmn_process_id: row.record.bpmn_process_id, ..value.clone() };
     context.event(
         key,
         Payload::MessageSubscription(MessageSubscriptionIntent::Rejected, value.clone()),

@@ -24,6 +24,9 @@ pub(super) fn process(
         ProcessMessageSubscriptionIntent::Create => opened(context, command, value, found),
         ProcessMessageSubscriptionIntent::Correlate => correlate(context, command, value, found),
         ProcessMessageSubscriptionIntent::Delete => deleted(context, command, found),
+        ProcessMessageSubscriptionIntent::ConfirmMigration => {
+            migration_confirmed(context, command, value, found);
+        }
         ProcessMessageSubscriptionIntent::Acknowledge => {
             context.event(
                 value.subscription_key,
@@ -73,6 +76,23 @@ fn opened(
             already(context, command, "opening");
         }
     }
+}
+
+fn migration_confirmed(
+    context: &mut Context<'_>,
+    command: &Command,
+    value: &ProcessMessageSubscriptionRecord,
+    found: Option<ProcessMessageSubscription>,
+) {
+    let awaited = found.filter(|row| {
+        row.is_migrating
+            && row.state == SubscriptionState::Open as i32
+            && row.record.generation == value.generation
+    });
+    let Some(row) = awaited else { return already(context, command, "migrating") };
+    let intent = ProcessMessageSubscriptionIntent::MigrationConfirmed;
+    let key = row.record.subscription_key;
+    context.event(key, Payload::ProcessMessageSubscription(intent, row.record));
 }
 
 /// The message's side has a subscription that is not here: nobody else would close it there, so that

@@ -322,12 +322,15 @@ pub(crate) struct ProcessMessageSubscription {
     /// Numbers above it that were taken too, while one before them is on its way.
     #[prost(uint64, repeated, tag = "4")]
     pub(crate) taken_above: Vec<u64>,
+    /// The message's side has not confirmed the latest change of the process id.
+    #[prost(bool, tag = "5")]
+    pub(crate) is_migrating: bool,
 }
 
 impl ProcessMessageSubscription {
     /// In a state, without any correlation yet.
     pub(crate) fn new(record: ProcessMessageSubscriptionRecord, state: SubscriptionState) -> Self {
-        Self { record, state: state as i32, taken_up_to: 0, taken_above: Vec::new() }
+        Self { record, state: state as i32, ..Self::default() }
     }
 
     /// Whether a correlation was taken before.

@@ -196,6 +196,7 @@ pub(crate) fn to_message_side(
         interrupting: record.interrupting,
         tenant_id: record.tenant_id.clone(),
         subscription_key: record.subscription_key,
+        generation: record.generation,
         ..MessageSubscriptionRecord::default()
     };
     Command::new(NO_KEY, Payload::MessageSubscription(intent, value))

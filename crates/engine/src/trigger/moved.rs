@@ -6,9 +6,9 @@ use std::ops::ControlFlow;
 
 use skep_bpmn::model::EventDefinition;
 use skep_protocol::{
-    ConditionalSubscriptionIntent, ConditionalSubscriptionRecord, Key, NO_KEY, Payload,
-    ProcessMessageSubscriptionIntent, ProcessMessageSubscriptionRecord, SignalSubscriptionIntent,
-    SignalSubscriptionRecord, TimerIntent, TimerRecord,
+    ConditionalSubscriptionIntent, ConditionalSubscriptionRecord, Key, MessageSubscriptionIntent,
+    NO_KEY, Payload, ProcessMessageSubscriptionIntent, ProcessMessageSubscriptionRecord,
+    SignalSubscriptionIntent, SignalSubscriptionRecord, TimerIntent, TimerRecord,
 };
 
 use super::Waits;
@@ -61,7 +61,10 @@ impl Context<'_> {
             }
             // One that did not interrupt stays open behind an event that does: what interrupts closes it.
             let interrupting = row.record.interrupting && next.is_interrupted_by(id);
+            // The message's side correlates once per process id, so it has to learn a new one.
+            let changes_process = *row.record.bpmn_process_id != **bpmn_process_id;
             let record = ProcessMessageSubscriptionRecord {
+                generation: row.record.generation + u64::from(changes_process),
                 element_id: id.clone(),
                 interrupting,
                 process_definition_key: definition_key,
@@ -70,7 +73,10 @@ impl Context<'_> {
             };
             let intent = ProcessMessageSubscriptionIntent::Migrated;
             let key = record.subscription_key;
-            self.event(key, Payload::ProcessMessageSubscription(intent, record));
+            self.event(key, Payload::ProcessMessageSubscription(intent, record.clone()));
+            if changes_process {
+                self.send_to_message_side(&record, MessageSubscriptionIntent::Migrate);
+            }
         }
         for signal in self.signals_of(next.key) {
             let Some(id) = events.get(&signal.catch_event_id) else { continue };

@@ -1,6 +1,6 @@
 //! Many messages and deployments between three partitions over a network that loses, doubles and
 //! reorders a third of what it carries, while engines restart: each message is correlated at most
-//! once to a process, and once the faults end nothing is left behind anywhere.
+//! once to a process, subscriptions follow migrations, and once the faults end nothing is left behind anywhere.
 
 use skep_check::reader;
 use skep_feel::Value;
@@ -16,6 +16,8 @@ const STEPS_MAX: usize = 120;
 /// Correlation keys: of each partition some, and few enough that messages meet subscriptions.
 const KEYS: &[&str] = &["a", "b", "c", "d"];
 const MESSAGES: &[&str] = &["go", "stop", "more"];
+/// Each is used once: a message in flight during a migration may otherwise reach two instances of the target.
+const TARGETS: &[&str] = &["m1", "m2", "m3", "m4"];
 
 /// Waits for a message in a catch event, then in a task with two boundary events.
 const MODEL: &str = r#"<?xml version="1.0" encoding="UTF-8"?>
@@ -42,6 +44,8 @@ struct Run {
     chance: Chance,
     network: Network,
     versions: u32,
+    /// Process ids that no instance has been migrated to yet.
+    targets: Vec<&'static str>,
 }
 
 /// Runs one seed; panics when something is wrong. Gives how many messages were correlated.
@@ -49,7 +53,11 @@ pub(crate) fn run(seed: u64, verbose: bool) -> u64 {
     let mut network = Network::new(PARTITIONS);
     network.verbose = verbose;
     network.faults_percent = 30;
-    let mut run = Run { chance: Chance::new(seed), network, versions: 0 };
+    let mut run =
+        Run { chance: Chance::new(seed), network, versions: 0, targets: TARGETS.to_vec() };
+    for id in TARGETS {
+        run.deploy(id);
+    }
     run.deploy("p");
     run.deploy("q");
     for _ in 0..1 + run.chance.below(STEPS_MAX) {
@@ -90,7 +98,8 @@ impl Run {
             16 if self.network.partitions() < PARTITIONS_MAX && self.chance.percent(20) => {
                 self.network.scale(&mut self.chance);
             }
-            17 if self.versions > 3 && self.chance.percent(30) => self.delete(),
+            17 if self.versions > 7 && self.chance.percent(30) => self.delete(),
+            18 => self.migrate(),
             16 => {
                 // Whether it is true or not.
                 let (partition, other) = (self.partition(), self.partition());
@@ -153,6 +162,38 @@ impl Run {
         self.request(partition, NO_KEY, Payload::Message(MessageIntent::Publish, record));
     }
 
+    fn migrate(&mut self) {
+        let partition = self.partition();
+        let history = &self.network.nodes[partition as usize - 1].history;
+        let waiting =
+            history.elements.iter().filter(|(key, it)| it.record.process_instance_key != **key);
+        let Some((_, element)) = self.chance.pick_any(waiting.collect::<Vec<_>>().into_iter())
+        else {
+            return;
+        };
+        let Some(id) = self.targets.last() else { return };
+        let Some((target, _)) = history.definitions.iter().find(|(_, it)| it == id) else { return };
+        let ids: &[&str] = if element.record.element_id == "task" {
+            &["task", "stop", "more"]
+        } else {
+            &["catch"]
+        };
+        let mapping = |id: &&str| MappingInstruction {
+            source_element_id: (*id).to_owned(),
+            target_element_id: (*id).to_owned(),
+        };
+        let key = element.record.process_instance_key;
+        let record = ProcessInstanceMigrationRecord {
+            process_instance_key: key,
+            target_process_definition_key: *target,
+            mapping_instructions: ids.iter().map(mapping).collect(),
+            ..ProcessInstanceMigrationRecord::default()
+        };
+        self.targets.pop();
+        let intent = ProcessInstanceMigrationIntent::Migrate;
+        self.request(partition, key, Payload::ProcessInstanceMigration(intent, record));
+    }
+
     fn cancel(&mut self) {
         let partition = self.partition();
         let elements = &self.network.node(partition).history.elements;
@@ -174,6 +215,10 @@ impl Run {
     fn end(&mut self) {
         self.network.faults = false;
         self.rest();
+        for id in self.network.nodes.iter().flat_map(|node| node.history.subscriptions.keys()) {
+            let [instance, message] = &self.network.subscription_processes[id];
+            assert_eq!(instance, message, "both sides of a subscription know its process");
+        }
         for _ in 0..10_000 {
             if self.network.nodes.iter().all(|node| node.history.elements.is_empty()) {
                 break;

@@ -40,6 +40,8 @@ pub(crate) struct Network {
     links: BTreeMap<(PartitionId, PartitionId), VecDeque<(u64, Command)>>,
     /// Process ids that a message was correlated to.
     correlated: BTreeSet<(Key, String)>,
+    /// The process id of each subscription on the instance's side, and on the message's side.
+    pub(crate) subscription_processes: BTreeMap<(Key, String), [String; 2]>,
     /// Answers, oldest first.
     pub(crate) answers: Vec<Response>,
     open_requests: BTreeSet<RequestId>,
@@ -126,6 +128,7 @@ impl Network {
             faults_percent: 10,
             links: BTreeMap::new(),
             correlated: BTreeSet::new(),
+            subscription_processes: BTreeMap::new(),
             answers: Vec::new(),
             open_requests: BTreeSet::new(),
             requests: 0,
@@ -144,6 +147,7 @@ impl Network {
             now_ms: self.now_ms,
             links: self.links.clone(),
             correlated: self.correlated.clone(),
+            subscription_processes: self.subscription_processes.clone(),
             verbose: self.verbose,
             ..Self::new(self.first_partitions)
         }
@@ -213,10 +217,30 @@ impl Network {
         for record in &outcome.records {
             *self.kinds.entry(kind_of(record)).or_default() += 1;
             self.correlated_once(record);
+            self.note_subscription(record);
         }
         let node = self.node(partition);
         node.log.extend(outcome.records);
         self.effects(chance, partition, outcome.effects);
+    }
+
+    fn note_subscription(&mut self, record: &Record) {
+        use MessageSubscriptionIntent as Remote;
+        use ProcessMessageSubscriptionIntent as Local;
+        let (side, key, process) = match &record.payload {
+            Payload::ProcessMessageSubscription(Local::Creating | Local::Migrated, value) => (
+                0,
+                (value.element_instance_key, value.message_name.clone()),
+                &value.bpmn_process_id,
+            ),
+            Payload::MessageSubscription(Remote::Created | Remote::Migrated, value) => (
+                1,
+                (value.element_instance_key, value.message_name.clone()),
+                &value.bpmn_process_id,
+            ),
+            _ => return,
+        };
+        self.subscription_processes.entry(key).or_default()[side].clone_from(process);
     }
 
     /// A message goes to a process once, whatever its versions, instances and partitions.

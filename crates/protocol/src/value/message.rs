@@ -93,6 +93,9 @@ pub struct MessageSubscriptionRecord {
     /// CORRELATING of one that does not close after it: the how-manieth message it is, from 1.
     #[prost(uint64, tag = "11")]
     pub sequence: u64,
+    /// How often a migration changed its process id; orders requests that the network reordered.
+    #[prost(uint64, tag = "12")]
+    pub generation: u64,
 }
 
 /// Value of PROCESS_MESSAGE_SUBSCRIPTION: lives with the process instance.
@@ -142,6 +145,9 @@ pub struct ProcessMessageSubscriptionRecord {
     /// with it.
     #[prost(uint64, tag = "14")]
     pub sequence: u64,
+    /// How often a migration changed its process id; orders requests that the network reordered.
+    #[prost(uint64, tag = "15")]
+    pub generation: u64,
 }
 
 /// Value of MESSAGE_START_EVENT_SUBSCRIPTION: lives on every partition.
@@ -208,6 +214,7 @@ crate::fields::fields! {
     } {
         subscription_key "subscriptionKey",
         sequence "sequence": Number,
+        generation "generation": Number,
     }
     ProcessMessageSubscriptionRecord {
         process_instance_key "processInstanceKey",
@@ -225,6 +232,7 @@ crate::fields::fields! {
         subscription_key "subscriptionKey",
         remembered "remembered",
         sequence "sequence": Number,
+        generation "generation": Number,
     }
     MessageStartEventSubscriptionRecord {
         process_definition_key "processDefinitionKey",

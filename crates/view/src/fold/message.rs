@@ -39,6 +39,8 @@ pub(super) fn fold(
         | ProcessMessageSubscriptionIntent::Create
         | ProcessMessageSubscriptionIntent::Correlate
         | ProcessMessageSubscriptionIntent::Delete
+        | ProcessMessageSubscriptionIntent::ConfirmMigration
+        | ProcessMessageSubscriptionIntent::MigrationConfirmed
         | ProcessMessageSubscriptionIntent::Acknowledge
         | ProcessMessageSubscriptionIntent::Acknowledged => return,
     };
