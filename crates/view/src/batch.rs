@@ -128,7 +128,7 @@ impl Batch {
         variables::write(transaction, &self.variables, &self.changed_variables)?;
         self.write_troubles(transaction)?;
         for instance in &self.deleted {
-            erase::doom(transaction, *instance)?;
+            erase::delete(transaction, *instance)?;
         }
         Ok(())
     }

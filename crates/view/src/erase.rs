@@ -1,6 +1,6 @@
 //! What is not to be known any more.
 //!
-//! An instance goes at once, with those that it called. What they had is found by their keys only; it goes a little at a
+//! An instance goes at once: by retention with those that it called, by a delete command alone. What they had is found by their keys only; it goes a little at a
 //! time, so that the log does not wait.
 
 use rusqlite::{Connection, OptionalExtension, Transaction};
@@ -79,6 +79,20 @@ pub(crate) fn doom(transaction: &Transaction<'_>, instance: Key) -> rusqlite::Re
     for instance in called {
         note.execute([instance])?;
         forget.execute([instance])?;
+    }
+    Ok(())
+}
+
+/// Deletes one instance. Those that it called stay, and become roots so that retention finds them.
+pub(crate) fn delete(transaction: &Transaction<'_>, instance: Key) -> rusqlite::Result<()> {
+    // The engine cannot tell the key of an ended instance from that of an ended element.
+    if transaction
+        .prepare_cached("SELECT 1 FROM process_instance WHERE key = ?")?
+        .exists([instance])?
+    {
+        let detach = "UPDATE process_instance SET parent = 0, parent_element = 0 WHERE parent = ? AND parent != 0";
+        transaction.prepare_cached(detach)?.execute([instance])?;
+        doom(transaction, instance)?;
     }
     Ok(())
 }

@@ -204,3 +204,7 @@ pub(crate) const CLOCK_STORE_PAUSE: Duration = Duration::from_secs(5 * 60);
 
 /// Steps of [`PAGES_GIVEN_BACK`] between two reads of the log: 16 MiB.
 pub(crate) const GIVE_BACK_STEPS: usize = 8;
+
+/// Interval at which per-process retention scans again the instances that it skipped, milliseconds: the scan reads every
+/// instance between the shortest and the longest retention.
+pub(crate) const RETENTION_RESCAN_MS: i64 = 24 * 60 * 60 * 1000;

@@ -7,7 +7,7 @@ use rusqlite::Transaction;
 use skep_protocol::Key;
 
 use crate::erase;
-use crate::limits::{HISTORY_DEFAULT, INSTANCES_EXPIRED_MAX};
+use crate::limits::{HISTORY_DEFAULT, INSTANCES_EXPIRED_MAX, RETENTION_RESCAN_MS};
 use crate::tally::MINUTE_MS;
 
 /// How long after its end a process instance that nobody called is kept, with all that it called.
@@ -45,6 +45,8 @@ pub(crate) struct Retention {
     passed: BTreeMap<String, (i64, Key)>,
     /// The time of the last look.
     last_ms: i64,
+    /// When `passed` was last cleared.
+    rescanned_ms: i64,
 }
 
 /// An instance that is old enough.
@@ -56,7 +58,7 @@ struct Old {
 
 impl Retention {
     pub(crate) fn new(history: History) -> Self {
-        Self { history, passed: BTreeMap::new(), last_ms: i64::MIN }
+        Self { history, passed: BTreeMap::new(), last_ms: i64::MIN, rescanned_ms: i64::MIN }
     }
 
     /// The time for all.
@@ -70,9 +72,12 @@ impl Retention {
         transaction: &Transaction<'_>,
         now_ms: i64,
     ) -> rusqlite::Result<bool> {
-        // After the clock was set back, instances end before those that were passed.
-        if std::mem::replace(&mut self.last_ms, now_ms).saturating_sub(now_ms) > MINUTE_MS {
+        // Instances may end before those that were passed: after the clock was set back, or when their caller is deleted.
+        let is_set_back =
+            std::mem::replace(&mut self.last_ms, now_ms).saturating_sub(now_ms) > MINUTE_MS;
+        if is_set_back || now_ms.saturating_sub(self.rescanned_ms) > RETENTION_RESCAN_MS {
             self.passed.clear();
+            self.rescanned_ms = now_ms;
         }
         // What was evicted is not missing any more when it would have expired.
         let longest = self.history.of_processes.values().copied().fold(self.usual(), Duration::max);

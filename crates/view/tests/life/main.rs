@@ -153,7 +153,7 @@ async fn what_ended_is_forgotten_after_its_time_and_what_runs_never() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn who_deletes_an_instance_deletes_all_that_it_had() {
+async fn deleting_an_instance_keeps_those_it_called_until_they_expire() {
     let log = Log::new();
     let work = Work::on(Place::Memory, &log).await;
     log.commit(0, [begun(100, 0), begun(200, 100), begun(300, 0)].concat());
@@ -167,8 +167,11 @@ async fn who_deletes_an_instance_deletes_all_that_it_had() {
         (9, Payload::BatchOperationExecution(BatchOperationExecutionIntent::Executed, value))
     };
     log.commit(1, [completed(200), completed(100)].concat());
-    let position = log.commit(2, vec![executed(100, ""), executed(300, "it is active")]);
-    assert_eq!(work.keys("process-instances", position).await, [300]);
+    let position =
+        log.commit(2, vec![executed(100, ""), executed(201, ""), executed(300, "it is active")]);
+    assert_eq!(work.keys("process-instances", position).await, [200, 300]);
+    assert_only(&work, &[200, 300]).await;
+    log.commit(31 * DAY_MS, vec![executed(300, "it is active")]);
     assert_only(&work, &[300]).await;
     work.end().await;
 }
