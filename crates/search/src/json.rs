@@ -1,4 +1,7 @@
 //! Paths into, and comparison of, variable values: JSON text as Skep writes it, valid and without whitespace.
+//!
+//! The engine evaluates these conditions too, and pure crates do not depend on `serde_json`. It also has no way to
+//! visit one path without parsing or recursing through the rest, and this runs once per variable of a scan.
 
 use std::borrow::Cow;
 use std::cmp::Ordering;

@@ -25,14 +25,16 @@ pub(super) fn alternatives(
     any
 }
 
-/// Alternatives that only name values of the same field become one list, which takes one lookup for each row.
+/// Alternatives that only name values or patterns of the same field become one list, so that a row is read once.
 fn merged(alternatives: Vec<Alternative>) -> Vec<Alternative> {
     let (mut merged, mut lists) = (Vec::new(), Vec::<Condition>::new());
     for mut alternative in alternatives {
         match alternative.conditions.as_mut_slice() {
-            [only] if only.value_test() == Test::In => {
+            [only] if matches!(only.value_test(), Test::In | Test::Like) => {
                 let is_same = |list: &&mut Condition| {
-                    list.field == only.field && list.variable == only.variable
+                    list.field == only.field
+                        && list.variable == only.variable
+                        && list.value_test() == only.value_test()
                 };
                 match lists.iter_mut().find(is_same) {
                     Some(list) => list.operands.append(&mut only.operands),
@@ -62,10 +64,17 @@ mod tests {
             let mut any = vec![Alternative::default(); random.random_range(0..4)];
             for alternative in &mut any {
                 for _ in 0..random.random_range(0..4) {
+                    let test = [Test::In, Test::In, Test::Like, Test::Like, Test::NotIn]
+                        [random.random_range(0..5)];
+                    let value = random.random_range(0..3_i64);
                     alternative.conditions.push(Condition {
                         field: random.random_range(0..2),
-                        test: if random.random_bool(0.8) { Test::In } else { Test::NotIn }.into(),
-                        operands: vec![random.random_range(0..3_i64).into()],
+                        test: test.into(),
+                        operands: vec![if test == Test::Like {
+                            format!("{value}*").as_str().into()
+                        } else {
+                            value.into()
+                        }],
                         ..Condition::default()
                     });
                 }

@@ -127,6 +127,8 @@ async fn long_lists_work_up_to_their_limits() {
     // Nothing is common to them, so each is a part of the query.
     let by_three = |key: String| json!({"processInstanceKey": key, "businessId": {"$neq": key}, "elementId": {"$in": ["check", key]}});
     let by_variable = |id| json!({"variables": [{"name": "in.id", "value": id}]});
+    let by_pattern =
+        |id| json!({"variables": [{"name": "id", "value": {"$like": format!("{id}*")}}]});
     for (filter, expected) in [
         (json!({"processInstanceKey": {"$in": keys}}), odd),
         (json!({"processInstanceKey": {"$notIn": keys}}), "a"),
@@ -136,6 +138,7 @@ async fn long_lists_work_up_to_their_limits() {
         (json!({"$or": each(FILTER_ALTERNATIVES_MAX, &by_key)}), odd),
         (json!({"$or": each(FILTER_ALTERNATIVES_MAX, &by_three)}), odd),
         (json!({"$or": each(FILTER_ALTERNATIVES_MAX, &by_variable)}), odd),
+        (json!({"$or": each(FILTER_ALTERNATIVES_MAX, &by_pattern)}), odd),
         (json!({"tags": numbers(FILTER_CONDITIONS_MAX)}), ""),
     ] {
         assert_eq!(found(&engine, "process-instances", filter).await, expected);
