@@ -25,6 +25,21 @@ fn count(log: &Noting, partition: PartitionId, is_it: impl Fn(&Record) -> bool) 
     log.records(partition).iter().filter(|it| is_it(it)).count()
 }
 
+/// Waits for records: the receiver's log reader may lag behind the acknowledgement that the origin has.
+async fn until_count(
+    log: &Noting,
+    partition: PartitionId,
+    is_it: fn(&Record) -> bool,
+    least: usize,
+) {
+    let caught_up = async {
+        while count(log, partition, is_it) < least {
+            tokio::time::sleep(Duration::from_millis(5)).await;
+        }
+    };
+    tokio::time::timeout(TIMEOUT, caught_up).await.expect("the records are in the log");
+}
+
 /// A reader of the log in the place of the view.
 #[derive(Debug)]
 struct InPlaceOfView(Noting);
@@ -213,6 +228,8 @@ async fn a_lost_acknowledgement_brings_a_duplicate_that_changes_nothing() {
 
     assert_eq!(cluster.hits(2, "no-acks"), 2, "exactly two acknowledgements were lost");
     let (origin, log) = (&cluster.logs[0], &cluster.logs[2]);
+    until_count(log, receiver, is_known_already, 2).await;
+    until_count(&cluster.logs[1], led_by(1), is_decision_created, 1).await;
     // A busy machine may be slow enough for one more.
     let (sent, known) =
         (count(log, receiver, is_distributed), count(log, receiver, is_known_already));
@@ -225,6 +242,7 @@ async fn a_lost_acknowledgement_brings_a_duplicate_that_changes_nothing() {
     // The partition works: the next version comes after it, once.
     deploy(&cluster, "changed").await;
     cluster.drained(2).await;
+    until_count(log, receiver, is_decision_created, 2).await;
     let (sent, known) =
         (count(log, receiver, is_distributed), count(log, receiver, is_known_already));
     assert_eq!(sent - known, 2, "each was taken once");
@@ -247,12 +265,9 @@ async fn a_request_that_is_delayed_repeated_and_overtaken_arrives_once() {
     }
     cluster.drained(4).await;
     let log = &cluster.logs[1];
-    assert!(count(log, receiver, is_known_already) >= 3, "each duplicate is known");
-    let created = count(log, receiver, |record| {
-        record.record_type == RecordType::Event
-            && matches!(record.payload, Payload::Decision(DecisionIntent::Created, _))
-    });
-    assert_eq!(created, 4, "four versions");
+    until_count(log, receiver, is_known_already, 3).await;
+    until_count(log, receiver, is_decision_created, 4).await;
+    assert_eq!(count(log, receiver, is_decision_created), 4, "four versions");
     cluster.stop().await;
 }
 
