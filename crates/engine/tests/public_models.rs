@@ -2,7 +2,6 @@
 //! completed, messages and signals come, time passes. (`../shared/models` beside the repository.)
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::io::Write;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -255,9 +254,7 @@ fn run(name: &str, content: &[u8], forms: &[(String, Vec<u8>)]) -> Result<(), St
 fn most_run_to_their_end() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared/models");
     let Ok(index) = std::fs::read_to_string(folder.join("index.tsv")) else {
-        // Seen without --nocapture, too.
-        let told = b"SKIPPED: there are no public models in ../shared/models\n";
-        std::io::stderr().write_all(told).expect("stderr");
+        skep_testing::skip("needs the public models in ../shared/models");
         return;
     };
     let valid = index.lines().skip(1).filter_map(|line| {

@@ -9,11 +9,7 @@ use crate::{compat, workspace};
 /// Runs every case, or those with `only` in their name; with `write` the golden files are made anew.
 pub(crate) fn run(only: Option<&str>, write: bool) -> Outcome {
     if !shell::is_installed("python3", "-V") {
-        if std::env::var("CI").is_ok_and(|ci| ci == "true") {
-            return Err("python3 is not installed, and CI=true".to_owned());
-        }
-        println!("SKIPPED: python3 is not installed");
-        return Ok(());
+        return shell::skip_missing("chaos-compat", "python3 is not installed");
     }
     let root = workspace::root();
     let made = workspace::metadata(false)?.target_directory.join("compat/chaos-toolkit");
@@ -22,7 +18,7 @@ pub(crate) fn run(only: Option<&str>, write: bool) -> Outcome {
     compat::install_python(&root.join("crates/chaos/tests/toolkit/requirements.txt"), &made)?;
     let mut command = shell::cargo(&root);
     command
-        .args(["test", "--locked", "--package", "skep-cli", "--test", "chaos"])
+        .args(["test", "--locked", "--workspace", "--test", "chaos"])
         .args(["--", "--ignored", "chaos_toolkit_does"])
         .env("SKEP_CHAOS_TOOLKIT", made.join("venv/bin/chaos"));
     if let Some(only) = only {

@@ -209,9 +209,11 @@ fn server_binary(options: &Options, root: &Path, target: &Path) -> Result<PathBu
 /// Builds the server: with optimisation if asked for; the clients do not need it.
 pub(crate) fn build(root: &Path, target: &Path, release: bool) -> Result<PathBuf, String> {
     let mut command = shell::cargo(root);
-    command.args(["build", "--locked", "--package", "skep-cli"]);
     if release {
-        command.arg("--release");
+        command.args(["build", "--locked", "--release", "--package", "skep-cli"]);
+    } else {
+        // With the features of the whole workspace, `cargo xtask test` reuses every artifact.
+        command.args(["build", "--locked", "--workspace", "--bin", "skep"]);
     }
     shell::run(&mut command)?;
     Ok(target.join(if release { "release" } else { "debug" }).join("skep"))
@@ -256,7 +258,7 @@ fn run_suite(suite: &Suite, session: &Session<'_>) -> Verdict {
 
 /// Something that a suite needs is not there. Where the clients have to run, that is no excuse.
 fn skipped(reason: &str) -> Verdict {
-    if std::env::var("CI").is_ok_and(|ci| ci == "true") {
+    if shell::is_ci() {
         Verdict::Broken(format!("{reason}, and CI=true"))
     } else {
         Verdict::Skipped(reason.to_owned())

@@ -1,7 +1,6 @@
-//! `cargo xtask console`: the pages of the console, built with Node and packed for the binary to carry.
+//! `cargo xtask console`: installs the console's npm packages, and builds, lints and tests it.
 //!
-//! With `--test` they are checked, and a real browser does with a real server what people do. Without Node the binary is
-//! built without a console, so a task that only wants the pages says so and goes on.
+//! The binary gets its own copy of the console from `crates/server/build.rs`.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -24,6 +23,7 @@ const BROWSERS: [&str; 4] =
 pub(crate) struct Counts {
     pub(crate) passed: u64,
     pub(crate) failed: u64,
+    pub(crate) skipped: u64,
 }
 
 /// Builds the pack, and tests the pages if asked to.
@@ -88,7 +88,8 @@ pub(crate) fn check() -> Outcome {
 pub(crate) fn test() -> Result<Counts, String> {
     let mut counts = vitest("parts", &[])?;
     let Some(browser) = BROWSERS.iter().find(|name| shell::is_installed(name, "--version")) else {
-        println!("SKIPPED: no browser; install Chromium for the tests of the console's pages");
+        shell::skip_missing("console browser tests", "Chromium is not installed")?;
+        counts.skipped += test_files(&folder().join("test"));
         return Ok(counts);
     };
     let target = workspace::metadata(false)?.target_directory;
@@ -109,7 +110,20 @@ pub(crate) fn test() -> Result<Counts, String> {
     let pages = pages?;
     counts.passed += pages.passed;
     counts.failed += pages.failed;
+    counts.skipped += pages.skipped;
     Ok(counts)
+}
+
+/// How many tests are skipped when none can run: each test file counts as one.
+pub(crate) fn all_skipped() -> u64 {
+    ["build", "src", "test"].iter().map(|name| test_files(&folder().join(name))).sum()
+}
+
+fn test_files(path: &Path) -> u64 {
+    match std::fs::read_dir(path) {
+        Ok(entries) => entries.flatten().map(|entry| test_files(&entry.path())).sum(),
+        Err(_) => u64::from(path.to_string_lossy().contains(".test.")),
+    }
 }
 
 /// What Vitest writes about a run.
@@ -118,6 +132,7 @@ pub(crate) fn test() -> Result<Counts, String> {
 struct Report {
     num_passed_tests: u64,
     num_failed_tests: u64,
+    num_pending_tests: u64,
     num_failed_test_suites: u64,
 }
 
@@ -142,6 +157,8 @@ fn vitest(project: &str, environment: &[(&str, &str)]) -> Result<Counts, String>
     let failed = found.num_failed_tests + broken;
     match outcome {
         Err(message) if failed == 0 => Err(message),
-        _ => Ok(Counts { passed: found.num_passed_tests, failed }),
+        _ => {
+            Ok(Counts { passed: found.num_passed_tests, failed, skipped: found.num_pending_tests })
+        }
     }
 }

@@ -20,6 +20,7 @@ mod dist;
 mod install;
 mod licence;
 mod notices;
+mod portable;
 mod server;
 mod shell;
 mod sim;
@@ -45,7 +46,7 @@ struct Arguments {
 
 #[derive(Subcommand)]
 enum Task {
-    /// Build Skep and run its demonstration: an order process under load
+    /// Build Skep without optimisation and run an order process under load
     Demo {
         /// Arguments handed to `skep demo`
         #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
@@ -59,50 +60,52 @@ enum Task {
     },
     /// Check the rules of the code that compilers do not: dependencies between crates, sizes, leftovers
     Tidy {
-        /// Write what can be written: the list of golden scripts, `docs/scripts.md`
+        /// Add missing rows to COMPAT.md
         #[arg(long)]
         fix: bool,
     },
+    /// Lint and test the code for systems other than Linux, and the build without the lab feature
+    Portable,
     /// Check the crates that we depend on against deny.toml: bans, licences, sources, advisories
     Deny,
-    /// Run the official clients of the field (Java, Node, Python, Go) against a real server
+    /// Run the official clients (Java, Node, Python, Go) against a real server
     Compat(compat::Options),
-    /// Hold the golden files of `skep chaos run --compat` against the real Chaos Toolkit
+    /// Check the golden files of `skep chaos run --compat` against the real Chaos Toolkit
     ChaosCompat {
         /// Only cases with this in their name
         #[arg(long, value_name = "NAME")]
         only: Option<String>,
-        /// Make the golden files anew, by what the Chaos Toolkit does
+        /// Regenerate the golden files with the Chaos Toolkit
         #[arg(long)]
         write: bool,
     },
-    /// Build the pages of the console, which the next build of Skep carries; needs Node 20.19
+    /// Install the console's npm packages and build it; needs Node 20.19
     Console {
-        /// Check them, and let a real browser do with a real server what people do
+        /// Also run its type check, linter, unit tests and browser tests
         #[arg(long)]
         test: bool,
     },
-    /// Pack the program for machines without a toolchain: target/dist/skep-VERSION-MACHINE.tar.gz
+    /// Build a release archive: target/dist/skep-VERSION-MACHINE.tar.gz
     Dist,
     /// Install from the archive and by cargo install --git, and follow the README with each
     InstallTest,
-    /// Kill a loaded server over and over, and check what its clients were told
+    /// Kill a server under load repeatedly, and check that no acknowledged command is lost
     CrashTest {
         /// How often it is killed
         #[arg(long, default_value_t = 50)]
         rounds: u32,
-        /// Decides the moments
+        /// Seed for the kill times
         #[arg(long, default_value_t = 1)]
         seed: u64,
         /// Kill a build without optimisation
         #[arg(long)]
         debug: bool,
     },
-    /// Trouble a loaded cluster of real processes in every way, and check what its clients were told
+    /// Inject faults into a cluster of real processes under load, and check that no acknowledged command is lost
     ClusterTest(cluster_test::TestOptions),
-    /// Measure the cluster's figures of docs/benchmarks.md
+    /// Run the cluster benchmarks of docs/benchmarks.md
     ClusterBench(cluster_test::BenchOptions),
-    /// The experiments of zeebe#9877 fail on a build that makes the mistake
+    /// Check that the experiment for zeebe#9877 fails on a build with that bug
     ChaosBroken,
     /// Run whole clusters in simulation, each under a seed: --seeds N, --minutes M, --seed S,
     /// --scenario NAME, --mutations, --json
@@ -113,7 +116,7 @@ enum Task {
     },
     /// Measure the table of docs/benchmarks.md, on Skep or on what serves already
     Bench(bench::Options),
-    /// Everything a change has to pass, read-only: fmt, clippy, tidy, deny, doc, compat, test
+    /// Everything a change has to pass, read-only: formatting, linters, docs, clients and tests
     Verify {
         /// Leave out a step; may be given several times
         #[arg(long, value_name = "STEP")]
@@ -127,6 +130,7 @@ fn main() -> ExitCode {
         Task::Demo { arguments } => demo::run(&arguments),
         Task::Test { arguments } => suite::run(&arguments),
         Task::Tidy { fix } => tidy::run(fix),
+        Task::Portable => portable::run(),
         Task::Deny => deny::run(),
         Task::Compat(options) => compat::run(&options),
         Task::ChaosCompat { only, write } => chaos_compat::run(only.as_deref(), write),

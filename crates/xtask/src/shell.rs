@@ -68,3 +68,17 @@ pub(crate) fn is_installed(program: &str, version_argument: &str) -> bool {
         .status()
         .is_ok_and(|status| status.success())
 }
+
+/// Whether this is a CI run, in which a missing program is a failure.
+pub(crate) fn is_ci() -> bool {
+    std::env::var("CI").is_ok_and(|ci| ci == "true")
+}
+
+/// Reports a check that cannot run because a program is missing; an error in CI.
+pub(crate) fn skip_missing(check: &str, reason: &str) -> Outcome {
+    if is_ci() {
+        return Err(format!("{check}: {reason}, and CI=true"));
+    }
+    println!("SKIPPED {check}: {reason}");
+    Ok(())
+}

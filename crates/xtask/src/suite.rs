@@ -5,6 +5,7 @@
 
 use crate::shell::{self, Outcome};
 use crate::{console, workspace};
+use std::collections::BTreeSet;
 use std::io::{BufRead, BufReader, Write};
 use std::process::Stdio;
 
@@ -14,18 +15,30 @@ struct Tally {
     passed: u64,
     failed: u64,
     skipped: u64,
+    /// Tests of the current binary that skipped themselves (`skep-testing`), which its summary counts as passed.
+    skipping: BTreeSet<String>,
 }
 
 impl Tally {
     /// Adds a line such as `test result: ok. 12 passed; 0 failed; 1 ignored; 0 measured; ...`.
     fn add_line(&mut self, line: &str) {
+        if let Some((test, _)) =
+            line.strip_prefix("SKIPPED ").and_then(|rest| rest.split_once(": "))
+        {
+            self.skipping.insert(test.to_owned());
+        }
         let Some(result) = line.strip_prefix("test result: ") else { return };
+        let skipping = std::mem::take(&mut self.skipping).len() as u64;
         for part in result.split([';', '.']) {
             let mut words = part.split_whitespace();
             let (Some(number), Some(what)) = (words.next(), words.next()) else { continue };
             let Ok(number) = number.parse::<u64>() else { continue };
             match what {
-                "passed" => self.passed += number,
+                "passed" => {
+                    let skipped = skipping.min(number);
+                    self.passed += number - skipped;
+                    self.skipped += skipped;
+                }
                 "failed" => self.failed += number,
                 "ignored" => self.skipped += number,
                 _ => {}
@@ -34,19 +47,38 @@ impl Tally {
     }
 }
 
-/// Runs `cargo test --workspace` with further arguments, and prints the sum as the last line.
+/// Runs the tests of the workspace and the console, or `cargo test --workspace` with these arguments, and prints the
+/// sum as the last line.
 pub(crate) fn run(arguments: &[String]) -> Outcome {
+    let mut tally = Tally::default();
+    let outcomes = if arguments.is_empty() {
+        // Without `--tests`, Cargo would also link every example.
+        vec![
+            cargo_test(&["--tests".to_owned()], &mut tally),
+            cargo_test(&["--doc".to_owned()], &mut tally),
+            test_console(&mut tally),
+        ]
+    } else {
+        vec![cargo_test(arguments, &mut tally)]
+    };
+    println!("{} passed, {} failed, {} skipped", tally.passed, tally.failed, tally.skipped);
+    if tally.failed > 0 {
+        return Err(format!("{} tests failed; their output is above", tally.failed));
+    }
+    outcomes.into_iter().collect()
+}
+
+fn cargo_test(arguments: &[String], tally: &mut Tally) -> Outcome {
     let mut command = shell::cargo(&workspace::root());
     command.args(["test", "--workspace"]);
     if !arguments.iter().any(|argument| argument == "--") {
-        // One failing binary must not hide what the others say.
+        // One failing binary must not hide the results of the others.
         command.arg("--no-fail-fast");
     }
     command.args(arguments).stdout(Stdio::piped());
     let text = shell::shown(&command);
     let mut child = command.spawn().map_err(|error| format!("cannot start `{text}`: {error}"))?;
     let stdout = child.stdout.take().ok_or("cargo test has no output")?;
-    let mut tally = Tally::default();
     let mut terminal = std::io::stdout();
     for line in BufReader::new(stdout).split(b'\n') {
         let line = line.map_err(|error| format!("cannot read from `{text}`: {error}"))?;
@@ -55,29 +87,19 @@ pub(crate) fn run(arguments: &[String]) -> Outcome {
         writeln!(terminal, "{line}").map_err(|error| format!("cannot print: {error}"))?;
     }
     let status = child.wait().map_err(|error| format!("lost `{text}`: {error}"))?;
-    if arguments.is_empty() {
-        test_console(&mut tally)?;
-    }
-    println!("{} passed, {} failed, {} skipped", tally.passed, tally.failed, tally.skipped);
-    if status.success() && tally.failed == 0 {
-        Ok(())
-    } else if tally.failed > 0 {
-        Err(format!("{} tests failed; their output stands above", tally.failed))
-    } else {
-        Err(format!("`{text}` failed ({status}) before all tests had run; see above"))
-    }
+    if status.success() { Ok(()) } else { Err(format!("`{text}` failed ({status}); see above")) }
 }
 
-/// The pages have tests of their own; a machine without Node has neither.
 fn test_console(tally: &mut Tally) -> Outcome {
     if let Some(reason) = console::lacks() {
-        println!("SKIPPED: the tests of the console. {reason}.");
-        return Ok(());
+        tally.skipped += console::all_skipped();
+        return shell::skip_missing("console tests", &reason);
     }
     console::build()?;
     let counts = console::test()?;
     tally.passed += counts.passed;
     tally.failed += counts.failed;
+    tally.skipped += counts.skipped;
     Ok(())
 }
 
@@ -95,6 +117,17 @@ mod tests {
         tally.add_line(
             "test result: FAILED. 10 passed; 2 failed; 0 ignored; 0 measured; 0 filtered out",
         );
-        assert_eq!(tally, Tally { passed: 13, failed: 2, skipped: 1 });
+        assert_eq!(tally, Tally { passed: 13, failed: 2, skipped: 1, ..Tally::default() });
+    }
+
+    #[test]
+    fn a_test_that_skips_itself_has_not_passed() {
+        let mut tally = Tally::default();
+        for _binary in 0..2 {
+            tally.add_line("SKIPPED postgres::pooler: needs PostgreSQL");
+            tally.add_line("SKIPPED postgres::pooler: needs PgBouncer");
+            tally.add_line("test result: ok. 3 passed; 0 failed; 0 ignored");
+        }
+        assert_eq!(tally, Tally { passed: 4, skipped: 2, ..Tally::default() });
     }
 }

@@ -10,7 +10,6 @@ mod limit_reasons;
 mod manifests;
 mod metrics;
 mod orphans;
-mod scripts;
 mod source;
 mod words;
 
@@ -57,7 +56,6 @@ impl Tree {
 pub(crate) fn run(fix: bool) -> Outcome {
     if fix {
         let tree = Tree::read(&workspace::root())?;
-        scripts::fix(&tree)?;
         compat::fix(&tree)?;
     }
     let offences = offences()?;
@@ -84,7 +82,6 @@ fn offences() -> Result<Vec<String>, String> {
     words::check(&tree, &mut offences);
     limit_reasons::check(&tree, &mut offences);
     orphans::check(&tree, &mut offences);
-    scripts::check(&tree, &mut offences);
     compat::check(&tree, &mut offences);
     Ok(offences)
 }

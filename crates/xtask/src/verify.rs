@@ -1,7 +1,7 @@
 //! `cargo xtask verify`: everything that a change has to pass, read-only, each step with its time.
 
 use crate::shell::{self, Outcome};
-use crate::{chaos_compat, compat, console, deny, suite, tidy, workspace};
+use crate::{chaos_compat, compat, console, deny, portable, suite, tidy, workspace};
 use std::time::Instant;
 
 /// A step of the gate, in the order in which they run: what fails fast comes first.
@@ -11,6 +11,8 @@ pub(crate) enum Step {
     Fmt,
     /// No lint speaks up
     Clippy,
+    /// The build for other systems, and without the lab feature
+    Portable,
     /// The rules that compilers do not check
     Tidy,
     /// The crates that we depend on
@@ -28,10 +30,11 @@ pub(crate) enum Step {
 }
 
 /// Last comes the one with the summary that a script reads.
-const STEPS: [Step; 9] = [
+const STEPS: [Step; 10] = [
     Step::Fmt,
     Step::Console,
     Step::Clippy,
+    Step::Portable,
     Step::Tidy,
     Step::Deny,
     Step::Doc,
@@ -75,11 +78,9 @@ fn run_step(step: Step) -> Outcome {
         ])),
         Step::Console => console::lacks().map_or_else(
             || console::build().and_then(|()| console::check()),
-            |reason| {
-                println!("SKIPPED: {reason}");
-                Ok(())
-            },
+            |reason| shell::skip_missing("console", &reason),
         ),
+        Step::Portable => portable::run(),
         Step::Tidy => tidy::run(false),
         Step::Deny => deny::run(),
         Step::Doc => shell::run(

@@ -1,6 +1,5 @@
 //! Models of people who use Camunda 8, as they saved them (`../shared/models` beside the repository).
 
-use std::io::Write;
 use std::path::Path;
 
 /// What a model may be refused for: constructs that Skep does not run yet.
@@ -10,9 +9,7 @@ const NOT_YET: [&str; 0] = [];
 fn every_model_is_accepted_or_has_a_construct_that_is_not_supported_yet() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared/models");
     let Ok(index) = std::fs::read_to_string(folder.join("index.tsv")) else {
-        // Seen without --nocapture, too.
-        let told = b"SKIPPED: there are no public models in ../shared/models\n";
-        std::io::stderr().write_all(told).expect("stderr");
+        skep_testing::skip("needs the public models in ../shared/models");
         return;
     };
     let mut wrong = Vec::new();

@@ -13,7 +13,6 @@ mod value;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
-use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
 use skep_feel::{Dialect, Environment, Value};
@@ -24,9 +23,7 @@ const NOW_MS: i64 = 1_750_000_000_000;
 #[test]
 fn tck() {
     let Some(root) = root() else {
-        // Not by `eprintln!`, which is heard only when the test fails.
-        let told = b"SKIPPED: there is no TCK; put it to ../shared/tck or set SKEP_TCK\n";
-        std::io::stderr().write_all(told).unwrap();
+        skep_testing::skip("needs the DMN TCK in ../shared/tck or in the folder SKEP_TCK");
         return;
     };
     let mut failures = BTreeMap::new();

@@ -1,6 +1,6 @@
 //! A server of PostgreSQL in a folder of its own, as long as a test needs it. It offers TLS; `pg_hba.conf` is the test's.
 
-use std::io::{BufRead, BufReader, Write};
+use std::io::{BufRead, BufReader};
 use std::net::TcpListener;
 use std::os::unix::fs::{PermissionsExt, chown};
 use std::os::unix::process::CommandExt;
@@ -29,9 +29,7 @@ impl Database {
     /// The same with these lines in `pg_hba.conf`.
     pub(crate) fn with_rules(rules: &str) -> Option<Self> {
         let Some(programs) = programs() else {
-            // Not by `eprintln!`, which is heard only when the test fails.
-            let told = b"SKIPPED: needs PostgreSQL; Debian has it in the package postgresql\n";
-            std::io::stderr().write_all(told).unwrap();
+            skep_testing::skip_missing("PostgreSQL (Debian package postgresql)");
             return None;
         };
         let folder = tempfile::tempdir().unwrap();

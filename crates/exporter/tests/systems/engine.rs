@@ -22,10 +22,9 @@ impl Engine {
     /// Starts the one of this folder in the repository of Maven; none where something is missing for it.
     pub(crate) fn start(artifact: &str, request_bytes: usize) -> Option<Self> {
         let (Some(java), Some(archive)) = (java(), archive(artifact)) else {
-            // Not by `eprintln!`, which is heard only when the test fails.
-            let told =
-                format!("SKIPPED: needs a JDK of 17 or later and {artifact}; .ci/run fetches it\n");
-            std::io::stderr().write_all(told.as_bytes()).unwrap();
+            skep_testing::skip_missing(format_args!(
+                "a JDK 17 or later and the Maven artifact {artifact}"
+            ));
             return None;
         };
         let folder = tempfile::tempdir().unwrap();

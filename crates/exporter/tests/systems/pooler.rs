@@ -1,7 +1,7 @@
 //! PgBouncer in transaction mode, as long as a test needs it. It resets a server connection after every transaction, so
 //! that any reliance on session state fails.
 
-use std::io::{BufRead, BufReader, Write};
+use std::io::{BufRead, BufReader};
 use std::net::TcpListener;
 use std::os::unix::process::CommandExt;
 use std::process::{Child, Command, Stdio};
@@ -21,9 +21,7 @@ impl Pooler {
         let path = std::env::var_os("PATH").unwrap_or_default();
         let folders = std::env::split_paths(&path).chain(["/usr/sbin".into()]);
         let Some(program) = folders.map(|it| it.join("pgbouncer")).find(|it| it.is_file()) else {
-            // Not by `eprintln!`, which is heard only when the test fails.
-            let told = b"SKIPPED: needs PgBouncer; Debian has it in the package pgbouncer\n";
-            std::io::stderr().write_all(told).unwrap();
+            skep_testing::skip_missing("PgBouncer (Debian package pgbouncer)");
             return None;
         };
         let folder = tempfile::tempdir().unwrap();

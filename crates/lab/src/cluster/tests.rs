@@ -225,14 +225,14 @@ fn a_network_is_made_and_removed_without_a_trace() {
         Err(failure) => {
             let text = format!("{failure:?}");
             assert!(text.contains("cannot run `ip`"), "{text}");
-            eprintln!("SKIPPED: no network can be looked at here: {text}");
+            skep_testing::skip_missing("`ip` (Debian package iproute2)");
             return;
         }
     };
     if let Err(failure) = network::make(&place, &seats) {
         let text = format!("{failure:?}");
         assert!(text.contains("not allowed here"), "{text}");
-        eprintln!("SKIPPED: no network can be made here: {text}");
+        skep_testing::skip(format_args!("needs network namespaces: {text}"));
         return;
     }
     let namespace = place.namespace(seats[0]);

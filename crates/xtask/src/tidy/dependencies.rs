@@ -6,7 +6,8 @@ use super::Tree;
 /// What each crate may depend on among the crates of the workspace.
 ///
 /// Changing this table needs a decision record in `docs/adr/`.
-const LAW: [(&str, &[&str]); 28] = [
+const LAW: [(&str, &[&str]); 29] = [
+    ("testing", &[]),
     ("yaml", &[]),
     ("http", &[]),
     ("text", &[]),

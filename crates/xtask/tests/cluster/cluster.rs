@@ -49,7 +49,7 @@ impl Cluster {
         let started = match netns {
             true => match cluster.run(&[&start[..], &["--netns"]].concat()) {
                 Err(message) if message.contains("not allowed here") => {
-                    println!("SKIPPED: faults of the network: {message}");
+                    skep_testing::skip(format_args!("network faults: {message}"));
                     cluster.run(&start)?
                 }
                 outcome => outcome?,

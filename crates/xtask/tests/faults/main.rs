@@ -31,7 +31,7 @@ fn faults_are_in_force_and_end() {
         a_cut_network_heals_though_the_command_was_killed(&cluster);
         a_slow_network_is_felt(&cluster);
     } else {
-        println!("SKIPPED: faults of the network: no network namespaces here");
+        skep_testing::skip("network faults need network namespaces");
     }
     what_hits_nothing_is_refused(&cluster);
 }

@@ -9,8 +9,17 @@ pub(crate) fn binary(variable: &str) -> PathBuf {
         return PathBuf::from(binary);
     }
     let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
-    let built = Command::new(cargo)
-        .args(["build", "--quiet", "--locked", "--package", "skep-cli"])
+    let mut build = Command::new(cargo);
+    // Build scripts watch these variables, and would run again.
+    let inherited = std::env::vars_os().map(|(name, _)| name);
+    for name in inherited.filter(|name| {
+        ["CARGO_PKG_", "CARGO_MANIFEST_"].iter().any(|it| name.to_string_lossy().starts_with(it))
+    }) {
+        build.env_remove(name);
+    }
+    // The features of the whole workspace, so that the artifacts of the tests are reused.
+    let built = build
+        .args(["build", "--quiet", "--locked", "--workspace", "--bin", "skep"])
         .status()
         .expect("cargo can be started");
     assert!(built.success(), "the binary does not build");

@@ -1,0 +1,29 @@
+//! `cargo xtask portable`: the build that other systems get, checked on Linux.
+//!
+//! It is also the server-only build: no `lab` feature, and the POSIX side of `skep-env`.
+
+use crate::shell::{self, Outcome};
+use crate::workspace;
+
+/// Lints the portable binary, and tests the crates that depend on the platform directly.
+pub(crate) fn run() -> Outcome {
+    let root = workspace::root();
+    let portable = ["--locked", "--features", "skep-env/portable"];
+    shell::run(
+        shell::cargo(&root)
+            .args(["clippy", "--package", "skep-cli", "--no-default-features"])
+            .args(portable)
+            .args(["--", "-D", "warnings"]),
+    )?;
+    // Its summary is kept from the output: CI reads only that of `cargo xtask test`.
+    let output = shell::cargo(&root)
+        .args(["test", "--lib", "--package", "skep-env", "--package", "skep-storage"])
+        .args(portable)
+        .output()
+        .map_err(|error| format!("cannot start cargo test: {error}"))?;
+    if output.status.success() {
+        return Ok(());
+    }
+    let [out, err] = [&output.stdout, &output.stderr].map(|bytes| String::from_utf8_lossy(bytes));
+    Err(format!("the portable tests failed:\n{out}{err}"))
+}
