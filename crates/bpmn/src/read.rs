@@ -76,7 +76,8 @@ pub(crate) fn read(text: &str, purpose: Purpose) -> Result<Vec<Process>, Violati
     }
     if report.violations_count() > 0 && origin::is_camunda_7(definitions) {
         report.refuse_file(
-            "this is a model for Camunda 7; convert it to one for Camunda 8 first (Camunda's diagram converter does most of it), then look at what is left of the following",
+            "this is a model for Camunda 7; convert it to Camunda 8 first (Camunda's diagram \
+             converter does most of it), then fix the remaining violations below",
         );
     }
     report.finish()?;

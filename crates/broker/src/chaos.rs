@@ -17,28 +17,29 @@ const VIEW: &str = "view";
 const CRASH_POINTS: [CrashPoint; 7] = [
     CrashPoint {
         name: "partition.committed",
-        place: "a round of commands is committed; nothing of it was answered or sent",
+        place: "a round of commands is committed; no response or other effect has been sent",
     },
     CrashPoint {
         name: "partition.answered",
-        place: "the answers of a committed round are out, its other effects too",
+        place: "the responses and other effects of a committed round have been sent",
     },
     CrashPoint {
         name: "distribution.before-send",
-        place: "a distributed command is committed and about to leave for another partition",
+        place: "a distributed command is committed and about to be sent to another partition",
     },
     CrashPoint {
         name: "distribution.before-acknowledge",
-        place: "a distributed command was taken and committed; its acknowledgement is about to leave",
+        place: "a distributed command was received and committed; its acknowledgement is about to \
+                be sent",
     },
     CrashPoint { name: "checkpoint.begin", place: "a checkpoint is about to be written" },
     CrashPoint {
         name: "checkpoint.written",
-        place: "a checkpoint is durable; the log before it is still there",
+        place: "a checkpoint is durable; the log before it has not been compacted yet",
     },
     CrashPoint {
         name: "snapshot.received",
-        place: "a snapshot of the leader has arrived and is about to be installed",
+        place: "a snapshot was received from the leader and is about to be installed",
     },
 ];
 

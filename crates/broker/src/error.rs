@@ -21,7 +21,7 @@ pub enum BrokerError {
         not_accepted: bool,
     },
     /// The answer did not come in time. The command may still take effect.
-    #[error("no answer within {timeout_ms} ms; the command may still take effect")]
+    #[error("the request timed out after {timeout_ms} ms; the command may still take effect")]
     Timeout {
         /// How long the caller waited.
         timeout_ms: u64,

@@ -34,7 +34,7 @@ pub struct Replica {
 
 impl fmt::Display for Replica {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "node {} (life {}) on partition {}", self.node, self.life, self.partition)
+        write!(f, "node {} (incarnation {}) on partition {}", self.node, self.life, self.partition)
     }
 }
 

@@ -111,7 +111,7 @@ impl Ledger {
             Answer::InDoubt => self.account.unanswered += 1,
         }
         if let (true, Some(job)) = (wish.is_refused(), wish.job) {
-            self.account.find(REFUSED, format!("wish {number} was refused, and has job {job}"));
+            self.account.find(REFUSED, format!("request {number} was rejected, but has job {job}"));
         }
         if let Some(instance) = instance {
             self.belongs(number, instance);
@@ -122,7 +122,7 @@ impl Ledger {
     fn belongs(&mut self, number: u64, instance: i64) {
         let Some(wish) = self.wishes.get_mut(&number) else { return };
         if let Some(other) = wish.instance.replace(instance).filter(|other| *other != instance) {
-            let what = format!("wish {number} exists twice: as instances {other} and {instance}");
+            let what = format!("request {number} created two instances: {other} and {instance}");
             self.account.find(DUPLICATES, what);
         }
     }
@@ -136,23 +136,26 @@ impl Ledger {
     /// The job of a wish was handed out by a call that began at this moment.
     pub fn delivered(&mut self, began: u64, number: u64, instance: i64, job: i64) {
         let Some(wish) = self.wishes.get_mut(&number) else {
-            let what = format!("job {job} stands for wish {number}, which nobody had");
+            let what = format!("job {job} belongs to request {number}, which was never sent");
             return self.account.find(REFUSED, what);
         };
         match wish.job.replace(job) {
             Some(other) if other != job => {
-                let what = format!("wish {number} was done twice: by jobs {other} and {job}");
+                let what =
+                    format!("request {number} was executed twice: by jobs {other} and {job}");
                 self.account.find(DUPLICATES, what);
             }
             None if wish.is_refused() => {
-                self.account.find(REFUSED, format!("wish {number} was refused, and has job {job}"));
+                self.account
+                    .find(REFUSED, format!("request {number} was rejected, but has job {job}"));
             }
             _ => {}
         }
         let known = self.jobs.entry(job).or_default();
         known.wish = number;
         if known.over_at.is_some_and(|over_at| over_at < began) {
-            let what = format!("job {job} of wish {number} came again after its completion");
+            let what =
+                format!("job {job} of request {number} was activated again after its completion");
             self.account.find(JOBS, what);
         }
         self.belongs(number, instance);
@@ -182,8 +185,9 @@ impl Ledger {
             }
             Answer::NotFound => {
                 if !known.is_completed && !known.is_in_doubt && known.under_way == 0 {
-                    let what =
-                        format!("job {job} was handed out and is gone, and nobody completed it");
+                    let what = format!(
+                        "job {job} was activated and no longer exists, but no worker completed it"
+                    );
                     self.account.find(JOBS, what);
                 }
             }
@@ -230,7 +234,8 @@ impl Ledger {
         let account = &self.account;
         let doubtful = self.jobs.values().filter(|job| job.is_in_doubt).count() as u64;
         format!(
-            "{} wishes and {} completions acknowledged, {} calls without an answer, {} wishes open, {} findings",
+            "{} requests and {} completions acknowledged, {} calls without a response, {} \
+             requests open, {} findings",
             account.acknowledged,
             account.completed,
             account.unanswered + doubtful,
@@ -250,7 +255,10 @@ impl Ledger {
         self.open = asking.into_iter().collect();
         for number in lost {
             account.lost += 1;
-            account.find(ACKNOWLEDGED, format!("wish {number} was acknowledged, and is not done"));
+            account.find(
+                ACKNOWLEDGED,
+                format!("request {number} was acknowledged, but was not executed"),
+            );
             // Once is enough.
             self.wishes.remove(&number);
         }
@@ -315,7 +323,7 @@ mod tests {
         let under_way = ledger.ask();
         let account = ledger.take();
         assert_eq!(account.lost, 1);
-        assert!(account.findings[0].what.contains("is not done"), "{account:?}");
+        assert!(account.findings[0].what.contains("was not executed"), "{account:?}");
         assert_eq!(ledger.take(), Account::default());
         ledger.answered(under_way, Answer::Acknowledged, None);
         assert_eq!(ledger.take().lost, 1);
@@ -331,9 +339,9 @@ mod tests {
         ledger.delivered(0, numbers[0], 10, 20);
         assert_eq!((ledger.open(), found(&mut ledger)), (0, String::new()));
         ledger.delivered(0, numbers[0], 10, 21);
-        assert!(found(&mut ledger).contains("done twice: by jobs 20 and 21"));
+        assert!(found(&mut ledger).contains("executed twice: by jobs 20 and 21"));
         ledger.delivered(0, numbers[0], 11, 21);
-        assert!(found(&mut ledger).contains("exists twice: as instances 10 and 11"));
+        assert!(found(&mut ledger).contains("created two instances: 10 and 11"));
     }
 
     #[test]
@@ -342,13 +350,13 @@ mod tests {
         let number = ledger.ask();
         ledger.answered(number, Answer::Refused, None);
         ledger.delivered(0, number, 10, 20);
-        assert!(found(&mut ledger).contains("was refused, and has job 20"));
+        assert!(found(&mut ledger).contains("was rejected, but has job 20"));
         let number = ledger.ask();
         ledger.delivered(0, number, 11, 21);
         ledger.answered(number, Answer::Refused, None);
-        assert!(found(&mut ledger).contains("was refused, and has job 21"));
+        assert!(found(&mut ledger).contains("was rejected, but has job 21"));
         ledger.delivered(0, 99, 12, 22);
-        assert!(found(&mut ledger).contains("which nobody had"));
+        assert!(found(&mut ledger).contains("which was never sent"));
     }
 
     #[test]
@@ -360,7 +368,7 @@ mod tests {
         assert_eq!(found(&mut ledger), "");
         let began = ledger.moment();
         ledger.delivered(began, number, 10, 20);
-        assert!(found(&mut ledger).contains("came again"));
+        assert!(found(&mut ledger).contains("was activated again"));
         complete(&mut ledger, Answer::Acknowledged);
         assert!(found(&mut ledger).contains("completed twice"));
     }
@@ -375,6 +383,6 @@ mod tests {
         assert_eq!(found(&mut ledger), "");
         let (mut ledger, _) = at_work();
         complete(&mut ledger, Answer::NotFound);
-        assert!(found(&mut ledger).contains("nobody completed it"));
+        assert!(found(&mut ledger).contains("no worker completed it"));
     }
 }

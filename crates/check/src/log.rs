@@ -126,8 +126,7 @@ impl Log {
     fn read_record(&mut self, record: Record) {
         let expected = self.count() + 1;
         if record.position != expected && self.damaged.is_none() {
-            self.damaged =
-                Some(format!("position {} stands where {expected} should", record.position));
+            self.damaged = Some(format!("found position {}, expected {expected}", record.position));
         }
         self.print(&record);
         self.reader.note(&record);

@@ -102,6 +102,8 @@ impl Replay {
         if self.reader.offence.is_some() {
             return Ok(());
         }
-        self.reader.agrees_with(rows).map_err(|reason| format!("state against records: {reason}"))
+        self.reader
+            .agrees_with(rows)
+            .map_err(|reason| format!("the state does not match the records: {reason}"))
     }
 }

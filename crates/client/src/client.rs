@@ -117,7 +117,10 @@ impl Client {
     fn over(channel: Channel, options: Options) -> Result<Self, Error> {
         let token = options.bearer_token.as_ref().map(|token| {
             MetadataValue::try_from(format!("Bearer {}", token.trim())).map_err(|_| {
-                Error::new(ErrorKind::Invalid, "the bearer token has characters no header can hold")
+                Error::new(
+                    ErrorKind::Invalid,
+                    "the bearer token has characters that are invalid in an HTTP header",
+                )
             })
         });
         let authorization = Authorization(token.transpose()?);
@@ -350,13 +353,16 @@ fn endpoint(address: &str, options: &Options) -> Result<Endpoint, Error> {
     if address.starts_with("https://") {
         return Err(Error::new(
             ErrorKind::Invalid,
-            "this client does not speak TLS: use http://, or a TLS proxy beside it",
+            "this client does not support TLS: use http://, or a TLS proxy",
         ));
     }
     let uri =
         if address.contains("://") { address.to_owned() } else { format!("http://{address}") };
     let endpoint = Endpoint::from_shared(uri).map_err(|_| {
-        Error::new(ErrorKind::Invalid, format!("{address:?} is no address: write host:port"))
+        Error::new(
+            ErrorKind::Invalid,
+            format!("{address:?} is not a valid address: write host:port"),
+        )
     })?;
     if endpoint.uri().port().is_none() {
         let message = format!("{address:?} has no port: write host:port, gRPC is usually 26500");

@@ -39,16 +39,16 @@ impl ErrorKind {
     /// The advice that fits every error of this kind, one sentence.
     pub fn advice(self) -> &'static str {
         match self {
-            Self::Invalid => "Change the request; sending it again unchanged is no use.",
-            Self::NotFound => "Check the key or id; what it names is gone or never existed.",
-            Self::Conflict => {
-                "Look at the current state first; this operation does not fit it now."
-            }
-            Self::Exhausted => "Nothing was accepted: try again later, or send less at once.",
+            Self::Invalid => "Change the request; retrying it unchanged will fail again.",
+            Self::NotFound => "Check the key or id; the entity no longer exists or never existed.",
+            Self::Conflict => "Check the current state first; it does not allow this operation.",
+            Self::Exhausted => "Nothing was accepted: try again later, or lower the request rate.",
             Self::Unavailable => {
                 "Check that the cluster is up; the command may or may not have been accepted."
             }
-            Self::Internal => "This is a fault of the server: look into its log and report it.",
+            Self::Internal => {
+                "This is an internal server error: check the server's log and report it."
+            }
         }
     }
 }
@@ -89,7 +89,7 @@ impl Error {
     pub(crate) fn timed_out(after: std::time::Duration) -> Self {
         Self {
             code: Some(Code::DeadlineExceeded),
-            ..Self::new(ErrorKind::Unavailable, format!("no answer within {after:?}"))
+            ..Self::new(ErrorKind::Unavailable, format!("the request timed out after {after:?}"))
         }
     }
 
@@ -154,7 +154,7 @@ impl From<Status> for Error {
         let message = match (connect, status.message()) {
             (true, _) => format!("cannot connect: {}", innermost(&status)),
             _ if broke => format!("the connection broke during the call: {}", innermost(&status)),
-            (false, "") => format!("the server answered {:?} without a reason", status.code()),
+            (false, "") => format!("the server responded with {:?} and no message", status.code()),
             (false, message) => message.to_owned(),
         };
         Self {
@@ -199,7 +199,9 @@ fn advice_of(code: Code, connect: bool) -> Option<&'static str> {
     }
     match code {
         Code::Unauthenticated => Some("Give a valid bearer token."),
-        Code::PermissionDenied => Some("Use an account that may do this, or ask for the right."),
+        Code::PermissionDenied => {
+            Some("Use an account that has this permission, or request the permission.")
+        }
         Code::Unimplemented => {
             Some("Check the port, and the version of the server: it does not offer this operation.")
         }

@@ -139,10 +139,7 @@ async fn a_panicking_handler_fails_its_job_and_the_worker_goes_on() {
         assert!(job.key != 1, "job 1 panics on purpose");
         JobOutcome::complete()
     });
-    assert_eq!(
-        gateway.next_answer().await,
-        "fail 1 retries=0 after=0 the handler of the worker panicked"
-    );
+    assert_eq!(gateway.next_answer().await, "fail 1 retries=0 after=0 the job handler panicked");
     gateway.offer(2, 1);
     assert_eq!(gateway.next_answer().await, "complete 2 ");
     worker.stop().await;

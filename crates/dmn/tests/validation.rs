@@ -136,9 +136,9 @@ fn requirements() {
             "a",
             "<informationRequirement><requiredInput href=\"#a\"/></informationRequirement>",
         ),
-        &["the element that it points at is not an input data"],
+        &["the referenced element is not an input data"],
     );
-    check(&decision("a", "<informationRequirement/>"), &["the requirement names nothing"]);
+    check(&decision("a", "<informationRequirement/>"), &["the requirement is empty"]);
     check(
         &decision(
             "a",
@@ -252,7 +252,7 @@ fn functions() {
     check(&model("", ""), &[]);
     check(&model("kind=\"Java\"", ""), &["functions of the kind Java cannot be called here"]);
     check_in(Dialect::Dmn, &model("kind=\"Java\"", ""), &[]);
-    check(&model("kind=\"R\"", ""), &["no kind of function `R`"]);
+    check(&model("kind=\"R\"", ""), &["unknown function kind `R`"]);
     check(&model("", "<formalParameter name=\"a\"/>"), &["`a` is declared more than once"]);
     check(&model("", "<formalParameter/>"), &["the attribute `name` is missing"]);
     let invocation = |function: &str, parameter: &str| {

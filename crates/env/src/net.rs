@@ -77,7 +77,7 @@ pub trait FrameSender: Send {
     /// When the connection is broken.
     async fn send_damaged(&mut self, frame: Bytes, bit: u64) -> io::Result<()> {
         let _ = (frame, bit);
-        Err(io::Error::new(io::ErrorKind::InvalidData, "a frame was damaged"))
+        Err(io::Error::new(io::ErrorKind::InvalidData, "a frame is corrupt"))
     }
 }
 

@@ -29,7 +29,7 @@ pub fn open_tunnel(namespace: &Path, name: &str) -> io::Result<File> {
             Ok(device)
         })?
         .join()
-        .map_err(|_| io::Error::other("the thread that makes the device has died"))?
+        .map_err(|_| io::Error::other("the thread that creates the TUN device panicked"))?
 }
 
 /// Packets come from addresses that are routed elsewhere: without this they would be dropped as

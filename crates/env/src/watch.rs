@@ -25,7 +25,7 @@ pub struct RecvError(());
 
 impl fmt::Display for RecvError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("nobody changes this value any more")
+        f.write_str("the watch channel is closed")
     }
 }
 

@@ -55,8 +55,8 @@ impl Quiet {
             if began.elapsed() > patience {
                 return Err(Failure::guided(
                     7,
-                    format!("the witness did not come to rest in {patience:?}"),
-                    "Something that it was promised has not come to its end: see the report.",
+                    format!("the witness did not become idle within {patience:?}"),
+                    "An acknowledged request has not completed: see the report.",
                 ));
             }
             std::thread::sleep(LOOK_PAUSE);

@@ -227,7 +227,7 @@ pub fn positions(batch: &Bytes) -> Result<Option<(u64, u64)>, DecodeError> {
 
 fn need(bytes: &Bytes, length: usize, what: &str) -> Result<(), DecodeError> {
     if bytes.remaining() < length {
-        return Err(DecodeError::Malformed(format!("{what} is cut off")));
+        return Err(DecodeError::Malformed(format!("{what} is truncated")));
     }
     Ok(())
 }

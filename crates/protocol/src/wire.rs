@@ -67,7 +67,7 @@ pub fn encode_command(command: &Command, out: &mut Vec<u8>) {
 /// # Errors
 /// When the bytes are damaged, or written by a version that knows more than this one.
 pub fn decode_command(mut bytes: Bytes) -> Result<Command, WireError> {
-    let cut_off = || WireError("it is cut off".to_owned());
+    let cut_off = || WireError("it is truncated".to_owned());
     if bytes.remaining() < HEADER_BYTES {
         return Err(cut_off());
     }
@@ -76,7 +76,7 @@ pub fn decode_command(mut bytes: Bytes) -> Result<Command, WireError> {
         COMMAND_VERSION_CALLER => (false, true),
         COMMAND_VERSION_PURGED => (true, false),
         COMMAND_VERSION_PURGED_CALLER => (true, true),
-        version => return Err(WireError(format!("version {version} of its layout is unknown"))),
+        version => return Err(WireError(format!("format version {version} is unknown"))),
     };
     let (value_type, intent) = (bytes.get_u8(), bytes.get_u8());
     let key = bytes.get_u64_le();

@@ -463,7 +463,7 @@ impl SimCluster {
 async fn ready(starting: oneshot::Receiver<Result<(), String>>) -> Result<(), String> {
     match tokio::time::timeout(START_MAX, starting).await {
         Ok(Ok(started)) => started,
-        Ok(Err(_)) => Err("the node ended while it started".to_owned()),
+        Ok(Err(_)) => Err("the node stopped during startup".to_owned()),
         Err(_) => Err(format!("not ready after {START_MAX:?}")),
     }
 }

@@ -11,14 +11,14 @@ use skep_sim::run::{Report, run};
 use skep_sim::scenario::Scenario;
 use skep_sim::sweep::{Plan, Summary, sweep};
 
-/// Runs a whole cluster on one thread under one seed, over and over.
+/// Deterministic simulation: runs a whole cluster on one thread, once per seed.
 #[derive(Parser)]
 #[command(name = "skep-sim")]
 struct Arguments {
-    /// How many seeds
+    /// Number of seeds
     #[arg(long, default_value_t = 100)]
     seeds: u64,
-    /// No new seed is begun after so many minutes
+    /// Start no new seed after this many minutes
     #[arg(long)]
     minutes: Option<u64>,
     /// The first seed
@@ -30,34 +30,35 @@ struct Arguments {
     /// Threads
     #[arg(long, default_value_t = 2)]
     threads: usize,
-    /// Brokers, whatever the seed says
+    /// Number of brokers, overriding the seed
     #[arg(long)]
     brokers: Option<u32>,
-    /// Takes backups, whatever the seed says
+    /// Takes backups, overriding the seed
     #[arg(long)]
     backups: bool,
-    /// Failing seeds after which no more are begun
+    /// Stop after this many failing seeds
     #[arg(long, default_value_t = 10)]
     failures_max: usize,
-    /// Tells everything as JSON
+    /// Prints the results as JSON
     #[arg(long)]
     json: bool,
     /// Lists every pair of operations and faults with the seeds that reached it
     #[arg(long)]
     coverage: bool,
-    /// Runs each seed twice and shows where the runs part
+    /// Runs each seed twice and shows where the runs diverge
     #[arg(long)]
     compare: bool,
-    /// Leaves failing seeds as they are
+    /// Does not minimise failing seeds
     #[arg(long)]
     no_minimise: bool,
     /// Prints what production code logs, with node and simulated time, e.g. `skep_broker=debug`
     #[arg(long)]
     log: Option<String>,
-    /// Makes each mistake that the checkers have to find; needs a build with the feature `mutation`
+    /// Mutation testing: injects each bug that the checkers must find; needs a build with the
+    /// feature `mutation`
     #[arg(long)]
     mutations: bool,
-    /// Only the mistakes whose names contain this
+    /// Only the mutations whose names contain this
     #[arg(long, requires = "mutations")]
     only: Option<String>,
 }
@@ -109,7 +110,7 @@ fn compare(arguments: &Arguments) -> ExitCode {
     for seed in arguments.seed..arguments.seed + arguments.seeds {
         let Some(parting) = skep_sim::run::parting(&scenario_of(arguments, seed)) else { continue };
         same = false;
-        println!("seed {seed}: two runs part");
+        println!("seed {seed}: two runs diverge");
         for (at, one, other) in parting {
             println!("{} {at}: {one:?} | {other:?}", if one == other { " " } else { "!" });
         }
@@ -120,7 +121,7 @@ fn compare(arguments: &Arguments) -> ExitCode {
 /// Makes each mistake, and tells which checker found it.
 fn mutations(arguments: &Arguments) -> ExitCode {
     if !cfg!(feature = "mutation") {
-        eprintln!("skep-sim: build it with `--features mutation`: no mistake is built in");
+        eprintln!("skep-sim: build it with `--features mutation`: this build has no mutations");
         return ExitCode::FAILURE;
     }
     let mut all_found = true;
@@ -168,7 +169,7 @@ fn keep_smallest(arguments: &Arguments, summary: &Summary) {
     small.name = format!("seed-{}", failure.seed);
     small.about = format!("breaks: {checker}");
     println!(
-        "seed {} made smaller in {runs} runs: {} of {} actions, {} of {} faults, {} brokers",
+        "seed {} minimised in {runs} runs: {} of {} actions, {} of {} faults, {} brokers",
         failure.seed,
         small.actions.len(),
         whole.actions.len(),

@@ -245,7 +245,7 @@ async fn begin(run: &Run<'_>, id: u64) -> Result<(), String> {
     if run.cluster.wait_until(START_MAX, |it| is_led(it, partitions)).await {
         Ok(())
     } else {
-        Err(format!("the restored cluster is not led within {START_MAX:?}"))
+        Err(format!("the restored cluster has no leaders within {START_MAX:?}"))
     }
 }
 

@@ -455,7 +455,9 @@ impl Run<'_> {
                 states.iter().filter(|state| state.partition == partition).collect();
             let newest = replicas.iter().map(|state| state.position).max().unwrap_or(0);
             if self.recorder.position(partition) < newest {
-                behind.push(format!("nobody has told position {newest} of partition {partition}"));
+                behind.push(format!(
+                    "no replica has reported position {newest} of partition {partition}"
+                ));
             }
             if replicas.len() < replication_factor as usize {
                 behind.push(format!("partition {partition} has {} replicas", replicas.len()));

@@ -10,19 +10,22 @@ pub const CRASH_POINTS: [CrashPoint; 6] = [
     },
     CrashPoint {
         name: "journal.appended",
-        place: "they are written, and not flushed: a lost machine would lose them",
+        place: "the entries are written but not flushed: a power loss would lose them",
     },
-    CrashPoint { name: "journal.synced", place: "they are flushed, and nobody has heard of it" },
+    CrashPoint {
+        name: "journal.synced",
+        place: "the entries are flushed but not yet acknowledged",
+    },
     CrashPoint {
         name: "journal.before-segment",
-        place: "the journal is about to begin its next segment",
+        place: "the journal is about to roll over to its next segment",
     },
     CrashPoint {
         name: "vote.before-sync",
-        place: "a vote or a term is written, and not flushed: nobody may have heard of it",
+        place: "a vote or term is written but not flushed, and must not have been acknowledged",
     },
     CrashPoint {
         name: "snapshot.receiving",
-        place: "a piece of a snapshot of the leader is about to be written",
+        place: "a chunk of the leader's snapshot is about to be written",
     },
 ];

@@ -2,16 +2,16 @@
 
 /// First bytes of formats that are no text, and what they are.
 const BINARY: [(&[u8], &str); 10] = [
-    (b"PK\x03\x04", "a ZIP archive, as files of Word and Excel are"),
+    (b"PK\x03\x04", "a ZIP archive, such as a Word or Excel file"),
     (b"\x1f\x8b", "a gzip archive"),
-    (b"\x89PNG", "a PNG picture"),
-    (b"\xff\xd8\xff", "a JPEG picture"),
-    (b"GIF8", "a GIF picture"),
+    (b"\x89PNG", "a PNG image"),
+    (b"\xff\xd8\xff", "a JPEG image"),
+    (b"GIF8", "a GIF image"),
     (b"%PDF", "a PDF document"),
-    (b"\xd0\xcf\x11\xe0", "a document of an old Word, Excel or Visio"),
+    (b"\xd0\xcf\x11\xe0", "a legacy Word, Excel or Visio document"),
     (b"\x7fELF", "a program"),
     (b"SQLite format 3", "a database"),
-    (b"version https://git-lfs", "a pointer of Git LFS (fetch the file with `git lfs pull`)"),
+    (b"version https://git-lfs", "a Git LFS pointer (fetch the file with `git lfs pull`)"),
 ];
 
 /// Bytes in which the first tag of a page is looked for.
@@ -31,9 +31,9 @@ pub(crate) fn other_than_xml(bytes: &[u8]) -> Option<&'static str> {
     let head = text.get(..HEAD_BYTES).unwrap_or(text).to_ascii_lowercase();
     match head.first() {
         None => Some("an empty file"),
-        Some(b'{' | b'[') => Some("JSON, as forms are"),
+        Some(b'{' | b'[') => Some("JSON, perhaps a form"),
         Some(b'<') if head.starts_with(b"<html") || head.starts_with(b"<!doctype html") => {
-            Some("an HTML page, perhaps what a web site showed in place of the file")
+            Some("an HTML page, perhaps downloaded instead of the raw file")
         }
         _ => None,
     }

@@ -1,10 +1,15 @@
-//! The bytes of files and requests to text.
+//! Encoding detection and decoding for files and requests.
 //!
-//! People save their files with editors, spreadsheets and shells of every age: as UTF-16, with a
-//! byte-order mark, in the code page of their country. [`xml`] goes by what the bytes show, then by what
-//! the file declares, when its bytes agree; [`plain`] (JSON, YAML and lines, which declare nothing) by the
-//! bytes alone. What cannot be told for sure is refused with the line and the fix, and
-//! never guessed. Whoever keeps a file keeps its bytes, not this text.
+//! Editors, spreadsheets and shells save text as UTF-16, with a byte-order mark, or in a legacy
+//! code page. Everything that reads a file or a request from outside decodes it here
+//! (`docs/adr/0015-texts-in-a-crate.md`).
+//!
+//! [`xml`] detects the encoding from the bytes, then uses the XML declaration if the bytes agree
+//! with it. [`plain`] is for JSON, YAML and lines, which declare nothing, and uses the bytes alone.
+//! Ambiguous input is rejected with the line and the remedy. Callers that store a file store its
+//! bytes, not the decoded text.
+//!
+//! This crate never guesses an encoding, does no IO, and does not interpret the text.
 #![forbid(unsafe_code)]
 #![deny(clippy::indexing_slicing)]
 #![cfg_attr(test, allow(clippy::indexing_slicing))]
@@ -27,7 +32,7 @@ pub use unreadable::Unreadable;
 /// When the file is something else than XML, declares what is not true, or is in no known encoding.
 pub fn xml(bytes: &[u8]) -> Result<Cow<'_, str>, Unreadable> {
     if let Some(found) = format::other_than_xml(bytes) {
-        return Err(Unreadable::of_file(format!("this is {found}, and no XML")));
+        return Err(Unreadable::of_file(format!("this is {found}, not XML")));
     }
     // Marks and zeros are certain, whatever is declared: shells and libraries write texts without looking.
     if let Some((unicode, text)) = unicode_of(bytes)? {
@@ -56,7 +61,7 @@ pub fn xml(bytes: &[u8]) -> Result<Cow<'_, str>, Unreadable> {
 /// When it is no text, or in another encoding.
 pub fn plain(bytes: &[u8]) -> Result<Cow<'_, str>, Unreadable> {
     if let Some(found) = format::no_text(bytes) {
-        return Err(Unreadable::of_file(format!("this is {found}, and no text")));
+        return Err(Unreadable::of_file(format!("this is {found}, not text")));
     }
     match unicode_of(bytes)? {
         Some((unicode, text)) => decoded(text, unicode),

@@ -97,16 +97,16 @@ fn other_kinds_of_files_are_told_apart() {
         (&b""[..], "an empty file"),
         (b" \r\n", "an empty file"),
         (b"PK\x03\x04abc", "a ZIP archive"),
-        (b"\x89PNG\r\n\x1a\n", "a PNG picture"),
+        (b"\x89PNG\r\n\x1a\n", "a PNG image"),
         (b"%PDF-1.7", "a PDF document"),
-        (b"\xef\xbb\xbf {\"components\": []}", "JSON, as forms are"),
+        (b"\xef\xbb\xbf {\"components\": []}", "JSON, perhaps a form"),
         (b"<!DOCTYPE html><html></html>", "an HTML page"),
         (b"\n<HTML>", "an HTML page"),
         (b"version https://git-lfs.github.com/spec/v1", "git lfs pull"),
     ] {
         refused(xml(bytes), &[name]);
     }
-    refused(plain(b"\x1f\x8b\x08"), &["a gzip archive, and no text"]);
+    refused(plain(b"\x1f\x8b\x08"), &["a gzip archive, not text"]);
     refused(plain(b"\xff\xfe\0\0{\0\0\0"), &["UTF-32"]);
     refused(plain(b"\xff\xfe{\0\0"), &["damaged UTF-16LE"]);
 }

@@ -165,8 +165,8 @@ impl Chores {
         if has_evicted && !std::mem::replace(&mut self.is_warned, true) {
             tracing::warn!(
                 least_mb = SPACE_LOW_BYTES / 1_000_000,
-                "the disk is nearly full: ended instances are deleted before their time, the oldest first; \
-                 --history-when-full keep rejects new work instead"
+                "the disk is nearly full: ended instances are evicted before their retention \
+                 period is over, oldest first; --history-when-full keep rejects new work instead"
             );
         }
         Ok(has_evicted)

@@ -24,7 +24,7 @@ pub enum ViewError {
     #[error("a search, a backup or a transfer found a damaged page")]
     Found,
     /// A page is not what was written.
-    #[error("the view's database is damaged: the checksum of a page is wrong")]
+    #[error("the view's database is damaged: page checksum mismatch")]
     Checksum,
     /// The content is inconsistent.
     #[error("the view's database is damaged: {0}")]
@@ -66,15 +66,15 @@ pub enum ViewError {
         checkpoint: u64,
     },
     /// Another replica asks for a copy.
-    #[error("this node has no history of the partition that it could give away")]
+    #[error("this node has no history of the partition to send")]
     NoHistory,
     /// The state of the partition is not all in there.
-    #[error("the view of partition {0} is being made anew; ask again")]
+    #[error("the view of partition {0} is being rebuilt; try again")]
     Seeding(u32),
     /// The file is of another version.
     #[error(
-        "{path} was written by a newer version of Skep (format {found}, this one knows {known}): start that version, or \
-         move the file away, and the view is made anew"
+        "{path} was written by a newer version of Skep (format {found}, this release reads \
+         {known}): start that version, or move the file away to rebuild the view"
     )]
     Newer {
         /// The file.
@@ -96,12 +96,12 @@ pub enum ViewError {
     #[error(transparent)]
     Entry(#[from] skep_protocol::codec::DecodeError),
     /// A question that this version does not know.
-    #[error("this node runs Skep {}, which does not know the question; upgrade it", env!("CARGO_PKG_VERSION"))]
+    #[error("this node runs Skep {}, which does not support the query; upgrade it", env!("CARGO_PKG_VERSION"))]
     Unknown,
     /// A search took too long.
     #[error(
-        "the search looked at too much and was ended after {seconds} s: narrow it, best by a key, a process definition, a \
-         business id or a variable with its value"
+        "the search timed out after {seconds} s: narrow it, preferably by a key, a process \
+         definition, a business id or a variable with its value"
     )]
     TooWide {
         /// How long it may take.
@@ -114,7 +114,8 @@ pub enum ViewError {
     TooComplex,
     /// A statistic has more groups than an answer has room for.
     #[error(
-        "the statistic has more than {groups} groups, and one answer has no room for them: ask for less, by its filter"
+        "the statistic has more than {groups} groups, which is the limit of one response: narrow \
+         its filter"
     )]
     TooManyGroups {
         /// How many were counted.
@@ -125,7 +126,8 @@ pub enum ViewError {
     NoPartition(u32),
     /// What was acknowledged did not arrive in time.
     #[error(
-        "the view of partition {partition} is behind: it has position {has}, and {wanted} is wanted; ask again"
+        "the view of partition {partition} is behind: it is at position {has}, and the query \
+         needs {wanted}; try again"
     )]
     Behind {
         /// The partition.

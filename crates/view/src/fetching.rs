@@ -54,7 +54,7 @@ pub(crate) enum FetchError {
 
 impl From<ViewError> for FetchError {
     fn from(error: ViewError) -> Self {
-        Self::Failed(format!("its copy cannot be used here: {error}"))
+        Self::Failed(format!("its snapshot cannot be used here: {error}"))
     }
 }
 
@@ -76,7 +76,7 @@ impl Fetching<'_> {
                     Ok(fetched) => return Some(fetched),
                     Err(FetchError::Unavailable) => is_hopeless = false,
                     Err(reason) => {
-                        tracing::info!(partition, node, %reason, "no history comes from this node");
+                        tracing::info!(partition, node, %reason, "cannot fetch history from this peer");
                     }
                 }
             }
@@ -153,13 +153,15 @@ impl Fetching<'_> {
             return Ok(());
         }
         let missing_mb = (bytes.saturating_add(SPACE_LOW_BYTES) - free).div_ceil(1_000_000);
-        Err(FetchError::Failed(format!("the disk here needs {missing_mb} MB more for its copy")))
+        Err(FetchError::Failed(format!(
+            "the local disk needs {missing_mb} MB more for its snapshot"
+        )))
     }
 
     fn finish(&self, node: u32, download: Download) -> Result<Replacement, FetchError> {
         let Download { file, image, copy, bytes, sum, .. } = download;
         if copy_number(sum) != copy {
-            return Err(FetchError::Failed("the checksum of its copy is wrong".to_owned()));
+            return Err(FetchError::Failed("checksum mismatch in its snapshot".to_owned()));
         }
         let database = match &file {
             Some(file) => Database::open(file.path())?,
@@ -205,7 +207,7 @@ impl Download {
                 self.database.as_ref().map(|it| StagedFile::create(it, FETCHED)).transpose()?;
         }
         if copied.offset != self.bytes || copied.piece.is_empty() {
-            return Err(FetchError::Failed("it sends other pieces than requested".to_owned()));
+            return Err(FetchError::Failed("it sent an unexpected snapshot chunk".to_owned()));
         }
         match self.file.as_ref().map(StagedFile::path) {
             Some(path) => {

@@ -289,7 +289,7 @@ impl<'a> Filling<'a> {
                 Err(reason) => reason,
             },
         };
-        tracing::warn!(partition, node = donor.node, %reason, "missing history cannot be fetched from this node");
+        tracing::warn!(partition, node = donor.node, %reason, "cannot fetch missing history from this peer");
         repair.failed(donor, donor.by_audit && matches!(reason, FetchError::Lacking));
         self.repair = Box::pin(repair.find_donor());
         Ok(None)

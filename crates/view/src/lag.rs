@@ -60,7 +60,8 @@ impl Lag {
                 partition,
                 records,
                 seconds,
-                "the view is behind the log: searches wait for it, or are refused; it catches up when there is less to do"
+                "the view is behind the log: searches wait or are rejected until the load drops \
+                 and it catches up"
             );
         } else if behind < LAG_WARNED / 2 && self.is_warned {
             tracing::info!(partition = self.number, "the view has caught up with the log");

@@ -99,7 +99,7 @@ fn recover(
             Err(other) => error = other,
         }
     }
-    tracing::error!(partition, reason = %error, "the view has stopped; the engine goes on");
+    tracing::error!(partition, reason = %error, "the view has stopped; the engine keeps processing");
     stop(error.to_string());
     RETRY_PAUSE
 }

@@ -49,7 +49,8 @@ pub(crate) async fn run(
         partition = feed.partition(),
         position,
         events = told,
-        "the view was made anew from the state of the partition: it has what had not ended, and everything from here on"
+        "the view was rebuilt from the partition's state: it has the active instances and \
+         everything from this position on"
     );
     Ok(Some(place))
 }

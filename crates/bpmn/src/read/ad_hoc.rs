@@ -35,7 +35,8 @@ pub(crate) fn read<'a>(
     };
     let completion_condition = completion_condition(report, node)?;
     if job.is_some() && (active_elements.is_some() || completion_condition.is_some()) {
-        let text = "the job worker chooses what runs; activeElementsCollection and completionCondition are not asked";
+        let text = "the job worker selects the activities to run; activeElementsCollection and \
+                    completionCondition are ignored";
         report.warn(node, text);
     }
     let cancel_remaining_instances = node

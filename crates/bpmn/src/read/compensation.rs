@@ -19,7 +19,8 @@ pub(crate) fn handler(
     let found = targets.find_map(|target| find_by_reference(&draft.elements_by_id, target));
     let Some((index, handler)) = found.and_then(|index| Some((index, draft.element(index)?)))
     else {
-        let reason = "a compensation boundary event needs an association to the task that compensates; draw it";
+        let reason = "a compensation boundary event needs an association to its compensation \
+                      handler; add one";
         report.refuse(event.node, reason);
         return None;
     };

@@ -69,7 +69,8 @@ pub(crate) fn definition<'a>(
         return None;
     }
     if position == Position::SubProcessStart {
-        let reason = "a start event of an embedded sub-process cannot have a trigger; put an intermediate catch event behind a start event without one";
+        let reason = "a start event of an embedded sub-process cannot have a trigger; put an \
+                      intermediate catch event after a none start event";
         report.refuse(node, reason);
         return None;
     }
@@ -160,7 +161,8 @@ impl<'a> Event<'_, 'a> {
         let (unfit, reason) = match self.position {
             Position::Start | Position::SubProcessStart => (
                 Some(TimerKind::Duration),
-                "a start event cannot have a timeDuration, as there is nothing that it counts from; use timeDate or timeCycle",
+                "a start event cannot have a timeDuration, as it has no reference time; use \
+                 timeDate or timeCycle",
             ),
             Position::EventSubProcessStart { interrupting: true } => (
                 Some(TimerKind::Cycle),
@@ -256,7 +258,10 @@ impl<'a> Event<'_, 'a> {
         }
         let name = definition.attribute("name").unwrap_or_default();
         if name.trim().is_empty() {
-            return self.refuse(report, "the link has no name; set the same one at both its ends");
+            return self.refuse(
+                report,
+                "the link has no name; set the same name on its throw and catch events",
+            );
         }
         let name = static_text(report, self.node, "the name of the link", name)?;
         Some(EventDefinition::Link { name })
@@ -267,7 +272,8 @@ impl<'a> Event<'_, 'a> {
         if definition.attribute("waitForCompletion").is_some()
             && !is_true(definition, "waitForCompletion")
         {
-            let reason = "compensation is always waited for; remove waitForCompletion";
+            let reason =
+                "a compensation throw event always waits for completion; remove waitForCompletion";
             report.refuse(self.node, reason);
         }
         match self.position {

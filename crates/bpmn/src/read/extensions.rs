@@ -52,7 +52,7 @@ impl<'a> Extensions<'a> {
                     }
                     Judgement::Ignored => {}
                     Judgement::Misplaced => {
-                        report.warn(child, "has no meaning on this element and is left out");
+                        report.warn(child, "has no meaning on this element and is ignored");
                     }
                     Judgement::Refused(reason) => report.refuse(child, reason),
                 },

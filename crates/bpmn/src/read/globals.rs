@@ -120,7 +120,8 @@ impl<'a> Globals<'a> {
                 "extension" => {
                     let name = shorten(child.attribute("definition").unwrap_or_default());
                     let reason = format!(
-                        "the extension `{name}` has to be understood, but is not known here; remove mustUnderstand"
+                        "the extension `{name}` is marked mustUnderstand, but is not supported; \
+                         remove mustUnderstand"
                     );
                     report.refuse(child, reason);
                 }

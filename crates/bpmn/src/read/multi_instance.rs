@@ -21,7 +21,8 @@ pub(crate) fn read(report: &mut Report, node: Node<'_>, tag: Tag) -> Option<Box<
     }
     let extensions = Extensions::read(report, marker, Host::MultiInstance);
     let Some(characteristics) = extensions.one(report, "loopCharacteristics") else {
-        let reason = "needs a collection to run through; add a zeebe:loopCharacteristics with an inputCollection to its extension elements";
+        let reason = "needs an input collection; add a zeebe:loopCharacteristics with an \
+                      inputCollection to its extension elements";
         report.refuse(marker, reason);
         return None;
     };

@@ -21,8 +21,8 @@ pub(crate) fn no_bpmn(root: Node<'_>) -> String {
         "Package" if namespace.contains("wfmc.org") => {
             ": it is an XPDL file; save the model as BPMN 2.0"
         }
-        "svg" => ": it is an SVG picture of a model; save the model itself",
-        "html" => ": it is an HTML page, perhaps what a web site showed in place of the file",
+        "svg" => ": it is an SVG image of a model; save the model itself",
+        "html" => ": it is an HTML page, perhaps downloaded instead of the raw file",
         _ => "",
     };
     if !seems.is_empty() {

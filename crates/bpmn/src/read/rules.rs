@@ -53,7 +53,7 @@ pub(crate) fn check<'a>(report: &mut Report, globals: &Globals<'a>, draft: &mut 
         if element.tag.is_activity() {
             check_boundary_events(report, globals, draft, element);
             if is_true(element.node, "isForCompensation") {
-                let what = "a task that compensates";
+                let what = "a compensation handler";
                 refuse_incoming(report, element, what);
                 refuse_outgoing(report, element, what);
             }
@@ -190,7 +190,8 @@ fn refuse_stray_conditions(report: &mut Report, draft: &ProcessDraft<'_>) {
             matches!(source.tag, Tag::ExclusiveGateway | Tag::InclusiveGateway | Tag::Unsupported)
         });
         if !allowed {
-            let reason = "has a condition, but does not leave an exclusive or inclusive gateway; put one before it";
+            let reason = "has a condition, but its source is not an exclusive or inclusive \
+                          gateway; add such a gateway";
             report.refuse(flow.node, reason);
         }
     }
@@ -212,7 +213,10 @@ fn warn_of_unreached(report: &mut Report, draft: &ProcessDraft<'_>) {
         let is_called = is_true(element.node, "isForCompensation")
             || has_definition(element.node, "linkEventDefinition");
         if !starts_itself && !is_chosen && !is_called {
-            report.warn(element.node, "no sequence flow leads here, so that it never runs");
+            report.warn(
+                element.node,
+                "is unreachable: no sequence flow leads here, so it never runs",
+            );
         }
     }
 }
@@ -233,7 +237,8 @@ fn check_event_based_gateway<'a>(
         match target.tag {
             Tag::IntermediateCatchEvent if target.incoming.len() > 1 => {
                 let reason = format!(
-                    "is behind the event-based gateway `{}` and has other incoming sequence flows too; use an event of its own for them",
+                    "follows the event-based gateway `{}` and has other incoming sequence flows \
+                     too; use a separate event for them",
                     gateway.id
                 );
                 report.refuse(target.node, reason);
@@ -242,7 +247,8 @@ fn check_event_based_gateway<'a>(
             Tag::Unsupported => {}
             _ => {
                 let reason = format!(
-                    "is behind the event-based gateway `{}`, where only message, timer, signal and conditional intermediate catch events can be",
+                    "follows the event-based gateway `{}`, which only message, timer, signal and \
+                     conditional intermediate catch events may follow",
                     gateway.id
                 );
                 report.refuse(target.node, reason);
@@ -250,7 +256,7 @@ fn check_event_based_gateway<'a>(
         }
     }
     let events = draft.select(&targets).map(|(_, target)| target.node);
-    let place = format!("of another event behind the event-based gateway `{}`", gateway.id);
+    let place = format!("of another event after the event-based gateway `{}`", gateway.id);
     refuse_repeated_names(report, globals, events, &place);
 }
 

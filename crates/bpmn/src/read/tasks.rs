@@ -42,7 +42,7 @@ pub(crate) fn job_priority(report: &mut Report, extensions: &Extensions<'_>) -> 
     let text = definition.attribute("priority").filter(|text| !text.is_empty())?;
     let value = value(report, definition, "the priority of a job", text)?;
     if value.as_static().is_some_and(|text| text.trim().parse::<i32>().is_err()) {
-        let reason = format!("the priority `{}` is no whole number; use one", shorten(text));
+        let reason = format!("the priority `{}` is not an integer", shorten(text));
         report.refuse(definition, reason);
         return None;
     }
@@ -149,7 +149,8 @@ pub(crate) fn headers_in(report: &mut Report, holder: Node<'_>) -> Headers {
             report.refuse(child, reason);
         }
         if !keys.insert(key) {
-            let reason = format!("the header `{}` is there more than once; keep one", shorten(key));
+            let reason =
+                format!("the header `{}` is defined more than once; keep one", shorten(key));
             report.refuse(child, reason);
         }
         let key = static_text(report, child, "the header key", key);

@@ -50,7 +50,7 @@ fn parameters(report: &mut Report, node: Node<'_>) -> Vec<Vec<(&'static str, Val
                     Some(value) => parameter.push((detail, value)),
                     None => report.warn(
                         input,
-                        format!("the {detail} of fromAi({name}) is left out; make it a constant"),
+                        format!("the {detail} of fromAi({name}) is ignored; make it a constant"),
                     ),
                 }
             }

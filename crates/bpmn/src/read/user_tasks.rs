@@ -62,7 +62,7 @@ pub(crate) fn user_task<'a>(
     for name in ["taskListeners", "priorityDefinition"] {
         if let Some(holder) = extensions.one(report, name) {
             let text =
-                "has no meaning on this element and is left out, as there is no zeebe:userTask";
+                "has no meaning on this element and is ignored, as there is no zeebe:userTask";
             report.warn(holder, text);
         }
     }

@@ -46,7 +46,8 @@ fn value_of(
     }
     if translate::is_braced(text) {
         let shown = shorten(text);
-        report.warn(node, format!("{what} `{shown}` is taken as it stands{}", braced_hint(text)));
+        report
+            .warn(node, format!("{what} `{shown}` is treated as static text{}", braced_hint(text)));
     }
     bounded_text(report, node, what, text, bytes_max).map(Value::Static)
 }
@@ -56,7 +57,7 @@ pub(crate) fn braced_hint(text: &str) -> String {
     match translate::to_feel(text) {
         _ if !translate::is_braced(text) => String::new(),
         Some(feel) => format!("; it is an expression of another engine, in FEEL `={feel}`"),
-        None => "; it is an expression of another engine, write it in FEEL behind a `=`".to_owned(),
+        None => "; it is an expression of another engine, write it in FEEL after a `=`".to_owned(),
     }
 }
 
@@ -93,8 +94,9 @@ pub(crate) fn expression(
             let instead = match translate::to_feel(text) {
                 Some(feel) => format!("write `={feel}`"),
                 None if Expression::parse(text).is_ok() => "write `=` before it".to_owned(),
-                None => "write FEEL behind a `=`, such as `=total > 100 and country = \"DE\"`"
-                    .to_owned(),
+                None => {
+                    "write FEEL after a `=`, such as `=total > 100 and country = \"DE\"`".to_owned()
+                }
             };
             let reason = format!(
                 "{what} is the static text `{}`, but has to be a FEEL expression; {instead}",
@@ -155,7 +157,8 @@ pub(crate) fn variable_path(
     for segment in &segments {
         if !is_name(segment) {
             let reason = format!(
-                "{what} `{}` is not a path of variable names: `{}` has to start with a letter or `_` and go on with letters, digits or `_`",
+                "{what} `{}` is not a path of variable names: `{}` has to start with a letter or \
+                 `_`, followed by letters, digits or `_`",
                 shorten(&text),
                 shorten(segment)
             );
@@ -164,7 +167,10 @@ pub(crate) fn variable_path(
         }
     }
     if RESERVED_WORDS.contains(&&*text) {
-        report.refuse(node, format!("{what} `{text}` is a word of FEEL; choose another name"));
+        report.refuse(
+            node,
+            format!("{what} `{text}` is a reserved word of FEEL; choose another name"),
+        );
         return None;
     }
     Some(segments.into_iter().map(Arc::from).collect())

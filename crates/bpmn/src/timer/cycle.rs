@@ -132,7 +132,8 @@ fn parse_repeating(text: &str, rest: &str) -> Result<Cycle, TimerError> {
     let interval = Interval::parse(interval)?;
     if repetitions.is_none() && !interval.is_positive() {
         return Err(TimerError::new(format!(
-            "`{}` would fire without end at one instant; give it a positive interval or a number of repetitions",
+            "`{}` would fire endlessly at one instant; give it a positive interval or a number of \
+             repetitions",
             shorten(text)
         )));
     }

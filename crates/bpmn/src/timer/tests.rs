@@ -401,7 +401,7 @@ mod cycles {
     fn that_would_never_stop_at_one_instant_are_refused() {
         for text in ["R/PT0S", "R/-PT1H", "R/P1DT-24H", "R/PT0.0S"] {
             let error = Cycle::parse(text).expect_err(text);
-            assert!(error.to_string().contains("without end"), "{error}");
+            assert!(error.to_string().contains("endlessly"), "{error}");
         }
         assert!(Cycle::parse("R3/PT0S").is_ok());
     }

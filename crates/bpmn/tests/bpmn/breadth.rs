@@ -64,7 +64,7 @@ fn a_multi_instance_marker_needs_a_collection_and_whole_outputs() {
             r#"<task id="it"><multiInstanceLoopCharacteristics>{marker}</multiInstanceLoopCharacteristics></task>"#
         ))
     };
-    assert_refused(&task(""), "it", "needs a collection to run through");
+    assert_refused(&task(""), "it", "needs an input collection");
     let with =
         |attributes: &str| task(&extensions(&format!("<z:loopCharacteristics {attributes}/>")));
     assert_refused(&with(r#"inputCollection="items""#), "it", "has to be a FEEL expression");
@@ -149,7 +149,7 @@ fn links_lead_to_one_place_of_their_scope() {
         kind_of(&both, "it"),
         ElementKind::IntermediateThrowEvent(EventDefinition::Link { .. })
     ));
-    assert_refused(&doing(&throw("a")), "it", "leads nowhere");
+    assert_refused(&doing(&throw("a")), "it", "has no target");
     assert_refused(&doing(&throw("")), "it", "the link has no name");
 }
 

@@ -54,7 +54,7 @@ fn another_kind_of_xml_is_refused() {
     let dmn = r#"<definitions xmlns="https://www.omg.org/spec/DMN/20191111/MODEL/"/>"#;
     assert!(file_refusal(dmn).reason.contains("it is a DMN file; give it the ending .dmn"));
     let picture = r#"<svg xmlns="http://www.w3.org/2000/svg"/>"#;
-    assert!(file_refusal(picture).reason.contains("it is an SVG picture"));
+    assert!(file_refusal(picture).reason.contains("it is an SVG image"));
 }
 
 #[test]

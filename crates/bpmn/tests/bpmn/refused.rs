@@ -198,7 +198,7 @@ fn a_default_flow_that_leaves_another_gateway() {
 #[test]
 fn a_condition_behind_a_task() {
     let xml = doing(&(r#"<task id="it"/>"#.to_owned() + &flow_if("f", "it", "end", "=true")));
-    assert_refused(&xml, "f", "does not leave an exclusive or inclusive gateway");
+    assert_refused(&xml, "f", "is not an exclusive or inclusive gateway");
 }
 
 fn event_based_gateway(events: &str, flows: &str) -> String {
@@ -221,7 +221,7 @@ fn an_event_based_gateway_with_one_event() {
 fn a_task_behind_an_event_based_gateway() {
     let events = catch("a", TIMER_PT1S) + r#"<task id="b"/>"#;
     let xml = event_based_gateway(&events, &(flow("f", "it", "a") + &flow("g", "it", "b")));
-    assert_refused(&xml, "b", "behind the event-based gateway `it`");
+    assert_refused(&xml, "b", "follows the event-based gateway `it`");
 }
 
 #[test]
@@ -618,7 +618,7 @@ fn called_decisions_that_are_not_whole() {
         (r#"decisionId="= 1 +" resultVariable="x""#, "the decisionId is not valid FEEL"),
         (r#"decisionId="d""#, "the result variable is missing or empty"),
         (r#"decisionId="d" resultVariable="1x""#, "is not a path of variable names"),
-        (r#"decisionId="d" resultVariable="null""#, "is a word of FEEL"),
+        (r#"decisionId="d" resultVariable="null""#, "is a reserved word of FEEL"),
         (r#"decisionId="d" resultVariable="x" bindingType="new""#, "bindingType `new`"),
         (r#"decisionId="d" resultVariable="x" bindingType="versionTag""#, "needs a tag"),
         (r#"decisionId="d" resultVariable="x" retries="3""#, "`retries` is not known here"),
@@ -710,7 +710,7 @@ fn a_script_without_an_expression() {
 fn a_script_without_a_result_variable() {
     assert_refused(&script(r#"expression="=1""#), "it", "result variable is missing");
     let xml = script(r#"expression="=1" resultVariable="if""#);
-    assert_refused(&xml, "it", "is a word of FEEL");
+    assert_refused(&xml, "it", "is a reserved word of FEEL");
 }
 
 #[test]
@@ -788,7 +788,7 @@ fn mapping_targets_that_are_words_of_feel() {
         "of",
     ] {
         let xml = with_mapping(&format!(r#"<z:output source="=1" target="{word}"/>"#));
-        assert_refused(&xml, "it", "is a word of FEEL");
+        assert_refused(&xml, "it", "is a reserved word of FEEL");
     }
 }
 
@@ -888,7 +888,7 @@ fn an_expression_of_another_engine_and_the_hint_can_be_followed() {
         accepted(&deciding(&followed));
     }
     let method = deciding("${checker.isFine(order)}");
-    assert_refused(&method, "f", "write FEEL behind a `=`");
+    assert_refused(&method, "f", "write FEEL after a `=`");
 }
 
 #[test]

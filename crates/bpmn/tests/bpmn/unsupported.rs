@@ -114,7 +114,7 @@ fn resource_roles_and_unknown_elements() {
         r#"<startEvent id="s"/>"#,
         r#"<extension definition="x" mustUnderstand="true"/>"#,
     );
-    assert_refused(&xml, "definitions", "has to be understood");
+    assert_refused(&xml, "definitions", "is marked mustUnderstand");
 }
 
 #[test]

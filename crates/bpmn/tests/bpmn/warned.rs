@@ -38,7 +38,7 @@ fn extensions_that_are_left_of_another_kind_of_element() {
     ] {
         let inner = extensions(extension);
         let xml = doing(&format!(r#"<{element} id="it">{inner}</{element}>"#));
-        assert_warned(&xml, "has no meaning on this element and is left out");
+        assert_warned(&xml, "has no meaning on this element and is ignored");
     }
     for (element, implementation) in [
         ("scriptTask", r#"<z:script expression="=1" resultVariable="x"/>"#),
@@ -70,7 +70,7 @@ fn an_expression_of_another_engine_that_is_taken_as_a_text() {
     let assignment = extensions(r#"<z:assignmentDefinition assignee="${order.owner}"/>"#);
     let xml = doing(&format!(r#"<userTask id="it" name="Check&#10;it">{assignment}</userTask>"#));
     assert_warned(&xml, "element `it` \"Check it\" (line 8, zeebe:assignmentDefinition)");
-    assert_warned(&xml, "`${order.owner}` is taken as it stands");
+    assert_warned(&xml, "`${order.owner}` is treated as static text");
     assert_warned(&xml, "in FEEL `=order.owner`");
 }
 
@@ -82,7 +82,7 @@ fn a_loop_that_never_waits() {
         flow("b", "manual", "task"),
         flow("c", "task", "it"),
     ));
-    assert_warned(&xml, "nothing on the loop it -> manual -> task waits");
+    assert_warned(&xml, "the loop it -> manual -> task has no wait state");
 }
 
 #[test]

@@ -67,8 +67,7 @@ fn created(payload: &Payload, id: BackupId) -> Result<(), BackupError> {
     match payload {
         Payload::Checkpoint(CheckpointIntent::Ignored, value) => Err(BackupError::Conflict {
             reason: format!(
-                "the number of a backup must be higher than that of the last checkpoint, {}, but \
-                 it is {id}",
+                "the backup id must be higher than the last checkpoint id, {}, but it is {id}",
                 value.checkpoint_id
             ),
         }),
@@ -151,7 +150,7 @@ impl Driver {
     async fn take(&mut self, id: BackupId) -> Result<(), BackupError> {
         self.check(id)?;
         let created_at_ms = self.settings.clock.now_ms();
-        let unknown = "this node does not know its cluster yet; try again in a moment";
+        let unknown = "this node has no cluster configuration yet; try again in a moment";
         let cluster = (self.settings.cluster)()
             .ok_or_else(|| BackupError::Unavailable { reason: unknown.to_owned() })?;
         self.check_partitions(&cluster).await?;
@@ -160,13 +159,13 @@ impl Driver {
             Ok(Response::Accepted { payload, .. }) => created(&payload, id)?,
             Ok(other) => {
                 return Err(BackupError::Unavailable {
-                    reason: format!("partition 1 gave an answer of another kind: {other:?}"),
+                    reason: format!("unexpected response from partition 1: {other:?}"),
                 });
             }
             Err(error) => {
                 let reason = format!(
-                    "partition 1 did not make the checkpoint: {error}; use a higher number when \
-                     you try again"
+                    "partition 1 did not create the checkpoint: {error}; try again with a higher \
+                     backup id"
                 );
                 return Err(BackupError::Unavailable { reason });
             }
@@ -200,12 +199,11 @@ impl Driver {
         let payload = match (self.settings.submit)(1, Command::new(NO_KEY, status)).await {
             Ok(Response::Accepted { payload, .. }) => *payload,
             Ok(other) => {
-                let reason = format!("partition 1 gave an answer of another kind: {other:?}");
+                let reason = format!("unexpected response from partition 1: {other:?}");
                 return unavailable(reason);
             }
             Err(error) => {
-                let reason =
-                    format!("partition 1 does not say how many partitions there are: {error}");
+                let reason = format!("cannot get the partition count from partition 1: {error}");
                 return unavailable(reason);
             }
         };
@@ -217,12 +215,12 @@ impl Driver {
             }
             Payload::Scale(_, record) => Err(BackupError::Conflict {
                 reason: format!(
-                    "the cluster is on its way from {} to {} partitions; take the backup when all \
-                     are in use (`skep cluster changes`)",
+                    "the cluster is scaling from {} to {} partitions; take the backup when \
+                     scaling has completed (`skep cluster changes`)",
                     cluster.partition_count, record.desired_partition_count
                 ),
             }),
-            other => unavailable(format!("partition 1 gave an answer of another kind: {other:?}")),
+            other => unavailable(format!("unexpected response from partition 1: {other:?}")),
         }
     }
 
@@ -230,13 +228,15 @@ impl Driver {
     fn check(&self, id: BackupId) -> Result<(), BackupError> {
         let conflict = |reason: String| Err(BackupError::Conflict { reason });
         if let Some(running) = &self.running {
-            return conflict(format!("backup {} is being taken; wait for its end", running.id()));
+            return conflict(format!(
+                "backup {} is in progress; wait until it has finished",
+                running.id()
+            ));
         }
         let ids = self.settings.store.list().map_err(|error| BackupError::store(&error))?;
         match ids.last() {
             Some(last) if *last >= id => conflict(format!(
-                "the number of a backup must be higher than that of the last one, {last}, but it \
-                 is {id}"
+                "the backup id must be higher than that of the last backup, {last}, but it is {id}"
             )),
             _ => Ok(()),
         }
@@ -269,7 +269,7 @@ impl Driver {
 
     fn delete(&self, id: BackupId) -> Result<(), BackupError> {
         if self.get(id)?.state == BackupState::InProgress {
-            let reason = format!("backup {id} is being taken; wait for its end");
+            let reason = format!("backup {id} is in progress; wait until it has finished");
             return Err(BackupError::Conflict { reason });
         }
         let deleted = self.settings.store.delete(id, MANIFEST);

@@ -64,7 +64,7 @@ impl LogReader {
         let mut magic = [0; 8];
         reader.read_exact(&mut magic)?;
         if &magic != MAGIC {
-            return Err(damaged("it does not begin like a log of a backup"));
+            return Err(damaged("the file has no backup log header"));
         }
         let version = u32_from(&mut reader)?;
         if version != VERSION {
@@ -85,7 +85,7 @@ impl LogReader {
         match kind[0] {
             ENTRY => self.entry().map(Some),
             FOOTER => self.end().map(|()| None),
-            _ => Err(damaged("something is neither an entry nor the end")),
+            _ => Err(damaged("expected an entry or the footer")),
         }
     }
 
@@ -99,7 +99,7 @@ impl LogReader {
         let mut batch = vec![0; length];
         self.reader.read_exact(&mut batch)?;
         if entry_crc(id, &batch) != crc {
-            return Err(damaged(&format!("the checksum of entry {} does not fit", id.index)));
+            return Err(damaged(&format!("checksum mismatch in entry {}", id.index)));
         }
         self.count += 1;
         Ok((id, Bytes::from(batch)))
@@ -112,7 +112,7 @@ impl LogReader {
             return Err(damaged("entries are missing"));
         }
         if self.reader.read(&mut [0])? != 0 {
-            return Err(damaged("it goes on behind its end"));
+            return Err(damaged("trailing bytes after the footer"));
         }
         self.ended = true;
         Ok(())

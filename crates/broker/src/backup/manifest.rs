@@ -105,13 +105,13 @@ pub(crate) enum ManifestError {
     #[error("its manifest is damaged: {0}")]
     Damaged(String),
     /// It lies in the folder of another backup.
-    #[error("its manifest is that of backup {0}")]
+    #[error("its manifest belongs to backup {0}")]
     Misplaced(BackupId),
     /// Parts are missing.
-    #[error("its manifest names the partitions {0:?}")]
+    #[error("its manifest lists only the partitions {0:?}")]
     Partitions(Vec<PartitionId>),
     /// A part does not belong to it.
-    #[error("partition {partition} is of checkpoint {checkpoint}")]
+    #[error("partition {partition} belongs to checkpoint {checkpoint}")]
     OtherCut {
         /// Whose part it is.
         partition: PartitionId,
@@ -159,7 +159,7 @@ impl Manifest {
 
     fn check(&self, id: BackupId) -> Result<(), ManifestError> {
         if self.checksum != self.checksum_of() {
-            return Err(ManifestError::Damaged("the checksum does not fit".to_owned()));
+            return Err(ManifestError::Damaged("checksum mismatch".to_owned()));
         }
         if self.backup_id != id {
             return Err(ManifestError::Misplaced(self.backup_id));
@@ -228,10 +228,7 @@ pub(crate) fn verify_file(
         )));
     }
     if checksum_text(crc) != file.checksum {
-        return Err(unusable(format!(
-            "its file {} is damaged: the checksum does not fit",
-            file.name
-        )));
+        return Err(unusable(format!("its file {} is damaged: checksum mismatch", file.name)));
     }
     Ok(())
 }
@@ -322,7 +319,7 @@ pub(crate) mod tests {
         let mut other = manifest(7);
         other.partitions[1].checkpoint_id = 6;
         let error = Manifest::decode(7, &other.encode().unwrap()).unwrap_err().to_string();
-        assert!(error.contains("partition 2 is of checkpoint 6"), "{error}");
+        assert!(error.contains("partition 2 belongs to checkpoint 6"), "{error}");
     }
 
     #[test]

@@ -103,7 +103,7 @@ pub struct BackupStatus {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error, Serialize, Deserialize)]
 pub enum BackupError {
     /// No store is configured.
-    #[error("this node has nowhere to put backups; start it with --backup-dir FOLDER")]
+    #[error("this node has no backup store; start it with --backup-dir FOLDER")]
     NotConfigured,
     /// The number cannot be used.
     #[error("{reason}")]

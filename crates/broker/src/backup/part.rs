@@ -128,7 +128,7 @@ pub(crate) fn write_part(
     });
     let started = settings.tasks.dedicated("skep-backup", body);
     if let Err(error) = started {
-        tracing::error!(partition, backup = id, %error, "a part of a backup cannot be written");
+        tracing::error!(partition, backup = id, %error, "cannot start the partition backup");
     }
 }
 
@@ -140,10 +140,10 @@ impl Place {
         };
         if let Err(failure) = result {
             tracing::warn!(
-                partition = self.partition, backup = self.id, reason = %failure, "a part of a backup failed"
+                partition = self.partition, backup = self.id, reason = %failure, "the partition backup failed"
             );
             if let Err(error) = self.write_failure(&failure) {
-                tracing::warn!(partition = self.partition, %error, "nor can the reason be written");
+                tracing::warn!(partition = self.partition, %error, "cannot write the failure reason to the backup store");
             }
         }
     }
@@ -207,7 +207,7 @@ impl Place {
             backup = self.id,
             position = captured.position,
             bytes,
-            "wrote the part of a backup"
+            "wrote the partition backup"
         );
         Ok(())
     }

@@ -145,16 +145,16 @@ fn shape_of(manifest: &Manifest, settings: &RestoreSettings) -> Result<Shape, Ba
     let partitions = settings.partitions.unwrap_or(manifest.partition_count);
     if partitions != manifest.partition_count {
         return refuse(format!(
-            "backup {} has {} partitions, but {partitions} are asked for; keys name their partition, \
-             so the number cannot change in a restore: ask for {}",
+            "backup {} has {} partitions, but {partitions} were requested; keys encode their \
+             partition, so a restore cannot change the partition count: use {}",
             manifest.backup_id, manifest.partition_count, manifest.partition_count
         ));
     }
     let other = settings.cluster_id.as_ref().filter(|it| **it != manifest.cluster_id);
     if let Some(cluster_id) = other.filter(|_| !settings.rename_cluster) {
         return refuse(format!(
-            "backup {} is of cluster '{}', but '{cluster_id}' is asked for; give --rename-cluster if \
-             the new cluster shall have another name",
+            "backup {} belongs to cluster '{}', but '{cluster_id}' was requested; pass \
+             --rename-cluster to restore it under another cluster id",
             manifest.backup_id, manifest.cluster_id
         ));
     }
@@ -164,7 +164,7 @@ fn shape_of(manifest: &Manifest, settings: &RestoreSettings) -> Result<Shape, Ba
     }
     if !settings.brokers.contains_key(&settings.node_id) {
         return refuse(format!(
-            "node {} is not one of the brokers; name it in --peers, or correct --node-id",
+            "node {} is not one of the brokers; add it to --peers, or correct --node-id",
             settings.node_id
         ));
     }
@@ -184,20 +184,20 @@ fn alone(manifest: &Manifest, settings: &RestoreSettings) -> Result<Shape, Backu
     let name = settings.cluster_id.as_ref().unwrap_or(&manifest.cluster_id);
     if name != CLUSTER_ID_DEFAULT && !settings.rename_cluster {
         return refuse(format!(
-            "the name of the cluster of a node without others is '{CLUSTER_ID_DEFAULT}', not '{name}'; \
-             give --rename-cluster, or keep the name in a cluster of one broker (--peers 0=host:port)"
+            "a standalone broker has the cluster id '{CLUSTER_ID_DEFAULT}', not '{name}'; pass \
+             --rename-cluster, or keep the id in a one-broker cluster (--peers 0=host:port)"
         ));
     }
     if let Some(factor) = settings.replication_factor.filter(|factor| *factor != 1) {
         return refuse(format!(
-            "a replication factor of {factor} cannot be for a node without others; name the brokers \
+            "a standalone broker cannot have a replication factor of {factor}; list the brokers \
              with --peers"
         ));
     }
     if manifest.message_partitions != manifest.partition_count {
         return refuse(format!(
-            "the cluster of backup {} got more partitions while it worked, which a node without \
-             others cannot have; restore it as a cluster of one broker (--peers 0=host:port)",
+            "the cluster of backup {} was scaled to more partitions, which a standalone broker \
+             does not support; restore it as a one-broker cluster (--peers 0=host:port)",
             manifest.backup_id
         ));
     }
@@ -474,5 +474,5 @@ impl Replay<'_> {
 async fn save_hard_state(stream: &StreamHandle, bytes: &[u8]) -> io::Result<()> {
     let (sender, receiver) = oneshot::channel();
     stream.save_hard_state(bytes, Box::new(move |result| drop(sender.send(result))));
-    receiver.await.map_err(|_| io::Error::other("the journal has ended"))?
+    receiver.await.map_err(|_| io::Error::other("the journal is closed"))?
 }

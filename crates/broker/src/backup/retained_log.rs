@@ -24,7 +24,7 @@ pub(super) async fn retain(mut log: LogReader, part: &Part, journal: &Journal) -
             let (sender, receiver) = oneshot::channel();
             let done = Box::new(move |result| drop(sender.send(result)));
             stream.append(stream.next_index(), std::mem::take(&mut entries), done);
-            receiver.await.map_err(|_| io::Error::other("the journal has ended"))??;
+            receiver.await.map_err(|_| io::Error::other("the journal is closed"))??;
             bytes = 0;
         }
         let Some((id, batch)) = next else { break };

@@ -68,7 +68,7 @@ impl Running {
             asked_us: (partition == 1).then_some(now_us),
             waiting: false,
             answered_us: now_us,
-            problem: "it has not answered yet".to_owned(),
+            problem: "no response yet".to_owned(),
         };
         let partitions = (1..=cluster.partition_count).map(|it| (it, asked(it))).collect();
         let mut running = Self {
@@ -142,7 +142,7 @@ impl Running {
             return Ok(Progress::Completed);
         }
         if overtaken {
-            let reason = "a backup with a higher number was begun meanwhile";
+            let reason = "a backup with a higher id has started";
             return Ok(Progress::Failed(reason.to_owned()));
         }
         if let Some(reason) = self.is_hopeless(now_us) {
@@ -172,7 +172,7 @@ impl Running {
 
     fn is_hopeless(&self, now_us: u64) -> Option<String> {
         if now_us.saturating_sub(self.started_us) > limits::BACKUP_US_MAX {
-            return Some(format!("it took longer than {} s", limits::BACKUP_US_MAX / 1_000_000));
+            return Some(format!("timed out after {} s", limits::BACKUP_US_MAX / 1_000_000));
         }
         let silent = |asked: &&Asked| {
             asked.part.is_none()
@@ -180,7 +180,7 @@ impl Running {
         };
         let (partition, asked) = self.partitions.iter().find(|(_, asked)| silent(asked))?;
         Some(format!(
-            "partition {partition} has not answered for {} s: {}",
+            "partition {partition} has not responded for {} s: {}",
             limits::BACKUP_SILENCE_US_MAX / 1_000_000,
             asked.problem
         ))

@@ -54,7 +54,8 @@ pub(crate) fn status_of(
         });
     }
     let Some(request) = BackupRequest::read(store, id)? else {
-        let reason = "it was never begun in earnest: the node that took it stopped at once";
+        let reason =
+            "the backup never started: its coordinating node stopped before it stored the request";
         return Ok(bare(id, BackupState::Incomplete, reason));
     };
     let alive = if request.node_id == asker.node_id {
@@ -66,8 +67,10 @@ pub(crate) fn status_of(
         (Some(reason), _) => (BackupState::Failed, Some(reason.clone())),
         (None, true) => (BackupState::InProgress, None),
         (None, false) => {
-            let reason =
-                format!("node {}, which took it, has stopped or given up", request.node_id);
+            let reason = format!(
+                "the coordinating node {} has stopped or aborted the backup",
+                request.node_id
+            );
             (BackupState::Incomplete, Some(reason))
         }
     };

@@ -118,7 +118,7 @@ async fn attempt(
     }
     let link = cluster.begin_link(theirs.clone());
     if let Err(error) = confirm(&mut connection).await {
-        link.give_up("the other side went away during the handshake");
+        link.give_up("the peer disconnected during the handshake");
         cluster.remove_link(&link);
         return Err(error);
     }
@@ -127,7 +127,7 @@ async fn attempt(
 }
 
 fn cut() -> HandshakeError {
-    HandshakeError::Away("a fault lets nothing pass".to_owned())
+    HandshakeError::Away("blocked by an injected fault".to_owned())
 }
 
 /// Whether this is a node that others dial: a broker of the configuration, as far as it is known.
@@ -152,7 +152,7 @@ fn check_expected(
     match expected {
         Some(id) if theirs.name != NodeName::Broker(id) => {
             Err(HandshakeError::Refused(Refusal::fatal(format!(
-                "{} answers at {address}, where node {id} should be; correct --peers",
+                "found {} at {address}, but expected node {id}; correct --peers",
                 theirs.name
             ))))
         }
@@ -174,7 +174,7 @@ impl Attempts {
             Err(HandshakeError::Away(reason)) => {
                 self.failures = self.failures.saturating_add(1);
                 if self.said != reason {
-                    tracing::info!(address, reason, "a node is not reached; dialling on");
+                    tracing::info!(address, reason, "peer not reached; retrying");
                     self.said = reason;
                 }
             }

@@ -31,7 +31,7 @@ async fn receive(connection: &mut Connection) -> Result<(Frame, Vec<Bytes>), Han
     match timeout(HANDSHAKE_TIMEOUT, connection.receiver.receive(&mut frames)).await {
         Ok(Ok(())) => {}
         Ok(Err(error)) => return Err(HandshakeError::Away(error.to_string())),
-        Err(_) => return Err(HandshakeError::Away("no answer in time".to_owned())),
+        Err(_) => return Err(HandshakeError::Away("the handshake timed out".to_owned())),
     }
     if frames.is_empty() {
         return Err(HandshakeError::Away("nothing was received".to_owned()));
@@ -89,8 +89,8 @@ fn unexpected(what: &str, frame: &Frame) -> HandshakeError {
 pub(crate) fn check(mine: &Hello, theirs: &Hello) -> Result<(), Refusal> {
     if theirs.protocol < mine.protocol_min || mine.protocol < theirs.protocol_min {
         return Err(Refusal::fatal(format!(
-            "{} runs Skep {} with version {} of the protocol between nodes, and {} runs Skep {} with version {}; \
-             upgrade one release at a time",
+            "{} runs Skep {} with cluster protocol version {}, and {} runs Skep {} with version \
+             {}; upgrade one release at a time",
             mine.name, mine.version, mine.protocol, theirs.name, theirs.version, theirs.protocol
         )));
     }
@@ -111,7 +111,7 @@ fn check_identity(mine: &Hello, theirs: &Hello) -> Result<(), Refusal> {
     }
     if mine.incarnation == theirs.incarnation {
         return Err(Refusal::fatal(format!(
-            "{} has dialled itself; its own address stands at another node in --peers",
+            "{} has connected to itself: --peers lists its address for another node",
             mine.name
         )));
     }
@@ -121,7 +121,7 @@ fn check_identity(mine: &Hello, theirs: &Hello) -> Result<(), Refusal> {
 /// Two nodes with one number.
 pub(crate) fn taken(name: NodeName, address: &str) -> Refusal {
     Refusal::fatal(format!(
-        "there is a {name} already, at {address}; every broker needs a --node-id of its own"
+        "duplicate node id: {name} is already at {address}; every broker needs a unique --node-id"
     ))
 }
 

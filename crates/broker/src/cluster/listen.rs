@@ -32,7 +32,7 @@ pub(super) async fn listen(cluster: Arc<Cluster>, mut listener: Box<dyn Listener
                 cluster.spawn(async move { admit(visited, connection, stranger).await });
             }
             Err(error) => {
-                tracing::warn!(%error, "a connection of another node could not be taken");
+                tracing::warn!(%error, "cannot accept a peer connection");
                 sleep(BACKOFF_MIN).await;
             }
         }
@@ -44,7 +44,7 @@ async fn admit(cluster: Arc<Cluster>, mut connection: Connection, stranger: Owne
     let theirs = match expect_hello(&mut connection).await {
         Ok(theirs) => theirs,
         Err(error) => {
-            tracing::debug!(peer, ?error, "somebody who is no node of this cluster");
+            tracing::debug!(peer, ?error, "dropped a connection without a valid handshake");
             return;
         }
     };
@@ -59,12 +59,12 @@ async fn admit(cluster: Arc<Cluster>, mut connection: Connection, stranger: Owne
     };
     if let Some(refusal) = refusal {
         metrics::counter!(REFUSED).increment(1);
-        tracing::error!(peer, reason = refusal.reason, "a node is not let in");
+        tracing::error!(peer, reason = refusal.reason, "rejected a peer connection");
         let _ = send(&mut connection, &Frame::Refused(refusal)).await;
         return;
     }
     if let Err(error) = welcome(&cluster, mine, theirs, connection).await {
-        tracing::debug!(peer, ?error, "a node went away during the handshake");
+        tracing::debug!(peer, ?error, "a peer disconnected during the handshake");
     }
 }
 

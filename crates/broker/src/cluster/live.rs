@@ -72,14 +72,14 @@ impl Cluster {
     }
 
     fn down(&self, link: &Arc<Link>) {
-        link.give_up("it has ended");
+        link.give_up("the connection was closed");
         let reason = link.reason();
         metrics::counter!(BROKEN).increment(1);
         self.close_streams(link);
         if !self.remove_link(link) {
             return;
         }
-        tracing::warn!(node = %link.name(), reason, "not connected any more");
+        tracing::warn!(node = %link.name(), reason, "peer disconnected");
         if self.link(link.name()).is_some() {
             // It is connected already.
             return;

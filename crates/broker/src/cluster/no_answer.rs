@@ -7,13 +7,13 @@ pub enum NoAnswer {
     #[error("node {0} is not connected")]
     NotConnected(u32),
     /// It was not sent, because too much waits for that node.
-    #[error("node {0} does not keep up; try again later")]
+    #[error("the send queue to node {0} is full; try again later")]
     Busy(u32),
     /// The connection broke before the answer came.
-    #[error("the connection to node {0} was lost; it may be done")]
+    #[error("the connection to node {0} was lost; the request may have taken effect")]
     Lost(u32),
     /// The answer did not come in time.
-    #[error("node {0} did not answer in time; it may be done")]
+    #[error("the request to node {0} timed out; it may have taken effect")]
     TimedOut(u32),
     /// The node that was asked says why not. Only this text travels.
     #[error("{0}")]

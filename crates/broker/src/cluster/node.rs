@@ -313,7 +313,7 @@ impl Cluster {
         match tokio::time::timeout(timeout, call.answer()).await {
             Ok(Some(Reply::Bytes(result))) => result,
             Ok(Some(Reply::Answer(_))) => {
-                Err(NoAnswer::refused(format!("node {node} answered something else")))
+                Err(NoAnswer::refused(format!("unexpected response from node {node}")))
             }
             Ok(None) => Err(NoAnswer::Lost(node)),
             Err(_) => Err(NoAnswer::TimedOut(node)),

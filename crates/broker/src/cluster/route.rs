@@ -107,7 +107,8 @@ impl Cluster {
             return not_taken(command, format!("partition {partition} has no known leader"));
         };
         let Some(link) = self.link(NodeName::Broker(leader)) else {
-            let reason = format!("node {leader}, which leads partition {partition}, is away");
+            let reason =
+                format!("node {leader}, the leader of partition {partition}, is not connected");
             return not_taken(command, reason);
         };
         self.attempt_there(&link, partition, command, deadline).await
@@ -132,11 +133,11 @@ impl Cluster {
         };
         match timeout_at(deadline.at, receiver).await {
             Ok(Ok(Ok(Answer::Returned(command)))) => {
-                let reason = format!("this node does not lead partition {partition} any more");
+                let reason = format!("this node is no longer the leader of partition {partition}");
                 Attempt::NotTaken(command, BrokerError::unavailable(reason))
             }
             Ok(Ok(answer)) => Attempt::Done(answer),
-            Ok(Err(_)) => Attempt::Done(Err(BrokerError::interrupted("the partition has ended"))),
+            Ok(Err(_)) => Attempt::Done(Err(BrokerError::interrupted("the partition has stopped"))),
             Err(_) => Attempt::Done(Err(deadline.passed())),
         }
     }
@@ -160,16 +161,17 @@ impl Cluster {
             }
             Err(Unsent::Full) => {
                 return Attempt::Done(Err(BrokerError::exhausted(format!(
-                    "{node} does not keep up with what is sent to it; try again later, with a growing pause"
+                    "the send queue to {node} is full; try again later, with exponential backoff"
                 ))));
             }
         };
         metrics::counter!(ROUTED).increment(1);
         let answer = match timeout_at(deadline.at, call.answer()).await {
             Ok(Some(Reply::Answer(answer))) => *answer,
-            Ok(Some(Reply::Bytes(_))) => Err(BrokerError::internal("an answer of another kind")),
+            Ok(Some(Reply::Bytes(_))) => Err(BrokerError::internal("unexpected response type")),
             Ok(None) => Err(BrokerError::interrupted(format!(
-                "the connection to {node} was lost before it answered; the command may have been taken"
+                "the connection to {node} was lost before it responded; the command may have been \
+                 accepted"
             ))),
             Err(_) => Err(deadline.passed()),
         };

@@ -21,7 +21,7 @@ impl Cluster {
     /// A frame has come. Called in the order of arrival; nothing here waits.
     pub(super) fn heard(self: &Arc<Self>, link: &Arc<Link>, frame: Frame) {
         if link.arrived.is_repeated(&frame) {
-            tracing::debug!(node = %link.name(), kind = frame.kind().name(), "a frame came twice");
+            tracing::debug!(node = %link.name(), kind = frame.kind().name(), "dropped a duplicate frame");
             return;
         }
         match frame {
@@ -63,7 +63,7 @@ impl Cluster {
             }
             Frame::Config { version, document } => self.learn(version, &document),
             Frame::Manage { request, document } => self.serve_management(link, request, document),
-            Frame::Hello(_) | Frame::Refused(_) => link.give_up("a second handshake on a link"),
+            Frame::Hello(_) | Frame::Refused(_) => link.give_up("unexpected second handshake"),
             Frame::Heartbeat => {}
         }
     }
@@ -104,7 +104,7 @@ impl Cluster {
             let timeout = Duration::from_millis(timeout_ms);
             let answer = match tokio::time::timeout(timeout, receiver).await {
                 Ok(Ok(answer)) => answer,
-                Ok(Err(_)) => Err(BrokerError::interrupted("the partition has ended")),
+                Ok(Err(_)) => Err(BrokerError::interrupted("the partition has stopped")),
                 Err(_) => Err(BrokerError::Timeout { timeout_ms }),
             };
             answer_request(&link, request, partition, answer);
@@ -140,7 +140,9 @@ impl Cluster {
                     self.close_stream(link, stream);
                 }
             }
-            Err(error) => tracing::warn!(%error, node = %link.name(), "a job stream is not served"),
+            Err(error) => {
+                tracing::warn!(%error, node = %link.name(), "cannot open a job stream for a peer")
+            }
         }
     }
 
@@ -171,17 +173,20 @@ impl Cluster {
                 self.parts.known.learn(Arc::new(config));
             }
             Ok(config) => {
-                tracing::warn!(cluster = config.cluster_id, "the configuration of another cluster");
+                tracing::warn!(
+                    cluster = config.cluster_id,
+                    "ignored the configuration of another cluster"
+                );
             }
             Err(refusal) => {
-                tracing::warn!(reason = refusal.reason, "a configuration that cannot be read");
+                tracing::warn!(reason = refusal.reason, "ignored an invalid cluster configuration");
             }
         }
     }
 
     fn serve_management(&self, link: &Arc<Link>, request: u64, document: Bytes) {
         let Some(handler) = self.manage.get() else {
-            let result = Err(NoAnswer::refused("this node answers no management requests"));
+            let result = Err(NoAnswer::refused("this node does not serve management requests"));
             let _ = link.send(&Frame::Managed { request, result });
             return;
         };
@@ -208,7 +213,7 @@ fn answer_request(
         }
         Ok(Answer::Response(response)) => Ok(Answered::Response(response)),
         Ok(Answer::Returned(_)) => Err(BrokerError::unavailable(format!(
-            "this node does not lead partition {partition} any more"
+            "this node is no longer the leader of partition {partition}"
         ))),
         Err(error) => Err(error),
     };

@@ -11,7 +11,7 @@ pub const CLUSTER_ID_DEFAULT: &str = "skep-cluster";
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum SettingsError {
     /// The cluster has an empty name.
-    #[error("a cluster needs a name; give one with --cluster-id")]
+    #[error("a cluster needs an id; set it with --cluster-id")]
     NoClusterName,
     /// Something is no address that can be dialled.
     #[error("{setting}: an address is host:port, for example 127.0.0.1:26502")]
@@ -20,15 +20,15 @@ pub enum SettingsError {
         setting: String,
     },
     /// Two brokers have this address.
-    #[error("--peers names {0} twice; every broker has an address of its own")]
+    #[error("--peers lists {0} twice; every broker needs a unique address")]
     AddressTwice(String),
     /// A node is to join nobody.
     #[error("--join needs --peers: the brokers of the cluster to join")]
     NobodyToJoin,
     /// The node is not one of its cluster.
     #[error(
-        "this is node {node_id}, but --peers names only {peers}; name this node there too, correct --node-id, or give \
-         --join when the cluster exists without this node"
+        "this is node {node_id}, but --peers lists only {peers}; add this node to it, correct \
+         --node-id, or pass --join to join an existing cluster"
     )]
     NotAmongPeers {
         /// The node.
@@ -49,7 +49,7 @@ pub enum SettingsError {
         why: &'static str,
     },
     /// A gateway knows no broker.
-    #[error("a gateway needs a broker to begin with; name one with --brokers")]
+    #[error("a gateway needs at least one broker as a contact point; set --brokers")]
     NoBrokers,
 }
 

@@ -18,8 +18,8 @@ pub(crate) async fn bind(
 ) -> Result<Box<dyn Listener>, BrokerError> {
     network.listen(address).await.map_err(|error| {
         BrokerError::internal(format!(
-            "cannot listen for other nodes on {address}: {error}; end what uses it, or choose another address \
-             with --cluster-bind"
+            "cannot listen for other nodes on {address}: {error}; stop the process that uses the \
+             address, or choose another with --cluster-bind"
         ))
     })
 }

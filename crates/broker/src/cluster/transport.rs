@@ -34,7 +34,10 @@ impl Transport for ClusterTransport {
         });
         if !sent {
             metrics::counter!(WITHOUT_LEADER).increment(1);
-            tracing::debug!(partition, "a command is dropped, because nobody is known to lead");
+            tracing::debug!(
+                partition,
+                "dropped an inter-partition command: no leader is reachable"
+            );
         }
     }
 }

@@ -73,7 +73,7 @@ pub(crate) enum ReadError {
     #[error(transparent)]
     Entry(#[from] DecodeError),
     /// Readers wait for it instead of ending.
-    #[error("a replica that may have the log which an exporter has not sent does not respond")]
+    #[error("a replica that may hold unexported log entries is unreachable")]
     Unreachable,
 }
 
@@ -227,7 +227,7 @@ impl Cursor {
                 match self.read(after, head.end).await {
                     Ok(None) => {}
                     Err(reason @ ReadError::Unreachable) if !head.has_ended => {
-                        tracing::warn!(partition = self.partition, reader = self.name, %reason, "a reader of the log waits");
+                        tracing::warn!(partition = self.partition, reader = self.name, %reason, "a log reader is blocked; retrying");
                         tokio::time::sleep(Duration::from_millis(limits::FEED_RETRY_MS)).await;
                         continue;
                     }
@@ -266,7 +266,7 @@ impl Feed for Cursor {
             }
             Err(error) => {
                 let (partition, reader) = (self.partition, &self.name);
-                tracing::error!(partition, reader, reason = %error, "the log cannot be read for its reader");
+                tracing::error!(partition, reader, reason = %error, "a log reader cannot read the log");
                 None
             }
         }

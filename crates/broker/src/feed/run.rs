@@ -45,7 +45,7 @@ pub(crate) struct FeedParts<'a> {
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum FeedError {
     /// Nobody knows how far they had come.
-    #[error("{} cannot be read: {reason}; remove it, and readers of the log begin anew", .path.display())]
+    #[error("cannot read the log reader positions in {}: {reason}; remove the file to reset them", .path.display())]
     Places {
         /// The file.
         path: PathBuf,
@@ -189,7 +189,7 @@ impl Feeds {
         running.log.end();
         let limit = Duration::from_millis(limits::FEED_END_MS);
         if tokio::time::timeout(limit, running.ended.recv()).await.is_err() {
-            tracing::warn!("a reader of the log has not ended; it goes on after the next start");
+            tracing::warn!("a log reader did not stop in time; it resumes after the next start");
         }
     }
 }
@@ -238,7 +238,7 @@ impl Seat {
                     Ok(()) => {}
                     Err(StoreError::NotLeader) => continue,
                     Err(reason) => {
-                        tracing::error!(partition, reader, %reason, "a reader cannot start; restart this node");
+                        tracing::error!(partition, reader, %reason, "a log reader cannot start; restart this node");
                         return;
                     }
                 }
@@ -252,7 +252,8 @@ impl Seat {
                 tracing::warn!(
                     partition,
                     reader,
-                    "a reader of the log has ended before its time; the log stays for it until this node restarts"
+                    "a log reader stopped unexpectedly; the log is retained for it until this \
+                     node restarts"
                 );
                 return;
             }

@@ -78,7 +78,11 @@ impl Announcements {
     pub(crate) fn wait_elsewhere(&self, job_type: String, node: NodeName, who: Arc<dyn Announce>) {
         let mut nodes = self.nodes.lock();
         if nodes.len() >= INTERESTS_MAX && !nodes.contains_key(&job_type) {
-            tracing::warn!(job_type, "other nodes wait for too many job types; they ask again");
+            tracing::warn!(
+                job_type,
+                "other nodes long-poll too many job types; this one is not registered until they \
+                 poll again"
+            );
             return;
         }
         nodes.entry(job_type).or_default().insert(node, who);

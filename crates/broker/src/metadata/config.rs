@@ -177,7 +177,7 @@ impl ClusterConfig {
             format: u32,
         }
         let damaged = |error: serde_json::Error| {
-            Refusal::invalid(format!("this is no cluster configuration: {error}"))
+            Refusal::invalid(format!("invalid cluster configuration: {error}"))
         };
         let head: Head = serde_json::from_slice(bytes).map_err(damaged)?;
         if head.format != CONFIG_FORMAT {
@@ -254,20 +254,20 @@ impl ClusterConfig {
     /// With what is wrong.
     pub fn validate(&self) -> Result<(), Refusal> {
         let wrong = |what: String| {
-            Err(Refusal::invalid(format!("the cluster configuration contradicts itself: {what}")))
+            Err(Refusal::invalid(format!("the cluster configuration is inconsistent: {what}")))
         };
         if self.cluster_id.is_empty() {
-            return Err(Refusal::invalid("a cluster needs a name (--cluster-id)"));
+            return Err(Refusal::invalid("a cluster needs an id (--cluster-id)"));
         }
         check_counts(self.brokers.len(), self.partition_count, self.replication_factor)?;
         if self.message_partitions == 0 || self.message_partitions > self.partition_count {
-            return wrong(format!("{} partitions for messages", self.message_partitions));
+            return wrong(format!("messages are routed to {} partitions", self.message_partitions));
         }
         let numbers = 1..=u32::try_from(self.partitions.len()).unwrap_or(u32::MAX);
         if !self.partitions.keys().copied().eq(numbers)
             || (self.partitions.len() as u64) < u64::from(self.partition_count)
         {
-            return wrong(format!("{} partitions are not all there", self.partition_count));
+            return wrong(format!("some of its {} partitions are missing", self.partition_count));
         }
         let groups = self.partitions.iter().map(|(id, members)| (*id, members));
         for (id, members) in groups.chain([(METADATA_PARTITION, &self.metadata)]) {
@@ -276,7 +276,7 @@ impl ClusterConfig {
                 return wrong(format!("partition {id} needs distinct brokers, it has {members:?}"));
             }
             if let Some(node) = nodes.iter().find(|node| !self.brokers.contains_key(node)) {
-                return wrong(format!("partition {id} is on broker {node}, which is not there"));
+                return wrong(format!("partition {id} is assigned to the unknown broker {node}"));
             }
         }
         Ok(())
@@ -291,18 +291,18 @@ pub(crate) fn check_counts(
 ) -> Result<(), Refusal> {
     if brokers == 0 || brokers > CLUSTER_BROKERS_MAX {
         return Err(Refusal::invalid(format!(
-            "{brokers} brokers cannot be; choose 1 to {CLUSTER_BROKERS_MAX}"
+            "a cluster cannot have {brokers} brokers; choose 1 to {CLUSTER_BROKERS_MAX}"
         )));
     }
     if partition_count == 0 || partition_count > PARTITIONS_MAX {
         return Err(Refusal::invalid(format!(
-            "{partition_count} partitions cannot be; choose 1 to {PARTITIONS_MAX}"
+            "a cluster cannot have {partition_count} partitions; choose 1 to {PARTITIONS_MAX}"
         )));
     }
     if replication_factor == 0 || replication_factor as usize > brokers {
         return Err(Refusal::invalid(format!(
-            "a replication factor of {replication_factor} cannot be with {brokers} brokers: each \
-             replica needs a broker of its own; choose 1 to {brokers}, or add brokers"
+            "a replication factor of {replication_factor} is not possible with {brokers} brokers: \
+             each replica needs its own broker; choose 1 to {brokers}, or add brokers"
         )));
     }
     Ok(())

@@ -82,7 +82,7 @@ impl Coordinator {
         let mut waiting = self.waiting.lock();
         if *waiting != reason {
             if let Some(reason) = &reason {
-                tracing::info!(reason, "the change of the cluster waits");
+                tracing::info!(reason, "the cluster change is waiting");
             }
             *waiting = reason;
         }

@@ -41,10 +41,10 @@ enum Ended {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ProposeError {
     /// Another node leads the metadata group, or none.
-    #[error("this node does not lead the metadata group")]
+    #[error("this node is not the leader of the metadata group")]
     NotLeading,
     /// Another document was decided meanwhile.
-    #[error("the cluster configuration was changed meanwhile")]
+    #[error("the cluster configuration was changed concurrently")]
     Outdated,
     /// Nobody knows whether it was decided.
     #[error("the metadata group lost its leader; the change may still take effect")]
@@ -195,7 +195,10 @@ impl MetadataGroup {
             Box::pin(async move {
                 if let Err(ended) = open_and_run(settings, ends).await {
                     let reason = ended.to_string();
-                    tracing::error!(reason, "this node's replica of the metadata group has ended");
+                    tracing::error!(
+                        reason,
+                        "this node's replica of the metadata group has stopped"
+                    );
                 }
             })
         });
@@ -307,7 +310,7 @@ impl<R: Replication> MetadataReplica<R> {
             ReplicationEvent::Leading { term } => {
                 self.lose_undecided();
                 self.handing_over = false;
-                tracing::info!(term, "this node coordinates changes of the cluster");
+                tracing::info!(term, "this node is now the coordinator of cluster changes");
                 self.leading.send_replace(Some(term));
             }
             ReplicationEvent::Following { .. } => self.follow(),
@@ -320,7 +323,10 @@ impl<R: Replication> MetadataReplica<R> {
                 }
             }
             ReplicationEvent::Stalled(Some(reason)) => {
-                tracing::warn!(reason, "changes of the cluster wait for the log of this node");
+                tracing::warn!(
+                    reason,
+                    "cluster changes are blocked: this node cannot write its log"
+                );
             }
             ReplicationEvent::Stalled(None) => {}
             ReplicationEvent::Failed { reason } => return Err(Ended::Stopped(reason)),

@@ -46,7 +46,8 @@ pub(super) fn obstacle(
     };
     // Each broker evicts by its own disk, so one replica with the evicted instances is enough.
     let but_evicted = Coverage { evicted_ms: Some(i64::MAX), ..wanted.clone() };
-    let lacks = "it lacks a part, and needs disk space for a copy; see /actuator/view there";
+    let lacks = "its history is incomplete, and it needs disk space to fetch a snapshot; see \
+                 /actuator/view on that broker";
     let (mut is_kept, mut unfit) = (false, None);
     for (other, history) in staying {
         match history {
@@ -58,8 +59,9 @@ pub(super) fn obstacle(
             Current(it) if it.coverage.includes(&but_evicted) => unfit = waits(*other, lacks),
             Current(it) if wanted.includes(&it.coverage) => return waits(*other, lacks),
             Current(_) => {
-                let reason = "each lacks a part that the other has; stop one of them and move its database out of \
-                              the folder view/, and it fetches that of the other";
+                let reason = "each has history that the other lacks; stop one of them and move \
+                              its database out of the folder view/, so that it fetches the \
+                              other's";
                 unfit = waits(*other, reason);
             }
             Legacy if *leaving == Legacy => is_kept = true,

@@ -25,8 +25,8 @@ pub struct Identity {
 pub enum IdentityError {
     /// It belongs to another cluster.
     #[error(
-        "the data folder belongs to cluster '{found}', but this start is for cluster '{asked}'; \
-         start with --cluster-id {found}, or with another folder (--data-dir)"
+        "the data folder belongs to cluster '{found}', but this node was started for cluster \
+         '{asked}'; start with --cluster-id {found}, or with another folder (--data-dir)"
     )]
     OtherCluster {
         /// The cluster in the folder.
@@ -36,8 +36,8 @@ pub enum IdentityError {
     },
     /// It belongs to another node.
     #[error(
-        "the data folder belongs to node {found}, but this start is for node {asked}; start with \
-         --node-id {found}, or with another folder (--data-dir)"
+        "the data folder belongs to node {found}, but this node was started as node {asked}; \
+         start with --node-id {found}, or with another folder (--data-dir)"
     )]
     OtherNode {
         /// The node in the folder.

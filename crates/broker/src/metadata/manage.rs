@@ -85,7 +85,7 @@ impl Coordinator {
     pub async fn manage(&self, request: ManageRequest) -> Managed {
         if !self.group.is_leading() {
             return Err(Refusal::unavailable(
-                "this node does not coordinate the cluster; ask again in a moment",
+                "this node is not the coordinator of the cluster; try again in a moment",
             ));
         }
         match request {
@@ -111,10 +111,11 @@ impl Coordinator {
             ManageRequest::Exporting { state } => self.exporting(state).await,
             ManageRequest::Exporter { name, change } => self.exporter(&name, &change).await,
             ManageRequest::Exporters | ManageRequest::DeadLetters(_) => Err(Refusal::unsupported(
-                "what exporters tell is not a matter of the coordinator; ask any node",
+                "the coordinator does not serve exporter requests; send the request to any node",
             )),
             ManageRequest::Backups(_) => Err(Refusal::unsupported(
-                "backups are not a matter of the coordinator; ask a broker with --backup-dir",
+                "the coordinator does not serve backup requests; send the request to a broker \
+                 with --backup-dir",
             )),
             ManageRequest::Purge { dry_run } => self.purge(dry_run).await,
         }
@@ -147,7 +148,7 @@ impl Coordinator {
         let config = self.config()?;
         check_idle(&config)?;
         let purge_id = self.host.next_purge_id(!dry_run).await.map_err(|error| {
-            Refusal::unavailable(format!("nothing was purged: {error}; ask again"))
+            Refusal::unavailable(format!("nothing was purged: {error}; try again"))
         })?;
         let plan = plan_purge(&config, purge_id);
         let answer = view::planned(&config, &plan, config.next_change_id());
@@ -157,9 +158,9 @@ impl Coordinator {
         let next = transition::start(&config, plan.operations, self.clock.now_ms());
         match self.group.propose(next).await {
             Ok(()) => Ok(answer),
-            Err(ProposeError::Outdated) => {
-                Err(Refusal::conflict("the cluster configuration changed meanwhile; ask again"))
-            }
+            Err(ProposeError::Outdated) => Err(Refusal::conflict(
+                "the cluster configuration was changed concurrently; try again",
+            )),
             Err(error) => Err(Refusal::unavailable(error.to_string())),
         }
     }
@@ -177,7 +178,7 @@ impl Coordinator {
                 Err(error) => return Err(Refusal::unavailable(error.to_string())),
             }
         }
-        Err(Refusal::unavailable("the cluster configuration keeps changing; ask again"))
+        Err(Refusal::unavailable("the cluster configuration keeps changing; try again"))
     }
 
     /// Force is for clusters that lost brokers. While every partition has a majority nothing needs
@@ -187,9 +188,9 @@ impl Coordinator {
         for &partition in config.partitions.keys() {
             if let Err(error) = self.host.status(partition).await {
                 return Err(Refusal::unsupported(format!(
-                    "partition {partition} has no majority ({error}), and Skep does not force one: \
-                     what only the lost replicas had would be gone without a trace. Bring one of \
-                     them back, or restore the newest backup"
+                    "partition {partition} has no quorum ({error}), and Skep does not force a \
+                     reconfiguration: entries that only the lost replicas had would be lost \
+                     silently. Bring one of them back, or restore the newest backup"
                 )));
             }
         }

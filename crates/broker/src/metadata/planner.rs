@@ -141,7 +141,7 @@ pub(crate) fn plan_purge(config: &ClusterConfig, purge_id: u64) -> Plan {
 pub(super) fn check_idle(config: &ClusterConfig) -> Result<(), Refusal> {
     let Some(change) = &config.pending else { return Ok(()) };
     Err(Refusal::conflict(format!(
-        "change {} of the cluster is under way; wait for its end, or cancel it, then ask again",
+        "cluster change {} is in progress; wait for it to finish, or cancel it, then try again",
         change.id
     )))
 }
@@ -169,8 +169,8 @@ impl Shape {
         check_counts(brokers.len(), partition_count, replication_factor)?;
         if partition_count < config.partition_count {
             return Err(Refusal::invalid(format!(
-                "the cluster has {} partitions and cannot have {partition_count}: keys name their \
-                 partition, so partitions are never taken away",
+                "the cluster has {} partitions and cannot have {partition_count}: keys encode \
+                 their partition, so the partition count cannot decrease",
                 config.partition_count
             )));
         }
@@ -318,7 +318,7 @@ fn join(
     }
     check_partition(config, partition_id)?;
     if priority == 0 {
-        return Err(Refusal::invalid("a priority of 0 cannot be; choose 1 or more"));
+        return Err(Refusal::invalid("a priority of 0 is invalid; choose 1 or more"));
     }
     Ok(match config.member(partition_id, broker_id) {
         None => vec![Operation::PartitionJoin { broker_id, partition_id, priority }],
@@ -364,8 +364,8 @@ fn no_broker(broker: u32) -> Refusal {
 
 fn last_replica(partition: PartitionId, broker: u32) -> Refusal {
     Refusal::invalid(format!(
-        "broker {broker} holds the last replica of partition {partition}: give the partition \
-         another one first"
+        "broker {broker} holds the last replica of partition {partition}; add another replica \
+         first"
     ))
 }
 

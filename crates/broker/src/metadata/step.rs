@@ -91,7 +91,9 @@ async fn reach(
             if status.leader == *broker_id {
                 return done();
             }
-            not_yet(format!("partition {partition_id} does not lead on broker {broker_id} yet"))
+            not_yet(format!(
+                "partition {partition_id} has not elected broker {broker_id} as leader yet"
+            ))
         }
         Operation::StartPartitionScaleUp { desired_partition_count } => {
             host.scale_up(*desired_partition_count).await?;
@@ -133,7 +135,7 @@ async fn go_on(
     host: &dyn ReplicaHost,
 ) -> Result<Reached, HostError> {
     reconfigure(config, partition, Reconfiguration::ChangeVoters(voters), host).await?;
-    not_yet(format!("a change of the voters of partition {partition} goes on"))
+    not_yet(format!("a membership change of partition {partition} is in progress"))
 }
 
 async fn join(
@@ -152,18 +154,20 @@ async fn join(
     }
     if !status.learners.contains(&node) {
         reconfigure(Reconfiguration::AddLearner(node)).await?;
-        return not_yet(format!("broker {node} begins to learn partition {partition}"));
+        return not_yet(format!("adding broker {node} to partition {partition} as a learner"));
     }
     match status.lag.get(&node) {
-        None => not_yet(format!("broker {node} is not heard of in partition {partition}")),
+        None => not_yet(format!(
+            "the replication progress of broker {node} in partition {partition} is unknown"
+        )),
         Some(lag) if *lag > skep_env::knob!(LEARNER_LAG_MAX) => {
-            not_yet(format!("broker {node} lacks {lag} entries of partition {partition}"))
+            not_yet(format!("broker {node} is {lag} entries behind in partition {partition}"))
         }
         Some(_) => {
             let mut voters = status.voters;
             voters.insert(node);
             reconfigure(Reconfiguration::ChangeVoters(voters)).await?;
-            not_yet(format!("broker {node} begins to vote in partition {partition}"))
+            not_yet(format!("promoting broker {node} to voter in partition {partition}"))
         }
     }
 }
@@ -191,8 +195,8 @@ async fn leave(
     let current = rest.iter().filter(|it| is_current(&status, **it)).count();
     if current <= rest.len() / 2 {
         return not_yet(format!(
-            "without broker {node} partition {partition} would have no majority: of {} other \
-             replicas {current} are up to date",
+            "without broker {node}, partition {partition} would have no quorum: of {} other \
+             replicas, {current} are up to date",
             rest.len()
         ));
     }
@@ -201,12 +205,14 @@ async fn leave(
     }
     if status.leader == node {
         let heir = first_choice(config, partition, &status, Some(node));
-        let Some(heir) = heir else { return not_yet("nobody could lead instead") };
+        let Some(heir) = heir else { return not_yet("no other replica can become leader") };
         reconfigure(Reconfiguration::TransferLeader(heir)).await?;
-        return not_yet(format!("broker {node} hands partition {partition} over to {heir}"));
+        return not_yet(format!(
+            "broker {node} is transferring leadership of partition {partition} to broker {heir}"
+        ));
     }
     reconfigure(Reconfiguration::ChangeVoters(rest)).await?;
-    not_yet(format!("broker {node} stops to vote in partition {partition}"))
+    not_yet(format!("removing broker {node} from the voters of partition {partition}"))
 }
 
 /// Why history would be lost if this voter left now.

@@ -136,7 +136,7 @@ impl SnapshotStore for MetadataStore {
     fn install(&self) -> io::Result<()> {
         match self.received.lock().take() {
             Some(checkpoint) => self.write_checkpoint(&checkpoint),
-            None => Err(io::Error::other("no state of another replica was received")),
+            None => Err(io::Error::other("no snapshot was received from another replica")),
         }
     }
 }

@@ -106,7 +106,7 @@ pub(super) fn cancel(
     now_ms: i64,
 ) -> Result<ClusterConfig, Refusal> {
     let Some(change) = config.pending.as_ref().filter(|change| change.id == id) else {
-        return Err(Refusal::not_found(format!("change {id} is not under way")));
+        return Err(Refusal::not_found(format!("change {id} is not in progress")));
     };
     if change.status == ChangeStatus::Cancelling {
         return Err(Refusal::conflict(format!("change {id} is being cancelled already")));
@@ -114,7 +114,7 @@ pub(super) fn cancel(
     if matches!(change.pending.first(), Some(Operation::Purge { .. })) {
         return Err(Refusal::conflict(format!(
             "change {id} is a purge and cannot be cancelled: some partitions may have deleted \
-             their data already; wait for its end"
+             their data already; wait for it to finish"
         )));
     }
     let begun = change.pending.first().filter(|_| change.begun);
@@ -124,8 +124,8 @@ pub(super) fn cancel(
         && config.partitions.len() as u64 > u64::from(config.partition_count)
     {
         return Err(Refusal::conflict(format!(
-            "change {id} cannot be cancelled any more: partition 1 distributes to the new \
-             partitions already; wait for its end"
+            "change {id} can no longer be cancelled: partition 1 is already distributing to the \
+             new partitions; wait for it to finish"
         )));
     }
     let mut undo = Vec::new();

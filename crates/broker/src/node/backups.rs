@@ -82,7 +82,7 @@ impl RunningNode {
         let (alive, stopped) = oneshot::channel();
         let body = Box::new(move || Box::pin(driver.run(stopped)) as _);
         let thread = env.tasks.dedicated("skep-backups", body).map_err(|error| {
-            BrokerError::internal(format!("cannot start the task for backups: {error}"))
+            BrokerError::internal(format!("cannot start the backup task: {error}"))
         })?;
         self.0.bodies.lock().push((None, thread));
         *self.0.backups.lock() = Some(RunningBackups { handle: backups, _alive: alive });

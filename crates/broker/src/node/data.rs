@@ -91,7 +91,7 @@ impl Data {
         if let Some(torn) = report.torn_tail {
             tracing::warn!(
                 ?torn,
-                "the last write was interrupted; nothing that was durable is lost"
+                "truncated a torn write at the end of the journal; no durable data was lost"
             );
         }
         tracing::info!(folder = %folder.display(), journal_us, "opened the data folder");
@@ -155,7 +155,7 @@ impl Data {
     pub(crate) fn forget(&self, partition: PartitionId) -> std::io::Result<()> {
         let folder = self.retire(partition)?;
         if let Err(error) = unless_missing(skep_env::remove_tree(&*self.disk, &folder)) {
-            tracing::warn!(%error, folder = %folder.display(), "not removed; delete it by hand");
+            tracing::warn!(%error, folder = %folder.display(), "cannot delete the folder of a removed replica; delete it manually");
         }
         Ok(())
     }
@@ -237,8 +237,8 @@ fn keep_partitions(disk: &dyn Disk, folder: &Path, partitions: u32) -> Result<()
         None => write_partitions(disk, folder, partitions).map_err(failed),
         Some(known) if known == partitions => Ok(()),
         Some(known) => Err(BrokerError::internal(format!(
-            "the data folder {} has {known} partitions, but this start asks for {partitions}; leave --partitions \
-             (SKEP_PARTITIONS) out, the folder knows",
+            "the data folder {} has {known} partitions, but {partitions} are configured; omit \
+             --partitions (SKEP_PARTITIONS) to use the stored count",
             folder.display()
         ))),
     }

@@ -91,7 +91,7 @@ impl Inner {
         let mut wishes = self.exporting_alone();
         change(&mut wishes);
         let failed = |error: &dyn std::fmt::Display| {
-            Refusal::unavailable(format!("it cannot be written down: {error}"))
+            Refusal::unavailable(format!("cannot store the exporting state: {error}"))
         };
         let bytes = serde_json::to_vec(&wishes).map_err(|error| failed(&error))?;
         replace_file(&*data.disk, &data.folder, FILE_NAME, &bytes)
@@ -129,8 +129,8 @@ impl Inner {
             | ManageRequest::DeadLetters(_)
             | ManageRequest::Purge { .. }
             | ManageRequest::Backups(_) => Err(Refusal::unsupported(
-                "this node is alone: start it as a broker of a cluster (--peers, --cluster-bind) to \
-                 have one that can be changed",
+                "a standalone broker does not support cluster changes; start it as a broker of a \
+                 cluster (--peers, --cluster-bind)",
             )),
         }
     }
@@ -178,8 +178,8 @@ impl Inner {
                 let to = stuck(exporter);
                 if to.is_empty() {
                     return Err(Refusal::conflict(format!(
-                        "exporter {name} does not fail at any record; say up to which position it shall \
-                         leave records out"
+                        "exporter {name} is not failing on any record; specify the position to \
+                         skip to"
                     )));
                 }
                 ExporterChange::Skip { to }

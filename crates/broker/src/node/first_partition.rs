@@ -25,5 +25,5 @@ impl RunningNode {
 }
 
 pub(super) fn unexpected_response() -> HostError {
-    HostError("partition 1 gave a response of another kind".to_owned())
+    HostError("unexpected response from partition 1".to_owned())
 }

@@ -30,6 +30,6 @@ pub(super) fn remove_orphaned_views(view: &View, config: &ClusterConfig, node: u
     if config.version > 1
         && let Err(error) = view.remove(|partition| config.member(partition, node).is_none())
     {
-        tracing::warn!(%error, "the view of a removed replica stays; delete it by hand");
+        tracing::warn!(%error, "cannot delete the view of a removed replica; delete it manually");
     }
 }

@@ -14,7 +14,7 @@ impl Transport for LocalTransport {
     fn send(&self, partition: PartitionId, command: Command) {
         match self.0.get(partition) {
             Some(member) => member.inbox.command(command),
-            None => tracing::warn!(partition, "a command for a partition that does not exist"),
+            None => tracing::warn!(partition, "dropped a command for an unknown partition"),
         }
     }
 }

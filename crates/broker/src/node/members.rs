@@ -58,8 +58,8 @@ pub(crate) struct Members {
 const COMMAND_OVERHEAD_BYTES: usize = 256;
 
 /// What callers hear while an operator has paused a node.
-const PAUSED: &str = "processing is paused on this node by an operator, who resumes it with POST \
-                      /actuator/partitions/resumeProcessing; try again later";
+const PAUSED: &str = "processing is paused on this node by an operator (resume it with POST \
+                      /actuator/partitions/resumeProcessing); try again later";
 
 /// What resolves with the answer of a partition.
 pub(crate) type Accepted = oneshot::Receiver<Result<Answer, BrokerError>>;
@@ -173,14 +173,14 @@ impl Members {
             return Err(refused("unavailable", BrokerError::internal(reason)));
         }
         if !member.status.is_leader() {
-            let reason = format!("this node does not lead partition {partition}");
+            let reason = format!("this node is not the leader of partition {partition}");
             return Err(refused("unavailable", BrokerError::unavailable(reason)));
         }
         if member.status.is_paused() {
             return Err(refused("paused", BrokerError::exhausted(PAUSED)));
         }
         let Some(taken) = command.take() else {
-            return Err(BrokerError::internal("there is no command to take"));
+            return Err(BrokerError::internal("there is no command to submit"));
         };
         if let Payload::JobBatch(JobBatchIntent::Activate, asked) = &taken.payload {
             self.workers.ask(&asked.job_type, &asked.worker);
@@ -196,7 +196,7 @@ impl Members {
         if let Err(request) = member.inbox.request(request) {
             member.limiter.done(request.bytes, None, accepted_us);
             *command = Some(request.command);
-            let error = BrokerError::unavailable("the partition has ended");
+            let error = BrokerError::unavailable("the partition has stopped");
             return Err(refused("unavailable", error));
         }
         Ok(receiver)

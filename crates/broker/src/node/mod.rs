@@ -318,7 +318,7 @@ impl RunningNode {
         let receiver = self.0.members.accept(partition, &mut Some(command))?;
         match tokio::time::timeout(timeout, receiver).await {
             Ok(Ok(answer)) => answer,
-            Ok(Err(_)) => Err(BrokerError::interrupted("the partition has ended")),
+            Ok(Err(_)) => Err(BrokerError::interrupted("the partition has stopped")),
             Err(_) => {
                 let timeout_ms = u64::try_from(timeout.as_millis()).unwrap_or(u64::MAX);
                 Err(BrokerError::Timeout { timeout_ms })
@@ -419,7 +419,7 @@ fn response(answer: Answer) -> Result<Response, BrokerError> {
 }
 
 fn not_leading() -> BrokerError {
-    BrokerError::unavailable("this node does not lead the partition any more")
+    BrokerError::unavailable("this node is no longer the leader of the partition")
 }
 
 impl Drop for Inner {

@@ -122,7 +122,7 @@ impl RunningNode {
         let (config, purge_id) = (self.config_alone()?, last.purge_id + 1);
         if !dry_run {
             self.complete_purge(purge_id).await.map_err(|error| {
-                Refusal::unavailable(format!("the purge may have begun: {error}; ask again"))
+                Refusal::unavailable(format!("the purge may have started: {error}; try again"))
             })?;
         }
         Ok(planned_view(&config, &plan_purge(&config, purge_id), purge_id))

@@ -89,7 +89,7 @@ impl Inner {
         let answer = cluster.manage(leader, document, left).await;
         let bytes = answer.map_err(|error| BrokerError::unavailable(error.to_string()))?;
         Finding::from_bytes(&bytes).ok_or_else(|| {
-            BrokerError::internal(format!("an answer of node {leader} cannot be read"))
+            BrokerError::internal(format!("cannot decode the response of node {leader}"))
         })
     }
 
@@ -105,7 +105,7 @@ impl Inner {
         };
         let (reply, answer) = oneshot::channel();
         member.inbox.control(Control::Read(question, reply));
-        answer.await.unwrap_or_else(|_| Err(BrokerError::unavailable("the partition has ended")))
+        answer.await.unwrap_or_else(|_| Err(BrokerError::unavailable("the partition has stopped")))
     }
 
     /// Answers a question that another node brings.
@@ -116,7 +116,7 @@ impl Inner {
     ) -> Result<Bytes, NoAnswer> {
         let question = Question::from_bytes(question).ok_or_else(|| {
             NoAnswer::refused(format!(
-                "this node runs Skep {}, which does not know the question; upgrade it",
+                "this node runs Skep {}, which does not support the query; upgrade it",
                 env!("CARGO_PKG_VERSION")
             ))
         })?;

@@ -246,7 +246,7 @@ struct Ending {
 
 impl Drop for Ending {
     fn drop(&mut self) {
-        let reason = "the partition's thread has ended; see the log, and restart this node";
+        let reason = "the partition's thread has exited; see the log, and restart this node";
         self.status.set_health(PartitionHealth::Dead { reason: reason.to_owned() });
         // Requests that wait are dropped with their replies, which tells their callers.
         drop(self.inbox.close());

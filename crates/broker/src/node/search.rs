@@ -129,7 +129,8 @@ impl Inner {
                 view.ask(partition, asked, committed, VIEW_PATIENCE).await
             }
             None => {
-                let reason = "this cluster keeps no view; start its brokers without --view off";
+                let reason =
+                    "the view is disabled in this cluster; start its brokers without --view off";
                 let problem = Problem { kind: ProblemKind::Off.into(), reason: reason.to_owned() };
                 Answer { problem: Some(problem), ..Answer::default() }
             }
@@ -241,5 +242,5 @@ async fn search_at(
     let answer = cluster.manage(node, document, left).await;
     let bytes = answer.map_err(|error| BrokerError::unavailable(error.to_string()))?;
     Answer::decode(bytes)
-        .map_err(|_| BrokerError::internal(format!("an answer of node {node} cannot be read")))
+        .map_err(|_| BrokerError::internal(format!("cannot decode the response of node {node}")))
 }

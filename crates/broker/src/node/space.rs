@@ -177,9 +177,10 @@ impl Watch {
         // In steps, so that it does not change with every command.
         let megabytes = missing.div_ceil(SHOWN_STEP_BYTES) * SHOWN_STEP_BYTES / 1_000_000;
         format!(
-            "the disk is full: {} needs {megabytes} MB more before new work is taken. Cancelling, completing, \
-             failing, resolving and deleting go on, and give space back, as does a shorter --history; or free some \
-             there, or move the data folder to a larger disk",
+            "the disk is full: {} needs {megabytes} MB more before new work is accepted. Commands \
+             that cancel, complete, fail, resolve or delete are still accepted and release space, \
+             as does a shorter --history; or free space on that disk, or move the data folder to \
+             a larger disk",
             self.space.folder.display()
         )
     }

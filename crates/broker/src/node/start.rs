@@ -29,7 +29,7 @@ use crate::transport::Transport;
 pub(super) async fn start(config: BrokerConfig, env: Environment) -> Result<Inner, BrokerError> {
     if config.partitions == 0 || config.partitions > PARTITIONS_MAX {
         return Err(BrokerError::internal(format!(
-            "{} partitions cannot be; choose 1 to {PARTITIONS_MAX}",
+            "a broker cannot have {} partitions; choose 1 to {PARTITIONS_MAX}",
             config.partitions
         )));
     }
@@ -106,7 +106,7 @@ fn start_alone(
     let beginnings = (1..=partitions).map(|id| (id, Beginning::alone(config.node_id)));
     start_replicas(&inner, config.clone(), &env, data, partitions, beginnings.collect())?;
     inner.remember_exporting().map_err(|error| {
-        BrokerError::internal(format!("what exporters shall do cannot be read: {error}"))
+        BrokerError::internal(format!("cannot read the stored exporting state: {error}"))
     })?;
     Ok(inner)
 }
@@ -200,7 +200,7 @@ fn known_config(
 ) -> Result<KnownConfig, BrokerError> {
     let failed = |error: std::io::Error| {
         BrokerError::internal(format!(
-            "what is known of the cluster cannot be read from {}: {error}; check the disk",
+            "cannot read the cluster configuration from {}: {error}; check the disk",
             data.folder.display()
         ))
     };
@@ -233,17 +233,17 @@ fn check_flags(
         return Ok(());
     }
     let text = format!(
-        "the data folder belongs to a cluster with {partitions} partition(s) and replication factor {replicas}, but this start \
-         asks for {} and {}",
+        "the data folder belongs to a cluster with {partitions} partition(s) and replication \
+         factor {replicas}, but {} and {} are configured",
         config.partitions, settings.replication_factor
     );
     if stored.version == 1 {
         return Err(BrokerError::internal(format!(
-            "{text}; leave --partitions and --replication-factor out, the folder knows"
+            "{text}; omit --partitions and --replication-factor to use the stored values"
         )));
     }
     tracing::warn!(
-        "{text}; the cluster was changed since its first start, and what it says counts"
+        "{text}; the cluster was reconfigured since its first start, so the stored values apply"
     );
     Ok(())
 }
@@ -287,7 +287,7 @@ pub(super) async fn start_gateway(
 ) -> Result<Inner, BrokerError> {
     config.check()?;
     if matches!(env.clock, NodeClock::Controlled(_)) {
-        return Err(BrokerError::internal("a gateway follows the clock of the machine"));
+        return Err(BrokerError::internal("a standalone gateway does not support virtual time"));
     }
     let members = Members::new(env.clock.clock());
     let hub = hub(&members);

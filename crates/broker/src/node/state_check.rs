@@ -187,13 +187,15 @@ impl Inner {
                     self.findings.contest(partition);
                 }
                 self.findings.report(partition, format!(
-                    "{difference}, and no state has a majority. The replica keeps serving. Start the brokers that are down; \
-                     if none is, copy all data folders and see \"Diverged replicas\" in docs/operating/cluster.md"
+                    "{difference}, and no quorum agrees on a state. The replica keeps serving. \
+                     Start the brokers that are down; if none is, copy all data folders and see \
+                     \"Diverged replicas\" in docs/operating/cluster.md"
                 ));
             }
             Verdict::Diverged(difference) if self.findings.is_contested(partition) => self.findings.report(partition, format!(
-                "{difference}, but they had no majority before one was copied from another. The replica keeps its state and \
-                 keeps serving. Restart this broker to accept theirs"
+                "{difference}, but they had no quorum before one was resynchronised from another. \
+                 The replica keeps its state and keeps serving. Restart this broker to accept \
+                 theirs"
             )),
             Verdict::Diverged(difference) => cluster.spawn(self.clone().resync(member, difference)),
         }

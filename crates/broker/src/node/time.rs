@@ -48,7 +48,8 @@ impl RunningNode {
         match &self.0.clock {
             NodeClock::Controlled(clock) => Ok(clock),
             NodeClock::Free(_) => Err(BrokerError::unavailable(
-                "the clock is the machine's; start the broker with virtual time to move it",
+                "the broker uses the system clock; start it with --virtual-time to control the \
+                 clock",
             )),
         }
     }

@@ -86,7 +86,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             tracing::warn!(
                 partition = self.parts.id,
                 backup = id,
-                "the backup store is too slow: the log is not kept for it any longer"
+                "the backup store is too slow: the log is no longer retained for the backup"
             );
             self.captures.copying = None;
         }
@@ -110,8 +110,8 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         let stored = self.engine.stored_position();
         if stored >= wanted.position {
             return Err(PartFailure::new(format!(
-                "node {} leads the partition only since, and its state has gone on to position \
-                 {stored}, beyond position {} of the backup; take another backup",
+                "node {} became leader of the partition after the backup started, and its state \
+                 is at position {stored}, past the backup's position {}; take another backup",
                 settings.node_id, wanted.position
             )));
         }

@@ -51,7 +51,7 @@ pub(crate) enum CheckpointError {
     #[error(transparent)]
     Refused(#[from] StateError),
     /// There is nobody who could write it: the node is stopping.
-    #[error("what writes checkpoints has ended")]
+    #[error("the checkpoint writer has stopped")]
     WriterEnded,
 }
 

@@ -100,8 +100,9 @@ impl<E: Processing, R: Replication> Partition<E, R> {
                 oldest_key = one.oldest_key,
                 age_ms,
                 attempts = one.attempts,
-                "a partition has not acknowledged what was distributed to it: what was deployed \
-                 since then cannot be started there; look at its leader and at the network between"
+                "a partition has not acknowledged a distributed command, so processes deployed \
+                 since then cannot be started there; check its leader and the network between the \
+                 leaders"
             );
         }
     }

@@ -63,7 +63,7 @@ pub(crate) trait Processing {
     }
     /// Small engines of tests answer no questions.
     fn read(&mut self, _: &mut Reading, _rows_max: usize) -> Result<Option<Finding>, BackingError> {
-        Err(BackingError("this engine answers no questions".to_owned()))
+        Err(BackingError("this engine does not support queries".to_owned()))
     }
     fn count_incidents(&mut self, _rows_max: usize) -> bool {
         true

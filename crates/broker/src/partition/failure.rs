@@ -26,7 +26,7 @@ pub(crate) enum ReplicaFailure {
     #[error(transparent)]
     Feeds(#[from] FeedError),
     /// An entry does not fit the state, or cannot be read.
-    #[error("entry {index} of the log cannot be applied: {reason}; this replica must not go on")]
+    #[error("entry {index} of the log cannot be applied: {reason}; this replica must stop")]
     Entry {
         /// Its index.
         index: u64,

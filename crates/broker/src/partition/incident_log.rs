@@ -53,7 +53,7 @@ impl IncidentLog {
             element = incident.element_id,
             error_type = incident.error_type().name(),
             cause = shortened(&incident.error_message),
-            "an incident stops a process instance; see: skep list incidents"
+            "an incident blocks a process instance; see: skep list incidents"
         );
     }
 
@@ -75,7 +75,7 @@ impl IncidentLog {
                     process,
                     element,
                     error_type = error_type.error_type().name(),
-                    "more incidents like one that was told; see: skep list incidents"
+                    "more incidents like one already logged; see: skep list incidents"
                 );
             }
         }

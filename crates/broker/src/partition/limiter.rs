@@ -54,15 +54,15 @@ impl Limiter {
         let factor = if is_exempt(payload) { limits::EXEMPT_FACTOR } else { 1 };
         if state.requests >= state.limit * factor {
             return Err(BrokerError::exhausted(format!(
-                "{} requests are waiting on this partition, which is as many as it answers in \
-                 time; try again later, with a growing pause",
+                "backpressure: {} requests are waiting on this partition, which is its current \
+                 limit; try again later, with exponential backoff",
                 state.requests
             )));
         }
         if state.requests > 0 && state.bytes + bytes > limits::REQUESTS_BYTES_MAX * factor {
             return Err(BrokerError::exhausted(format!(
-                "requests of {} bytes are waiting on this partition, the limit is {}; try again \
-                 later, with a growing pause",
+                "backpressure: requests of {} bytes are waiting on this partition, the limit is \
+                 {}; try again later, with exponential backoff",
                 state.bytes,
                 limits::REQUESTS_BYTES_MAX
             )));
@@ -102,8 +102,9 @@ impl Limiter {
         let mut state = self.0.lock();
         if state.aside >= limits::HEAVY_REQUESTS_MAX {
             return Err(BrokerError::exhausted(format!(
-                "{} requests wait for commands that take about {:.1} s each on this partition; make them \
-                 lighter, or try again later, with a growing pause",
+                "backpressure: {} requests are waiting for commands that take about {:.1} s each \
+                 on this partition; make the commands cheaper, or try again later, with \
+                 exponential backoff",
                 state.aside,
                 seconds(cost_us)
             )));

@@ -359,7 +359,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             self.parts.status.set_leading(None);
             self.parts.feeds.follow();
             self.metrics.leader.set(0.0);
-            self.abandon("this node does not lead the partition any more");
+            self.abandon("this node is no longer the leader of the partition");
             #[cfg(feature = "mutation")]
             if skep_engine::mutation::is("lost leadership is not followed by a rebuild") {
                 return;

@@ -42,11 +42,12 @@ impl<E: Processing, R: Replication> Partition<E, R> {
     /// Takes a question; one for another node goes back.
     pub(super) fn ask(&mut self, question: Question, reply: ReadReply) {
         let refused = if self.leading.is_none() || self.needs_rebuild {
-            let reason = format!("this node does not lead partition {}", self.parts.id);
+            let reason = format!("this node is not the leader of partition {}", self.parts.id);
             BrokerError::unavailable(reason)
         } else if self.reads.under_way.len() >= READS_MAX {
             BrokerError::exhausted(format!(
-                "{READS_MAX} searches are under way on partition {}, which is the limit; try again later",
+                "{READS_MAX} searches are running on partition {}, which is the limit; try again \
+                 later",
                 self.parts.id
             ))
         } else {

@@ -159,7 +159,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         self.sweep_slots();
         if self.slots.len() >= limits::ANSWERS_PENDING_MAX {
             let reason = format!(
-                "{} requests wait for an answer, which is the limit; await fewer results",
+                "{} requests are awaiting a result, which is the limit; await fewer results",
                 limits::ANSWERS_PENDING_MAX
             );
             self.refuse(request, BrokerError::exhausted(reason));

@@ -98,7 +98,8 @@ impl<E: Processing, R: Replication> Partition<E, R> {
     pub(super) fn set_stalled(&mut self, reason: Option<String>) {
         let text = |reason| {
             format!(
-                "{reason}: nothing can be written until that changes; then it goes on by itself"
+                "{reason}: nothing can be written until the cause is gone; writes then resume \
+                 automatically"
             )
         };
         self.stalled = reason.map(text);

@@ -189,7 +189,7 @@ impl Status {
                 return Err(BrokerError::internal(reason));
             }
             if leader.changed().await.is_err() {
-                return Err(BrokerError::internal("the partition has ended"));
+                return Err(BrokerError::internal("the partition has stopped"));
             }
         }
     }

@@ -116,7 +116,7 @@ impl Store {
     }
 
     fn keep_places(&self, places: &KeptPlaces) -> Result<(), StateError> {
-        let action = "write the places of readers beside";
+        let action = "write the log reader positions next to";
         let written = places.write(self.disk(), self.home());
         written.map_err(|error| StateError::of_disk(self.home(), action, error))
     }

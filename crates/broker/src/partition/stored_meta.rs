@@ -11,7 +11,7 @@ use crate::replication::EntryId;
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum StoreError {
     /// Only a backup helps.
-    #[error("the meta data of the checkpoint is damaged; restore a backup")]
+    #[error("the metadata of the checkpoint is damaged; restore a backup")]
     Damaged,
     /// Another release can read it.
     #[error(
@@ -23,7 +23,7 @@ pub(crate) enum StoreError {
     #[error(transparent)]
     Tables(#[from] StateError),
     /// The disk fails or is full.
-    #[error("the snapshots in {} cannot be tidied: {reason}", .folder.display())]
+    #[error("cannot clean up the snapshots in {}: {reason}", .folder.display())]
     Snapshots {
         /// Where they are.
         folder: PathBuf,

@@ -13,13 +13,13 @@ pub enum PeerError {
     NotConnected(u64),
     /// It is there and has no replica that could answer: it never had one, gave it up, or does not
     /// run it yet.
-    #[error("node {0} runs no replica of it")]
+    #[error("node {0} has no replica of the partition")]
     NoReplica(u64),
     /// The connection broke: the request may have arrived.
     #[error("the connection to node {0} was lost")]
     Lost(u64),
     /// No reply in time: the request may have arrived.
-    #[error("node {0} did not reply in time")]
+    #[error("the request to node {0} timed out")]
     TimedOut(u64),
 }
 

@@ -176,7 +176,7 @@ async fn without_a_majority_both_replicas_report_and_keep_their_data() {
     cluster.start_brokers().await;
     for id in 0..2 {
         let reason = cluster.until_divergence(id, false).await;
-        assert!(reason.contains("in jobs, and no state has a majority"), "{reason}");
+        assert!(reason.contains("in jobs, and no quorum agrees on a state"), "{reason}");
     }
     instance_of(create(&cluster.gateway, PARTITION).await.unwrap());
     assert!(

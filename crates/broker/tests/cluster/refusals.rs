@@ -60,7 +60,7 @@ async fn two_nodes_with_one_number_cannot_be() {
     let elsewhere = free_addresses(1)[&0].clone();
     let bind = elsewhere.clone();
     let refused = refusal(with(1, &peers, |it| it.bind = Some(bind))).await;
-    assert!(refused.contains("node 1 already") && refused.contains("--node-id"), "{refused}");
+    assert!(refused.contains("node 1 is already") && refused.contains("--node-id"), "{refused}");
     assert!(first.topology().is_led(), "nobody else is disturbed");
     let refused = refusal(config(1, &peers, 1)).await;
     assert!(refused.contains("cannot listen") && refused.contains("--cluster-bind"), "{refused}");
@@ -76,7 +76,7 @@ async fn an_address_where_another_node_answers_is_refused() {
     swapped.insert(1, peers[&2].clone());
     swapped.insert(2, peers[&1].clone());
     let refused = refusal(config(0, &swapped, 1)).await;
-    assert!(refused.contains("where node 2 should be"), "{refused}");
+    assert!(refused.contains("but expected node 2"), "{refused}");
     second.shutdown().await;
 }
 

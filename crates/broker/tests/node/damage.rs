@@ -100,7 +100,7 @@ async fn parts_that_are_missing_or_from_another_time_are_refused() {
         |folder: &'static str| changed(&move |disk| remove_tree(disk, Path::new(folder)).unwrap());
     for (disk, expected) in [
         (gone(JOURNAL), "it is missing or empty"),
-        (gone("/data/partition-1"), "it has no state, but its log begins behind entry"),
+        (gone("/data/partition-1"), "it has no state, but its log starts after entry"),
         (gone(STATE), "it has no state"),
         (changed(&|disk| put_back(disk, &early, STATE)), "its state ends with entry"),
         (changed(&|disk| put_back(disk, &early, JOURNAL)), "its log ends with entry"),
@@ -124,7 +124,7 @@ async fn a_state_that_is_cut_short_or_changed_is_never_served() {
     for cut in [0, 100, len / 2] {
         let short = disk.fork();
         short.open(&path, OpenMode::ReadWrite).unwrap().set_len(cut).unwrap();
-        assert!(refusal(&short).await.contains("was cut short"));
+        assert!(refusal(&short).await.contains("is truncated"));
     }
     let mut stopped = 0;
     for page in (0..len).step_by(4096) {
@@ -150,7 +150,7 @@ async fn a_state_that_is_cut_short_or_changed_is_never_served() {
                 stopped += 1;
                 let health = broker.topology().local()[0].health.clone();
                 let PartitionHealth::Dead { reason } = health else { panic!("{health:?}") };
-                assert!(reason.contains("are not what was written"), "{reason}");
+                assert!(reason.contains("checksum mismatch"), "{reason}");
             }
         }
         broker.shutdown().await;

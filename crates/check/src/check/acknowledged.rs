@@ -84,7 +84,7 @@ fn activated(evidence: &Evidence) -> BTreeSet<Key> {
 fn lost(evidence: &Evidence, call: &Call, key: Key, position: u64, event: Names) -> String {
     let log = evidence.recorded.logs.get(&call.partition);
     let instead = log.and_then(|log| log.at(position)).map_or_else(
-        || "the log ends before".to_owned(),
+        || "the log ends before that position".to_owned(),
         |record| {
             format!(
                 "the log has none by then (at that position: {} {} {}, reference {})",

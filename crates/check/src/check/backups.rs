@@ -37,7 +37,7 @@ fn one(evidence: &Evidence, backup: &Backup) -> Result<(), String> {
     let parts = match &backup.restored {
         Some(Ok(parts)) => parts,
         Some(Err(reason)) => return Err(format!("it is complete, but {reason}")),
-        None => return Err("it is complete, but nobody tried to restore it".to_owned()),
+        None => return Err("it is complete, but no restore was attempted".to_owned()),
     };
     let cut: BTreeMap<PartitionId, u64> =
         parts.iter().map(|part| (part.partition, part.position)).collect();
@@ -57,12 +57,13 @@ fn said(backup: &Backup) -> Result<(), String> {
             (BackupSaid::Completed, _) => complete = Some(said),
             (_, Some(before)) => {
                 return Err(format!(
-                    "node {} said at {} ms that it is complete, but node {} at {} ms that it is not: {:?}",
+                    "node {} reported it complete at {} ms, but node {} at {} ms as not complete: \
+                     {:?}",
                     before.node, before.at_ms, said.node, said.at_ms, said.reason
                 ));
             }
             (BackupSaid::Failed, None) if said.reason.is_none() => {
-                return Err(format!("node {} says that it failed, but not why", said.node));
+                return Err(format!("node {} reports that it failed, without a reason", said.node));
             }
             _ => {}
         }
@@ -70,12 +71,12 @@ fn said(backup: &Backup) -> Result<(), String> {
     }
     if let Some(said) = last.values().find(|said| said.state == BackupSaid::InProgress) {
         return Err(format!(
-            "node {} says to the end that it is in progress (at {} ms)",
+            "node {} still reports it in progress at the end of the run (at {} ms)",
             said.node, said.at_ms
         ));
     }
     if backup.is_accepted && last.is_empty() {
-        return Err("it was begun, but nobody knows of it".to_owned());
+        return Err("it was accepted, but no node reports it".to_owned());
     }
     Ok(())
 }
@@ -135,7 +136,8 @@ fn has_what_was_acknowledged(
         };
         if !is_in {
             return Err(format!(
-                "{} was answered at {} ms with {:?}, before it was asked for at {requested_ms} ms, but it ends at position {end} of partition {}",
+                "{} returned at {} ms with {:?}, before the backup was requested at \
+                 {requested_ms} ms, but the backup ends at position {end} of partition {}",
                 call.what, call.returned_ms, call.reply, call.partition
             ));
         }
@@ -257,7 +259,7 @@ mod tests {
         assert!(offence(&broken).contains("a file is missing"));
         let mut withdrawn = made();
         withdrawn.evidence.backups[0].said.push(said(40, BackupSaid::Failed));
-        assert!(offence(&withdrawn).contains("is not"));
+        assert!(offence(&withdrawn).contains("as not complete"));
     }
 
     #[test]
@@ -266,12 +268,12 @@ mod tests {
         failed.evidence.backups[0].said = vec![said(30, BackupSaid::Failed)];
         assert_eq!(BackupsAreWhole.check(&failed.evidence), Ok(()));
         failed.evidence.backups[0].said[0].reason = None;
-        assert!(offence(&failed).contains("not why"));
+        assert!(offence(&failed).contains("without a reason"));
         let mut endless = made();
         endless.evidence.backups[0].said = vec![said(30, BackupSaid::InProgress)];
         assert!(offence(&endless).contains("in progress"));
         let mut forgotten = made();
         forgotten.evidence.backups[0].said.clear();
-        assert!(offence(&forgotten).contains("nobody knows"));
+        assert!(offence(&forgotten).contains("no node reports it"));
     }
 }

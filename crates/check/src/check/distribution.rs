@@ -30,7 +30,7 @@ impl Checker for DistributionIsComplete {
                 let versions = deployed.versions.get(resource);
                 let last = versions.and_then(|versions| versions.last_key_value());
                 Err(format!(
-                    "{} {} has not all versions up to {}",
+                    "{} {} lacks some versions up to {}",
                     resource.0,
                     resource.1,
                     last.map_or(0, |(version, _)| *version)

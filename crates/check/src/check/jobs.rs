@@ -79,7 +79,8 @@ impl Fold for Jobs {
             Payload::JobBatch(JobBatchIntent::Activated, batch) => {
                 if let Some(job) = batch.job_keys.iter().find(|job| !self.0.contains(job)) {
                     return Err(format!(
-                        "job {job} ended, and then it is handed out at position {} of partition {partition}",
+                        "job {job} ended, and then it is activated at position {} of partition \
+                         {partition}",
                         record.position
                     ));
                 }

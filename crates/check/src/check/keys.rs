@@ -35,14 +35,16 @@ impl Fold for Keys {
         let Some(what) = made_by(record) else { return Ok(()) };
         if key::partition_of(record.key) != partition {
             return Err(format!(
-                "partition {partition} made a {what} with key {}, which is another partition's",
+                "partition {partition} created a {what} with key {}, which belongs to another \
+                 partition",
                 record.key
             ));
         }
         let made = (record.key, what, record.position);
         match self.0.insert(partition, made) {
             Some((last, other, position)) if last >= record.key => Err(format!(
-                "key {} of partition {partition} is a {what} (position {}) and no new one: {last} is a {other} (position {position})",
+                "key {} of partition {partition} is a {what} (position {}) and does not increase: \
+                 {last} is a {other} (position {position})",
                 record.key, record.position
             )),
             _ => Ok(()),

@@ -33,10 +33,8 @@ impl Checker for EverythingHeals {
                 stuck(&log.reader.history)
                     .map_or(Ok(()), |what| Err(format!("partition {partition}: {what}")))
             }),
-            None if evidence.end.left.is_empty() => {
-                Err("the run did not come to its end".to_owned())
-            }
-            None => Err(format!("not done when patience ended: {}", evidence.end.left.join("; "))),
+            None if evidence.end.left.is_empty() => Err("the run did not finish".to_owned()),
+            None => Err(format!("not done at the timeout: {}", evidence.end.left.join("; "))),
         }
     }
 }
@@ -44,7 +42,7 @@ impl Checker for EverythingHeals {
 /// The first element instance that neither goes on nor waits for anything.
 fn stuck(history: &History) -> Option<String> {
     if let Some(batch) = history.batches.first() {
-        return Some(format!("slice {batch} does not go on"));
+        return Some(format!("slice {batch} makes no progress"));
     }
     let mut waits: BTreeSet<Key> = history.jobs.values().map(|job| job.element).collect();
     waits.extend(history.timers.values());

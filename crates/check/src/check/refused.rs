@@ -32,7 +32,8 @@ impl Checker for RefusedLeavesNoTrace {
         });
         match traced {
             Some(call) => Err(format!(
-                "{} at {} ms with reference {} was said to be certainly not taken ({:?}), but the log has it",
+                "{} at {} ms with reference {} was reported as not accepted ({:?}), but it is in \
+                 the log",
                 call.what, call.invoked_ms, call.reference, call.reply
             )),
             None => Ok(()),

@@ -36,7 +36,8 @@ impl Checker for SendsAreRepeated {
             let waited_ms = late.at_ms - late.since_ms.max(healed_ms);
             if waited_ms > ANSWER_MAX_MS {
                 return Err(format!(
-                    "{} waited {waited_ms} ms in a healed cluster to be answered (position {} of partition {})",
+                    "{} waited {waited_ms} ms for an acknowledgement in a healed cluster \
+                     (position {} of partition {})",
                     late.send, late.position, late.partition
                 ));
             }
@@ -45,7 +46,7 @@ impl Checker for SendsAreRepeated {
             evidence.end.now_ms - (**since_ms).max(healed_ms) > ANSWER_MAX_MS
         });
         match never {
-            Some((send, _)) => Err(format!("{send} was never answered")),
+            Some((send, _)) => Err(format!("{send} was never acknowledged")),
             None => Ok(()),
         }
     }
@@ -71,13 +72,13 @@ impl fmt::Display for Send {
         match self {
             Self::Open(element, name) => write!(f, "the subscription of {element} for {name}"),
             Self::Close(element, name) => {
-                write!(f, "the end of the subscription of {element} for {name}")
+                write!(f, "the closing of the subscription of {element} for {name}")
             }
             Self::Correlate(subscription, message) => {
                 write!(f, "the correlation of message {message} to subscription {subscription}")
             }
             Self::Taken(element, message) => {
-                write!(f, "that {element} took message {message}")
+                write!(f, "the confirmation that {element} received message {message}")
             }
             Self::Distribute(key, partition) => {
                 write!(f, "distribution {key} to partition {partition}")
@@ -251,7 +252,7 @@ mod tests {
         made.entry(1, vec![distribution(Distributing, 2, 0), distribution(Distributing, 3, 0)]);
         made.entry(1, vec![distribution(Acknowledged, 2, 10)]);
         let never = SendsAreRepeated.check(&made.evidence).unwrap_err();
-        assert_eq!(never, "distribution 9 to partition 3 was never answered");
+        assert_eq!(never, "distribution 9 to partition 3 was never acknowledged");
         made.evidence.end.healing_from_ms = 6_000;
         assert_eq!(SendsAreRepeated.check(&made.evidence), Ok(()), "there is time left");
         made.entry(1, vec![distribution(Acknowledged, 3, 22_000)]);

@@ -20,7 +20,8 @@ impl Checker for StreamIsGapFree {
         for (partition, log) in &evidence.recorded.logs {
             if let Some((missing, told)) = log.missing() {
                 return Err(format!(
-                    "partition {partition}: nobody told of entry {missing}, but of entry {told}"
+                    "partition {partition}: no replica reported entry {missing}, but entry {told} \
+                     was reported"
                 ));
             }
             if let Some(damaged) = &log.damaged {

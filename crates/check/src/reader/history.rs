@@ -186,7 +186,7 @@ impl History {
                         self.batches.insert(key);
                     }
                 }
-                _ => assert!(self.batches.remove(&key), "batch {key} goes on twice"),
+                _ => assert!(self.batches.remove(&key), "batch {key} continues twice"),
             },
             Payload::ProcessEvent(intent, value) => match intent {
                 ProcessEventIntent::Triggering => {
@@ -316,7 +316,11 @@ impl History {
 
     /// Keys are unique, since they ascend, and of the partition that made them.
     fn created_here(&mut self, key: Key) {
-        assert_eq!(key::partition_of(key), self.partition, "key {key} is another partition's");
+        assert_eq!(
+            key::partition_of(key),
+            self.partition,
+            "key {key} belongs to another partition"
+        );
         assert!(key > self.newest, "key {key} is used twice: there was {} already", self.newest);
         self.newest = key;
     }

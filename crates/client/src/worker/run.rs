@@ -248,7 +248,7 @@ where
             let outcome = AssertUnwindSafe(work)
                 .catch_unwind()
                 .await
-                .unwrap_or_else(|_| JobOutcome::fail("the handler of the worker panicked"));
+                .unwrap_or_else(|_| JobOutcome::fail("the job handler panicked"));
             let outcome = settled(outcome, &job, &failures);
             match answer::send(&client, &job, &outcome, patience, stopped).await {
                 Ok(()) => observer(WorkerEvent::Answered(&job, &outcome)),

@@ -194,7 +194,7 @@ fn priorities(reader: &mut Reader, node: Node<'_>, type_ref: &TypeRef) -> Option
         }
         None => {
             let reason =
-                "the output values have to be constants, as their order is that of the priorities";
+                "the output values have to be constants, as their order defines the priorities";
             reader.refuse(node, reason);
             None
         }

@@ -22,7 +22,7 @@ pub(super) fn definition(reader: &mut Reader, node: Node<'_>) -> Option<Function
         "FEEL" => boxed::inner(reader, node).map(Some),
         kind @ ("Java" | "PMML") => external(reader, node, kind),
         kind => {
-            let reason = format!("there is no kind of function `{kind}`; write FEEL");
+            let reason = format!("unknown function kind `{kind}`; write FEEL");
             reader.refuse(node, reason);
             None
         }

@@ -200,7 +200,7 @@ fn service<'a>(reader: &mut Reader, elements: &Elements<'a>, head: &Head<'a>) ->
                 Some(target @ Target::Decision(_)) if name != "inputData" => targets.push(target),
                 Some(_) => {
                     let reason =
-                        format!("the element that it points at is not {wanted}; correct the href");
+                        format!("the referenced element is not {wanted}; correct the href");
                     reader.refuse(node, reason);
                 }
                 None => {}

@@ -70,7 +70,8 @@ impl Reader {
         }
         for name in cell.variables().iter().filter(|name| !self.known.contains(*name)) {
             let warning = format!(
-                "`{name}` is read as a variable, and nothing in this file has that name; if the text is meant, write `\"{name}\"`"
+                "`{name}` is read as a variable, and nothing in this file has that name; for a \
+                 string literal, write `\"{name}\"`"
             );
             self.report.warn(node, warning);
         }

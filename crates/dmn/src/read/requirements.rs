@@ -38,8 +38,7 @@ pub(super) fn read<'a>(
         reader.check_children(requirement, &[decisions, inputs]);
         let required = child(requirement, decisions).or(child(requirement, inputs));
         let Some(required) = required else {
-            let reason =
-                "the requirement names nothing; add a `requiredDecision` or `requiredInput`";
+            let reason = "the requirement is empty; add a `requiredDecision` or `requiredInput`";
             reader.refuse(requirement, reason);
             continue;
         };
@@ -53,8 +52,7 @@ pub(super) fn read<'a>(
         match target {
             Some(target) if fits => push(&mut requirements.information, target),
             Some(_) => {
-                let reason =
-                    format!("the element that it points at is not {wanted}; correct the href");
+                let reason = format!("the referenced element is not {wanted}; correct the href");
                 reader.refuse(required, reason);
             }
             None => {}
@@ -63,7 +61,7 @@ pub(super) fn read<'a>(
     for requirement in children_named(node, "knowledgeRequirement") {
         reader.check_children(requirement, &["requiredKnowledge"]);
         let Some(required) = child(requirement, "requiredKnowledge") else {
-            reader.refuse(requirement, "the requirement names nothing; add a `requiredKnowledge`");
+            reader.refuse(requirement, "the requirement is empty; add a `requiredKnowledge`");
             continue;
         };
         let wanted = "a business knowledge model or decision service";
@@ -72,8 +70,7 @@ pub(super) fn read<'a>(
                 push(&mut requirements.knowledge, target);
             }
             Some(_) => {
-                let reason =
-                    format!("the element that it points at is not {wanted}; correct the href");
+                let reason = format!("the referenced element is not {wanted}; correct the href");
                 reader.refuse(required, reason);
             }
             None => {}

@@ -33,7 +33,7 @@ impl ChaosDisk {
 }
 
 fn full() -> io::Error {
-    io::Error::new(io::ErrorKind::StorageFull, "fault: the disk is full")
+    io::Error::new(io::ErrorKind::StorageFull, "injected fault: the disk is full")
 }
 
 fn check(points: &FaultPoints, action: DiskAction) -> io::Result<()> {

@@ -73,8 +73,8 @@ impl Route {
             (true, false) => Ok(Self { peer: peer(to), direction: Direction::Out }),
             (false, true) => Ok(Self { peer: peer(from), direction: Direction::In }),
             _ => Err(Refusal::invalid(format!(
-                "this is {own}: a fault of messages has it on one side and another node, or {NODE_ANY}, on the other; arm \
-                 what happens between other nodes there"
+                "this is {own}: a message fault must have it on one side and another node, or \
+                 {NODE_ANY}, on the other; arm a fault between other nodes on one of them"
             ))),
         }
     }

@@ -21,7 +21,7 @@ pub(super) fn pause(length: Duration) -> io::Result<()> {
     use crate::process::{ProcessIdentity, Signal};
 
     let this = ProcessIdentity::of(std::process::id())
-        .ok_or_else(|| io::Error::other("this process does not find itself in /proc"))?;
+        .ok_or_else(|| io::Error::other("cannot find this process in /proc"))?;
     let timer = system::Timer::resuming_this_process(length, REPEAT)?;
     this.signal(Signal::Pause)?;
     // The stop may come a moment after the signal was sent. The timer is on until it has fired once

@@ -136,7 +136,7 @@ impl FaultPoints {
         let mut state = self.state.lock();
         let Some(armed) = state.armed.get_mut(&number) else {
             return Err(Refusal::conflict(format!(
-                "the fault {id} was cleared while it was armed"
+                "the fault {id} was cleared while it was being armed"
             )));
         };
         armed.expiry = Some(expiry.abort_handle());
@@ -179,7 +179,7 @@ impl FaultPoints {
         let id = spec.id.clone().unwrap_or_else(|| format!("{}-{number}", spec.fault.name()));
         if state.armed.values().any(|armed| armed.id == id) {
             return Err(Refusal::conflict(format!(
-                "there is a fault {id} already; clear it first, or choose another id"
+                "the fault {id} already exists; clear it first, or choose another id"
             )));
         }
         let armed = Armed {
@@ -204,12 +204,12 @@ impl FaultPoints {
                 if !self.parts.has_disk =>
             {
                 Err(Refusal::conflict(format!(
-                    "{} keeps nothing on a disk; arm it at a broker with a data folder",
+                    "{} stores no data on disk; arm the fault on a broker with a data folder",
                     self.parts.own
                 )))
             }
             FaultKind::Clock if self.parts.clock.is_none() => Err(Refusal::conflict(
-                "this clock is moved by hand (--virtual-time); use POST /actuator/clock/add",
+                "this node uses virtual time (--virtual-time); use POST /actuator/clock/add",
             )),
             FaultKind::Crash => {
                 let point = spec.point.as_deref().unwrap_or_default();
@@ -217,12 +217,12 @@ impl FaultPoints {
                     return Ok(None);
                 }
                 Err(Refusal::not_found(format!(
-                    "there is no place '{point}'; GET /actuator/chaos/points lists them"
+                    "there is no crash point '{point}'; GET /actuator/chaos/points lists them"
                 )))
             }
             kind if kind.is_of_readers() && !targets.readers.contains(&kind) => {
                 Err(Refusal::conflict(format!(
-                    "nobody on {} would notice: it has no such reader of the log",
+                    "the fault would have no effect on {}: it has no such reader of the log",
                     self.parts.own
                 )))
             }
@@ -235,7 +235,7 @@ impl FaultPoints {
         let route = Route::of(spec, &self.parts.own)?;
         if targets.nodes.is_empty() {
             return Err(Refusal::conflict(format!(
-                "{} knows no other node: there are no messages that could be lost",
+                "{} has no peers, so a message fault would have no effect",
                 self.parts.own
             )));
         }
@@ -243,7 +243,7 @@ impl FaultPoints {
             && !targets.nodes.iter().any(|node| node == peer)
         {
             return Err(Refusal::not_found(format!(
-                "{} knows no {peer}; it knows {}, and {NODE_ANY} for all of them",
+                "{} has no peer {peer}; it knows {}, and {NODE_ANY} selects all of them",
                 self.parts.own,
                 targets.nodes.join(", ")
             )));
@@ -252,7 +252,7 @@ impl FaultPoints {
             && partition > targets.partitions
         {
             return Err(Refusal::not_found(format!(
-                "there is no partition {partition}; there are {} (0 is the configuration of the cluster)",
+                "there is no partition {partition}; there are {} (0 is the metadata group)",
                 targets.partitions
             )));
         }
@@ -260,7 +260,7 @@ impl FaultPoints {
             && !self.parts.commands.contains(&name.as_str())
         {
             return Err(Refusal::not_found(format!(
-                "no command {name} goes from partition to partition; there are {}",
+                "there is no inter-partition command {name}; there are {}",
                 self.parts.commands.join(", ")
             )));
         }
@@ -360,7 +360,7 @@ fn begin_pause(length: Duration) {
         tokio::time::sleep(PAUSE_AFTER).await;
         let paused = tokio::task::spawn_blocking(move || pause::pause(length)).await;
         if let Ok(Err(error)) = paused {
-            tracing::error!(%error, "the process cannot stop itself");
+            tracing::error!(%error, "the process cannot pause itself");
         }
     });
 }

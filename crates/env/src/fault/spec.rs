@@ -285,7 +285,8 @@ impl FaultSpec {
     fn check_life(&self) -> Result<(), Refusal> {
         if self.ttl_ms == 0 || self.ttl_ms > TTL_MS_MAX {
             return Err(Refusal::invalid(format!(
-                "ttlMs is {}; a fault lasts 1 to {TTL_MS_MAX} milliseconds, and ends by itself",
+                "ttlMs is {}; it must be 1 to {TTL_MS_MAX} milliseconds, after which the fault \
+                 expires",
                 self.ttl_ms
             )));
         }
@@ -294,19 +295,20 @@ impl FaultSpec {
             && (id.is_empty() || id.len() > ID_BYTES_MAX || !id.bytes().all(is_word))
         {
             return Err(Refusal::invalid(format!(
-                "id is '{id}'; it has 1 to {ID_BYTES_MAX} letters, digits, dots, dashes or underscores"
+                "id is '{id}'; it must have 1 to {ID_BYTES_MAX} letters, digits, dots, dashes or \
+                 underscores"
             )));
         }
         if let Some(probability) = self.probability
             && !(probability > 0.0 && probability <= 1.0)
         {
             return Err(Refusal::invalid(format!(
-                "probability is {probability}; it is above 0 and at most 1"
+                "probability is {probability}; it must be above 0 and at most 1"
             )));
         }
         if self.count == Some(0) {
             return Err(Refusal::invalid(
-                "count is 0: the fault would never act; leave it out for always",
+                "count is 0: the fault would never trigger; omit it for no limit",
             ));
         }
         Ok(())
@@ -341,9 +343,7 @@ impl FaultSpec {
             fields.iter().find(|(_, is_there, has_sense)| *is_there && !has_sense)
         {
             let name = kind.name();
-            return Err(Refusal::invalid(format!(
-                "{field} means nothing for {name}; leave it out"
-            )));
+            return Err(Refusal::invalid(format!("{field} means nothing for {name}; omit it")));
         }
         let need = |field: &str, is_there: bool| {
             if is_there {
@@ -353,7 +353,7 @@ impl FaultSpec {
         };
         if messages {
             need(
-                "from and to: who sends and who is to receive",
+                "from and to: the sender and the receiver",
                 self.from.is_some() && self.to.is_some(),
             )?;
         }
@@ -364,7 +364,7 @@ impl FaultSpec {
             FaultKind::Clock => {
                 need("offsetMs or driftPpm", self.offset_ms.or(self.drift_ppm).is_some())
             }
-            FaultKind::Crash => need("point: where", self.point.is_some()),
+            FaultKind::Crash => need("point: the crash point", self.point.is_some()),
             _ => Ok(()),
         }
     }
@@ -388,14 +388,16 @@ impl FaultSpec {
             let named = [MessageKind::Request, MessageKind::Acknowledgement];
             if !self.message.is_none_or(|message| named.contains(&message)) {
                 return Err(Refusal::invalid(
-                    "name picks one command between partitions; message is then request, acknowledgement, or missing",
+                    "name selects one inter-partition command; message must then be request, \
+                     acknowledgement, or omitted",
                 ));
             }
         }
         if self.from.is_some() && self.from == self.to {
             return Err(Refusal::invalid(format!(
-                "{} is both ends: what a node tells itself is no message. Name two nodes; if both leaders are on one \
-                 node, let another lead one of the partitions first (skep cluster rebalance)",
+                "{} is both ends of the fault, and a node sends no messages to itself. Name two \
+                 nodes; if both leaders are on one node, move one of them first (skep cluster \
+                 rebalance)",
                 self.from.as_deref().unwrap_or_default()
             )));
         }

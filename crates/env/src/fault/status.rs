@@ -28,7 +28,7 @@ impl FaultSpec {
     pub fn text(&self) -> String {
         let mut text = self.what();
         if let Some(skip) = self.skip.filter(|skip| *skip > 0) {
-            text.push_str(&format!(", after {skip} that are left alone"));
+            text.push_str(&format!(", skipping the first {skip}"));
         }
         if let Some(count) = self.count {
             text.push_str(&if count == 1 {
@@ -50,10 +50,10 @@ impl FaultSpec {
             FaultKind::Drop => format!("{} are lost", self.messages()),
             FaultKind::Delay => format!("{} arrive {delay} ms{more} later", self.messages()),
             FaultKind::Duplicate => format!("{} arrive twice", self.messages()),
-            FaultKind::Reorder => format!("{} are overtaken by later ones", self.messages()),
+            FaultKind::Reorder => format!("{} are reordered", self.messages()),
             FaultKind::Corrupt => format!("a bit of {} flips", self.messages()),
             FaultKind::DiskFull => {
-                format!("the disk has room for {} bytes", self.room_bytes.unwrap_or_default())
+                format!("the disk has {} bytes free", self.room_bytes.unwrap_or_default())
             }
             FaultKind::SlowFsync => format!("a flush of the disk takes {delay} ms{more} longer"),
             FaultKind::DiskError => "the disk fails".to_owned(),
@@ -66,11 +66,11 @@ impl FaultSpec {
                     ppm.unwrap_or_default()
                 ),
             },
-            FaultKind::Pause => format!("the process stands still for {} ms", self.ttl_ms),
+            FaultKind::Pause => format!("the process is paused for {} ms", self.ttl_ms),
             FaultKind::Crash => {
                 format!("the process is killed at {}", self.point.as_deref().unwrap_or_default())
             }
-            FaultKind::ExporterOutage => "exporters get nothing from the log".to_owned(),
+            FaultKind::ExporterOutage => "exporters receive no records from the log".to_owned(),
             FaultKind::ViewOutage => "the view gets nothing from the log".to_owned(),
         }
     }

@@ -103,7 +103,11 @@ async fn it_acts_so_many_times_after_so_many_that_it_leaves_alone() {
     assert_eq!(bench.fates(5), [false, true, true, false, false]);
     let status = &bench.points.list()[0];
     assert!(status.spent && status.hits == 2);
-    assert!(status.text.contains("2 times") && status.text.contains("after 1"), "{}", status.text);
+    assert!(
+        status.text.contains("2 times") && status.text.contains("skipping the first 1"),
+        "{}",
+        status.text
+    );
 }
 
 #[tokio::test]

@@ -110,7 +110,7 @@ impl FrameSender for Sender {
             if frame.len() > FRAME_BYTES_MAX {
                 return Err(io::Error::new(
                     io::ErrorKind::InvalidInput,
-                    format!("a frame of {} bytes; the longest is {FRAME_BYTES_MAX}", frame.len()),
+                    format!("a frame has {} bytes; the limit is {FRAME_BYTES_MAX}", frame.len()),
                 ));
             }
             let length = u32::try_from(frame.len()).unwrap_or(u32::MAX);
@@ -159,7 +159,7 @@ impl Receiver {
         let mut head = &head[..];
         let (length, crc) = (head.get_u32_le() as usize, head.get_u32_le());
         if length > FRAME_BYTES_MAX {
-            let text = format!("a frame of {length} bytes; the longest is {FRAME_BYTES_MAX}");
+            let text = format!("a frame has {length} bytes; the limit is {FRAME_BYTES_MAX}");
             return Err(io::Error::new(io::ErrorKind::InvalidData, text));
         }
         if rest.len() < length {
@@ -169,7 +169,7 @@ impl Receiver {
         self.buffer.advance(HEAD_BYTES);
         let frame = self.buffer.split_to(length).freeze();
         if crc32c::crc32c(&frame) != crc {
-            return Err(io::Error::new(io::ErrorKind::InvalidData, "a frame arrived damaged"));
+            return Err(io::Error::new(io::ErrorKind::InvalidData, "received a corrupt frame"));
         }
         Ok(Some(frame))
     }
@@ -250,7 +250,7 @@ mod tests {
             here.sender.send_damaged(Bytes::from_static(b"four"), bit).await.unwrap();
             let found = there.receiver.receive(&mut Vec::new()).await.unwrap_err();
             assert_eq!(found.kind(), io::ErrorKind::InvalidData);
-            assert!(found.to_string().contains("damaged"), "{found}");
+            assert!(found.to_string().contains("corrupt"), "{found}");
         }
     }
 

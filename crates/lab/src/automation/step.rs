@@ -58,8 +58,8 @@ pub(crate) async fn run(job: &ActivatedJob, ground: &Ground<'_>) -> JobOutcome {
             return failed(
                 0,
                 format!(
-                    "the worker was ended while it did '{}', and nobody knows whether that was done. Look at the \
-                     cluster; resolve this incident to do it again",
+                    "the worker was stopped while it ran '{}', so the outcome is unknown. Check \
+                     the cluster; resolve this incident to run the step again",
                     asked.arguments.join(" ")
                 ),
             );
@@ -145,8 +145,8 @@ async fn execute(job: i64, asked: &Asked, ground: &Ground<'_>) -> Result<(), Str
         ground.ledger.begin(job, process.into()).map_err(|failure: Failure| failure.text())?;
     }
     match tokio::time::timeout(asked.patience, child.wait_with_output()).await {
-        Err(_) => Err(format!("not done after {:?}", asked.patience)),
-        Ok(Err(error)) => Err(format!("the step has vanished: {error}")),
+        Err(_) => Err(format!("timed out after {:?}", asked.patience)),
+        Ok(Err(error)) => Err(format!("cannot wait for the step's process: {error}")),
         Ok(Ok(output)) if output.status.success() => Ok(()),
         Ok(Ok(output)) => Err(String::from_utf8_lossy(&output.stderr).trim().to_owned()),
     }

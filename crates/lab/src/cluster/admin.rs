@@ -65,8 +65,11 @@ pub fn lock(folder: &Path) -> Result<File, Failure> {
             Err(TryLockError::WouldBlock) if began.elapsed() > LOCK_MAX => {
                 return Err(Failure::guided(
                     5,
-                    format!("another skep is at work on the cluster in {}", folder.display()),
-                    "Wait for it, or end it; what it has done so far is written down.",
+                    format!(
+                        "another skep process holds the lock on the cluster in {}",
+                        folder.display()
+                    ),
+                    "Wait for it, or stop it; its progress so far is saved.",
                 ));
             }
             Err(TryLockError::WouldBlock) => std::thread::sleep(LOOK_PAUSE),
@@ -161,7 +164,7 @@ impl Admin {
         process.identity().signal(signal).map_err(|error| {
             Failure::guided(
                 1,
-                format!("{name} (process {}) cannot be sent a signal: {error}", process.pid),
+                format!("cannot send a signal to {name} (process {}): {error}", process.pid),
                 "Only the user who started the cluster, or root, may do that.",
             )
         })
@@ -196,7 +199,7 @@ impl Admin {
     pub fn kill_node(&self, name: &str) -> Result<bool, Failure> {
         let was_there = self.signal(name, Signal::Kill)?;
         let process = self.state.node(name)?.process;
-        wait_until(&format!("{name} does not end, even when killed"), || {
+        wait_until(&format!("{name} does not exit after SIGKILL"), || {
             Ok(process.is_none_or(|process| process.identity().state() == ProcessState::Ended))
         })?;
         Ok(was_there)

@@ -166,7 +166,7 @@ impl Readiness {
 
     /// For people.
     pub fn text(self) -> String {
-        let change = if self.changing { ", a change of the cluster is under way" } else { "" };
+        let change = if self.changing { ", a cluster change is in progress" } else { "" };
         format!(
             "{} of {} nodes ready, {} of {} partitions led{change}",
             self.nodes_ready, self.nodes, self.partitions_led, self.partitions

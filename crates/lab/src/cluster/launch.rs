@@ -88,8 +88,9 @@ pub(super) fn spawn(cluster: &ClusterState, node: &Node) -> Result<Process, Fail
 
 /// This program, for what it starts of itself.
 pub fn own_binary() -> Result<PathBuf, Failure> {
-    std::env::current_exe()
-        .map_err(|error| Failure::Local(format!("this program cannot find itself: {error}")))
+    std::env::current_exe().map_err(|error| {
+        Failure::Local(format!("cannot find the path of this executable: {error}"))
+    })
 }
 
 /// This program, for a cluster that the caller names: what this process was told of another one is not passed on.
@@ -132,7 +133,7 @@ pub fn detached(mut command: Command, log_file: &Path) -> Result<Process, Failur
         .map_err(|error| Failure::Local(format!("cannot start {program}: {error}")))?;
     // The process may have ended by now, but its id is not used again before this one asks for it.
     let identity = ProcessIdentity::of(child.id())
-        .ok_or_else(|| Failure::Local(format!("{program} has vanished")))?;
+        .ok_or_else(|| Failure::Local(format!("cannot find the process of {program}")))?;
     Ok(identity.into())
 }
 

@@ -124,7 +124,7 @@ pub fn counted_ports(seats: &[Seat], base: u16) -> Result<Vec<Addresses>, String
         .collect::<Option<Vec<_>>>()
         .ok_or_else(|| {
             format!(
-                "{} nodes from port {base} on go beyond port 65535: name a lower base",
+                "the ports of {} nodes starting at {base} exceed 65535: choose a lower base port",
                 seats.len()
             )
         })

@@ -41,7 +41,7 @@ pub fn find_place(folder: &Path) -> Result<NetworkPlace, Failure> {
         .ok_or_else(|| {
             Failure::guided(
                 1,
-                "every network that could be used here is routed elsewhere already".to_owned(),
+                "every subnet that the cluster could use is already routed elsewhere".to_owned(),
                 "Stop other clusters, or start without --netns: the nodes then use loopback ports.",
             )
         })
@@ -100,8 +100,10 @@ pub(super) fn remove_node(place: &NetworkPlace, seat: Seat) -> Result<(), Failur
     if !namespace_file(&place.switch()).exists() {
         return Err(Failure::guided(
             5,
-            "the network of this cluster is not there as this skep makes it".to_owned(),
-            "`skep cluster stop` and then `skep cluster start` make it anew; the data stays.",
+            "the network namespaces of this cluster are missing or were created by another \
+             version of skep"
+                .to_owned(),
+            "`skep cluster stop` and then `skep cluster start` recreate them; the data stays.",
         ));
     }
     let (namespace, cable) = (place.namespace(seat), place.cable(seat));
@@ -209,7 +211,7 @@ pub(super) fn ip_json(arguments: &[&str]) -> Result<Value, Failure> {
         return Ok(Value::Array(Vec::new()));
     }
     serde_json::from_str(&text)
-        .map_err(|error| Failure::Local(format!("`ip` printed something that is no JSON: {error}")))
+        .map_err(|error| Failure::Local(format!("`ip` printed invalid JSON: {error}")))
 }
 
 /// Runs many commands in one `ip`.
@@ -228,7 +230,7 @@ fn batch(options: &[&str], script: &str) -> Result<(), Failure> {
     }
     let output = child
         .wait_with_output()
-        .map_err(|error| Failure::Local(format!("`ip` has vanished: {error}")))?;
+        .map_err(|error| Failure::Local(format!("cannot wait for `ip`: {error}")))?;
     if output.status.success() {
         return Ok(());
     }

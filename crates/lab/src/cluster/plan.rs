@@ -11,13 +11,13 @@ use serde::{Deserialize, Serialize};
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum PlanName {
-    /// One broker with one partition and its own gateway
+    /// 1 broker with 1 partition and an embedded gateway
     Development,
-    /// 3 brokers, 3 partitions on each of them, 2 gateways
+    /// 3 brokers, 3 partitions, replication factor 3, 2 gateways
     ProductionS,
-    /// 3 brokers, 6 partitions on each of them, 2 gateways
+    /// 3 brokers, 6 partitions, replication factor 3, 2 gateways
     ProductionM,
-    /// 6 brokers, 12 partitions on three of them each, 3 gateways
+    /// 6 brokers, 12 partitions, replication factor 3, 3 gateways
     ProductionL,
 }
 

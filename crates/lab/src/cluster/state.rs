@@ -207,8 +207,8 @@ impl ClusterState {
         let mut state = Self::parse(&text).map_err(|error| {
             Failure::guided(
                 2,
-                format!("{} is no cluster that this skep knows: {error}", path.display()),
-                "Use the skep that made it, or another folder (--dir).",
+                format!("{} is not a valid cluster file for this skep: {error}", path.display()),
+                "Use the skep that created it, or another folder (--dir).",
             )
         })?;
         if state.boot != boot() {
@@ -271,7 +271,7 @@ impl ClusterState {
     pub fn node_mut(&mut self, name: &str) -> Result<&mut Node, Failure> {
         self.node(name)?;
         let found = self.nodes.iter_mut().find(|node| node.name == name);
-        found.ok_or_else(|| Failure::Local(format!("the node {name} has vanished")))
+        found.ok_or_else(|| Failure::Local(format!("the node {name} is no longer in the cluster")))
     }
 
     /// The nodes of a kind.

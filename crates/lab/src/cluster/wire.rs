@@ -49,7 +49,7 @@ pub fn run(
 ) -> Result<(), Failure> {
     let open = |namespace: &str| -> Result<File, Failure> {
         let opened = open_tunnel(&network::namespace_file(namespace), device).map_err(|error| {
-            Failure::Local(format!("cannot make the device {device} in {namespace}: {error}"))
+            Failure::Local(format!("cannot create the device {device} in {namespace}: {error}"))
         })?;
         network::ip(&["-n", namespace, "link", "set", device, "up", "txqueuelen", DEVICE_QUEUE])?;
         Ok(opened)
@@ -65,7 +65,7 @@ pub fn run(
     }
     give(far, &receiver);
     match reader.join() {
-        Ok(Err(error)) => Err(Failure::Local(format!("the wire is broken: {error}"))),
+        Ok(Err(error)) => Err(Failure::Local(format!("the delay relay failed: {error}"))),
         _ => Ok(()),
     }
 }

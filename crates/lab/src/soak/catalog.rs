@@ -78,16 +78,19 @@ fn another(random: &dyn Random, shape: Shape, node: u64) -> u64 {
 
 fn cut(random: &dyn Random, shape: Shape, node: u64) -> Fault {
     let other = another(random, shape, node);
-    let (one_way, how) =
-        if random.below(2) == 0 { (" --one-direction", "one way") } else { ("", "both ways") };
+    let (one_way, how) = if random.below(2) == 0 {
+        (" --one-direction", "in one direction")
+    } else {
+        ("", "in both directions")
+    };
     Fault {
         begin: verb(
-            format!("Cut broker {node} from broker {other}, {how}"),
+            format!("Disconnect broker {node} from broker {other}, {how}"),
             &format!(
                 "disconnect brokers --broker1NodeId {node} --broker2NodeId {other} --ttl {TTL}{one_way}"
             ),
         ),
-        end: Some(verb("Heal the cut", "connect brokers")),
+        end: Some(verb("Heal the network partition", "connect brokers")),
         lasts_s: 2 + random.below(9),
     }
 }
@@ -104,13 +107,13 @@ fn lost(random: &dyn Random, shape: Shape) -> Fault {
     let seed = random.below(1 << 32);
     Fault {
         begin: step(
-            format!("Trouble messages of kind {kind} from broker {node} to broker {other}"),
+            format!("Inject faults into {kind} messages from broker {node} to broker {other}"),
             &format!(
                 "chaos faults add {what} --from broker-{node} --to broker-{other} \
                  --message {kind} --probability 0.{share} --seed {seed} --ttl {TTL}"
             ),
         ),
-        end: Some(step("Let messages through again", "chaos faults clear --all")),
+        end: Some(step("Clear the message faults", "chaos faults clear --all")),
         lasts_s: 2 + random.below(9),
     }
 }
@@ -119,13 +122,13 @@ fn of_a_node(random: &dyn Random, which: u64, node: u64) -> Fault {
     let (name, what) = match which {
         9 => ("Slow down the disk of", "slow-fsync --delay 20ms --jitter 30ms"),
         10 => ("Fill the disk of", "disk-full"),
-        11 => ("Let the clock jump at", "clock --offset-ms 5000"),
+        11 => ("Shift the clock of", "clock --offset-ms 5000"),
         _ => {
             let seconds = 2 + random.below(6);
             return Fault {
                 lasts_s: seconds,
                 ..passing(step(
-                    format!("Let broker {node} stand still for {seconds} s"),
+                    format!("Pause broker {node} for {seconds} s"),
                     &format!("chaos faults add pause --node broker-{node} --ttl {seconds}s"),
                 ))
             };
@@ -136,7 +139,7 @@ fn of_a_node(random: &dyn Random, which: u64, node: u64) -> Fault {
             format!("{name} broker {node}"),
             &format!("chaos faults add {what} --node broker-{node} --ttl {TTL}"),
         ),
-        end: Some(step("End the fault", "chaos faults clear --all")),
+        end: Some(step("Clear the fault", "chaos faults clear --all")),
         lasts_s: 2 + random.below(9),
     }
 }
@@ -186,11 +189,11 @@ pub(super) fn whole(shape: Shape) -> Vec<Step> {
     }
     steps.extend([
         verb(
-            "What was acknowledged should be there and complete",
+            "Acknowledged instances should exist and complete",
             "verify acknowledged --timeoutInSec 120",
         ),
         verb(
-            "Nothing should be under way or stuck, and replicas equal",
+            "No distribution should be pending, no incident new, and replicas equal",
             "verify readiness --settled --timeoutInSec 120",
         ),
     ]);

@@ -129,7 +129,7 @@ impl Soaked {
         text.push_str(&self.judged);
         for ended in self.found() {
             text.push_str(&format!(
-                "\n  round {}: {}; again: skep chaos soak --seed {seed} --round {}",
+                "\n  round {}: {}; reproduce: skep chaos soak --seed {seed} --round {}",
                 ended.round,
                 ended.folder.display(),
                 ended.round

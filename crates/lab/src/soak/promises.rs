@@ -26,8 +26,8 @@ impl Promises {
         let gathered = folder.map(|folder| Gathered::of(folder, state.partitions_now()));
         if gathered.is_none() {
             note!(
-                "the cluster was started without --evidence: what it commits is not held against the \
-                 promises of the simulation"
+                "the cluster was started without --evidence: its log is not checked against the \
+                 invariants"
             );
         }
         Self { gathered, cluster: cluster.to_owned(), told: Vec::new() }
@@ -91,7 +91,7 @@ impl Promises {
     /// What was looked at, for the end.
     pub(super) fn summary(&self) -> String {
         let Some(gathered) = &self.gathered else { return String::new() };
-        format!(", {} records held against the promises", gathered.records())
+        format!(", {} records checked against the invariants", gathered.records())
     }
 }
 

@@ -21,7 +21,7 @@ pub(super) fn experiment(seed: u64, round: u64, shape: Shape, program: &Path) ->
     let probe = |step: &Step| activity("probe", step, program);
     let whole: Vec<Value> = catalog::whole(shape).iter().map(probe).collect();
     let capture =
-        Step { name: "Remember the incidents".to_owned(), words: words("zbchaos capture") };
+        Step { name: "Capture the incident count".to_owned(), words: words("zbchaos capture") };
     let mut method = vec![activity("action", &capture, program)];
     let mut names = BTreeSet::new();
     for _ in 0..=random.below(2) {
@@ -57,12 +57,12 @@ pub(super) fn experiment(seed: u64, round: u64, shape: Shape, program: &Path) ->
         .collect();
     method.extend(ends);
     let clear =
-        Step { name: "End all faults".to_owned(), words: words("chaos faults clear --all") };
+        Step { name: "Clear all faults".to_owned(), words: words("chaos faults clear --all") };
     json!({
         "version": "0.1.0",
         "title": format!("Soak {seed}, round {round}"),
-        "description": "Made by chance: faults and work at the same time; afterwards everything has to be whole.",
-        "steady-state-hypothesis": { "title": "The cluster is whole", "probes": whole },
+        "description": "Randomly generated: faults under load; afterwards the cluster must be healthy.",
+        "steady-state-hypothesis": { "title": "The cluster is healthy", "probes": whole },
         "method": method,
         "rollbacks": [activity("action", &clear, program)],
     })
@@ -157,13 +157,20 @@ mod tests {
     fn all_faults_come_and_none_that_the_cluster_cannot_have() {
         let of_shape = |shape| (0..300).flat_map(move |round| names(&of(3, round, shape)));
         let all: BTreeSet<String> = of_shape(SHAPE).collect();
-        for fault in
-            ["Fill the disk", "Cut broker", "Trouble messages", "Let the clock", "Kill a gateway"]
-        {
+        for fault in [
+            "Fill the disk",
+            "Disconnect broker",
+            "Inject faults",
+            "Shift the clock",
+            "Kill a gateway",
+        ] {
             assert!(all.iter().any(|name| name.starts_with(fault)), "{fault}: {all:?}");
         }
         let single = Shape { brokers: 1, partitions: 1, has_fault_points: false };
         let few: BTreeSet<String> = of_shape(single).collect();
-        assert!(!few.iter().any(|name| name.contains("Cut") || name.contains("Fill")), "{few:?}");
+        assert!(
+            !few.iter().any(|name| name.contains("Disconnect") || name.contains("Fill")),
+            "{few:?}"
+        );
     }
 }

@@ -124,7 +124,7 @@ impl Settings {
         let chosen: Vec<Entry> = all.into_iter().filter(wanted).collect();
         if chosen.is_empty() {
             return Err(Failure::Usage(format!(
-                "no experiment of the plan {plan} is like that; `skep chaos suite --list` shows them"
+                "no experiment of the plan {plan} matches; `skep chaos suite --list` shows them"
             )));
         }
         Ok(chosen)
@@ -173,7 +173,7 @@ impl Suite {
                 return Ok(());
             }
             if !self.heal()? {
-                note!("  the cluster is not ready any more: the next experiment gets another");
+                note!("  the cluster is no longer ready: the next experiment gets a new one");
                 self.remove_cluster()?;
             }
         }
@@ -269,7 +269,7 @@ impl Suite {
 
     fn end(&self) -> Result<(), Failure> {
         if self.settings.keep {
-            note!("the cluster goes on in {}", self.cluster.display());
+            note!("the cluster keeps running in {}", self.cluster.display());
             return Ok(());
         }
         self.remove_cluster()

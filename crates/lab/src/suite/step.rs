@@ -26,8 +26,9 @@ impl Stop {
     pub(crate) fn listen() -> Result<Self, Failure> {
         let stop = Self(Arc::default());
         let set = stop.clone();
-        let failed =
-            |error: std::io::Error| Failure::Local(format!("cannot hear signals: {error}"));
+        let failed = |error: std::io::Error| {
+            Failure::Local(format!("cannot install signal handlers: {error}"))
+        };
         let runtime =
             tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(failed)?;
         let mut signals = runtime.block_on(async { StopSignals::new() })?;

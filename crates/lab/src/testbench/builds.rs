@@ -20,7 +20,7 @@ pub(super) struct Build {
 /// Takes the binary at a path. It has to say its version, which shows that it runs here.
 pub(super) fn take(folder: &Path, image: &Path, run: &str) -> Result<Build, String> {
     let wrong =
-        |error: std::io::Error| format!("the build {} cannot be taken: {error}", image.display());
+        |error: std::io::Error| format!("cannot use the build {}: {error}", image.display());
     let place = folder.join(BUILDS).join(run);
     fs::create_dir_all(&place).map_err(wrong)?;
     let binary = place.join("skep");

@@ -61,5 +61,5 @@ pub(super) async fn destroy(folder: &Path) -> Result<(), Failure> {
     let folder = folder.to_owned();
     tokio::task::spawn_blocking(move || admin::destroy(&folder, GRACE))
         .await
-        .unwrap_or_else(|error| Err(Failure::Local(format!("cannot end a cluster: {error}"))))
+        .unwrap_or_else(|error| Err(Failure::Local(format!("cannot destroy a cluster: {error}"))))
 }

@@ -143,7 +143,7 @@ pub(super) async fn blocking<T: Send + 'static>(
 ) -> Result<T, Failure> {
     tokio::task::spawn_blocking(work)
         .await
-        .map_err(|error| Failure::Local(format!("the witness has ended: {error}")))
+        .map_err(|error| Failure::Local(format!("the witness task failed: {error}")))
 }
 
 impl Course {

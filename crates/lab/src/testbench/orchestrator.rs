@@ -79,7 +79,7 @@ impl Start {
             .kill_on_drop(true)
             .spawn()
             .map_err(|error| {
-                Failure::Local(format!("the engine for the tests cannot be started: {error}"))
+                Failure::Local(format!("the orchestrating engine cannot be started: {error}"))
             })
     }
 }
@@ -88,7 +88,7 @@ async fn keep(start: Start, mut child: Child, mut stopped: oneshot::Receiver<()>
     loop {
         tokio::select! {
             _ = &mut stopped => return end(child).await,
-            _ = child.wait() => note!("the engine for the tests has ended and is started again"),
+            _ = child.wait() => note!("the orchestrating engine has exited and is started again"),
         }
         tokio::time::sleep(RESTART_PAUSE).await;
         child = match start.spawn() {

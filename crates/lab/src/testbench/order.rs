@@ -27,7 +27,7 @@ pub(super) async fn make(subject: &Subject, of_experiment: Environment, rollback
     let faults = subject.clone();
     let cleared = blocking(move || faults.clear_faults()).await;
     if let Err(failure) | Ok(Err(failure)) = cleared {
-        note!("  after it: faults may be left: {}", failure.text());
+        note!("  rollback: faults may remain: {}", failure.text());
     }
     let ready = ["verify", "readiness", "--timeoutInSec", READY_SECONDS];
     play(&environment, &ready.map(str::to_owned)).await;
@@ -35,7 +35,7 @@ pub(super) async fn make(subject: &Subject, of_experiment: Environment, rollback
 
 async fn play(environment: &Environment, arguments: &[String]) {
     if let Err(reason) = run(environment, arguments).await {
-        note!("  after it: {}: {reason}", arguments.join(" "));
+        note!("  rollback: {}: {reason}", arguments.join(" "));
     }
 }
 
@@ -48,7 +48,7 @@ async fn run(environment: &Environment, arguments: &[String]) -> Result<(), Stri
         .stdin(Stdio::null())
         .kill_on_drop(true);
     match tokio::time::timeout(ROLLBACK_MAX, command.output()).await {
-        Err(_) => Err(format!("not done after {ROLLBACK_MAX:?}")),
+        Err(_) => Err(format!("timed out after {ROLLBACK_MAX:?}")),
         Ok(Err(error)) => Err(error.to_string()),
         Ok(Ok(output)) if output.status.success() => Ok(()),
         Ok(Ok(output)) => Err(String::from_utf8_lossy(&output.stderr).trim().to_owned()),

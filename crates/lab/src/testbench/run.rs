@@ -66,7 +66,9 @@ impl Stage {
         let bench = Arc::new(Bench::new(&folder, client)?);
         let workers = work::start(&bench);
         match &own {
-            Some(own) => note!("The tests run on {}, to be seen at {}", own.address, own.console),
+            Some(own) => {
+                note!("The tests run on {}, with the console at {}", own.address, own.console)
+            }
             None => note!("The tests run on {address}"),
         }
         Ok(Self { own, bench, workers })
@@ -106,7 +108,8 @@ pub(super) async fn every(settings: &Settings, time: Option<Duration>) -> Result
     let stage = Stage::set(settings, time).await?;
     if let Some(time) = time {
         note!(
-            "A test begins every {time:?}; ctrl-c ends this worker, and the tests wait for the next one"
+            "A test starts every {time:?}; ctrl-c stops this worker, and the tests wait for the \
+             next one"
         );
     }
     stop.first().await;
@@ -121,7 +124,7 @@ pub(super) async fn once(settings: &Settings) -> Result<Tested, Failure> {
     let tested = tokio::select! {
         tested = test(&stage.bench, settings) => tested,
         () = stop.first() => Err(Failure::guided(
-            13, "the test was interrupted".to_owned(), "Its clusters are gone; its folder has what was done.",
+            13, "the test was interrupted".to_owned(), "Its clusters were destroyed; its folder has the results so far.",
         )),
     };
     let bench = Arc::clone(&stage.bench);
@@ -160,7 +163,8 @@ async fn test(bench: &Bench, settings: &Settings) -> Result<Tested, Failure> {
                 return stuck(key, &folder, &reason);
             }
             note!(
-                "A test stands still: {reason}\nRepair it, then `skep resolve incident {incident}`"
+                "A test is blocked by an incident: {reason}\nRepair it, then `skep resolve \
+                 incident {incident}`"
             );
         }
         tokio::time::sleep(LOOK_PAUSE).await;
@@ -174,7 +178,7 @@ fn stuck(key: i64, folder: &Path, reason: &str) -> Result<Tested, Failure> {
     }
     let failed = json!({ "testResult": "FAILED", "failureMessages": [reason] });
     report::finish(folder, &[failed])?;
-    note!("Run {key} cannot go on: {reason}");
+    note!("Run {key} cannot continue: {reason}");
     Ok(Tested { report: report::read(folder)?, folder: folder.to_owned() })
 }
 
@@ -201,7 +205,7 @@ async fn leave_nothing(bench: &Bench) {
     let clusters = std::fs::read_dir(bench.folder.join("clusters")).into_iter().flatten().flatten();
     for entry in clusters {
         if let Err(failure) = cluster::destroy(&entry.path()).await {
-            note!("{} is left: {}", entry.path().display(), failure.text());
+            note!("{} was not destroyed: {}", entry.path().display(), failure.text());
         }
     }
     builds::clean(&bench.folder, "");

@@ -100,7 +100,7 @@ async fn work(bench: &Arc<Bench>, job: &ActivatedJob) -> JobOutcome {
             note!("a test has not ended after 6 hours: run {}", given.value("run"));
             Ok(json!({}))
         }
-        other => Err(Trouble::Stuck(format!("nobody knows jobs of the type '{other}' here"))),
+        other => Err(Trouble::Stuck(format!("unknown job type '{other}'"))),
     };
     outcome(job, done)
 }
@@ -182,7 +182,7 @@ async fn sequential_test(bench: &Bench, given: &Given, demand: Demand) -> Result
     match report["failureMessages"][0].as_str() {
         None => Ok(json!({})),
         Some(reason) => {
-            Err(Trouble::Unprepared(format!("The cluster does not get warm: {reason}")))
+            Err(Trouble::Unprepared(format!("The warm-up of the cluster failed: {reason}")))
         }
     }
 }
@@ -247,7 +247,7 @@ async fn keep_cluster(
         .with_time_to_live(Duration::from_secs(60))
         .with_variables(variables);
     bench.client.publish_message(message).await.map_err(Failure::from)?;
-    note!("the cluster stays for an analysis: {}", bench.cluster(id).display());
+    note!("the cluster is kept for analysis: {}", bench.cluster(id).display());
     Ok(json!({}))
 }
 

@@ -163,7 +163,7 @@ impl Witness {
         let thread = std::thread::Builder::new()
             .name("witness".to_owned())
             .spawn(move || runtime.block_on(ask::ask(&asking, &addresses, &options, partitions)))
-            .map_err(|error| Failure::Local(format!("the witness cannot begin: {error}")))?;
+            .map_err(|error| Failure::Local(format!("the witness cannot start: {error}")))?;
         Ok(Watch { shared, thread })
     }
 }
@@ -184,5 +184,5 @@ fn runtime() -> Result<tokio::runtime::Runtime, Failure> {
     tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()
-        .map_err(|error| Failure::Local(format!("the witness cannot begin: {error}")))
+        .map_err(|error| Failure::Local(format!("the witness cannot start: {error}")))
 }

@@ -28,13 +28,13 @@ const FOLDER: &str = "backups";
 
 #[derive(Debug, Subcommand)]
 pub(super) enum BackupCommand {
-    /// Give the brokers a folder for backups; they are restarted one after the other
+    /// Configure a backup store on the brokers, with a rolling restart
     Setup(SetupArgs),
-    /// Take one
+    /// Take a backup
     Take(TakeArgs),
-    /// Wait until one is complete
+    /// Wait until a backup is complete
     Wait(WaitArgs),
-    /// Go back to one: the brokers lose what they have
+    /// Restore a backup, replacing the brokers' current data
     Restore(RestoreArgs),
 }
 
@@ -65,7 +65,7 @@ pub(super) struct RestoreArgs {
 
 #[derive(Debug, Args)]
 struct IdArgs {
-    /// Number of the backup [default: milliseconds since 1970]
+    /// Backup id [default: milliseconds since 1970]
     #[arg(long = "backupId", value_name = "ID")]
     id: Option<u64>,
 }
@@ -127,7 +127,7 @@ async fn wait(context: &Context, id: u64) -> Result<(), Failure> {
                 return Err(Failure::guided(
                     7,
                     format!("backup {id} is {state} after {WAIT_MAX:?}"),
-                    &format!("It goes on. See `skep backup show {id}`."),
+                    &format!("It is still running. See `skep backup show {id}`."),
                 ));
             }
             _ => tokio::time::sleep(LOOK_PAUSE).await,

@@ -22,23 +22,23 @@ const PAGE_BYTES: usize = 4096;
 #[derive(Debug, Args)]
 #[command(after_help = "Example:\n  skep zbchaos burn --cpu 4 --seconds 30")]
 pub(super) struct BurnArgs {
-    /// Threads that use the processor
+    /// Number of threads that stress the CPU
     #[arg(long, default_value_t = 0)]
     cpu: u32,
 
-    /// Threads that use memory
+    /// Number of threads that stress memory
     #[arg(long, default_value_t = 0)]
     memory: u32,
 
-    /// Threads that write
+    /// Number of threads that write to disk
     #[arg(long, default_value_t = 0)]
     io: u32,
 
-    /// Where they write
+    /// Folder to write to
     #[arg(long, value_name = "FOLDER", default_value = ".")]
     folder: PathBuf,
 
-    /// How long
+    /// Duration in seconds
     #[arg(long, default_value_t = 30)]
     seconds: u64,
 }

@@ -33,13 +33,13 @@ const GRACE: Duration = Duration::from_secs(10);
 
 #[derive(Debug, Subcommand)]
 pub(super) enum ClusterCommand {
-    /// Print the cluster as JSON
+    /// Print the cluster topology as JSON
     Status(StatusArgs),
-    /// Wait for a change
+    /// Wait for a cluster change to complete
     Wait(WaitArgs),
-    /// Change how many brokers, partitions and replicas there are; starts and ends nodes as needed
+    /// Scale brokers, partitions and the replication factor; starts and stops nodes as needed
     Scale(ScaleArgs),
-    /// Remove all brokers of other regions, which are gone
+    /// Force-remove the brokers of all lost regions
     #[command(name = "forceFailover")]
     ForceFailover(FailoverArgs),
 }
@@ -51,7 +51,7 @@ pub(super) struct StatusArgs {}
 #[derive(Debug, Args)]
 #[command(after_help = "Example:\n  skep zbchaos cluster wait --changeId 3")]
 pub(super) struct WaitArgs {
-    /// The change; 0 is the one under way, or the last
+    /// Change id; 0 is the change in progress, or the last one
     #[arg(long = "changeId", value_name = "ID", default_value_t = 0)]
     change: u64,
 }
@@ -61,15 +61,15 @@ pub(super) struct WaitArgs {
     after_help = "Examples:\n  skep zbchaos cluster scale --brokers 5\n  skep zbchaos cluster scale --partitionCount 4 --brokers 5"
 )]
 pub(super) struct ScaleArgs {
-    /// How many brokers; 0 leaves them as they are
+    /// Number of brokers; 0 keeps the current number
     #[arg(long, value_name = "N", default_value_t = 0)]
     brokers: u32,
 
-    /// How many replicas of each partition
+    /// Replication factor
     #[arg(long = "replicationFactor", value_name = "N", default_value_t = -1, allow_negative_numbers = true)]
     replication_factor: i64,
 
-    /// How many partitions
+    /// Partition count
     #[arg(long = "partitionCount", value_name = "N", default_value_t = -1, allow_negative_numbers = true)]
     partitions: i64,
 }
@@ -79,15 +79,15 @@ pub(super) struct ScaleArgs {
     after_help = "Example:\n  skep zbchaos cluster forceFailover --brokers 4 --regions 2 --regionId 0"
 )]
 pub(super) struct FailoverArgs {
-    /// Brokers that there were
+    /// Number of brokers before the failover
     #[arg(long, value_name = "N")]
     brokers: u32,
 
-    /// Regions that there were
+    /// Number of regions before the failover
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     regions: u32,
 
-    /// The region that is left
+    /// Id of the surviving region
     #[arg(long = "regionId", value_name = "N")]
     region: u32,
 }
@@ -164,7 +164,7 @@ async fn wait(context: &Context, id: u64, patience: Duration) -> Result<(), Fail
             return Err(Failure::guided(
                 7,
                 format!("change {id} is not done after {patience:?}: {said}"),
-                "It goes on. See `skep cluster changes`.",
+                "It is still running. See `skep cluster changes`.",
             ));
         }
         tokio::time::sleep(LOOK_PAUSE).await;
@@ -225,7 +225,7 @@ async fn add_brokers(context: &Context, wanted: usize) -> Result<(), Failure> {
     for name in names {
         while health::health(cluster.node(&name)?) == Health::Silent {
             if began.elapsed() > ANSWER_MAX {
-                return Err(Failure::Unreachable(format!("{name} does not answer")));
+                return Err(Failure::Unreachable(format!("{name} does not respond")));
             }
             tokio::time::sleep(LOOK_PAUSE).await;
         }

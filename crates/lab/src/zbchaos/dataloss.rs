@@ -14,11 +14,11 @@ const RECOVERY_MAX: Duration = Duration::from_secs(600);
 
 #[derive(Debug, Subcommand)]
 pub(super) enum DatalossCommand {
-    /// From now on a broker whose data is deleted stays down until `recover`
+    /// Keep brokers down after `delete` until `recover`
     Prepare(PrepareArgs),
     /// Kill a broker and delete its data
     Delete(DeleteArgs),
-    /// Start a broker again, and wait until it has everything
+    /// Restart a broker and wait until it has caught up
     Recover(RecoverArgs),
 }
 
@@ -29,11 +29,11 @@ pub(super) struct PrepareArgs {}
 #[derive(Debug, Args)]
 #[command(after_help = "Example:\n  skep zbchaos dataloss delete --nodeId 1")]
 pub(super) struct DeleteArgs {
-    /// The broker by its number
+    /// Node id of the broker
     #[arg(long = "nodeId", value_name = "N", default_value_t = 1)]
     node: u32,
 
-    /// It stays down until `recover`, also without `prepare`
+    /// Keep the broker down until `recover`, even without `prepare`
     #[arg(long = "stayDown")]
     stay_down: bool,
 }
@@ -41,7 +41,7 @@ pub(super) struct DeleteArgs {
 #[derive(Debug, Args)]
 #[command(after_help = "Example:\n  skep zbchaos dataloss recover --nodeId 1")]
 pub(super) struct RecoverArgs {
-    /// The broker by its number
+    /// Node id of the broker
     #[arg(long = "nodeId", value_name = "N", default_value_t = 1)]
     node: u32,
 

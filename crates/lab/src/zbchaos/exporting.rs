@@ -20,14 +20,13 @@ const OPTION: &str = "--config=";
 
 #[derive(Debug, Subcommand)]
 pub(super) enum ExportingCommand {
-    /// Let every exporter stand still
+    /// Pause all exporters
     Pause(PauseArgs),
-    /// Let them go on
+    /// Resume all exporters
     Resume(ResumeArgs),
-    /// Give the brokers an exporter that nobody reads until `verify exporting` does; they are restarted one after the
-    /// other
+    /// Configure a pull exporter that only `verify exporting` reads, with a rolling restart
     Setup(SetupArgs),
-    /// Take it away
+    /// Remove that exporter
     Remove(RemoveArgs),
 }
 
@@ -62,7 +61,7 @@ impl ExportingCommand {
             return Err(Failure::guided(
                 5,
                 format!("exporting is {state}, not {wanted}"),
-                "Somebody else may have changed it meanwhile.",
+                "Another client may have changed it concurrently.",
             ));
         }
         context.say.line(&format!("Exporting is {state}."))
@@ -77,7 +76,7 @@ async fn setup(context: &Context) -> Result<(), Failure> {
     if options.iter().any(|one| one.starts_with("--config") && *one != option) {
         return Err(Failure::guided(
             5,
-            "the brokers have settings in a file already".to_owned(),
+            "the brokers already use a configuration file".to_owned(),
             &format!("Add an exporter `{EXPORTER}` of the type `pull` there, and restart them."),
         ));
     }

@@ -33,11 +33,11 @@ impl<'a> Faults<'a> {
             (None, None) => {
                 return Err(Failure::guided(
                     2,
-                    "a cluster behind addresses is cut by the fault points of its nodes, and those \
-                     want a token"
+                    "injecting faults into a cluster given by addresses uses the fault points of \
+                     its nodes, which need a token"
                         .to_owned(),
-                    "Start the nodes with --chaos and --chaos-token-file FILE, and name the same file \
-                     here, or set SKEP_CHAOS_TOKEN. For a cluster of this machine name its folder \
+                    "Start the nodes with --chaos and --chaos-token-file FILE, and pass the same \
+                     file here, or set SKEP_CHAOS_TOKEN. For a local cluster, pass its folder \
                      with --dir.",
                 ));
             }

@@ -38,11 +38,11 @@ const LOG: &str = "workers.log";
 #[derive(Debug, Args)]
 #[command(after_help = "Example:\n  skep zbchaos work --pollingDelay 1")]
 pub(super) struct WorkArgs {
-    /// Type of the jobs
+    /// Job type
     #[arg(long = "jobType", value_name = "TYPE", default_value = JOB_TYPE)]
     job_type: String,
 
-    /// Pause between two questions for jobs, milliseconds
+    /// Polling interval in milliseconds
     #[arg(long = "pollingDelay", value_name = "MS", default_value_t = 1)]
     polling_delay: u64,
 }
@@ -62,7 +62,7 @@ impl WorkArgs {
                 tokio::time::sleep(WORK).await;
                 JobOutcome::complete()
             });
-        note!("works on {}", self.job_type);
+        note!("working on jobs of type {}", self.job_type);
         StopSignals::new()?.first().await;
         worker.stop().await;
         Ok(())
@@ -161,7 +161,7 @@ fn polling_delay(worker: &Process) -> Option<u64> {
 async fn end(workers: &[Process], grace: Duration) -> Result<(), Failure> {
     let signal = |worker: &Process, signal| {
         worker.identity().signal(signal).map(drop).map_err(|error| {
-            Failure::Local(format!("worker {} cannot be sent a signal: {error}", worker.pid))
+            Failure::Local(format!("cannot send a signal to worker {}: {error}", worker.pid))
         })
     };
     let is_there = |worker: &&Process| worker.identity().state() != ProcessState::Ended;
@@ -174,7 +174,7 @@ async fn end(workers: &[Process], grace: Duration) -> Result<(), Failure> {
             workers.iter().filter(is_there).try_for_each(|worker| signal(worker, Signal::Kill))?;
         }
         if began.elapsed() > grace + EFFECT_MAX {
-            return Err(Failure::Local("a worker does not end, even when killed".to_owned()));
+            return Err(Failure::Local("a worker does not exit after SIGKILL".to_owned()));
         }
         tokio::time::sleep(LOOK_PAUSE).await;
     }

@@ -43,21 +43,21 @@ pub(super) struct BrokerArgs {
     #[command(flatten)]
     broker: BrokerChoice,
 
-    /// Every broker
+    /// All brokers
     #[arg(long, conflicts_with_all = ["node", "role", "partition"])]
     all: bool,
 }
 
 #[derive(Debug, Args)]
 pub(super) struct AllArgs {
-    /// Every one, not only the first
+    /// All of them, not only the first
     #[arg(long)]
     all: bool,
 }
 
 #[derive(Debug, Subcommand)]
 pub(super) enum RestartCommand {
-    /// A broker, by what it is to a partition or by its number
+    /// A broker, selected by partition and role or by node id
     #[command(
         after_help = "Example:\n  skep zbchaos restart broker --role FOLLOWER --partitionId 1"
     )]
@@ -65,14 +65,14 @@ pub(super) enum RestartCommand {
     /// A gateway
     #[command(after_help = "Example:\n  skep zbchaos restart gateway --all")]
     Gateway(AllArgs),
-    /// A worker that `deploy worker` started
+    /// A job worker started by `deploy worker`
     #[command(after_help = "Example:\n  skep zbchaos restart worker")]
     Worker(AllArgs),
 }
 
 #[derive(Debug, Subcommand)]
 pub(super) enum TerminateCommand {
-    /// A broker, by what it is to a partition or by its number
+    /// A broker, selected by partition and role or by node id
     #[command(
         after_help = "Example:\n  skep zbchaos terminate broker --role LEADER --partitionId 2"
     )]
@@ -80,7 +80,7 @@ pub(super) enum TerminateCommand {
     /// A gateway
     #[command(after_help = "Example:\n  skep zbchaos terminate gateway")]
     Gateway(AllArgs),
-    /// A worker that `deploy worker` started
+    /// A job worker started by `deploy worker`
     #[command(after_help = "Example:\n  skep zbchaos terminate worker --all")]
     Worker(AllArgs),
 }
@@ -157,12 +157,17 @@ fn again(
         names.iter().map(|name| admin.state.node(name).map(|n| n.process)).collect();
     let killed = admin.stop_nodes(names, how.grace())?;
     if how == How::Restart && !killed.is_empty() {
-        context.say.verbose(&format!("Not done in time, and so killed: {}", killed.join(", ")))?;
+        context.say.verbose(&format!(
+            "Killed after the graceful shutdown timed out: {}",
+            killed.join(", ")
+        ))?;
     }
     for (name, before) in names.iter().zip(before) {
         admin.start_node(name)?;
         if admin.state.node(name)?.process == before? {
-            return Err(Failure::Local(format!("{name} has the process that it had before")));
+            return Err(Failure::Local(format!(
+                "{name} was not restarted: it still has the same process"
+            )));
         }
     }
     for name in names {

@@ -27,35 +27,35 @@ const ID: &str = "zbchaos-lose";
   skep zbchaos lose --message acknowledgement --delay 20s --ttl 2m
   skep zbchaos lose --end")]
 pub(super) struct LoseArgs {
-    /// Which: request, acknowledgement, append, vote, snapshot, client, gossip or any
+    /// Message kind: request, acknowledgement, append, vote, snapshot, client, gossip or any
     #[arg(long, value_name = "KIND", default_value = "acknowledgement", value_parser = message)]
     message: MessageKind,
 
-    /// The leader of this partition sends them
+    /// Partition whose leader sends the messages
     #[arg(long = "fromPartitionId", value_name = "N", default_value_t = 3)]
     from: u32,
 
-    /// The leader of this partition does not get them
+    /// Partition whose leader does not receive them
     #[arg(long = "toPartitionId", value_name = "N", default_value_t = 1)]
     to: u32,
 
-    /// If one broker is both, first let leadership go where its priorities want it
+    /// Rebalance leadership first if one broker leads both partitions
     #[arg(long)]
     separate: bool,
 
-    /// Only so many of them
+    /// Affect only this many messages
     #[arg(long, value_name = "N")]
     count: Option<u64>,
 
-    /// They come, but later
+    /// Delay the messages instead of dropping them
     #[arg(long, value_name = "DURATION", value_parser = duration::parse)]
     delay: Option<Duration>,
 
-    /// How long the fault lasts when nobody ends it
+    /// Time after which the fault expires
     #[arg(long, value_name = "DURATION", default_value = "5m", value_parser = duration::parse)]
     ttl: Duration,
 
-    /// End it
+    /// Clear the fault
     #[arg(long)]
     end: bool,
 }
@@ -71,11 +71,11 @@ impl LoseArgs {
         if self.end {
             let ended = points.clear(ID)?;
             if ended.is_empty() {
-                return context.say.line("Nothing was lost any more.");
+                return context.say.line("No message fault was armed.");
             }
             return ended.iter().try_for_each(|fault| {
                 let hits = fault.hits.unwrap_or(0);
-                context.say.line(&format!("No more: {} ({hits} messages)", fault.text))
+                context.say.line(&format!("Cleared: {} ({hits} messages)", fault.text))
             });
         }
         let from = Wanted::Role(Role::Leader, self.from);

@@ -53,7 +53,7 @@ pub use script::NAMES as SCRIPTS;
 pub(crate) use target::states_of;
 pub(crate) use worker::read as read_experiments;
 
-/// The command line of `skep zbchaos`.
+/// zbchaos-compatible commands.
 #[derive(Debug, Args)]
 #[command(after_help = AFTER_HELP)]
 pub struct ZbchaosArgs {
@@ -64,14 +64,13 @@ pub struct ZbchaosArgs {
     verb: Verb,
 }
 
-const AFTER_HELP: &str = "\
-The target is a cluster that `skep cluster start` made (--dir), or any cluster by --address and --management;
-what starts or stops nodes needs the first. Behind addresses disconnect, connect and lose work through the
-fault points of nodes that were started with --chaos; name all their ports and the token (--chaos-token-file,
-SKEP_CHAOS_TOKEN). SKEP_CHAOS_RUN=NAME keeps a run apart from others: the
-ids, job types, decisions and messages of the built-in models get that suffix.
-What begins with --namespace, --kubeconfig, --dockerImageTag, --audience, --authServer, --clientId or
---clientSecret belongs to Kubernetes: it is accepted, and does nothing here.
+const AFTER_HELP: &str = "The target is a local cluster created by `skep cluster start` (--dir), or any cluster given by --address and
+--management. Commands that start or stop nodes need a local cluster. On other clusters, disconnect, connect and
+lose use the fault points of nodes started with --chaos: pass all their management ports and the token
+(--chaos-token-file, SKEP_CHAOS_TOKEN). SKEP_CHAOS_RUN=NAME isolates a run from others: the ids, job types,
+decisions and messages of the built-in models get that suffix.
+The Kubernetes options --namespace, --kubeconfig, --dockerImageTag, --audience, --authServer, --clientId and
+--clientSecret are accepted and ignored.
 
 Examples:
   skep zbchaos topology
@@ -79,11 +78,11 @@ Examples:
   skep zbchaos connect brokers
   skep zbchaos verify readiness";
 
-/// Options of every verb.
+/// Options of every subcommand.
 #[derive(Debug, Clone, Args)]
 #[command(next_help_heading = "Target and output")]
 struct Globals {
-    /// Folder of the cluster
+    /// Folder of a local cluster
     #[arg(
         long,
         global = true,
@@ -93,7 +92,7 @@ struct Globals {
     )]
     dir: PathBuf,
 
-    /// Management ports of a cluster without a folder (host:port, more of them with commas)
+    /// Management ports of a remote cluster (host:port, comma-separated)
     #[arg(
         long,
         global = true,
@@ -103,7 +102,7 @@ struct Globals {
     )]
     management: Vec<String>,
 
-    /// File with the token that nodes without a folder were started with (--chaos), to cut them off
+    /// File with the token that remote nodes were started with (--chaos), needed to inject faults
     #[arg(
         long = "chaos-token-file",
         global = true,
@@ -122,7 +121,7 @@ struct Globals {
     )]
     chaos_token: Option<String>,
 
-    /// Say more
+    /// Verbose output
     #[arg(short, long, global = true)]
     verbose: bool,
 
@@ -134,7 +133,7 @@ struct Globals {
     foreign: Foreign,
 }
 
-/// Options that mean something to Kubernetes, and nothing here.
+/// Kubernetes options of zbchaos, accepted and ignored.
 #[derive(Debug, Clone, Args)]
 struct Foreign {
     #[arg(long, global = true, hide = true)]
@@ -178,40 +177,40 @@ impl Foreign {
     }
 }
 
-/// What can be done.
+/// The subcommands.
 #[derive(Debug, Subcommand)]
 enum Verb {
     /// Print the names of the brokers
     Brokers(topology::BrokersArgs),
-    /// Print who leads and who follows, and how they are
+    /// Print the role and health of every replica
     Topology(topology::TopologyArgs),
-    /// Cut the network between nodes
+    /// Inject a network partition between nodes
     #[command(subcommand)]
     Disconnect(network::DisconnectCommand),
-    /// Heal what was cut
+    /// Heal network partitions
     #[command(subcommand)]
     Connect(network::ConnectCommand),
-    /// Lose or delay messages of one kind between two leaders
+    /// Drop or delay messages of one kind between two leaders
     Lose(lose::LoseArgs),
-    /// Stop a node and start it again
+    /// Shut a node down gracefully and restart it
     #[command(subcommand)]
     Restart(lifecycle::RestartCommand),
-    /// Kill a node and start it again
+    /// Kill a node and restart it
     #[command(subcommand)]
     Terminate(lifecycle::TerminateCommand),
-    /// Put load on the machine of a node
+    /// Stress the CPU, memory or disk of a node's machine
     #[command(subcommand)]
     Stress(stress::StressCommand),
-    /// Take the data of a broker away
+    /// Delete a broker's data and recover it
     #[command(subcommand)]
     Dataloss(dataloss::DatalossCommand),
-    /// Let exporters stand still and go on, or give the brokers one for experiments
+    /// Pause and resume exporters, or configure one for experiments
     #[command(subcommand)]
     Exporting(exporting::ExportingCommand),
-    /// Check the cluster
+    /// Verify the steady state of the cluster
     #[command(subcommand)]
     Verify(verify::VerifyCommand),
-    /// Deploy models, or start workers
+    /// Deploy models, or start job workers
     #[command(subcommand)]
     Deploy(deploy::DeployCommand),
     /// Publish a message to a partition
@@ -219,21 +218,21 @@ enum Verb {
     /// Take backups and restore them
     #[command(subcommand)]
     Backup(backup::BackupCommand),
-    /// Show and change what the cluster consists of
+    /// Show and scale the cluster topology
     #[command(subcommand)]
     Cluster(cluster::ClusterCommand),
-    /// Remember how the cluster is now, for `verify unchanged` and `verify duplicates`
+    /// Capture the cluster's status as a baseline for `verify unchanged` and `verify duplicates`
     Capture(capture::CaptureArgs),
-    /// Work on the jobs of chaos processes
+    /// Run a job worker for the chaos experiment processes
     Worker(worker::WorkerArgs),
-    /// Run what a script of the older tool did
+    /// Run the equivalent of a legacy zeebe-chaos shell script
     Script(script::ScriptArgs),
     /// Print the version
     Version(topology::VersionArgs),
-    /// Complete jobs until it is ended; `deploy worker` starts this
+    /// Complete jobs until stopped; started by `deploy worker`
     #[command(hide = true)]
     Work(job_worker::WorkArgs),
-    /// Use the processor, memory or disk up; `stress` starts this
+    /// Stress the CPU, memory or disk; started by `stress`
     #[command(hide = true)]
     Burn(burn::BurnArgs),
 }
@@ -247,7 +246,7 @@ impl ZbchaosArgs {
         let context = Context::new(self.globals, connection.clone())?;
         let foreign = context.globals.foreign.given();
         if !foreign.is_empty() {
-            context.say.verbose(&format!("{} mean nothing here.", foreign.join(", ")))?;
+            context.say.verbose(&format!("Ignored Kubernetes options: {}.", foreign.join(", ")))?;
         }
         if !matches!(self.verb, Verb::Version(_) | Verb::Burn(_)) && context.has_folder() {
             // Whatever waits for a cluster would wait in vain for one that is not there.

@@ -22,32 +22,32 @@ const SEPARATE_MAX: Duration = Duration::from_secs(60);
 
 #[derive(Debug, Subcommand)]
 pub(super) enum DisconnectCommand {
-    /// Cut two brokers apart
+    /// Disconnect two brokers from each other
     Brokers(DisconnectBrokers),
-    /// Cut a gateway from one broker or all
+    /// Disconnect a gateway from one broker or all
     Gateway(DisconnectGateway),
-    /// Cut the view of a broker, which lists and searches read, off from the log
+    /// Disconnect a broker's view, which serves lists and searches, from the log
     View(DisconnectView),
 }
 
 #[derive(Debug, Subcommand)]
 pub(super) enum ConnectCommand {
-    /// Heal every cut between brokers
+    /// Reconnect all brokers
     Brokers(ConnectBrokers),
-    /// Heal every cut between gateways and brokers
+    /// Reconnect all gateways and brokers
     Gateway(ConnectGateway),
-    /// Let every view read the log again
+    /// Reconnect every view to the log
     View(ConnectView),
 }
 
-/// How a cut is made.
+/// Options of a network partition.
 #[derive(Debug, Args)]
 struct CutArgs {
-    /// Only what the first sends to the second is lost
+    /// Drop only the traffic from the first node to the second
     #[arg(long = "one-direction")]
     one_direction: bool,
 
-    /// How long the cut lasts when nobody heals it
+    /// Time after which the network partition heals
     #[arg(long, value_name = "DURATION", default_value = "5m", value_parser = duration::parse)]
     ttl: Duration,
 }
@@ -57,15 +57,15 @@ struct CutArgs {
   skep zbchaos disconnect brokers --broker1PartitionId 1 --broker2PartitionId 3 --one-direction --separate
   skep zbchaos disconnect brokers --broker1NodeId 0 --broker2NodeId 2")]
 pub(super) struct DisconnectBrokers {
-    /// What the first is to its partition
+    /// Role of the first broker in its partition
     #[arg(long = "broker1Role", value_enum, ignore_case = true, default_value_t = Role::Leader)]
     broker1_role: Role,
 
-    /// The partition of the first
+    /// Partition of the first broker
     #[arg(long = "broker1PartitionId", value_name = "N", default_value_t = 1)]
     broker1_partition: u32,
 
-    /// The first by its number
+    /// Node id of the first broker
     #[arg(
         long = "broker1NodeId",
         value_name = "N",
@@ -75,15 +75,15 @@ pub(super) struct DisconnectBrokers {
     )]
     broker1_node: i64,
 
-    /// What the second is to its partition
+    /// Role of the second broker in its partition
     #[arg(long = "broker2Role", value_enum, ignore_case = true, default_value_t = Role::Leader)]
     broker2_role: Role,
 
-    /// The partition of the second
+    /// Partition of the second broker
     #[arg(long = "broker2PartitionId", value_name = "N", default_value_t = 2)]
     broker2_partition: u32,
 
-    /// The second by its number
+    /// Node id of the second broker
     #[arg(
         long = "broker2NodeId",
         value_name = "N",
@@ -93,7 +93,7 @@ pub(super) struct DisconnectBrokers {
     )]
     broker2_node: i64,
 
-    /// If one broker is both, first let leadership go where its priorities want it
+    /// Rebalance leadership first if both selections are the same broker
     #[arg(long)]
     separate: bool,
 
@@ -128,11 +128,11 @@ pub(super) async fn different(
                 "Expected to disconnect two DIFFERENT brokers {} and {}, but they are the same.",
                 pair.0, pair.1
             ),
-            "Nothing was cut. With --separate leadership moves first; `skep cluster rebalance` does \
-             that too.",
+            "Nothing was disconnected. --separate rebalances leadership first, as does `skep \
+             cluster rebalance`.",
         ));
     }
-    context.say.verbose(&format!("{} leads both: leadership moves first.", pair.0))?;
+    context.say.verbose(&format!("{} leads both partitions: rebalancing first.", pair.0))?;
     context.target.ask("POST", "/actuator/rebalance", None)?;
     let began = Instant::now();
     loop {
@@ -143,8 +143,8 @@ pub(super) async fn different(
         if began.elapsed() > SEPARATE_MAX {
             return Err(Failure::guided(
                 5,
-                format!("{} is both, also where priorities want leadership to be", pair.0),
-                "Nothing was cut. Name other partitions, or nodes by --broker1NodeId and \
+                format!("{} is on both sides, even after rebalancing", pair.0),
+                "Nothing was disconnected. Name other partitions, or nodes by --broker1NodeId and \
                  --broker2NodeId.",
             ));
         }
@@ -170,7 +170,7 @@ pub(super) struct DisconnectGateway {
     #[command(flatten)]
     broker: BrokerChoice,
 
-    /// From every broker
+    /// Disconnect from all brokers
     #[arg(long, conflicts_with_all = ["node", "partition"])]
     all: bool,
 
@@ -195,7 +195,7 @@ pub(super) fn check(context: &Context) -> Result<(), Failure> {
         Backend::Network => "network namespaces",
         Backend::Node => "fault points of the nodes",
     };
-    context.say.line(&format!("The network between the nodes can be cut, by {how}."))
+    context.say.line(&format!("Network partitions are injected with {how}."))
 }
 
 #[derive(Debug, Args)]
@@ -241,7 +241,7 @@ impl ConnectCommand {
 fn heal(context: &Context, between_brokers: bool) -> Result<Vec<(String, String)>, Failure> {
     let ended = Faults::of(context)?.heal(between_brokers)?;
     for fault in &ended {
-        context.say.verbose(&format!("No more: {}", fault.text))?;
+        context.say.verbose(&format!("Cleared: {}", fault.text))?;
     }
     let end = |details: &Value, side: &str| details[side].as_str().unwrap_or("?").to_owned();
     Ok(ended.iter().map(|one| (end(&one.details, "from"), end(&one.details, "to"))).collect())

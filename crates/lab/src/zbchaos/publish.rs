@@ -19,11 +19,11 @@ const KEYS: std::ops::RangeInclusive<u8> = b'0'..=b'~';
 #[derive(Debug, Args)]
 #[command(after_help = "Example:\n  skep zbchaos publish --partitionId 3")]
 pub(super) struct PublishArgs {
-    /// The partition that is to get it
+    /// Target partition
     #[arg(long = "partitionId", value_name = "N", default_value_t = 1)]
     partition: u32,
 
-    /// Name of the message
+    /// Message name
     #[arg(long = "msgName", value_name = "NAME", default_value = "msg")]
     name: String,
 }
@@ -34,7 +34,8 @@ impl PublishArgs {
         let partitions = partitions(context).await?;
         let correlation_key = correlation_key(self.partition, partitions).ok_or_else(|| {
             Failure::Usage(format!(
-                "no correlation key leads to partition {}: messages are spread over {partitions}",
+                "no correlation key maps to partition {}: messages are routed to {partitions} \
+                 partitions",
                 self.partition
             ))
         })?;
@@ -47,7 +48,7 @@ impl PublishArgs {
         ))?;
         if partition != self.partition {
             return Err(Failure::Answer(format!(
-                "the message came to partition {partition}, not to {}",
+                "the message was routed to partition {partition}, not to {}",
                 self.partition
             )));
         }

@@ -39,18 +39,19 @@ pub const NAMES: [&str; 26] = [
 ];
 
 #[derive(Debug, Args)]
-#[command(after_help = "\
-What comes behind a script's own arguments goes to the verb that it stands for.
+#[command(
+    after_help = "Arguments after the script's own are passed to the equivalent zbchaos command.
 
 Examples:
   skep zbchaos script verify-readiness.sh
-  skep zbchaos script start-instance-on-partition-with-version.sh 3 latest-deployed --awaitResult")]
+  skep zbchaos script start-instance-on-partition-with-version.sh 3 latest-deployed --awaitResult"
+)]
 pub(super) struct ScriptArgs {
-    /// Name of the script; a folder before it and `.sh` behind it do not matter
+    /// Script name; a leading folder and the `.sh` extension are ignored
     #[arg(value_name = "NAME")]
     name: String,
 
-    /// Its arguments
+    /// Arguments of the script
     #[arg(value_name = "ARGUMENT", trailing_var_arg = true, allow_hyphen_values = true)]
     arguments: Vec<String>,
 }
@@ -99,7 +100,7 @@ fn translate(
     captured: bool,
 ) -> Result<Vec<Vec<String>>, Failure> {
     let script = known(name).ok_or_else(|| {
-        Failure::Usage(format!("{name} is no script that is known; there are {}", NAMES.join(", ")))
+        Failure::Usage(format!("unknown script {name}; there are {}", NAMES.join(", ")))
     })?;
     let at = |index: usize, otherwise: &'static str| {
         let given = arguments.get(index).map(String::as_str).filter(|word| !word.is_empty());

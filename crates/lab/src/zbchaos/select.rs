@@ -13,7 +13,7 @@ use super::target::Target;
 /// How long a partition may be without a node in the wanted role: an election takes less.
 const ROLE_MAX: Duration = Duration::from_secs(30);
 
-/// What a broker is to a partition.
+/// The role of a broker in a partition.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 #[value(rename_all = "UPPER")]
 pub(super) enum Role {
@@ -147,15 +147,15 @@ impl Topology {
 /// The choice of one broker on a command line.
 #[derive(Debug, Args)]
 pub(super) struct BrokerChoice {
-    /// The broker by its number
+    /// Node id of the broker
     #[arg(long = "nodeId", value_name = "N", default_value_t = -1, allow_negative_numbers = true)]
     node: i64,
 
-    /// What the broker is to its partition
+    /// Role of the broker in the partition
     #[arg(long, value_enum, ignore_case = true, default_value_t = Role::Leader)]
     role: Role,
 
-    /// The partition of the broker
+    /// Partition id
     #[arg(long = "partitionId", value_name = "N", default_value_t = 1, conflicts_with = "node")]
     partition: u32,
 }

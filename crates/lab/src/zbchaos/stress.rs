@@ -27,10 +27,10 @@ const THREADS_PER_PROCESSOR: usize = 4;
 /// What the process prints, in the folder of the cluster.
 const LOG: &str = "stress.log";
 
-/// What is used up.
+/// The resources to stress.
 #[derive(Debug, Args)]
 struct KindArgs {
-    /// The processor
+    /// Stress the CPU
     #[arg(
         long,
         default_value_t = true,
@@ -41,20 +41,20 @@ struct KindArgs {
     )]
     cpu: bool,
 
-    /// Memory
+    /// Stress memory
     #[arg(long)]
     memory: bool,
 
-    /// The disk that the node stores on
+    /// Stress the node's data disk
     #[arg(long)]
     io: bool,
 }
 
 #[derive(Debug, Subcommand)]
 pub(super) enum StressCommand {
-    /// A broker
+    /// Stress a broker
     Broker(BrokerArgs),
-    /// The first gateway
+    /// Stress the first gateway
     Gateway(GatewayArgs),
 }
 
@@ -66,7 +66,7 @@ pub(super) struct BrokerArgs {
     #[command(flatten)]
     kind: KindArgs,
 
-    /// How long, seconds
+    /// Duration in seconds
     #[arg(
         long,
         value_name = "SECONDS",
@@ -111,7 +111,9 @@ fn put(context: &Context, node: &str, kind: &KindArgs, seconds: u64) -> Result<(
     let memory = if kind.memory { MEMORY_THREADS } else { 0 };
     let io = if kind.io { IO_THREADS } else { 0 };
     if cpu == 0 && memory == 0 && io == 0 {
-        return Err(Failure::Usage("name something to use up: --cpu, --memory or --io".to_owned()));
+        return Err(Failure::Usage(
+            "choose a resource to stress: --cpu, --memory or --io".to_owned(),
+        ));
     }
     let arguments = [
         "zbchaos".to_owned(),
@@ -127,10 +129,10 @@ fn put(context: &Context, node: &str, kind: &KindArgs, seconds: u64) -> Result<(
     let command = launch::in_namespace(None, &launch::own_binary()?, &arguments);
     let process = launch::detached(command, &log_file)?;
     let threads = cpu + (memory + io) as usize;
-    wait_until("the stress does not begin", || {
+    wait_until("the stress process does not start", || {
         if process.identity().state() == ProcessState::Ended {
             let text = std::fs::read_to_string(&log_file).unwrap_or_default();
-            return Err(Failure::Local(format!("the stress has ended: {}", text.trim())));
+            return Err(Failure::Local(format!("the stress process exited: {}", text.trim())));
         }
         let tasks = std::fs::read_dir(format!("/proc/{}/task", process.pid));
         Ok(tasks.is_ok_and(|tasks| tasks.count() > threads))

@@ -31,7 +31,7 @@ impl Target {
             Self::Folder(folder) => Ok(folder),
             Self::Addresses(_) => Err(Failure::guided(
                 2,
-                "only a cluster of this machine can be troubled like that".to_owned(),
+                "this command needs a local cluster".to_owned(),
                 "Start one with `skep cluster start` and name its folder with --dir.",
             )),
         }
@@ -96,7 +96,7 @@ impl Target {
             }
         }
         Err(Failure::Unreachable(
-            "no node of the cluster answers on its management port".to_owned(),
+            "no node of the cluster responds on its management port".to_owned(),
         ))
     }
 }

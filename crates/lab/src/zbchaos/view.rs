@@ -24,7 +24,7 @@ pub(super) struct DisconnectView {
     #[command(flatten)]
     broker: BrokerChoice,
 
-    /// How long it lasts when nobody ends it
+    /// Time after which the fault expires
     #[arg(long, value_name = "DURATION", default_value = "5m", value_parser = duration::parse)]
     ttl: Duration,
 }

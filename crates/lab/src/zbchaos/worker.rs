@@ -27,13 +27,14 @@ const BACKOFF: Duration = Duration::from_secs(5);
 const STEPS: &str = "steps";
 
 #[derive(Debug, Args)]
-#[command(after_help = "\
-The orchestrating cluster is CHAOS_AUTOMATION_CLUSTER_ADDRESS, or --address; the cluster that is troubled is --dir.
+#[command(
+    after_help = "The orchestrating cluster is CHAOS_AUTOMATION_CLUSTER_ADDRESS, or --address; the cluster under test is --dir.
 
 Example:
-  skep zbchaos worker --dir ./skep-cluster --orchestrator 127.0.0.1:26500")]
+  skep zbchaos worker --dir ./skep-cluster --orchestrator 127.0.0.1:26500"
+)]
 pub(super) struct WorkerArgs {
-    /// gRPC port of the cluster whose processes run the experiments
+    /// gRPC address of the cluster that orchestrates the experiments
     #[arg(long, env = "CHAOS_AUTOMATION_CLUSTER_ADDRESS", value_name = "HOST:PORT")]
     orchestrator: Option<String>,
 }

@@ -122,7 +122,7 @@ impl Backups {
         let mut left = Vec::new();
         for node in cluster.nodes().into_iter().filter(|node| cluster.is_up(*node)) {
             if !self.ask(cluster, node).await {
-                left.push(format!("{node:?} does not say how backups are"));
+                left.push(format!("{node:?} does not report the status of backups"));
             }
         }
         for backup in self.0.backups.borrow().values() {

@@ -26,10 +26,12 @@ pub fn exceeded(faults: &[Planned], replication_factor: u32) -> Option<String> {
     for planned in faults {
         let Some(node) = planned.fault.damages() else { continue };
         if copies(planned.at_ms) < 2 || shrinks {
-            return Some(format!("the data of node {node} is damaged, of which there is no copy"));
+            return Some(format!(
+                "the data of node {node} is damaged, and it has no other replica"
+            ));
         }
         if grows {
-            let text = "is damaged, while partitions are added that may have one copy only";
+            let text = "is damaged while partitions are added that may have only one replica";
             return Some(format!("the data of node {node} {text}"));
         }
         match victim {

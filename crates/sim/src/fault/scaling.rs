@@ -60,7 +60,7 @@ pub(crate) async fn settled_replication_factor(cluster: &SimCluster) -> Result<u
             Ok(view) => {
                 if let Some(change) = view.get("pendingChange") {
                     let (next, reason) = (&change["pending"][0], &change["waitingFor"]);
-                    return Err(format!("a change of the cluster is not done: {next} {reason}"));
+                    return Err(format!("a cluster change has not completed: {next} {reason}"));
                 }
                 let factor = view["replicationFactor"].as_u64();
                 return Ok(factor.and_then(|it| u32::try_from(it).ok()).unwrap_or(initial));
@@ -70,5 +70,5 @@ pub(crate) async fn settled_replication_factor(cluster: &SimCluster) -> Result<u
             Err(_) => {}
         }
     }
-    Err("no broker knows whether a change of the cluster is under way".to_owned())
+    Err("no broker knows whether a cluster change is in progress".to_owned())
 }

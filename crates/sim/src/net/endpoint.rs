@@ -69,7 +69,7 @@ impl Endpoint {
             }
             None => {
                 tokio::time::sleep(CONNECT_TIMEOUT).await;
-                Err(io::Error::new(io::ErrorKind::TimedOut, "nobody can be reached there"))
+                Err(io::Error::new(io::ErrorKind::TimedOut, "the address is unreachable"))
             }
         }
     }
@@ -108,7 +108,7 @@ impl Network for Endpoint {
             return Err(io::ErrorKind::ConnectionAborted.into());
         }
         let Some(target) = self.network.host_of(address) else {
-            return Err(io::Error::new(io::ErrorKind::NotFound, "no host has this name"));
+            return Err(io::Error::new(io::ErrorKind::NotFound, "unknown host"));
         };
         self.travel(target, true).await?;
         let dialed = self.network.dial(self.host, target, address);

@@ -120,7 +120,7 @@ impl Replica<'_> {
             let asked =
                 Asked { position: self.position, question: Some(Question::Search(searched)) };
             let answer = self.broker.search(self.partition, asked, PATIENCE).await;
-            let told = |what: String| format!("no answer at {:?}: {what}", self.node);
+            let told = |what: String| format!("no response at {:?}: {what}", self.node);
             let answer = answer.map_err(|error| told(error.to_string()))?;
             if let Some(problem) = answer.problem {
                 return Err(told(problem.reason));

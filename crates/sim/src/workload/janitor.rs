@@ -207,7 +207,7 @@ pub(crate) fn left(history: &History, partition: u32) -> Vec<String> {
         ));
     }
     if !history.batches.is_empty() {
-        left.push(format!("partition {partition} has work of slices left"));
+        left.push(format!("partition {partition} has unfinished slices"));
     }
     left
 }

@@ -82,8 +82,8 @@ pub enum DataDirError {
 
     /// There is something else in it.
     #[error(
-        "{} is not a data folder of Skep: it has no skep.version, but it holds {example}; use an \
-         empty or a new folder (--data-dir). If it was a data folder, restore it from a backup",
+        "{} is not a data folder of Skep: it has no skep.version, but it contains {example}; use \
+         an empty or a new folder (--data-dir). If it was a data folder, restore it from a backup",
         .path.display()
     )]
     NotOurs {
@@ -96,7 +96,7 @@ pub enum DataDirError {
     /// Filling it was interrupted.
     #[error(
         "the data folder {} is not complete: a restore into it was interrupted; run the restore \
-         again, it begins anew",
+         again, it starts over",
         .path.display()
     )]
     Unfinished {
@@ -106,8 +106,8 @@ pub enum DataDirError {
 
     /// It should be filled, but it is not empty.
     #[error(
-        "the data folder {} is not empty, it holds {example}; restore into a new or an empty folder \
-         (--data-dir). Nothing was changed",
+        "the data folder {} is not empty, it contains {example}; restore into a new or an empty \
+         folder (--data-dir). Nothing was changed",
         .path.display()
     )]
     NotEmpty {
@@ -119,8 +119,8 @@ pub enum DataDirError {
 
     /// It cannot be written to.
     #[error(
-        "cannot write to the data folder {}: {source}; give this user the right to write there, or \
-         use another folder (--data-dir)",
+        "cannot write to the data folder {}: {source}; give this user write permission, or use \
+         another folder (--data-dir)",
         .path.display()
     )]
     NotWritable {

@@ -120,7 +120,7 @@ fn a_folder_with_other_things_is_left_alone() {
     disk.create_dir(&path().join(LOST_AND_FOUND)).expect("folder");
     disk.open(&path().join("holiday.jpg"), OpenMode::Create).expect("create");
     let error = open(&disk).expect_err("refused");
-    assert!(error.to_string().contains("holds holiday.jpg"), "{error}");
+    assert!(error.to_string().contains("contains holiday.jpg"), "{error}");
     assert_eq!(disk.list(path()).expect("list"), ["holiday.jpg", LOST_AND_FOUND]);
     disk.remove(&path().join("holiday.jpg")).expect("remove");
     open(&disk).expect("empty but for what the file system made");
@@ -132,7 +132,7 @@ fn a_folder_that_cannot_be_written_is_refused_with_what_to_do() {
     disk.faults().fail_always(DiskOperation::Open, io::ErrorKind::PermissionDenied);
     let error = open(&disk).expect_err("refused");
     assert!(matches!(error, DataDirError::NotWritable { .. }), "{error}");
-    assert!(error.to_string().contains("the right to write"), "{error}");
+    assert!(error.to_string().contains("write permission"), "{error}");
 
     let root = tempfile::tempdir().expect("folder");
     let file = root.path().join("file");

@@ -19,10 +19,10 @@ pub enum JournalError {
 
     /// Something that was durable is not what was written.
     #[error(
-        "the journal is damaged: {} at byte {offset}: {reason}; the data before this place is \
-         intact, what follows cannot be trusted. Nothing was changed. Restore this node from a \
-         backup, or (in a cluster) move the data folder away and let the node copy everything \
-         from the others; check the disk before using it again",
+        "the journal is damaged: {} at byte {offset}: {reason}; the data before this offset is \
+         intact, the rest may be corrupt. Nothing was changed. Restore this node from a backup, \
+         or (in a cluster) move the data folder away and let the node recover from the other \
+         replicas; check the disk before using it again",
         .segment.display()
     )]
     Corrupt {
@@ -36,10 +36,11 @@ pub enum JournalError {
 
     /// The folder does not hold the journal that belongs there.
     #[error(
-        "{} is not the journal that this data folder had: {reason}. What was acknowledged since the last checkpoint is \
-         only there. Nothing was changed. Put the folder back (is a volume not mounted?), or restore this node from a \
-         backup (skep restore), or (in a cluster) move the whole data folder away and start the node, and it copies \
-         everything from the others",
+        "{} is not the journal of this data folder: {reason}. Commands acknowledged since the \
+         last checkpoint exist only in that journal. Nothing was changed. Put the folder back (is \
+         a volume not mounted?), or restore this node from a backup (skep restore), or (in a \
+         cluster) move the whole data folder away and start the node, so that it recovers from \
+         the other replicas",
         .folder.display()
     )]
     NotTheOne {
@@ -98,6 +99,6 @@ pub(super) fn not_opened(error: io::Error) -> io::Error {
     if is_passing(&error) {
         return error;
     }
-    let text = format!("the next file of the log cannot be opened: {error}");
+    let text = format!("the next journal segment cannot be opened: {error}");
     io::Error::new(io::ErrorKind::ResourceBusy, text)
 }

@@ -73,7 +73,7 @@ impl HardState {
             return Err(JournalError::Corrupt {
                 segment: path,
                 offset: 0,
-                reason: "one bit of the latest hard state has changed".to_owned(),
+                reason: "a bit flip in the latest hard state".to_owned(),
             });
         }
         // One damaged slot is a torn write of a value that nobody was told of, or the first write

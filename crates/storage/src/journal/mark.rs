@@ -54,7 +54,7 @@ impl Mark {
         if let Err(error) = self.write(disk) {
             // It says less than it could, until the next segment.
             self.segment = before;
-            tracing::warn!(%error, path = %self.path.display(), "cannot mark how far the journal has come");
+            tracing::warn!(%error, path = %self.path.display(), "cannot update the journal's marker file");
         }
     }
 
@@ -92,8 +92,8 @@ pub(super) fn check(
             Some(mark) => Some(mark),
             None => {
                 let reason = format!(
-                    "{} does not say which journal belongs here: it has changed. If the folder is whole, remove that \
-                     file and start again",
+                    "the marker file {} is corrupt and does not identify the journal. If the data \
+                     folder is otherwise intact, remove that file and start again",
                     options.path.display()
                 );
                 return Err(wrong(reason));
@@ -111,11 +111,12 @@ pub(super) fn check(
     };
     match marked {
         Some(mark) if name.as_ref() != Some(&mark.name) => {
-            let found = name.unwrap_or_else(|| "a journal without a name".to_owned());
-            Err(wrong(format!("it is that of '{found}', not of '{}'", mark.name)))
+            let found = name.unwrap_or_else(|| "an unnamed journal".to_owned());
+            Err(wrong(format!("it is '{found}', expected '{}'", mark.name)))
         }
         Some(mark) if last < mark.segment => Err(wrong(format!(
-            "it ends with segment {last}, but had come to segment {}: the newest were removed, or it is an older copy",
+            "it ends with segment {last}, but had reached segment {}: the newest segments were \
+             removed, or it is an older copy",
             mark.segment
         ))),
         Some(mark) => {

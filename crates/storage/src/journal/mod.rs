@@ -357,7 +357,7 @@ impl Drop for Journal {
         if let Some(writer) = self.writer.take().filter(|_| !is_writer)
             && !writer.join_blocking()
         {
-            tracing::error!("the writer of the journal panicked");
+            tracing::error!("the journal writer panicked");
         }
     }
 }

@@ -119,7 +119,7 @@ fn check_complete(folder: &Path, numbers: &[u64], hard: &[u32]) -> Result<(), Jo
             return Err(JournalError::Corrupt {
                 segment: segment_path(folder, pair[0] + 1),
                 offset: 0,
-                reason: "the segment is missing between others".to_owned(),
+                reason: "the segment is missing from the sequence".to_owned(),
             });
         }
     }
@@ -136,7 +136,7 @@ fn start_first_segment(
         disk.sync_dir(folder)?;
         Ok(active)
     });
-    started.map_err(|error| at(folder, "make the first segment in", error))
+    started.map_err(|error| at(folder, "create the first segment in", error))
 }
 
 /// A segment, as far as its frames are intact.
@@ -189,8 +189,8 @@ impl Scan<'_> {
                 segment: segment_path(self.folder, previous.number),
                 offset: u64::from(previous.end),
                 reason: format!(
-                    "the frame here is not intact, but the segment after it says that the frames \
-                     go on to byte {}",
+                    "the frame at this offset is corrupt, but the next segment records frames up \
+                     to byte {}",
                     header.previous_end
                 ),
             });
@@ -215,7 +215,7 @@ impl Scan<'_> {
             return Err(JournalError::Corrupt {
                 segment: path,
                 offset: u64::from(segment.end),
-                reason: "the first frame (state) is not intact".to_owned(),
+                reason: "the first frame (state) is corrupt".to_owned(),
             });
         }
         self.report.segments += 1;
@@ -234,12 +234,12 @@ impl Scan<'_> {
         let header = &frame.header;
         let is_first = offset == SEGMENT_HEADER_BYTES as u32;
         if is_first != (header.kind == FrameKind::State) {
-            return Err(corrupt("a state frame is not where it belongs".to_owned()));
+            return Err(corrupt("a state frame is missing or misplaced".to_owned()));
         }
         match header.kind {
             FrameKind::State => {
                 let bounds = decode_state(header.count, &frame.payload)
-                    .ok_or_else(|| corrupt("the state frame does not add up".to_owned()))?;
+                    .ok_or_else(|| corrupt("the state frame is malformed".to_owned()))?;
                 for bounds in bounds {
                     let is_new = self.report.segments == 0;
                     let state = self.streams.entry(bounds.stream).or_default();
@@ -260,7 +260,7 @@ impl Scan<'_> {
             FrameKind::Entries => {
                 let entries = decode_entries(header.count, &frame.payload);
                 if entries.is_none_or(|entries| entries.is_empty()) {
-                    return Err(corrupt("the entries of a frame do not add up".to_owned()));
+                    return Err(corrupt("the entries of a frame are malformed".to_owned()));
                 }
                 let state = self.streams.entry(header.stream).or_default();
                 if header.first_index != state.durable_next {
@@ -286,7 +286,7 @@ impl Scan<'_> {
                 state.durable_purge(header.first_index);
             }
             FrameKind::Unknown(code) => {
-                return Err(corrupt(format!("there is no kind of frame {code}")));
+                return Err(corrupt(format!("unknown frame kind {code}")));
             }
         }
         Ok(())
@@ -320,8 +320,8 @@ impl Scan<'_> {
                         segment: path.to_owned(),
                         offset: u64::from(end),
                         reason: format!(
-                            "the frame here is not intact, but the frame at byte {offset} was \
-                             written after it had been flushed"
+                            "the frame at this offset is corrupt, and it is not a torn write: the \
+                             frame at byte {offset} was written after it had been flushed"
                         ),
                     });
                 }
@@ -334,22 +334,22 @@ impl Scan<'_> {
                 segment: path.to_owned(),
                 offset: u64::from(end),
                 reason:
-                    "one bit of the frame here has changed; it is whole otherwise, so this is no \
-                         interrupted write"
+                    "a bit flip in the frame at this offset; the frame is otherwise complete, so \
+                     it is not a torn write"
                         .to_owned(),
             });
         }
         if torn {
             tracing::warn!(
                 segment = %path.display(), offset = end,
-                "cut the remains of an interrupted write from the journal"
+                "truncated a torn write at the end of the journal"
             );
             let zeros = [0; FRAME_HEADER_BYTES];
             let zeros = &zeros[..marker_bytes];
             segment
                 .file
                 .write_at(u64::from(end), zeros)
-                .map_err(|error| at(path, "cut the tail of", error))?;
+                .map_err(|error| at(path, "truncate the tail of", error))?;
             let (segment, offset) = (path.to_owned(), u64::from(end));
             self.report.torn_tail = Some(TornTail { segment, offset });
         }
@@ -406,10 +406,10 @@ fn read_header(
             let path = path.to_owned();
             return Err(JournalError::UnsupportedVersion { path, found, supported: VERSION });
         }
-        HeaderCheck::Invalid => return Err(corrupt("the header of the segment is not intact")),
+        HeaderCheck::Invalid => return Err(corrupt("the segment header is corrupt")),
     };
     if header.number != number {
-        return Err(corrupt("the file holds another segment than its name says"));
+        return Err(corrupt("the segment number in the header does not match the file name"));
     }
     let len = file.len_bytes().map_err(|error| at(path, "read the length of", error))?;
     if len < u64::from(header.segment_bytes) {

@@ -463,7 +463,7 @@ impl StreamHandle {
     fn read_frame(&self, place: &FramePlace) -> Result<Option<Vec<Bytes>>, JournalError> {
         let file = self.shared.files.lock().get(&place.segment).cloned();
         let result = match file {
-            None => Err(self.corrupt(place, "its segment is gone")),
+            None => Err(self.corrupt(place, "its segment is missing")),
             Some(file) => {
                 let mut bytes = vec![0; place.bytes as usize];
                 let path = segment_path(&self.shared.folder, place.segment);
@@ -490,7 +490,7 @@ impl StreamHandle {
                 && header.frame_bytes() == bytes.len()
         });
         let Some(header) = header else {
-            return Err(self.corrupt(place, "its header is not what was written"));
+            return Err(self.corrupt(place, "its header is corrupt"));
         };
         let start = super::format::FRAME_HEADER_BYTES;
         let payload = bytes.slice(start..start + header.payload_bytes as usize);
@@ -499,7 +499,7 @@ impl StreamHandle {
         }
         match decode_entries(header.count, &payload) {
             Some(entries) if entries.len() >= place.count as usize => Ok(entries),
-            _ => Err(self.corrupt(place, "its entries do not add up")),
+            _ => Err(self.corrupt(place, "its entries are malformed")),
         }
     }
 
@@ -600,8 +600,8 @@ impl StreamHandle {
 /// What every change hears after a failed flush.
 pub(super) fn poisoned() -> io::Error {
     io::Error::other(
-        "the journal is closed to changes because a write or flush failed before; what is on the \
-         disk is not known until it is read again: restart this node",
+        "the journal rejects writes because an earlier write or flush failed, so its content on \
+         disk is unknown; restart this node to recover it",
     )
 }
 

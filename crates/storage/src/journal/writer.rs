@@ -200,7 +200,7 @@ impl Writer {
     }
 
     fn poison(&mut self, operations: VecDeque<Operation>, error: &io::Error) {
-        tracing::error!(%error, "a write of the journal failed; it takes no more changes");
+        tracing::error!(%error, "a journal write failed; the journal rejects further writes");
         self.shared.set_health(JournalHealth::Poisoned);
         self.fail(operations, error);
         self.owed.clear();

@@ -143,7 +143,7 @@ impl SnapshotReader {
             return Err(self.corrupt("chunks are missing before the footer"));
         }
         if self.file_bytes != self.offset + FOOTER_BYTES as u64 {
-            return Err(self.corrupt("the file goes on after the footer"));
+            return Err(self.corrupt("trailing bytes after the footer"));
         }
         self.ended = true;
         Ok(footer)
@@ -157,7 +157,7 @@ impl SnapshotReader {
     ) -> Result<(), SnapshotError> {
         for _ in 0..count {
             let Some(((table, key, value), rest)) = format::take_entry(payload) else {
-                return Err(self.corrupt("the entries of a chunk do not add up"));
+                return Err(self.corrupt("the entries of a chunk are malformed"));
             };
             let last = self.last.as_ref().map(|(table, key)| (*table, key.as_slice()));
             if last.is_some_and(|last| last >= (table, key)) {
@@ -168,13 +168,13 @@ impl SnapshotReader {
             self.entries += 1;
             payload = rest;
         }
-        if payload.is_empty() { Ok(()) } else { Err(self.corrupt("a chunk has bytes left over")) }
+        if payload.is_empty() { Ok(()) } else { Err(self.corrupt("a chunk has trailing bytes")) }
     }
 
     /// Bytes of the file. A length that is not there is damage, not an allocation.
     fn read(&self, offset: u64, len_bytes: u64) -> Result<Vec<u8>, SnapshotError> {
         if offset.saturating_add(len_bytes) > self.file_bytes {
-            return Err(self.corrupt("the file ends too early"));
+            return Err(self.corrupt("the file is truncated"));
         }
         let mut bytes = vec![0; usize::try_from(len_bytes).unwrap_or(usize::MAX)];
         self.file

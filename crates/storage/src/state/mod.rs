@@ -37,10 +37,10 @@ pub enum StateError {
 
     /// The store is not what was written.
     #[error(
-        "the state in {} is damaged: {reason}. Nothing was changed. The log holds only what came after the last \
-         checkpoint, so do not remove anything: restore this node from a backup (skep restore), or (in a cluster) \
-         move its whole data folder away and start it, and it copies everything from the others; check the disk \
-         before using it again",
+        "the state in {} is damaged: {reason}. Nothing was changed. The log holds only the \
+         entries after the last checkpoint, so do not remove anything: restore this node from a \
+         backup (skep restore), or (in a cluster) move its whole data folder away and start it, \
+         so that it recovers from the other replicas; check the disk before using it again",
         .path.display()
     )]
     Corrupt {

@@ -76,11 +76,17 @@ impl Report {
     }
 
     fn lost(&self) -> usize {
-        self.count(&["could never be completed", "nobody completed it", "cannot be started"])
+        self.count(&["was not executed", "no worker completed it", "cannot be started"])
     }
 
     fn duplicated(&self) -> usize {
-        self.count(&["more than o", "completed twice", "delivered again", "was given after"])
+        self.count(&[
+            "created two instances",
+            "executed twice",
+            "completed twice",
+            "activated again",
+            "was given after",
+        ])
     }
 
     /// For people.

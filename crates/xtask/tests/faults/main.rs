@@ -162,7 +162,7 @@ fn what_hits_nothing_is_refused(cluster: &Cluster) {
         (&["add", "drop", "--from=gateway-0", "--to=gateway-1"], 2, "gateways"),
         (&["add", "drop", "--from=broker-0", "--to=broker-1", "--partition=9"], 4, "partition 9"),
         (&["add", "disk-full", "--node=gateway-0"], 5, "broker with a data folder"),
-        (&["add", "crash", "--node=broker-0", "--point=nowhere"], 4, "no place"),
+        (&["add", "crash", "--node=broker-0", "--point=nowhere"], 4, "no crash point"),
         (&["add", "pause"], 2, "--node"),
         (&["add", "drop", "--from=broker-0", "--to=broker-1", "--ttl=2h"], 2, "an hour"),
     ] {

@@ -134,7 +134,7 @@ fn refusals(cluster: &Cluster) {
         ("restart worker", "deploy worker"),
         ("publish --partitionId 4", "partition 4"),
         ("cluster scale", "at least one of"),
-        ("script remove-everything.sh", "no script"),
+        ("script remove-everything.sh", "unknown script"),
     ] {
         let errors = cluster.refused(line);
         assert!(errors.contains(why), "{line}: {errors}");

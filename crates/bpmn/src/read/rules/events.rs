@@ -40,12 +40,17 @@ pub(super) fn check_scope<'a>(
         event_sub_processes.flat_map(|(_, child)| start_events(draft, child)).collect();
     if !starts.is_empty() {
         let nodes = starts.iter().map(|start| start.node);
-        refuse_repeated_names(report, globals, nodes, "of another event sub-process beside it");
+        refuse_repeated_names(
+            report,
+            globals,
+            nodes,
+            "of another event sub-process in the same scope",
+        );
         let catching = starts.iter().filter_map(|start| match &start.kind {
             Some(ElementKind::StartEvent(definition)) => Some((start.node, definition)),
             _ => None,
         });
-        refuse_repeated_codes(report, catching, "another event sub-process beside it");
+        refuse_repeated_codes(report, catching, "another event sub-process in the same scope");
     }
     check_links(report, draft, scope);
     check_compensated(report, draft, scope);
@@ -99,7 +104,8 @@ fn check_links(report: &mut Report, draft: &ProcessDraft<'_>, scope: &ElementDra
             && !caught.contains(name)
         {
             let reason = format!(
-                "the link `{}` leads nowhere; add an intermediate catch event with this link to the same scope",
+                "the link `{}` has no target; add an intermediate catch event with this link to \
+                 the same scope",
                 shorten(name)
             );
             report.refuse(child.node, reason);
@@ -147,7 +153,8 @@ fn check_compensated(report: &mut Report, draft: &ProcessDraft<'_>, scope: &Elem
         });
         if !fits {
             let reason = format!(
-                "activityRef names `{}`, which is no activity of the same scope with a compensation boundary event, and no sub-process",
+                "activityRef names `{}`, which is neither an activity of the same scope with a \
+                 compensation boundary event nor a sub-process",
                 shorten(activity)
             );
             report.refuse(child.node, reason);

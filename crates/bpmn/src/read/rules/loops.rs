@@ -82,7 +82,8 @@ fn warn_of(
         .collect();
     if let Some(element) = draft.element(at) {
         let text = format!(
-            "nothing on the loop {} waits; if its way out is never taken, it runs until the step limit of the engine",
+            "the loop {} has no wait state; unless it exits, it runs until the step limit of the \
+             engine",
             ids.join(" -> ")
         );
         report.warn(element.node, text);

@@ -50,7 +50,7 @@ impl RemoteJobs {
         for _ in 0..count {
             let key = reader.u64()?;
             let record = reader.bytes()?;
-            let unreadable = |_| FrameError::Malformed("a job cannot be read");
+            let unreadable = |_| FrameError::Malformed("cannot decode a job");
             let job = JobRecord::decode(record.clone()).map_err(unreadable)?;
             let user_task = match job.kind() {
                 // Only their jobs have something beside them.

@@ -32,6 +32,6 @@ pub(super) fn decode_payload(reader: &mut Reader) -> Result<Payload, FrameError>
     let intent = reader.u8()?;
     let value = reader.bytes()?;
     Payload::decode(value_type, intent, value)
-        .map_err(|_| FrameError::Malformed("a value cannot be read"))?
+        .map_err(|_| FrameError::Malformed("cannot decode a record value"))?
         .ok_or_else(|| FrameError::Unknown(format!("value type {value_type}, intent {intent}")))
 }

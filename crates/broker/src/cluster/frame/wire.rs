@@ -7,10 +7,10 @@ use bytes::{Buf, BufMut, Bytes, BytesMut};
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum FrameError {
     /// The bytes end early or contradict themselves.
-    #[error("a frame is damaged: {0}")]
+    #[error("malformed frame: {0}")]
     Malformed(&'static str),
     /// The bytes mean something that this version does not know.
-    #[error("a frame of another version: {0}")]
+    #[error("frame of an unknown protocol version: {0}")]
     Unknown(String),
 }
 
@@ -28,22 +28,22 @@ impl Reader {
     }
 
     pub(super) fn u16(&mut self) -> Result<u16, FrameError> {
-        self.need(2, "a number is cut off")?;
+        self.need(2, "truncated number")?;
         Ok(self.0.get_u16_le())
     }
 
     pub(super) fn u32(&mut self) -> Result<u32, FrameError> {
-        self.need(4, "a number is cut off")?;
+        self.need(4, "truncated number")?;
         Ok(self.0.get_u32_le())
     }
 
     pub(super) fn u64(&mut self) -> Result<u64, FrameError> {
-        self.need(8, "a number is cut off")?;
+        self.need(8, "truncated number")?;
         Ok(self.0.get_u64_le())
     }
 
     pub(super) fn i64(&mut self) -> Result<i64, FrameError> {
-        self.need(8, "a number is cut off")?;
+        self.need(8, "truncated number")?;
         Ok(self.0.get_i64_le())
     }
 
@@ -51,20 +51,20 @@ impl Reader {
         match self.u8()? {
             0 => Ok(false),
             1 => Ok(true),
-            _ => Err(FrameError::Malformed("a truth value is neither 0 nor 1")),
+            _ => Err(FrameError::Malformed("a boolean is neither 0 nor 1")),
         }
     }
 
     /// A byte string; it points into the frame.
     pub(super) fn bytes(&mut self) -> Result<Bytes, FrameError> {
         let length = self.u32()? as usize;
-        self.need(length, "a byte string is cut off")?;
+        self.need(length, "truncated byte string")?;
         Ok(self.0.split_to(length))
     }
 
     pub(super) fn text(&mut self) -> Result<String, FrameError> {
         String::from_utf8(self.bytes()?.into())
-            .map_err(|_| FrameError::Malformed("a text is not UTF-8"))
+            .map_err(|_| FrameError::Malformed("a string is not UTF-8"))
     }
 
     /// How many things follow, each of at least `least` bytes: a wrong count must not reserve memory.
@@ -72,7 +72,7 @@ impl Reader {
         let count = self.u32()? as usize;
         match count.checked_mul(least.max(1)) {
             Some(bytes) if bytes <= self.0.remaining() => Ok(count),
-            _ => Err(FrameError::Malformed("a list is cut off")),
+            _ => Err(FrameError::Malformed("truncated list")),
         }
     }
 
@@ -88,7 +88,7 @@ impl Reader {
     /// Nothing may be left.
     pub(super) fn end(self) -> Result<(), FrameError> {
         if self.0.has_remaining() {
-            return Err(FrameError::Malformed("bytes are left over"));
+            return Err(FrameError::Malformed("trailing bytes"));
         }
         Ok(())
     }

@@ -88,7 +88,7 @@ impl Link {
     pub(crate) fn send(&self, frame: &Frame) -> Result<(), Unsent> {
         let sent = self.push(frame.kind(), frame.encode());
         if sent == Err(Unsent::Full) && need(frame.kind()) == Need::Required {
-            self.give_up("the other side takes nothing any more");
+            self.give_up("the send queue is full: the peer is not reading");
         }
         sent
     }
@@ -116,7 +116,7 @@ impl Link {
     /// Brings an answer to its caller. When nobody waits any more it is dropped: jobs go back.
     pub(crate) fn finish(&self, request: u64, reply: Reply) {
         if !self.calls.finish(request, reply) {
-            tracing::debug!(request, "an answer that nobody waits for any more");
+            tracing::debug!(request, "dropped a response to a request that is no longer pending");
         }
     }
 

@@ -19,11 +19,11 @@ use crate::cluster::link::faults::{Heard, LinkFaults};
 /// Nothing comes any more: the link is given up, and its node is dialled anew.
 #[derive(Debug, thiserror::Error)]
 enum Ended {
-    #[error("the other side closed the connection")]
+    #[error("the peer closed the connection")]
     Closed,
     #[error("the connection is broken: {0}")]
     Broken(std::io::Error),
-    #[error("nothing was heard for {} ms", .0.as_millis())]
+    #[error("heartbeat timeout: nothing received for {} ms", .0.as_millis())]
     Silent(Duration),
 }
 
@@ -100,7 +100,7 @@ fn hear_faulty(link: &Link, what: Heard, heard: &impl Fn(Frame)) -> bool {
         Heard::Twice(frame) => hear_one(link, frame.clone(), heard) && hear_one(link, frame, heard),
         Heard::Nothing => true,
         Heard::Damaged => {
-            link.give_up("the connection is broken: a frame arrived damaged");
+            link.give_up("the connection is broken: received a corrupt frame");
             false
         }
     }

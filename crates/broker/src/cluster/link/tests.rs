@@ -91,7 +91,7 @@ async fn silence_breaks_a_link_and_tells_who_waits() {
     assert!(call.answer().await.is_none(), "nobody knows whether it was done");
     assert_eq!(began.elapsed(), SILENCE_MAX);
     bench.running.await.unwrap();
-    assert!(bench.link.is_broken() && bench.link.reason().contains("nothing was heard"));
+    assert!(bench.link.is_broken() && bench.link.reason().contains("heartbeat timeout"));
     assert_eq!(bench.link.send(&interest()), Err(Unsent::Broken));
 }
 
@@ -126,7 +126,7 @@ async fn what_is_no_frame_breaks_the_link() {
     let bench = start(Vec::new());
     bench.arrive.send(Bytes::from_static(b"\xffnonsense")).await.unwrap();
     bench.running.await.unwrap();
-    assert!(bench.link.reason().contains("another version"), "{}", bench.link.reason());
+    assert!(bench.link.reason().contains("unknown protocol version"), "{}", bench.link.reason());
 }
 
 #[tokio::test(start_paused = true)]

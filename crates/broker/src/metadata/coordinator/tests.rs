@@ -176,7 +176,7 @@ async fn a_change_that_would_cost_the_majority_waits() {
     }
     let waiting = step(&run.config, &run.cluster, 1).await;
     let Some(Step::Wait(reason)) = waiting else { panic!("{waiting:?}") };
-    assert!(reason.contains("no majority"), "{reason}");
+    assert!(reason.contains("no quorum"), "{reason}");
     run.cluster.connect(2);
     run.calm_down().await;
     assert_eq!(run.config.placement()[&1], [0, 2]);

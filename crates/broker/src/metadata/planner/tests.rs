@@ -65,7 +65,7 @@ fn what_cannot_be_is_refused_with_the_way_out() {
     assert!(reason.contains("choose 1 to 3"), "{reason}");
     let (kind, reason) = refused(&config, shape(None, Some(2), None));
     assert_eq!(kind, RefusalKind::Invalid);
-    assert!(reason.contains("never taken away"), "{reason}");
+    assert!(reason.contains("cannot decrease"), "{reason}");
     let (kind, _) =
         refused(&config, shape(Some(WantedBrokers::Exactly(BTreeSet::new())), None, None));
     assert_eq!(kind, RefusalKind::Invalid);

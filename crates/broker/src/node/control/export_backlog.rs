@@ -26,7 +26,8 @@ impl Inner {
         };
         let (reply, first_unsent) = oneshot::channel();
         member.inbox.control(Control::FirstUnsent(reply));
-        let not_leading = |_| NoAnswer::refused(format!("partition {partition} is not led yet"));
+        let not_leading =
+            |_| NoAnswer::refused(format!("the leader of partition {partition} is not ready yet"));
         let Some(index) = first_unsent.await.map_err(not_leading)? else { return Ok(()) };
         // Entry 0 has no records.
         match raft.last_holder(index.max(1), voters).await {

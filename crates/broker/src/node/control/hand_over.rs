@@ -21,12 +21,14 @@ impl Inner {
         let transfers = replicas.map(|raft| async move {
             let Some(heir) = self.heir(&raft).await else { return };
             if let Err(error) = raft.transfer_leader(heir).await {
-                tracing::info!(heir, %error, "another broker has to be elected");
+                tracing::info!(heir, %error, "leadership transfer failed; the other replicas will hold an election");
             }
         });
         let all = futures::future::join_all(transfers);
         if tokio::time::timeout(HAND_OVER_MAX, all).await.is_err() {
-            tracing::info!("nobody took over in time; others have to be elected");
+            tracing::info!(
+                "leadership transfer timed out; the other replicas will hold an election"
+            );
         }
     }
 

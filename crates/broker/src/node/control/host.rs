@@ -50,7 +50,7 @@ impl Nodes {
     async fn ask(&self, partition: PartitionId, request: NodeRequest) -> Result<Bytes, HostError> {
         let inner = self.inner()?;
         let Some(cluster) = &inner.cluster else {
-            return Err(HostError("this node is alone".to_owned()));
+            return Err(HostError("this node is a standalone broker".to_owned()));
         };
         let leader = cluster.view.leader(partition);
         let leader = leader

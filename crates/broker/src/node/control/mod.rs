@@ -112,7 +112,7 @@ async fn follow_configs(inner: Weak<Inner>) {
         let done = inner.follow_config().await;
         drop(inner);
         if let Err(error) = &done {
-            tracing::warn!(%error, "this node cannot do yet what the cluster asks of it");
+            tracing::warn!(%error, "this node cannot apply the cluster configuration yet");
         }
         let retry = async {
             match done {
@@ -236,7 +236,7 @@ impl Inner {
             }
             NodeRequest::Committed { partition } => {
                 let position = self.committed_here(partition);
-                let refusal = || NoAnswer::refused("this node does not lead the partition");
+                let refusal = || NoAnswer::refused("this node is not the leader of the partition");
                 encode(&position.ok_or_else(refusal)?)
             }
             NodeRequest::Search { partition, question } => {
@@ -263,7 +263,7 @@ impl Inner {
         }
         match self.control.coordinator() {
             Some(coordinator) => coordinator.manage(request).await,
-            None => Err(Refusal::unavailable("this node does not coordinate the cluster")),
+            None => Err(Refusal::unavailable("this node is not the coordinator of the cluster")),
         }
     }
 
@@ -277,14 +277,15 @@ impl Inner {
     fn leading_raft(&self, partition: PartitionId) -> Result<Arc<RaftReplication>, NoAnswer> {
         let raft = self.raft(partition).filter(|raft| raft.look().is_leader);
         raft.ok_or_else(|| {
-            NoAnswer::refused(format!("this node does not lead partition {partition}"))
+            NoAnswer::refused(format!("this node is not the leader of partition {partition}"))
         })
     }
 
     fn group_status(&self, partition: PartitionId) -> Result<GroupStatus, NoAnswer> {
         let status = self.leading_raft(partition)?.look();
         let leader = self.shape.node_id;
-        let leader = leader.ok_or_else(|| NoAnswer::refused("a gateway leads nothing"))?;
+        let leader = leader
+            .ok_or_else(|| NoAnswer::refused("a gateway is not the leader of any partition"))?;
         let heard = |node: &u32| self.cluster.as_ref().is_some_and(|it| it.is_linked(*node));
         let lag = status.lag.iter().map(|(node, lag)| (narrow(*node), *lag));
         Ok(GroupStatus {
@@ -329,7 +330,7 @@ impl Inner {
         let newest = seen.entry(partition).or_default();
         *newest = (*newest).max(known);
         if as_of < *newest {
-            let reason = format!("configuration {as_of} is of the past; the newest is {newest}");
+            let reason = format!("configuration version {as_of} is stale; the newest is {newest}");
             return Err(NoAnswer::refused(reason));
         }
         *newest = as_of;
@@ -369,7 +370,7 @@ impl Inner {
                 Ok(crate::metadata::cluster_view(&config, None))
             }
             _ => Err(Refusal::unavailable(
-                "the metadata group has no leader: fewer than half of its brokers are connected; \
+                "the metadata group has no leader: a quorum of its brokers is not connected; \
                  bring one back",
             )),
         }

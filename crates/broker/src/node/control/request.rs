@@ -85,7 +85,7 @@ pub(in crate::node) fn encode(value: &impl Serialize) -> Result<Bytes, NoAnswer>
 
 pub(in crate::node) fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, NoAnswer> {
     serde_json::from_slice(bytes).map_err(|error| {
-        let reason = format!("what a node said about the cluster cannot be read: {error}");
+        let reason = format!("cannot decode a management message from another node: {error}");
         NoAnswer::refused(reason)
     })
 }

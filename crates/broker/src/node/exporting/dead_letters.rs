@@ -69,8 +69,8 @@ fn merge(request: &DeadLetterRequest, served: Vec<Served>, partition_count: u32)
     let served: BTreeMap<_, _> = served.into_iter().map(|it| (it.partition_id, it)).collect();
     if served.is_empty() {
         return Err(Refusal::unavailable(
-            "no partition leader responded: there is an election, or the leaders run a release without \
-             dead letters; check `skep status`, and repeat the request",
+            "no partition leader responded: an election is in progress, or the leaders run a \
+             release without dead letters; check `skep status`, and try again",
         ));
     }
     let wanted = request.partition.map_or(1..=partition_count, |it| it..=it);

@@ -125,11 +125,11 @@ impl Admission {
     /// The node has caught up.
     pub(crate) async fn followed(&self, _: Complete) {
         if let Err(error) = self.hard.save(HardState::caught_up).await {
-            tracing::warn!(%error, "cannot note that this replica has caught up");
+            tracing::warn!(%error, "cannot persist that this replica has caught up");
             return;
         }
         if self.recovering.send_replace(false) {
-            tracing::info!("this replica has caught up after the loss of its data");
+            tracing::info!("this replica has caught up after a data loss");
         }
     }
 }

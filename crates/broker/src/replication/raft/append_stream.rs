@@ -128,7 +128,7 @@ where
             Reply::Append(AppendReply::Conflict) => match append.previous {
                 Some(previous) => Ok(Err(StreamAppendError::Conflict(previous))),
                 None => Err(RPCError::Unreachable(Unreachable::from_string(
-                    "a log cannot conflict with its beginning",
+                    "the follower reported a conflict at the start of the log",
                 ))),
             },
             Reply::Append(AppendReply::HigherVote(vote)) => {

@@ -155,7 +155,7 @@ impl Appender {
                 let probe = state.in_flight == 0 && !std::mem::replace(&mut state.probing, true);
                 drop(state);
                 if first_to_see {
-                    tracing::warn!(%error, "the log cannot be written: waiting");
+                    tracing::warn!(%error, "the log cannot be written; retrying");
                     self.0.events.push(ReplicationEvent::Stalled(Some(reason(&error))));
                 }
                 if probe {

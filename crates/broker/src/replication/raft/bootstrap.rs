@@ -83,7 +83,8 @@ impl Core {
         }
         self.admission.recover().await?;
         tracing::warn!(
-            "this replica has no data, but its group exists: recovering from the others"
+            "this replica has no data, but its Raft group exists: recovering from the other \
+             replicas"
         );
         let promised = self.promised(&others).await;
         // Before the vote: a node with a vote has data, and does not ask again when it is started again.
@@ -178,7 +179,8 @@ impl Core {
                 is_told = true;
                 tracing::warn!(
                     missing = ?promises.missing(),
-                    "this replica waits for members that know what it may have voted for; start them"
+                    "this replica cannot recover its last vote until more members of its Raft \
+                     group respond; start them"
                 );
             }
             pause().await;

@@ -26,7 +26,7 @@ impl Parts {
                 Some(applied) => format!("its state ends with entry {applied}"),
                 None => "it has no state".to_owned(),
             };
-            format!("{state}, but its log begins behind entry {}", purged.unwrap_or_default())
+            format!("{state}, but its log starts after entry {}", purged.unwrap_or_default())
         } else if self.is_alone && applied > purged.max(self.last) {
             // Of several members one may have got its state from another, and not begun a log behind it.
             let log = match self.last {
@@ -40,10 +40,11 @@ impl Parts {
         Err(io::Error::new(
             io::ErrorKind::InvalidData,
             format!(
-                "{what}: a part of the data folder is missing or from another time. Nothing was changed. Put back what \
-                 belongs there (journal/ and partition-N/ of the same moment), or restore this node from a backup (skep \
-                 restore), or (in a cluster) move its whole data folder away and start it, and it copies everything from \
-                 the others"
+                "{what}: a part of the data folder is missing or from another point in time. \
+                 Nothing was changed. Put back journal/ and partition-N/ from the same point in \
+                 time, or restore this node from a backup (skep restore), or (in a cluster) move \
+                 its whole data folder away and start it, so that it recovers from the other \
+                 replicas"
             ),
         ))
     }
@@ -74,7 +75,7 @@ mod tests {
         let refused = |applied, purged, last| {
             check(applied, purged, last, true).expect_err("refused").to_string()
         };
-        assert!(refused(None, Some(4), Some(9)).starts_with("it has no state, but its log begins"));
+        assert!(refused(None, Some(4), Some(9)).starts_with("it has no state, but its log starts"));
         assert!(refused(Some(3), Some(4), Some(9)).starts_with("its state ends with entry 3"));
         assert!(refused(Some(9), Some(4), Some(7)).starts_with("its log ends with entry 7"));
         assert!(refused(Some(9), None, None).starts_with("its log is empty"));

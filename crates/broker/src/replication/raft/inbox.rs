@@ -77,7 +77,7 @@ impl RaftInbox {
         let mut answer = match request {
             Ok(request) => self.answer(from, request),
             Err(error) => {
-                tracing::warn!(from, %error, "a request of another replica cannot be read");
+                tracing::warn!(from, %error, "cannot decode a Raft request");
                 refuse(error)
             }
         };
@@ -98,7 +98,7 @@ impl RaftInbox {
             Request::Probe => self.probe(),
             Request::Standing => standing(raft, self.admission.may_vote()).boxed(),
             Request::Log(range) => std::future::ready(self.log(range)).boxed(),
-            _ if !self.admission.is_started() => refuse("it looks for its group"),
+            _ if !self.admission.is_started() => refuse("the replica is still bootstrapping"),
             Request::Append(request) => {
                 append(raft, self.admission.clone(), self.acknowledged.clone(), request).boxed()
             }
@@ -115,7 +115,7 @@ impl RaftInbox {
             }
             Request::PreVote(request) => pre_vote(raft, self.hold.clone(), request).boxed(),
             Request::Transfer(_) if !self.admission.may_vote() => {
-                refuse("it has not caught up since it lost its data")
+                refuse("the replica has not caught up since it lost its data")
             }
             Request::Transfer(request) => async move {
                 raft.handle_transfer_leader(request).await.map_or_else(stopped, Reply::Transfer)

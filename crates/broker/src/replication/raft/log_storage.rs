@@ -73,9 +73,9 @@ pub(super) async fn durable(change: impl Fn(skep_storage::journal::Done)) -> io:
         change(Box::new(move |result| {
             let _ = sender.send(result);
         }));
-        match receiver.await.map_err(|_| io::Error::other("the journal has ended"))? {
+        match receiver.await.map_err(|_| io::Error::other("the journal is closed"))? {
             Err(error) if is_passing(&error) => {
-                tracing::warn!(%error, "the log cannot be written: waiting");
+                tracing::warn!(%error, "the log cannot be written; retrying");
                 tokio::time::sleep(Duration::from_millis(limits::DISK_FULL_PROBE_MS)).await;
             }
             result => return result,
@@ -274,7 +274,7 @@ impl RaftLogStorage<TypeConfig> for LogStorage {
         // openraft sends no heartbeats until this returns.
         drop(skep_env::task::spawn(async move {
             if let Err(error) = purge.await {
-                tracing::debug!(%error, "the log is not purged: the journal has ended");
+                tracing::debug!(%error, "the log is not purged: the journal is closed");
             }
         }));
         Ok(())

@@ -49,12 +49,13 @@ impl RaftReplication {
         let new: Vec<u64> = voters.difference(&status.voters).copied().collect();
         let patience = Duration::from_millis(timing::TRANSFER_CATCH_UP_MS);
         if status.is_leader && !self.core.until_they_vote(&new, patience).await {
-            let text = format!("of the nodes {new:?} not all have caught up; try again later");
+            let text = format!("not all of the nodes {new:?} have caught up; try again later");
             return Err(ReplicationError(text));
         }
         if status.is_leader && !status.voters.is_subset(&voters) && !self.can_elect(&voters).await {
             let text = format!(
-                "no majority of the nodes {voters:?} may vote yet; try again when they have caught up"
+                "no quorum of the nodes {voters:?} can vote yet; try again when they have caught \
+                 up"
             );
             return Err(ReplicationError(text));
         }

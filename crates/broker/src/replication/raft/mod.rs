@@ -94,8 +94,9 @@ impl RaftReplication {
         let (reply, answer) = oneshot::channel();
         let taken = self.incoming.try_send(Incoming { from, request, reply });
         async move {
-            taken.map_err(|_| ReplicationError("too many requests wait".to_owned()))?;
-            answer.await.map_err(|_| ReplicationError("it was shut down".to_owned()))
+            taken
+                .map_err(|_| ReplicationError("the replica's request queue is full".to_owned()))?;
+            answer.await.map_err(|_| ReplicationError("the replica was shut down".to_owned()))
         }
         .boxed()
     }
@@ -113,7 +114,7 @@ impl RaftReplication {
 
     fn tell(&self, link: Link) {
         if self.links.try_send(link).is_err() {
-            tracing::debug!(?link, "not told of a connection; timeouts do the work");
+            tracing::debug!(?link, "dropped a connection event; Raft timeouts apply instead");
         }
     }
 
@@ -360,7 +361,7 @@ impl Replication for RaftReplication {
 
     async fn shutdown(&self) {
         if let Err(error) = self.core.raft.shutdown().await {
-            tracing::warn!(%error, "the replica did not end well");
+            tracing::warn!(%error, "the replica did not shut down cleanly");
         }
         self.end_tasks();
     }

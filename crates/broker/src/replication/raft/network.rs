@@ -69,7 +69,7 @@ pub(crate) fn no_reply(error: &PeerError) -> RPCError<TypeConfig> {
 pub(crate) fn unusable(node_id: u64, reply: &Reply) -> RPCError<TypeConfig> {
     RPCError::Unreachable(Unreachable::from_string(match reply {
         Reply::Refused(reason) => format!("node {node_id} refused: {reason}"),
-        _ => format!("node {node_id} replied to something else"),
+        _ => format!("unexpected response from node {node_id}"),
     }))
 }
 

@@ -186,7 +186,7 @@ impl RaftReplication {
         let core = core.clone();
         let place = async move {
             if !has_data && let Err(reason) = core.bootstrap(&first).await {
-                let reason = format!("this replica did not find its group: {reason}");
+                let reason = format!("this replica cannot bootstrap its Raft group: {reason}");
                 core.events.push(ReplicationEvent::Failed { reason });
                 return;
             }

@@ -30,7 +30,7 @@ impl Core {
         if tokio::time::timeout(limit, known).await.is_ok()
             && let Err(error) = self.raft.trigger().purge_log(upto).await
         {
-            tracing::debug!(%error, "the log is not purged: the replica has ended");
+            tracing::debug!(%error, "the log is not purged: the replica has stopped");
         }
     }
 }

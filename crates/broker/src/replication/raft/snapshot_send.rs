@@ -53,7 +53,8 @@ pub(super) async fn send(
             SnapshotReply::Done(response) => return Ok(response),
             SnapshotReply::Continue(at) if at == offset + length && !last => offset = at,
             SnapshotReply::Continue(_) | SnapshotReply::Restart => {
-                let text = format!("node {} lost its place in the snapshot", target.node_id);
+                let text =
+                    format!("node {} lost its offset in the snapshot transfer", target.node_id);
                 return Err(StreamingError::Network(NetworkError::from_string(text)));
             }
         }
@@ -96,7 +97,7 @@ async fn send_piece(target: &Target, piece: SnapshotPiece) -> Result<SnapshotRep
         if failures >= limits::SNAPSHOT_PIECE_ATTEMPTS || waited >= patience {
             return Err(error.into());
         }
-        tracing::debug!(%error, failures, silences, "a piece of a snapshot has no reply");
+        tracing::debug!(%error, failures, silences, "no response to a snapshot chunk; retrying");
         let pause_ms = limits::RAFT_BACKOFF_MIN_MS << failures;
         tokio::time::sleep(Duration::from_millis(pause_ms)).await;
     }

@@ -93,7 +93,7 @@ impl StateSnapshot {
     /// Its bytes; once.
     pub(crate) fn open(&self) -> io::Result<OpenSnapshot> {
         let open = self.0.lock().take();
-        open.ok_or_else(|| io::Error::other("the snapshot was read before"))
+        open.ok_or_else(|| io::Error::other("the snapshot was already consumed"))
     }
 }
 
@@ -125,7 +125,7 @@ impl StateMachine {
         let result = loop {
             match self.snapshots.install() {
                 Err(error) if is_passing(&error) => {
-                    tracing::warn!(%error, "no space for the state of the leader: waiting");
+                    tracing::warn!(%error, "no disk space to install the leader's snapshot; retrying");
                     tokio::time::sleep(Duration::from_millis(limits::DISK_FULL_PROBE_MS)).await;
                 }
                 result => break result,

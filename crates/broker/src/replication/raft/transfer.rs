@@ -19,13 +19,13 @@ impl Core {
         }
         let refused = |reason: &str| Err(ReplicationError(reason.to_owned()));
         if !status.is_leader {
-            return refused("this node does not lead; ask the leader");
+            return refused("this node is not the leader; send the request to the leader");
         }
         if !status.voters.contains(&to) {
-            return refused("the chosen node has no vote in this partition");
+            return refused("the target node is not a voter of this partition");
         }
         if self.transferring.swap(true, Ordering::AcqRel) {
-            return refused("leadership is being handed over already");
+            return refused("a leadership transfer is already in progress");
         }
         let result = self.hand_over(status.term, to).await;
         self.transferring.store(false, Ordering::Release);
@@ -37,7 +37,7 @@ impl Core {
         let is_close = |status: &ReplicaStatus| lag(status) <= timing::TRANSFER_LAG_MAX;
         let limit = Duration::from_millis(timing::TRANSFER_CATCH_UP_MS);
         if !self.until_they_vote(&[to], limit).await {
-            let text = format!("node {to} may not vote yet; try again when it has caught up");
+            let text = format!("node {to} cannot vote yet; try again when it has caught up");
             return Err(ReplicationError(text));
         }
         if !self.wait_for(limit, |status| status.term != term || is_close(status)).await {
@@ -46,13 +46,13 @@ impl Core {
         }
         let status = self.look();
         if !status.is_leader || status.term != term {
-            return Err(ReplicationError("this node does not lead any more".to_owned()));
+            return Err(ReplicationError("this node is no longer the leader".to_owned()));
         }
         self.events.push(ReplicationEvent::HandingOver(true));
         let settled = tokio::time::timeout(self.timeouts.flush, self.settle(term));
         if settled.await.is_err() {
             self.events.push(ReplicationEvent::HandingOver(false));
-            let text = "the leader is too busy to hand over; try again".to_owned();
+            let text = "the leader is too busy to transfer leadership; try again".to_owned();
             return Err(ReplicationError(text));
         }
         let stopped = |error: &dyn std::fmt::Display| ReplicationError(error.to_string());

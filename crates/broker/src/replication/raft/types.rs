@@ -181,7 +181,7 @@ pub(crate) fn decode(index: u64, mut bytes: Bytes) -> io::Result<Entry> {
         }
         KIND_MEMBERSHIP => {
             let membership: Membership<u64, BasicNode> = serde_json::from_slice(&bytes)
-                .map_err(|error| damaged(format!("has no membership: {error}")))?;
+                .map_err(|error| damaged(format!("has an invalid membership: {error}")))?;
             EntryPayload::Membership(membership)
         }
         other => {

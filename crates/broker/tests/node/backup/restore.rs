@@ -107,13 +107,13 @@ async fn another_shape_a_full_folder_and_unknown_numbers_are_refused() {
         error
     };
     let error = refused(|settings| settings.partitions = Some(4)).await;
-    assert!(error.to_string().contains("has 3 partitions, but 4 are asked for"), "{error}");
+    assert!(error.to_string().contains("has 3 partitions, but 4 were requested"), "{error}");
     let error = refused(|settings| settings.cluster_id = Some("other".to_owned())).await;
-    assert!(error.to_string().contains("is of cluster 'skep-cluster'"), "{error}");
+    assert!(error.to_string().contains("belongs to cluster 'skep-cluster'"), "{error}");
     let error = refused(|settings| settings.backup_id = 6).await;
     assert_eq!(error, BackupError::NotFound { id: 6 });
     let error = refused(|settings| settings.replication_factor = Some(2)).await;
-    assert!(error.to_string().contains("for a node without others"), "{error}");
+    assert!(error.to_string().contains("a standalone broker cannot have"), "{error}");
     fn one() -> BTreeMap<u32, String> {
         BTreeMap::from([(0, "10.0.0.1:7000".to_owned())])
     }

@@ -242,7 +242,7 @@ async fn numbers_must_grow_and_backups_can_be_deleted() {
     assert_eq!(backups.delete(7).await.unwrap_err(), BackupError::NotFound { id: 7 });
     // The partitions remember what the store has forgotten.
     let error = backups.take(7).await.unwrap_err();
-    assert!(error.to_string().contains("the last checkpoint, 7"), "{error}");
+    assert!(error.to_string().contains("the last checkpoint id, 7"), "{error}");
     let listed: Vec<u64> = backups.list().await.unwrap().iter().map(|it| it.backup_id).collect();
     assert_eq!(listed, [2]);
     broker.shutdown().await;

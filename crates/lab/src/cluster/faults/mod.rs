@@ -83,7 +83,8 @@ pub fn backend(cluster: &ClusterState) -> Result<Backend, Failure> {
     }
     Err(Failure::guided(
         5,
-        "nothing can be broken in this cluster: its nodes share the network of the machine, and have no fault points"
+        "cannot inject faults into this cluster: its nodes share the host network and have no \
+         fault points"
             .to_owned(),
         "Start it with --netns (network namespaces; needs root) or with --chaos (fault points of the nodes).",
     ))
@@ -216,7 +217,8 @@ fn add_to(
         return Err(Failure::guided(
             5,
             "the nodes of this cluster have no fault points".to_owned(),
-            "They come with `skep cluster stop` and then `skep cluster start --chaos`; the data stays.",
+            "Enable them with `skep cluster stop` and then `skep cluster start --chaos`; the data \
+             stays.",
         ));
     };
     let token = token::read(path)?;
@@ -234,7 +236,7 @@ fn place(
     if !spec.fault.is_of_messages() {
         let node = node.ok_or_else(|| {
             Failure::Usage(format!(
-                "{} is a fault of one node: name it with --node",
+                "{} is a node fault: name the node with --node",
                 spec.fault.name()
             ))
         })?;
@@ -242,7 +244,7 @@ fn place(
         return Ok((node.to_owned(), spec));
     }
     let (Some(from), Some(to)) = (spec.from.clone(), spec.to.clone()) else {
-        return Err(Failure::Usage("a fault of messages needs --from and --to".to_owned()));
+        return Err(Failure::Usage("a message fault needs --from and --to".to_owned()));
     };
     if from == to {
         return Err(same_node(&from));
@@ -256,7 +258,7 @@ fn place(
         (_, [true, true]) => {
             return Err(Failure::guided(
                 2,
-                format!("{from} and {to} are gateways: they tell each other nothing"),
+                format!("{from} and {to} are gateways, which exchange no messages"),
                 "Name a broker on one side.",
             ));
         }
@@ -294,7 +296,9 @@ fn pairs(
         }
     }
     if pairs.is_empty() {
-        return Err(Failure::Usage("no node is named: nothing would be cut".to_owned()));
+        return Err(Failure::Usage(
+            "no node is named, so nothing would be disconnected".to_owned(),
+        ));
     }
     Ok(pairs)
 }
@@ -318,8 +322,8 @@ fn cut(from: &str, to: &str, ttl: Duration) -> FaultSpec {
 fn same_node(name: &str) -> Failure {
     Failure::guided(
         2,
-        format!("{name} is both ends: a node is not cut from itself"),
-        "Name two nodes. If two leaders are on one node, let another lead one of the partitions first (skep cluster \
+        format!("{name} is both ends of the fault: a node cannot be disconnected from itself"),
+        "Name two nodes. If two leaders are on one node, move one of them first (skep cluster \
          rebalance).",
     )
 }
@@ -357,7 +361,7 @@ fn undo(cluster: &ClusterState, made: &[ClusterFault]) {
 pub fn check_ttl(ttl: Duration) -> Result<(), Failure> {
     if ttl.is_zero() || millis(ttl) > TTL_MS_MAX {
         return Err(Failure::Usage(
-            "a fault lasts at least a millisecond and at most an hour".to_owned(),
+            "the TTL of a fault must be at least a millisecond and at most an hour".to_owned(),
         ));
     }
     Ok(())

@@ -48,7 +48,7 @@ pub fn add(port: &NodePort, spec: &FaultSpec) -> Result<ClusterFault, Failure> {
         // The answer leaves before the process stops.
         // A short one may be over before anybody has looked.
         let over = Instant::now() + Duration::from_millis(spec.ttl_ms) + PATIENCE;
-        wait_until(&format!("{} does not stop", port.name), || {
+        wait_until(&format!("{} does not pause", port.name), || {
             Ok(process.identity().state() != ProcessState::Running || Instant::now() > over)
         })?;
     }
@@ -61,7 +61,7 @@ pub fn own_name(port: &NodePort) -> Result<String, Failure> {
     answer["node"]
         .as_str()
         .map(str::to_owned)
-        .ok_or_else(|| Failure::Local(format!("{} does not say what faults call it", port.name)))
+        .ok_or_else(|| Failure::Local(format!("{} does not report its node name", port.name)))
 }
 
 /// What is armed there.
@@ -105,7 +105,7 @@ fn ask(port: &NodePort, what: (&str, &str), body: Option<&str>) -> Result<Value,
     let answer = request_as(Some(&port.token), port.address, what, body, PATIENCE);
     let Some((status, text)) = answer else {
         let (name, address) = (&port.name, port.address);
-        return Err(Failure::Unreachable(format!("{name} does not answer on {address}")));
+        return Err(Failure::Unreachable(format!("{name} does not respond on {address}")));
     };
     let named = |failure| match failure {
         Failure::Guided { code, message, advice } => {
@@ -122,7 +122,8 @@ fn advice(status: u16) -> &'static str {
             "Give the token that the node was started with (--chaos-token-file, SKEP_CHAOS_TOKEN)."
         }
         404 => {
-            "`skep chaos faults list` shows what is armed, `skep chaos faults points` what can be named."
+            "`skep chaos faults list` shows the armed faults, `skep chaos faults points` the \
+             available fault points."
         }
         _ => "Nothing was armed.",
     }
@@ -135,7 +136,7 @@ fn read_all(port: &NodePort, faults: &Value) -> Result<Vec<ClusterFault>, Failur
 
 fn read(port: &NodePort, answer: Value) -> Result<ClusterFault, Failure> {
     let status: FaultStatus = serde_json::from_value(answer).map_err(|error| {
-        Failure::Local(format!("{} told of a fault that cannot be read: {error}", port.name))
+        Failure::Local(format!("{} returned a fault that cannot be read: {error}", port.name))
     })?;
     Ok(ClusterFault {
         id: status.id,

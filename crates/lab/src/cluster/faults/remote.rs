@@ -126,12 +126,12 @@ impl Remote {
             Failure::guided(
                 2,
                 format!(
-                    "{name} has to be asked, and is behind none of the management ports that were \
-                     named ({})",
+                    "the fault must be armed on {name}, which is behind none of the given \
+                     management ports ({})",
                     known.join(", ")
                 ),
-                "Name its management port, too: --management HOST:9600,HOST2:9600. A cut is made at \
-                 the node that sends, so with --one-direction the port of the first is enough.",
+                "Add its management port: --management HOST:9600,HOST2:9600. Messages are dropped \
+                 at the sender, so with --one-direction the port of the first node is enough.",
             )
         })
     }
@@ -230,7 +230,7 @@ mod tests {
         let remote = Remote::find(&[one], "token").unwrap();
         let minute = Duration::from_secs(60);
         let failure = remote.block("broker-0", "broker-1", true, minute).unwrap_err();
-        assert!(failure.text().contains("broker-1 has to be asked"), "{}", failure.text());
+        assert!(failure.text().contains("must be armed on broker-1"), "{}", failure.text());
         assert_eq!(remote.clear(&Which::All).unwrap().len(), 0, "it was undone");
         assert_eq!(remote.block("broker-0", "broker-1", false, minute).unwrap().len(), 1);
     }

@@ -63,7 +63,7 @@ pub fn catch_up(folder: &Path, cluster: &mut ClusterState) {
     let overdue = overdue(cluster, OVERDUE_MS);
     if let Err(failure) = undo_all(folder, cluster, &overdue) {
         // The command that found it, a stop above all, goes on all the same.
-        note!("a fault is overdue and cannot be undone: {failure:?}");
+        note!("an expired fault cannot be undone: {failure:?}");
     }
 }
 
@@ -106,7 +106,7 @@ fn see_to(folder: &Path) -> Result<Watch, Failure> {
     for fault in overdue(&admin.state, 0) {
         match undo_all(&admin.folder, &mut admin.state, std::slice::from_ref(&fault)) {
             Ok(_) => note!("fault expired: {}", fault.text()),
-            Err(failure) => note!("a fault cannot be undone, tried again: {failure:?}"),
+            Err(failure) => note!("a fault cannot be undone, retrying: {failure:?}"),
         }
     }
     let own = ProcessIdentity::of(std::process::id());

@@ -33,7 +33,10 @@ impl Pair {
         if from.name == to.name {
             return Err(Failure::guided(
                 2,
-                format!("{} is both ends: a node is not cut from itself", from.name),
+                format!(
+                    "{} is both ends of the fault: a node cannot be disconnected from itself",
+                    from.name
+                ),
                 "Name two nodes. If two leaders are on one node, move one of them first.",
             ));
         }
@@ -42,8 +45,8 @@ impl Pair {
         else {
             return Err(Failure::guided(
                 5,
-                "the nodes of this cluster share the network of the machine".to_owned(),
-                "Faults of the network need a cluster that was started with --netns.",
+                "the nodes of this cluster share the host network".to_owned(),
+                "Network faults need a cluster that was started with --netns.",
             ));
         };
         Ok(Self {
@@ -81,12 +84,12 @@ impl Pair {
         let is_up = || {
             if process.identity().state() == ProcessState::Ended {
                 let text = std::fs::read_to_string(&log_file).unwrap_or_default();
-                return Err(Failure::Local(format!("the slow wire ended: {}", text.trim())));
+                return Err(Failure::Local(format!("the delay relay exited: {}", text.trim())));
             }
             Ok(device_is_up(&self.from_namespace, device)
                 && device_is_up(&self.to_namespace, device))
         };
-        wait_until("the slow wire does not come up", is_up)
+        wait_until("the delay relay does not come up", is_up)
             .and_then(|()| {
                 let (namespace, to) = (&self.from_namespace, &self.to_address);
                 ip(&[
@@ -201,8 +204,8 @@ pub(super) fn end(process: Process) -> Result<(), Failure> {
     let identity = process.identity();
     identity
         .signal(Signal::Kill)
-        .map_err(|error| Failure::Local(format!("cannot end process {}: {error}", process.pid)))?;
-    wait_until(&format!("process {} does not end", process.pid), || {
+        .map_err(|error| Failure::Local(format!("cannot kill process {}: {error}", process.pid)))?;
+    wait_until(&format!("process {} does not exit", process.pid), || {
         Ok(identity.state() == ProcessState::Ended)
     })
 }

@@ -66,11 +66,11 @@ pub(super) fn ask(mut command: Command) -> Result<Probe, Failure> {
     let output = command
         .stdin(Stdio::null())
         .output()
-        .map_err(|error| Failure::Local(format!("cannot run a probe of the network: {error}")))?;
+        .map_err(|error| Failure::Local(format!("cannot run a network probe: {error}")))?;
     let text = String::from_utf8_lossy(&output.stdout);
     let line: Line = serde_json::from_str(text.trim()).map_err(|_| {
         let errors = String::from_utf8_lossy(&output.stderr);
-        Failure::Local(format!("a probe of the network failed: {}", errors.trim()))
+        Failure::Local(format!("a network probe failed: {}", errors.trim()))
     })?;
     Ok(Probe { outcome: line.outcome, took: Duration::from_micros(line.took_us) })
 }

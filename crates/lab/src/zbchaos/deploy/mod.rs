@@ -18,11 +18,11 @@ const RETRY_MAX: Duration = Duration::from_secs(60);
 
 #[derive(Debug, Subcommand)]
 pub(super) enum DeployCommand {
-    /// Deploy a model
+    /// Deploy a process model
     Process(ProcessArgs),
-    /// Deploy versions of a process and its decision, one after the other
+    /// Deploy successive versions of a process and its decision
     MultiVersion(multi_version::MultiVersionArgs),
-    /// Start workers for the jobs of the built-in process
+    /// Start job workers for the built-in process
     Worker(WorkerArgs),
     /// Deploy the processes that run experiments
     Chaos(ChaosArgs),
@@ -34,7 +34,7 @@ pub(super) enum DeployCommand {
   skep zbchaos deploy process --processModelPath bpmn/msg-catch.bpmn
   skep zbchaos deploy process --processModelPath ./order.bpmn")]
 pub(super) struct ProcessArgs {
-    /// File, or a built-in model when `bpmn/` is in it
+    /// Model file, or a built-in model if the path contains `bpmn/`
     #[arg(long = "processModelPath", value_name = "PATH", default_value = "")]
     path: String,
 }
@@ -56,12 +56,11 @@ impl ProcessArgs {
 #[derive(Debug, Args)]
 #[command(after_help = "Example:\n  skep zbchaos deploy worker --pollingDelay 86400000")]
 pub(super) struct WorkerArgs {
-    /// Pause between two questions for jobs, milliseconds; workers that ask less than once an hour get
-    /// only what is pushed to them
+    /// Polling interval in milliseconds; above one hour, workers get only streamed jobs
     #[arg(long = "pollingDelay", value_name = "MS", default_value_t = 1)]
     polling_delay: u64,
 
-    /// How many
+    /// Number of workers
     #[arg(long, value_name = "N", default_value_t = 3, value_parser = clap::value_parser!(u32).range(1..=20))]
     replicas: u32,
 }
@@ -114,7 +113,7 @@ async fn deploy(
         if began.elapsed() > RETRY_MAX {
             return Err(failure);
         }
-        context.say.verbose("The deployment was not answered; again.")?;
+        context.say.verbose("No response to the deployment; retrying.")?;
         tokio::time::sleep(LOOK_PAUSE).await;
     };
     context.memory()?.change(|run| {

@@ -18,7 +18,7 @@ const BATCH: i32 = 32;
 #[derive(Debug, Args)]
 #[command(after_help = "Example:\n  skep zbchaos verify acknowledged --timeoutInSec 120")]
 pub(crate) struct AcknowledgedArgs {
-    /// How long it may take
+    /// Timeout in seconds
     #[arg(long = "timeoutInSec", value_name = "SECONDS", default_value_t = 60)]
     timeout: u64,
 }

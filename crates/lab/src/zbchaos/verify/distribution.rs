@@ -17,11 +17,11 @@ use crate::zbchaos::target::ask_one;
 #[derive(Debug, Args)]
 #[command(after_help = "Example:\n  skep zbchaos verify distribution --timeoutInSec 60")]
 pub(crate) struct DistributionArgs {
-    /// How long it may take
+    /// Timeout in seconds
     #[arg(long = "timeoutInSec", value_name = "SECONDS", default_value_t = 60)]
     timeout: u64,
 
-    /// The contrary: something is on its way and does not arrive, as a fault wants it
+    /// Expect pending distributions instead, as a fault should cause
     #[arg(long)]
     pending: bool,
 }
@@ -48,7 +48,7 @@ pub(super) fn pending(context: &Context) -> Result<Option<String>, Failure> {
     // Only leaders know.
     for address in context.target.brokers()? {
         let Some(text) = ask_one(address, "/actuator/distributions") else {
-            return Ok(Some(format!("{address} does not show its distributions")));
+            return Ok(Some(format!("{address} does not report its distributions")));
         };
         let shown: Value = serde_json::from_str(&text).unwrap_or_default();
         for one in shown["distributions"].as_array().into_iter().flatten() {
@@ -65,15 +65,15 @@ pub(super) fn pending(context: &Context) -> Result<Option<String>, Failure> {
 #[derive(Debug, Args)]
 #[command(after_help = "Example:\n  skep zbchaos verify duplicates --partitionId 3 --atLeast 1")]
 pub(crate) struct DuplicatesArgs {
-    /// The partition that got them
+    /// Partition that received the duplicates
     #[arg(long = "partitionId", value_name = "N", default_value_t = 3)]
     partition: u32,
 
-    /// Least number
+    /// Minimum number of duplicates
     #[arg(long = "atLeast", value_name = "N", default_value_t = 1)]
     at_least: u64,
 
-    /// How long it may take until they are there
+    /// Timeout in seconds
     #[arg(long = "timeoutInSec", value_name = "SECONDS", default_value_t = 60)]
     timeout: u64,
 }
@@ -83,14 +83,14 @@ impl DuplicatesArgs {
         let remembered = context.memory()?.read();
         let before = remembered.captured.ok_or_else(|| {
             Failure::Usage(
-                "duplicates are counted from `skep zbchaos capture` on: call that first".to_owned(),
+                "duplicates are counted since `skep zbchaos capture`: run that first".to_owned(),
             )
         })?;
         let expected = remembered.deployments.saturating_sub(before.deployments_made);
         let mut duplicates = 0;
         let patience = Duration::from_secs(self.timeout);
         let partition = self.partition;
-        until_right("Expected deployments to arrive again", patience, async || {
+        until_right("Expected duplicate deployments", patience, async || {
             let now = capture::deployments(context, capture::PROCESSED)?;
             let processed = since(&before.deployments, &now, partition);
             duplicates = processed.saturating_sub(expected);
@@ -101,7 +101,7 @@ impl DuplicatesArgs {
                 return Err(Failure::guided(
                     8,
                     format!("partition {partition} has applied {applied} deployments, but {expected} were made"),
-                    "A deployment that arrives again has to be rejected as known.",
+                    "A duplicate deployment must be rejected.",
                 ));
             }
             Ok((duplicates < self.at_least).then(|| {
@@ -109,9 +109,9 @@ impl DuplicatesArgs {
             }))
         })
         .await?;
-        context.say.line(&format!(
-            "Partition {partition} got {duplicates} deployments again that it had already."
-        ))
+        context
+            .say
+            .line(&format!("Partition {partition} received {duplicates} duplicate deployments."))
     }
 }
 
@@ -133,11 +133,11 @@ fn since(before: &[(u32, u32, u64)], now: &[(u32, u32, u64)], partition: u32) ->
 #[derive(Debug, Args)]
 #[command(after_help = "Example:\n  skep zbchaos verify log-at-rest --partitionId 3 --seconds 10")]
 pub(crate) struct LogArgs {
-    /// The partition
+    /// Partition id
     #[arg(long = "partitionId", value_name = "N", default_value_t = 3)]
     partition: u32,
 
-    /// For how long it is looked at
+    /// Observation period in seconds
     #[arg(long, value_name = "SECONDS", default_value_t = 10, value_parser = clap::value_parser!(u64).range(1..=600))]
     seconds: u64,
 }
@@ -155,7 +155,7 @@ impl LogArgs {
                     "the log of partition {} went from {before:?} to {after:?} in {} s",
                     self.partition, self.seconds
                 ),
-                "Nothing should be written while nothing happens.",
+                "The log of an idle partition must not grow.",
             ));
         }
         context.say.line(&format!("The log of partition {} is at rest.", self.partition))

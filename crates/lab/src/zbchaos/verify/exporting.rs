@@ -19,7 +19,7 @@ const PATIENCE: Duration = Duration::from_secs(15);
 #[derive(Debug, Args)]
 #[command(after_help = "Example:\n  skep zbchaos verify exporting --timeoutInSec 120")]
 pub(crate) struct ExportingArgs {
-    /// How long it may take
+    /// Timeout in seconds
     #[arg(long = "timeoutInSec", value_name = "SECONDS", default_value_t = 60)]
     timeout: u64,
 }
@@ -39,8 +39,8 @@ impl ExportingArgs {
         let started = remembered.started;
         if started.is_empty() {
             return Err(Failure::Usage(
-                "this run has started no instances whose records could come: \
-                 `skep zbchaos verify instance-count` does"
+                "this run has started no instances to export: start some with `skep zbchaos \
+                 verify instance-count`"
                     .to_owned(),
             ));
         }
@@ -62,7 +62,7 @@ impl ExportingArgs {
         context.memory()?.change(|run| run.exported = instances)?;
         ended?;
         context.say.line(&format!(
-            "{} records came, with those of all {} acknowledged instances.",
+            "{} records were exported, including those of all {} acknowledged instances.",
             arrived.records,
             started.len()
         ))
@@ -72,7 +72,10 @@ impl ExportingArgs {
 fn absent(started: &BTreeSet<i64>, arrived: &BTreeSet<i64>) -> Option<String> {
     let mut absent = started.difference(arrived);
     let first = absent.next()?;
-    Some(format!("nothing came of {} instances, the first is {first}", absent.count() + 1))
+    Some(format!(
+        "no records were exported for {} instances, the first is {first}",
+        absent.count() + 1
+    ))
 }
 
 /// Reads what a partition has, from whichever broker leads it.
@@ -83,7 +86,7 @@ fn read(brokers: &[SocketAddr], partition: u32, arrived: &mut Arrived) -> Result
             format!("/actuator/records?partition={partition}&after={after}&exporter={EXPORTER}");
         let answers =
             brokers.iter().filter_map(|it| http::request(*it, "GET", &path, None, PATIENCE));
-        let mut refused = "no broker answers".to_owned();
+        let mut refused = "no broker responds".to_owned();
         let mut found = None;
         for (status, text) in answers {
             if status == 200 {
@@ -93,7 +96,7 @@ fn read(brokers: &[SocketAddr], partition: u32, arrived: &mut Arrived) -> Result
             refused = text;
         }
         let text = found.ok_or_else(|| {
-            Failure::Unreachable(format!("partition {partition} gives no records: {refused}"))
+            Failure::Unreachable(format!("partition {partition} returns no records: {refused}"))
         })?;
         let Some(last) = take(&text, arrived) else { return Ok(()) };
         after = last;

@@ -19,15 +19,15 @@ use crate::zbchaos::target::ask_one;
 #[derive(Debug, Args)]
 #[command(after_help = "Example:\n  skep zbchaos verify search --partitionId 1")]
 pub(crate) struct SearchArgs {
-    /// The partition that the instance has to be on
+    /// Partition to create the instance on
     #[arg(long = "partitionId", value_name = "N", default_value_t = 1)]
     partition: u32,
 
-    /// The process
+    /// BPMN process id
     #[arg(long = "bpmnProcessId", value_name = "ID", default_value = "benchmark")]
     process: String,
 
-    /// How long it may take until there is one on that partition
+    /// Timeout in seconds for creating an instance on that partition
     #[arg(long = "timeoutInSec", value_name = "SECONDS", default_value_t = 30)]
     timeout: u64,
 }
@@ -46,7 +46,7 @@ impl SearchArgs {
                 return Ok(None);
             }
             client.cancel_process_instance(CancelProcessInstanceRequest::new(created)).await?;
-            Ok(Some(format!("instances come to other partitions, the last to {at}")))
+            Ok(Some(format!("instances are created on other partitions, the last on {at}")))
         })
         .await?;
         // It was acknowledged: whichever gateway is asked next has to know it, at once.
@@ -57,7 +57,7 @@ impl SearchArgs {
                 return Err(Failure::guided(
                     8,
                     format!("instance {created} was acknowledged, and {address} does not find it"),
-                    "See `skep status` for how far the views of the brokers are.",
+                    "See `skep status` for the lag of the brokers' views.",
                 ));
             }
         }
@@ -86,7 +86,7 @@ async fn find(client: &Client, key: i64) -> Result<usize, Failure> {
 #[derive(Debug, Args)]
 #[command(after_help = "Example:\n  skep zbchaos verify view --timeoutInSec 60")]
 pub(crate) struct ViewArgs {
-    /// How long it may take
+    /// Timeout in seconds
     #[arg(long = "timeoutInSec", value_name = "SECONDS", default_value_t = 60)]
     timeout: u64,
 }
@@ -123,7 +123,7 @@ fn views(context: &Context) -> Result<BTreeMap<Place, View>, Failure> {
     let mut views = BTreeMap::new();
     for address in context.target.brokers()? {
         let text = ask_one(address, "/actuator/view").ok_or_else(|| {
-            Failure::Unreachable(format!("{address} does not tell how its views are"))
+            Failure::Unreachable(format!("{address} does not report the status of its views"))
         })?;
         let shown: Value = serde_json::from_str(&text).unwrap_or_default();
         for one in shown["view"].as_array().into_iter().flatten() {

@@ -39,7 +39,7 @@ fn version(text: &str) -> Result<Version, String> {
         "latest-deployed" => Ok(Version::LatestDeployed),
         _ => match text.parse() {
             Ok(number) if number > 0 => Ok(Version::Number(number)),
-            _ => Err(format!("'{text}' is no version: write a number, -1 or latest-deployed")),
+            _ => Err(format!("'{text}' is not a version: write a number, -1 or latest-deployed")),
         },
     }
 }
@@ -70,31 +70,32 @@ impl Version {
   skep zbchaos verify instance-creation --partitionId 3
   skep zbchaos verify instance-creation --bpmnProcessId multiVersion --version latest-deployed --partitionId 2 --awaitResult --expect '{\"out\": \"yolo\"}'")]
 pub(crate) struct InstanceArgs {
-    /// The partition; 0 is any, which is also the default with --awaitResult
+    /// Partition id; 0 is any, which is also the default with --awaitResult
     #[arg(long = "partitionId", value_name = "N")]
     partition: Option<u32>,
 
-    /// Variables to start with
+    /// Variables of the instance
     #[arg(long, value_name = "JSON", default_value = "")]
     variables: String,
 
-    /// Wait until it has completed
+    /// Wait until the instance has completed
     #[arg(long = "awaitResult")]
     await_result: bool,
 
-    /// Variables that it has to end with
+    /// Expected result variables
     #[arg(long, value_name = "JSON", requires = "await_result")]
     expect: Option<String>,
 
-    /// How long it may take
+    /// Timeout in seconds
     #[arg(long = "timeoutInSec", value_name = "SECONDS", default_value_t = 30)]
     timeout: u64,
 
-    /// The process
+    /// BPMN process id
     #[arg(long = "bpmnProcessId", value_name = "ID", default_value = "benchmark")]
     process: String,
 
-    /// Its version: a number, -1 for the highest, latest-deployed for what this run deployed last
+    /// Process version: a number, -1 for the highest, or latest-deployed for the last one deployed
+    /// by this run
     #[arg(long, value_name = "N", default_value = "-1", allow_negative_numbers = true, value_parser = version)]
     version: Version,
 }
@@ -155,7 +156,7 @@ impl InstanceArgs {
                 context.say.verbose(&format!("Instance {} on partition {at}.", started.key))?;
                 return Ok(None);
             }
-            Ok(Some(format!("instances come to other partitions, the last to {at}")))
+            Ok(Some(format!("instances are created on other partitions, the last on {at}")))
         })
         .await?;
         context.say.line("The steady-state was successfully verified!")
@@ -164,7 +165,7 @@ impl InstanceArgs {
 
 fn parse(text: &str) -> Result<Value, Failure> {
     serde_json::from_str(text)
-        .map_err(|error| Failure::Usage(format!("{text:?} is no JSON: {error}")))
+        .map_err(|error| Failure::Usage(format!("{text:?} is not valid JSON: {error}")))
 }
 
 fn given(text: &str) -> Result<String, Failure> {
@@ -219,23 +220,24 @@ fn contains(found: &Value, expected: &Value) -> bool {
     after_help = "Example:\n  skep zbchaos verify instance-count --instanceCount 50 --bpmnProcessId benchmark"
 )]
 pub(crate) struct CountArgs {
-    /// How many
+    /// Number of instances
     #[arg(long = "instanceCount", value_name = "N", default_value_t = 1)]
     count: u32,
 
-    /// Variables to start with
+    /// Variables of the instances
     #[arg(long, value_name = "JSON", default_value = "")]
     variables: String,
 
-    /// How long it may take
+    /// Timeout in seconds
     #[arg(long = "timeoutInSec", value_name = "SECONDS", default_value_t = 30)]
     timeout: u64,
 
-    /// The process
+    /// BPMN process id
     #[arg(long = "bpmnProcessId", value_name = "ID", default_value = "benchmark")]
     process: String,
 
-    /// Its version: a number, -1 for the highest, latest-deployed for what this run deployed last
+    /// Process version: a number, -1 for the highest, or latest-deployed for the last one deployed
+    /// by this run
     #[arg(long, value_name = "N", default_value = "-1", allow_negative_numbers = true, value_parser = version)]
     version: Version,
 }
@@ -273,11 +275,11 @@ impl CountArgs {
 #[derive(Debug, Args)]
 #[command(after_help = "Example:\n  skep zbchaos verify steady-state --partitionId 3")]
 pub(crate) struct SteadyStateArgs {
-    /// The partition
+    /// Partition id
     #[arg(long = "partitionId", value_name = "N", default_value_t = 1)]
     partition: u32,
 
-    /// How long it may take
+    /// Timeout in seconds
     #[arg(long = "timeoutInSec", value_name = "SECONDS", default_value_t = 60)]
     timeout: u64,
 }
@@ -303,23 +305,23 @@ impl SteadyStateArgs {
     after_help = "Example:\n  skep zbchaos verify decision --decisionId fancyDecision --partitionId 3 --expect '\"yolo\"'"
 )]
 pub(crate) struct DecisionArgs {
-    /// The decision
+    /// Decision id
     #[arg(long = "decisionId", value_name = "ID", default_value = "fancyDecision")]
     decision: String,
 
-    /// The partition; 0 is any
+    /// Partition id; 0 is any
     #[arg(long = "partitionId", value_name = "N", default_value_t = 1)]
     partition: u32,
 
-    /// The version that is the latest there
+    /// Expected latest version on that partition
     #[arg(long, value_name = "N", default_value = "latest-deployed", value_parser = version)]
     version: Version,
 
-    /// What it has to give
+    /// Expected output
     #[arg(long, value_name = "JSON")]
     expect: Option<String>,
 
-    /// How long it may take
+    /// Timeout in seconds
     #[arg(long = "timeoutInSec", value_name = "SECONDS", default_value_t = 30)]
     timeout: u64,
 }
@@ -349,7 +351,7 @@ impl DecisionArgs {
             }
             let output: Value = serde_json::from_str(&answer.decision_output).unwrap_or_default();
             let is_wrong = expected.as_ref().is_some_and(|expected| *expected != output);
-            Ok(is_wrong.then(|| format!("it gives {output}")))
+            Ok(is_wrong.then(|| format!("its output is {output}")))
         })
         .await?;
         context.say.line(&format!("{decision} is as deployed on partition {}.", self.partition))

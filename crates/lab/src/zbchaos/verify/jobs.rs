@@ -18,15 +18,15 @@ pub(super) const JOB_TIMEOUT: Duration = Duration::from_secs(10);
     after_help = "Example:\n  skep zbchaos verify job-completion --jobCount 5 --jobType benchmark-task"
 )]
 pub(crate) struct JobsArgs {
-    /// How many
+    /// Number of jobs
     #[arg(long = "jobCount", value_name = "N", default_value_t = 1)]
     count: u32,
 
-    /// Of which type
+    /// Job type
     #[arg(long = "jobType", value_name = "TYPE", default_value = "benchmark-task")]
     job_type: String,
 
-    /// How long it may take
+    /// Timeout in seconds
     #[arg(long = "timeoutInSec", value_name = "SECONDS", default_value_t = 30)]
     timeout: u64,
 }
@@ -44,7 +44,9 @@ impl JobsArgs {
                     ActivateJobsRequest::new(&job_type, "zbchaos", 1, JOB_TIMEOUT).without_wait();
                 let jobs = client.activate_jobs(request).await?.collect().await?;
                 let Some(job) = jobs.first() else {
-                    return Ok(Some(format!("{done} are completed, there is no further one")));
+                    return Ok(Some(format!(
+                        "{done} are completed, and no further job is available"
+                    )));
                 };
                 worked.insert(job.process_instance_key);
                 client.complete_job(CompleteJobRequest::new(job.key)).await?;

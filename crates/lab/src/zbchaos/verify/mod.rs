@@ -19,37 +19,38 @@ use super::context::{Context, LOOK_PAUSE};
 
 #[derive(Debug, Subcommand)]
 pub(super) enum VerifyCommand {
-    /// Every node is ready, every partition is led and has all its replicas, up to date
+    /// Every node is ready, and every partition has a leader and all its replicas, up to date
     Readiness(readiness::ReadinessArgs),
     /// A process can be deployed and started on a partition
     SteadyState(instances::SteadyStateArgs),
     /// An instance can be started on a partition, and ends as expected
     InstanceCreation(instances::InstanceArgs),
-    /// So many instances can be started
+    /// A given number of instances can be started
     InstanceCount(instances::CountArgs),
-    /// So many jobs can be completed
+    /// A given number of jobs can be completed
     JobCompletion(jobs::JobsArgs),
-    /// Every instance that `instance-count` was told of is there, and completes
+    /// Every instance acknowledged to `instance-count` exists and completes
     Acknowledged(acknowledged::AcknowledgedArgs),
-    /// A decision gives what it should, in the version that it should, on a partition
+    /// A decision has the expected version and output on a partition
     Decision(instances::DecisionArgs),
-    /// Every partition has everything that was deployed
+    /// Every deployment has been distributed to every partition
     Distribution(distribution::DistributionArgs),
-    /// A partition got deployments again that it had already
+    /// A partition received duplicate deployments and rejected them
     Duplicates(distribution::DuplicatesArgs),
-    /// The log of a partition does not grow by itself
+    /// The log of an idle partition does not grow
     LogAtRest(distribution::LogArgs),
     /// The replicas of each partition are equal, byte for byte
     Replicas(replicas::ReplicasArgs),
-    /// Nothing is stuck
+    /// There are no new incidents
     Incidents(replicas::IncidentsArgs),
-    /// What was just created is found through every gateway
+    /// A new instance is found through every gateway (read-your-writes)
     Search(history::SearchArgs),
-    /// Every view has read the log up to now
+    /// Every view has caught up with the log
     View(history::ViewArgs),
-    /// The records of all instances that `instance-count` was told of come out of the exporter for experiments
+    /// The exporter of `exporting setup` has exported every instance acknowledged to
+    /// `instance-count`
     Exporting(exporting::ExportingArgs),
-    /// Every partition is led by the broker that led it when `capture` looked
+    /// No partition leader has changed since `capture`
     Unchanged(unchanged::UnchangedArgs),
 }
 

@@ -23,12 +23,11 @@ pub(crate) const PATIENCE: Duration = Duration::from_secs(300);
     after_help = "Examples:\n  skep zbchaos verify readiness\n  skep zbchaos verify readiness --settled"
 )]
 pub(crate) struct ReadinessArgs {
-    /// Also: nothing is on its way between partitions, replicas are equal, nothing is stuck that was
-    /// not when `capture` looked
+    /// Also require no pending distributions, equal replicas and no new incidents since `capture`
     #[arg(long)]
     settled: bool,
 
-    /// How long it may take
+    /// Timeout in seconds
     #[arg(long = "timeoutInSec", value_name = "SECONDS", default_value_t = PATIENCE.as_secs())]
     timeout: u64,
 }
@@ -39,8 +38,7 @@ impl ReadinessArgs {
         wait(context, patience).await?;
         if self.settled {
             let _quiet = Quiet::of_environment()?;
-            until_right("Awaited that nothing is under way", patience, async || unsettled(context))
-                .await?;
+            until_right("Awaited a settled cluster", patience, async || unsettled(context)).await?;
         }
         context.say.line("All Zeebe nodes are running.")
     }

@@ -15,7 +15,7 @@ use crate::zbchaos::target::states_of;
 #[derive(Debug, Args)]
 #[command(after_help = "Example:\n  skep zbchaos verify replicas")]
 pub(crate) struct ReplicasArgs {
-    /// How long it may take until all have come as far
+    /// Timeout in seconds for all replicas to reach the same position
     #[arg(long = "timeoutInSec", value_name = "SECONDS", default_value_t = 60)]
     timeout: u64,
 }
@@ -37,7 +37,7 @@ pub(super) fn different(context: &Context) -> Result<Option<String>, Failure> {
     let mut states = States::new();
     for address in context.target.brokers()? {
         let Some(replicas) = states_of(address) else {
-            return Ok(Some(format!("{address} does not show its state")));
+            return Ok(Some(format!("{address} does not report its state digests")));
         };
         for (partition, replica) in replicas {
             let position = replica["position"].as_u64().unwrap_or(0);
@@ -50,7 +50,7 @@ pub(super) fn different(context: &Context) -> Result<Option<String>, Failure> {
 
 fn compare(states: &States) -> Option<String> {
     if states.is_empty() {
-        return Some("no replica shows its state".to_owned());
+        return Some("no replica reports a state digest".to_owned());
     }
     states.iter().find_map(|(partition, replicas)| {
         let first = replicas.first()?;
@@ -65,7 +65,7 @@ fn compare(states: &States) -> Option<String> {
 #[derive(Debug, Args)]
 #[command(after_help = "Example:\n  skep zbchaos verify incidents")]
 pub(crate) struct IncidentsArgs {
-    /// Most that there may be in all partitions together, those that `capture` saw not counted
+    /// Maximum number of new incidents since `capture`, over all partitions
     #[arg(long = "atMost", value_name = "N", default_value_t = 0)]
     at_most: u64,
 }
@@ -77,7 +77,7 @@ impl IncidentsArgs {
             return Err(Failure::guided(
                 8,
                 format!("there are {count} new incidents, expected at most {}", self.at_most),
-                "Something that was started cannot go on.",
+                "A process instance is blocked; see `skep list incidents`.",
             ));
         }
         context.say.line(&format!("There are {count} new incidents."))

@@ -107,7 +107,7 @@ fn a_flipped_bit_in_the_last_write_is_no_torn_tail() {
             panic!("flipped {offset}: another error");
         };
         assert_eq!((file, found), (segment(1), frames[2]), "flipped {offset}");
-        assert!(reason.contains("one bit"), "{reason}");
+        assert!(reason.contains("bit flip"), "{reason}");
         flip(&disk, &segment(1), offset);
         assert_eq!(content(&open(&disk).stream(1)).1.len(), 3, "nothing was changed");
     }
@@ -138,7 +138,7 @@ fn the_end_of_a_full_segment_is_guarded_by_the_next_one() {
         panic!("another error");
     };
     assert_eq!((file, offset), (segment(1), last));
-    assert!(reason.contains("the segment after it"), "{reason}");
+    assert!(reason.contains("the next segment records"), "{reason}");
 }
 
 #[test]
@@ -163,7 +163,9 @@ fn a_missing_segment_is_refused() {
     }
     save_hard_state(&stream, b"vote");
     drop((stream, journal));
-    for (missing, text) in [(1, "were removed"), (2, "missing between"), (3, "missing between")] {
+    for (missing, text) in
+        [(1, "were removed"), (2, "missing from the sequence"), (3, "missing from the sequence")]
+    {
         let disk = disk.fork();
         disk.remove(&segment(missing)).expect("remove");
         let error = open_error(&disk).to_string();

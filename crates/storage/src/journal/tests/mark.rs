@@ -53,12 +53,12 @@ fn a_journal_that_is_gone_or_another_is_noticed_at_every_start() {
     assert!(newest > 2);
     let shorter = disk.fork();
     shorter.remove(&segment(newest)).expect("remove");
-    assert!(refused(&shorter).contains("the newest were removed"));
+    assert!(refused(&shorter).contains("the newest segments were removed"));
 
     let other = MemoryDisk::new();
     other.create_dir(Path::new("/data")).expect("folder");
     drop(try_open(&other, marked("other", false)).expect("new"));
-    for (from, text) in [(&other, "that of 'other', not of 'a'"), (&early, "an older copy")] {
+    for (from, text) in [(&other, "'other', expected 'a'"), (&early, "an older copy")] {
         let exchanged = disk.fork();
         remove_tree(&exchanged, folder()).expect("remove");
         exchanged.create_dir(folder()).expect("folder");

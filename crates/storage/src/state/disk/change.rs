@@ -40,7 +40,7 @@ impl<'a> Writing<'a> {
     pub(super) fn take(&mut self, blocks: u32) -> Result<u32, StateError> {
         let block = self.space.take(blocks).ok_or_else(|| StateError::Full {
             path: self.pages.folder.clone(),
-            reason: "a state has at most 16 TiB".to_owned(),
+            reason: "the state store is limited to 16 TiB".to_owned(),
         })?;
         self.taken.push((block, blocks));
         Ok(block)

@@ -124,7 +124,7 @@ impl DiskStore {
         begin: &dyn Fn() -> io::Result<()>,
     ) -> Result<Self, StateError> {
         let fail = |action| move |error| StateError::of_disk(folder, action, error);
-        disk.create_dir(folder).map_err(fail("make the folder of"))?;
+        disk.create_dir(folder).map_err(fail("create the folder of"))?;
         let names = disk.list(folder).map_err(fail("list the folder of"))?;
         if !names.iter().any(|name| name == FILE_NAME) {
             Self::make(disk, folder, begin, |_| Ok(()))?;
@@ -180,16 +180,18 @@ impl DiskStore {
         options: &DiskStoreOptions,
     ) -> Result<Self, StateError> {
         let pages = Arc::new(Pages::new(file, folder, options.cache_bytes));
-        let root = find_root(&pages)?.again(&*pages.file).map_err(pages.failed("begin with"))?;
+        let root = find_root(&pages)?
+            .again(&*pages.file)
+            .map_err(pages.failed("write the root record of"))?;
         let space = match root.space {
             Some(place) => Space::of_map(&pages.read(place)?, root.end),
             None => Some(Space::full(root.end)),
         };
-        let space = space.ok_or_else(|| pages.damaged("the map of its free space is too short"))?;
+        let space = space.ok_or_else(|| pages.damaged("its free-space map is too short"))?;
         let end = u64::from(root.end) * BLOCK_BYTES as u64;
         if pages.file.len_bytes().map_err(pages.failed("measure"))? > end {
             // What an interrupted commit has left.
-            pages.file.set_len(end).map_err(pages.failed("cut the rest of a commit off"))?;
+            pages.file.set_len(end).map_err(pages.failed("truncate an interrupted commit from"))?;
         }
         let room_bytes = AtomicU64::new(bytes_of(space.free_blocks()));
         let writer =
@@ -289,7 +291,7 @@ impl Writer {
     /// The root that counts, for certain.
     fn begin(&mut self, pages: &Pages, root: Root) -> Result<Root, StateError> {
         if self.is_doubtful {
-            root.forget_next(&*pages.file).map_err(pages.failed("take a failed commit back in"))?;
+            root.forget_next(&*pages.file).map_err(pages.failed("roll back a failed commit in"))?;
             self.is_doubtful = false;
         }
         self.release();
@@ -321,7 +323,7 @@ impl Writer {
         }
         let end = u64::from(self.space.end()) * BLOCK_BYTES as u64;
         if let Err(error) = pages.file.set_len(end) {
-            tracing::warn!(%error, folder = %pages.folder.display(), "cannot give space of the state back");
+            tracing::warn!(%error, folder = %pages.folder.display(), "cannot shrink the state file");
         }
     }
 }
@@ -352,7 +354,7 @@ fn find_root(pages: &Pages) -> Result<Root, StateError> {
     let len = pages.file.len_bytes().map_err(pages.failed("measure"))?;
     let mut beginning = vec![0; ROOT_BLOCKS as usize * BLOCK_BYTES];
     if len < beginning.len() as u64 {
-        return Err(pages.damaged(format!("{FILE_NAME} was cut short: it has {len} bytes")));
+        return Err(pages.damaged(format!("{FILE_NAME} is truncated: it has {len} bytes")));
     }
     pages.file.read_exact_at(0, &mut beginning).map_err(pages.failed("read"))?;
     let root = match Root::find(&beginning) {
@@ -362,12 +364,12 @@ fn find_root(pages: &Pages) -> Result<Root, StateError> {
             return Err(StateError::UnsupportedVersion { path, found, supported: root::VERSION });
         }
         Found::Nothing => {
-            return Err(pages.damaged(format!("{FILE_NAME} does not begin with an intact record")));
+            return Err(pages.damaged(format!("{FILE_NAME} has no valid root record")));
         }
     };
     let end = u64::from(root.end) * BLOCK_BYTES as u64;
     if len < end {
-        let reason = format!("{FILE_NAME} was cut short: it has {len} bytes instead of {end}");
+        let reason = format!("{FILE_NAME} is truncated: it has {len} bytes instead of {end}");
         return Err(pages.damaged(reason));
     }
     Ok(root)

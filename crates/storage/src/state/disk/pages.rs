@@ -50,7 +50,7 @@ impl Pages {
         if crc32c::crc32c(&bytes) == place.crc {
             return Ok(bytes);
         }
-        Err(self.damaged(format!("the {} are not what was written", at())))
+        Err(self.damaged(format!("checksum mismatch in the {}", at())))
     }
 
     /// The node at a place.
@@ -75,7 +75,9 @@ impl Pages {
     /// The node at a place, which is not read again.
     pub(super) fn node_once(&self, place: Place) -> Result<Node, StateError> {
         let node = Node::parse(self.read(place)?);
-        node.ok_or_else(|| self.damaged(format!("there is no node at byte {}", place.offset())))
+        node.ok_or_else(|| {
+            self.damaged(format!("there is no valid B-tree node at byte {}", place.offset()))
+        })
     }
 }
 

@@ -254,12 +254,12 @@ fn a_file_that_was_cut_short_or_emptied_is_refused_and_left_as_it_is() {
         let error = try_open(&disk).err().expect("refused");
         let text = error.to_string();
         assert!(matches!(error, StateError::Corrupt { .. }), "{text}");
-        assert!(text.contains("cut short") && text.contains("skep restore"), "{text}");
+        assert!(text.contains("is truncated") && text.contains("skep restore"), "{text}");
         assert_eq!(file.len_bytes().expect("len"), cut);
     }
     file.write_at(0, &[7; 20_000]).expect("write");
     let error = try_open(&disk).err().expect("refused");
-    assert!(error.to_string().contains("does not begin with an intact record"), "{error}");
+    assert!(error.to_string().contains("has no valid root record"), "{error}");
 }
 
 #[test]

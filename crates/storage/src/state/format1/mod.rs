@@ -155,7 +155,7 @@ impl Lmdb {
                 Err(self.damaged("it has no tables"))
             };
         };
-        tracing::info!(rows = state.entries, folder = %self.folder.display(), "taking over the state of an earlier release");
+        tracing::info!(rows = state.entries, folder = %self.folder.display(), "migrating the state store from the format of an earlier release");
         let meta = self.read_meta(meta)?;
         let mut batch = WriteBatch::new();
         self.walk(state, &mut |stored, _, data| {
@@ -164,9 +164,7 @@ impl Lmdb {
             };
             if long_keys::is_stored_long(stored) {
                 let pairs = long_keys::pairs(data);
-                for (key, value) in
-                    pairs.ok_or_else(|| self.damaged("a long key does not add up"))?
-                {
+                for (key, value) in pairs.ok_or_else(|| self.damaged("a long key is malformed"))? {
                     batch.put(*table, key, value);
                 }
             } else {
@@ -199,7 +197,7 @@ impl Lmdb {
                 let path = self.folder.clone();
                 Err(StateError::UnsupportedVersion { path, found, supported: VERSION })
             }
-            None => Err(self.damaged("it does not say its version")),
+            None => Err(self.damaged("it has no format version")),
         }
     }
 
@@ -219,7 +217,7 @@ impl Lmdb {
 
     /// So many bytes from the beginning of a page on, if it has this number and kind.
     fn read(&self, page: u64, kind: u16, bytes: usize) -> Result<Vec<u8>, StateError> {
-        let wrong = || self.damaged(format!("page {page} is not what belongs there"));
+        let wrong = || self.damaged(format!("page {page} has an unexpected number or type"));
         let offset = page.checked_mul(self.page_bytes as u64).ok_or_else(wrong)?;
         let len = self.file.len_bytes().map_err(|error| self.failed(error))?;
         if offset.checked_add(bytes as u64).is_none_or(|end| end > len) {
@@ -243,7 +241,7 @@ impl Walk<'_, '_> {
         let kind = if depth == 1 { LEAF } else { BRANCH };
         let content = self.lmdb.read(page, kind, self.lmdb.page_bytes)?;
         let lower = number::<2>(&content, 12) as usize;
-        let wrong = || self.lmdb.damaged(format!("the nodes of page {page} do not add up"));
+        let wrong = || self.lmdb.damaged(format!("the nodes of page {page} are malformed"));
         for at in (PAGE_HEADER_BYTES..lower).step_by(2) {
             let start = number::<2>(&content, at) as usize;
             let node = content

@@ -26,7 +26,7 @@ const VERSION: u8 = 1;
 
 /// A message is not what this release understands.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("a message of a replica cannot be read: {0}")]
+#[error("cannot decode a Raft message: {0}")]
 pub(crate) struct WireError(pub(crate) String);
 
 /// What one replica asks of another.

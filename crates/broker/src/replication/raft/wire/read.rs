@@ -57,7 +57,7 @@ impl Reply {
                 0 => AppendReply::Success,
                 1 => AppendReply::Conflict,
                 2 => AppendReply::HigherVote(reader.vote()?),
-                other => return Err(unknown("result of an append", other)),
+                other => return Err(unknown("append result", other)),
             }),
             kind::VOTE => Self::Vote(VoteResponse {
                 vote: reader.vote()?,
@@ -69,7 +69,7 @@ impl Reply {
                 0 => SnapshotReply::Continue(reader.u64()?),
                 1 => SnapshotReply::Restart,
                 2 => SnapshotReply::Done(SnapshotResponse::new(reader.vote()?)),
-                other => return Err(unknown("result of a piece", other)),
+                other => return Err(unknown("snapshot chunk result", other)),
             }),
             kind::PROBE => Self::Probe(ProbeReply {
                 vote: reader.vote()?,
@@ -103,7 +103,7 @@ fn unknown(what: &str, kind: u8) -> WireError {
 }
 
 fn too_short() -> WireError {
-    WireError("it ends too early".to_owned())
+    WireError("it is truncated".to_owned())
 }
 
 /// Takes one field after the other.
@@ -125,7 +125,7 @@ impl Reader {
         if self.0.is_empty() {
             return Ok(());
         }
-        Err(WireError(format!("{} bytes follow its end", self.0.len())))
+        Err(WireError(format!("it has {} trailing bytes", self.0.len())))
     }
 
     fn u8(&mut self) -> Result<u8, WireError> {
@@ -186,7 +186,7 @@ impl Reader {
     fn append_entries(&mut self) -> Result<AppendEntriesRequest<TypeConfig>, WireError> {
         let vote = self.vote()?;
         if !vote.committed {
-            return Err(WireError("an append comes from no established leader".to_owned()));
+            return Err(WireError("an append request has an uncommitted vote".to_owned()));
         }
         let prev_log_id = self.log_id()?;
         let leader_commit = self.log_id()?;
@@ -202,7 +202,7 @@ impl Reader {
             let entry = types::decode(next, bytes).map_err(|error| WireError(error.to_string()))?;
             let term = **entry.log_id.committed_leader_id();
             if Some(term) < newest_term || term > vote.leader_id.term {
-                let text = format!("entry {next} is of term {term}, which cannot be there");
+                let text = format!("entry {next} has the invalid term {term}");
                 return Err(WireError(text));
             }
             newest_term = Some(term);
@@ -223,7 +223,7 @@ impl Reader {
                 expected: self.log_id()?,
                 actual: self.log_id()?,
             }),
-            other => return Err(unknown("result of a hand-over", other)),
+            other => return Err(unknown("leadership transfer result", other)),
         })
     }
 }
