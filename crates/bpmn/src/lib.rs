@@ -1,9 +1,16 @@
-//! BPMN XML to a validated executable process.
+//! Parses and validates BPMN XML into executable processes.
 //!
-//! [`parse`] reads one BPMN 2.0 file and gives either every executable process in it or every
-//! violation that it found, each with the element id and the reason. Nothing is parsed and ignored:
-//! what Skep cannot run is refused here. [`timer`] reads the texts of timers; the engine uses it for
-//! the results of timer expressions too.
+//! [`parse`] reads one BPMN 2.0 file and returns either every executable [`Process`] in it or every
+//! [`Violation`], each with element id, line and reason. Files that are already deployed are read
+//! by [`parse_deployed`], so a new validation rule rejects deployments but never stops running
+//! instances.
+//!
+//! Element indexes are valid only within one parsed model; anything that outlives it refers to
+//! elements by id. [`timer`] parses ISO 8601 and cron timers; the engine also uses it for the
+//! results of timer expressions.
+//!
+//! This crate never executes a model, and never silently ignores a construct: what Skep cannot run
+//! is rejected here.
 #![forbid(unsafe_code)]
 #![deny(clippy::indexing_slicing)]
 #![cfg_attr(test, allow(clippy::indexing_slicing))]

@@ -1,13 +1,66 @@
-//! Partition runtime: consensus, stream processor, distribution, backpressure.
+//! The partition runtime: Raft replication, stream processing, distribution and backpressure.
 //!
-//! A process of a cluster is a [`RunningNode`]: a broker, which opens the data folder and runs the partitions, each
-//! on a thread of its own, or a standalone gateway, which has neither.
+//! A node is one process of a cluster, and a [`RunningNode`]. A broker opens the data folder and
+//! runs each of its partition replicas on a dedicated thread. A standalone gateway has neither.
 //!
-//! A command goes into a partition's inbox; the stream processor hands it to the engine, puts
-//! the records into the replicated log and, when they are committed, releases the effects: answers,
-//! pushed jobs, commands to other partitions.
+//! # The path of a request
 //!
-//! Absent on purpose: HTTP and gRPC types, and any knowledge of BPMN.
+//! 1. The gateway (`skep-gateway`) validates the request, converts JSON to MessagePack and selects
+//!    the partition: from the key, by the hash of the correlation key, or round-robin for new
+//!    instances.
+//! 2. It submits a command to the inbox of that partition's leader. Backpressure may reject it
+//!    here, with a reason.
+//! 3. The stream processor drains the inbox in rounds, bounded by a number of commands and by time.
+//!    It passes each command to the engine (`skep-engine`), a pure function that reads state and
+//!    writes records (the command, events or a rejection) and effects (the response, job
+//!    notifications, commands for other partitions). Each event is applied to the state as it is
+//!    written.
+//! 4. The records of a round are proposed as one Raft entry, which the leader and the followers
+//!    append to their journals (`skep-storage`). Rounds are pipelined: the next one does not wait
+//!    for the commit. One writer thread group-commits the queued rounds of all partitions with one
+//!    write and one `fdatasync`.
+//! 5. When a quorum has the entry on disk, it is committed and its effects are released in order:
+//!    responses are sent and jobs are pushed. Nothing leaves a partition before that.
+//!
+//! The leader's state is therefore ahead of the committed log by the rounds in flight. If they
+//! fail (a full disk, lost leadership), the partition discards its engine and rebuilds it from the
+//! last checkpoint and the committed log. No client has seen the discarded state.
+//!
+//! # The cluster
+//!
+//! Nodes are connected by one link per pair, which multiplexes Raft appends and votes, requests,
+//! jobs and status. Each broker broadcasts its roles whenever they change. The leader of a
+//! partition is the broker that claims the highest term over a live link, so a broken link is
+//! noticed at once and starts an election before any timeout.
+//!
+//! A request is routed to the leader, whichever node received it. It is retried only when it
+//! provably was not accepted; otherwise the caller is told that it may have taken effect.
+//! Inter-partition commands (distributions, subscriptions, correlations) may be lost, duplicated
+//! and reordered: the sender's engine retries until they are acknowledged, and the receiver
+//! de-duplicates.
+//!
+//! The cluster configuration is one document with the brokers, the replica placement and the
+//! change in progress. A separate Raft group, the metadata group, replicates it (ADR 9). That
+//! group's leader coordinates changes step by step, and every node converges to the document.
+//!
+//! Clock, disk, network, tasks and randomness come from `skep-env`, so all of this runs unchanged
+//! in the deterministic simulation (`skep-sim`).
+//!
+//! # Modules
+//!
+//! | module | contents |
+//! |---|---|
+//! | `partition` | inbox, rounds, release of effects, checkpoints, replay, backpressure |
+//! | [`replication`] | the replication trait, and openraft over the journal and the links |
+//! | [`cluster`] | links, frames, request routing, status |
+//! | [`metadata`] | the cluster configuration, its Raft group, planner and coordinator |
+//! | `jobs` | job streams and long-polling notifications |
+//! | `feed` | readers of the committed log, and log retention for them |
+//! | `divergence` | comparison of the replicas' state digests (ADR 22) |
+//! | [`backup`] | a consistent cut through all partitions, and its restore |
+//! | `node` | the process and its replicas, which follow the configuration |
+//!
+//! The ADRs are in `docs/adr/`. This crate never contains HTTP or gRPC types, or knowledge of BPMN.
 
 pub mod backup;
 pub mod chaos;

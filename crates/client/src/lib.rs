@@ -19,6 +19,8 @@
 //! [`Worker`] turns an async function into a job worker. An [`Error`] has a kind that tells what
 //! to do next. A command is repeated only when it was provably not accepted (see [`Options`]), so
 //! that no call can start two instances.
+//!
+//! This crate uses only the public API, never Skep's internals.
 #![forbid(unsafe_code)]
 
 mod changes;

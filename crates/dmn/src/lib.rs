@@ -1,5 +1,6 @@
-//! DMN 1.1 - 1.5: XML to a [`Model`], or every [`Violation`] with element id, line and reason; and the
-//! evaluation of a decision with all that it requires, under one budget, with a full trace.
+//! Parses, validates and evaluates DMN 1.1 - 1.5 decisions.
+//!
+//! [`parse`] returns a [`Model`], or every [`Violation`] with element id, line and reason.
 //!
 //! ```
 //! let xml = r#"<definitions xmlns="https://www.omg.org/spec/DMN/20191111/MODEL/" id="drg" name="Greeting"
@@ -13,13 +14,21 @@
 //! # Ok::<(), skep_dmn::Violations>(())
 //! ```
 //!
-//! A file is read once, with all its expressions, and refused whole if anything is wrong with it; a
-//! [`Model`] is evaluated as often as wanted, also from several threads. Each decision is evaluated at
-//! most once in an evaluation, after what it requires, in the order of the requirements.
+//! A file is parsed once, with all its expressions, and any violation rejects it whole. A [`Model`]
+//! can be evaluated any number of times, also from several threads. [`outline()`] returns only the
+//! namespace and imports of a file, so that files that import each other can be parsed in order.
 //!
-//! What goes wrong in an expression is null with a [`TracedWarning`]; an evaluation has a [`Failure`]
-//! instead of an output only when its budget is exceeded, an assertion does not hold or, in Camunda's
-//! dialect, logic has no result. The [dialect](skep_feel::Dialect) is chosen when a file is read.
+//! An evaluation runs a decision and everything that it requires under one budget. Each decision is
+//! evaluated at most once, after its requirements and in their order. The result is an output or a
+//! [`Failure`], with a trace: inputs, matched rules, outputs, and warnings with their position in
+//! the expression.
+//!
+//! An error in an expression yields null and a [`TracedWarning`]. An evaluation fails only when its
+//! budget is exceeded, an assertion does not hold or, in Camunda's dialect, the decision logic has
+//! no result. The [dialect](skep_feel::Dialect) is chosen when a file is parsed.
+//!
+//! This crate never knows versions, keys or deployments. It does no IO, has no unbounded recursion
+//! and does not panic.
 #![forbid(unsafe_code)]
 #![deny(clippy::indexing_slicing)]
 #![cfg_attr(test, allow(clippy::indexing_slicing))]

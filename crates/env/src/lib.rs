@@ -1,10 +1,17 @@
-//! The only door to the machine: clock, disk, network, tasks, randomness.
+//! The interface to the operating system: clock, disk, network, tasks and randomness.
 //!
-//! Everything that Skep asks of the machine goes through a trait here, because production, tests,
-//! simulation and chaos are different implementations of the same traits. A fault that a test can
-//! provoke is a fault that a chaos experiment can arm in the release binary.
+//! Each is a trait with an implementation for the operating system, so production, tests,
+//! simulation and chaos experiments run the same code. For tests, [`MemoryDisk`] loses unsynced
+//! writes in a crash, and [`FaultyDisk`] fills up or fails.
 //!
-//! Absent on purpose: every noun of the domain. This crate knows no record, partition or process.
+//! - [`task`]: a dedicated body is a thread in production. In a simulation it is a task of its
+//!   node, and dropping the node's tasks simulates its crash.
+//! - [`fault`]: fault points that operators arm in the release binary, on a node started with
+//!   `--chaos`. On any other node they cost one branch per frame or crash point.
+//! - [`simulation`]: the simulator's hooks. [`knob!`] reads a limit that the simulator randomises,
+//!   and [`simulation::probe`] reports a point that it observes and aims faults at.
+//!
+//! This crate never knows the domain: no records, process models or process instances.
 
 mod clock;
 pub mod descriptors;

@@ -1,10 +1,12 @@
-//! The committed log of a partition, as its readers see it: exporters, the view, the evidence of a soak.
+//! The committed log of a partition as a feed for its readers: exporters, the view, and the
+//! evidence of a soak test (`docs/adr/0018-the-committed-log-is-a-feed.md`).
 //!
-//! A [`Reader`] has a name. On every node, or on the leader of each partition, it is given a [`Feed`]
-//! and asks it for what comes next. What it has acknowledged it does not need any more: the log behind
-//! the slowest reader may go. A reader that is slow, stands still or fails holds up no partition.
+//! A [`Reader`] has a name. On every replica, or on the leader of each partition, it is given a
+//! [`Feed`] and pulls entries from it. It acknowledges the entries that it no longer needs, and the
+//! log can be compacted up to the slowest reader. A slow, blocked or failed reader never blocks a
+//! partition.
 //!
-//! Absent on purpose: how a log is kept and replicated. This crate knows no broker.
+//! This crate never knows how the log is stored or replicated, and does not depend on the broker.
 
 mod dead_letters;
 mod timeline;
@@ -86,7 +88,7 @@ pub struct StateError(pub String);
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum StoreError {
     /// The next leader takes over.
-    #[error("this replica does not lead the partition")]
+    #[error("this replica is not the leader of the partition")]
     NotLeader,
     /// The write can be repeated.
     #[error(

@@ -1,8 +1,16 @@
-//! The laboratory: clusters of real processes on one machine, what troubles them, and what judges them afterwards.
+//! The chaos laboratory: local clusters of real processes, fault injection and verification.
+//! Linux only (`docs/adr/0017-a-laboratory-beside-the-commands.md`).
 //!
-//! [`cluster`] starts, troubles and heals the nodes of a cluster; [`zbchaos`] has the verbs of the chaos tool of the field;
-//! [`suite`] and [`soak`] run experiments on a cluster, with a witness beside them that counts what it was promised,
-//! and hold what brokers wrote down ([`evidence`]) against the promises of `skep-check`.
+//! | module | contents |
+//! |---|---|
+//! | [`cluster`] | starts the nodes of a local cluster, one process each; injects and heals faults |
+//! | [`zbchaos`] | zbchaos-compatible commands and arguments |
+//! | [`suite`], [`soak`] | run the experiments of a plan, or random ones, against a cluster |
+//! | `witness` | a client beside each experiment, which tracks every acknowledged request |
+//! | [`testbench`], `automation` | job workers of the processes that test builds |
+//! | [`evidence`] | checks what brokers recorded against the invariants of `skep-check` |
+//!
+//! This crate never contains anything that a serving node needs, or any part of `skep-cli`.
 // Experiments take real time, start real processes and read the settings that they hand to each other from the
 // environment.
 #![allow(clippy::disallowed_methods)]

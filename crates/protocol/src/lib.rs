@@ -1,11 +1,23 @@
-//! Every record, intent and key of Skep, and their bytes.
+//! Skep's records, intents and keys, and their binary encoding.
 //!
-//! A [`Record`] is a fact (event), a wish (command) or a refusal (rejection) about one entity. What
-//! it is about and what happened is its [`Payload`]: value type, intent and value in one, so that
-//! they cannot disagree. [`codec`] turns a command and its events into one log entry and back,
-//! [`wire`] a command on its way to another node.
+//! A [`Record`] is a command, an event or a rejection about one entity. Its [`Payload`] combines
+//! value type, intent and value in one type, so that they cannot disagree. Values are protobuf
+//! messages, and fields are only ever added. [`codec`] encodes log entries, and [`wire`] encodes
+//! commands that are sent to another node.
 //!
-//! Absent on purpose: logic, JSON, and anything that knows how records come to be.
+//! To add a value type, change [`value`], [`intent`] and one line in `payload.rs`. The compiler
+//! then asks for its applier in the engine.
+//!
+//! # The log
+//!
+//! A log entry is one command and all records that it caused. Follow-up work within a command
+//! (activating the next element, completing the scope) is not logged as commands: only events
+//! change state, so only events are replayed. Followers and restarting replicas apply events and
+//! never process commands (`docs/adr/0002-steps-instead-of-internal-commands.md`).
+//!
+//! Positions are contiguous and start at 1. Replay stops the replica when one is missing.
+//!
+//! This crate never contains business logic, JSON, or knowledge of how records are produced.
 #![forbid(unsafe_code)]
 #![deny(clippy::indexing_slicing)]
 

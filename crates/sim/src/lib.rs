@@ -1,10 +1,22 @@
-//! A whole cluster on one thread under one seed.
+//! Deterministic simulation: a whole cluster on one thread under one seed.
 //!
-//! [`simulate`] runs a scenario in a [`World`] whose time is simulated. A [`SimCluster`] runs the
-//! production code of brokers and gateways in it, on simulated clocks, disks and a network that
-//! fails on demand. The seed decides everything: two runs of it are the same run.
+//! [`simulate`] runs a scenario in a [`World`] with simulated time. A [`SimCluster`] runs the
+//! production code of brokers and gateways in it, on simulated clocks, disks, network and tasks.
+//! Two runs of the same seed are identical. `docs/reliability.md` describes the method.
 //!
-//! Nothing depends on this crate.
+//! | module | contents |
+//! |---|---|
+//! | [`scenario`], [`tuning`] | generate a run from a seed: cluster shape, knobs, latencies |
+//! | [`workload`], [`fault`] | clients and bursts; swarm-tested faults, scaling and backups |
+//! | `hooks`, [`probe`] | serve `knob!` and receive probes from `skep_env::simulation` |
+//! | [`coverage`] | counts the pairs of operations and faults that overlap with uncommitted rounds |
+//! | `view_folder`, `export` | views in real temporary folders; an export sink that de-duplicates |
+//! | `truth` | checks views and exports against the log; the other invariants are in `skep-check` |
+//! | `restored` | restores the last backup into a new cluster and checks the same invariants |
+//! | [`minimise`] | shrinks a failing seed to a small scenario |
+//! | [`mutation`] | mutation testing of the invariants |
+//!
+//! Production code never depends on this crate.
 
 pub mod clock;
 pub mod cluster;

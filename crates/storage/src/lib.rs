@@ -1,8 +1,16 @@
-//! Bytes that survive: a journal shared by all partitions of a node, byte tables with checkpoints,
-//! snapshots, and the data folder that holds them.
+//! Durable storage: the journal, the state store, snapshots and the data folder.
 //!
-//! Absent on purpose: any knowledge of records. This crate stores and returns bytes under numbers
-//! and keys; what they mean is the business of whoever wrote them.
+//! | module | contents |
+//! |---|---|
+//! | [`journal`] | the write-ahead log: segmented, checksummed, shared by all partitions of a node |
+//! | [`state`] | byte tables on disk or in memory, with one durable commit per checkpoint |
+//! | [`snapshot`] | all tables of a state in one file, in Skep's own format |
+//! | [`data_dir`] | layout, format version and lock of the data folder |
+//!
+//! The disk store verifies a checksum on everything that it reads from its file
+//! (`docs/adr/0014-a-state-store-that-checks-what-it-reads.md`).
+//!
+//! This crate never knows about records: it stores opaque bytes under indexes and keys.
 
 mod crash_points;
 pub mod data_dir;

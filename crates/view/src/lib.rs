@@ -1,10 +1,26 @@
-//! What partitions committed, searchable.
+//! The searchable history: a materialised view of the committed log, in SQLite.
 //!
-//! The [`View`] reads the committed log of each partition on this node, folds its records into rows and keeps
-//! those in an SQLite database a partition. A search names an [`Entity`], which declares its fields once: what
-//! requests may name, what answers have, and the SQL behind both.
+//! The [`View`] reads the committed log of each replica on this node, folds its records into rows
+//! and keeps them in one SQLite database per partition (ADR 20). A search names an [`Entity`],
+//! which declares each field once: its name in requests and responses, and its SQL.
 //!
-//! Absent on purpose: the engine, which never waits for the view and never asks it; the broker, which runs it.
+//! | module | contents |
+//! |---|---|
+//! | `fold` | turns records into rows |
+//! | `schema` | tables and schema migrations |
+//! | [`entity`] | the searchable entities and their fields |
+//! | `search`, `filter` | translate a search into SQL and choose its indexes |
+//! | `checksum` | page checksums |
+//! | `coverage` | records which history a database lacks |
+//! | `repair` | anti-entropy: finds a replica that has more history |
+//! | `fetching`, `sending` | snapshot transfer between replicas |
+//!
+//! History is primary data, not a cache, because the log is compacted (ADR 23). The last four rows
+//! protect it. `docs/operating/history.md` has the operator's side; the ADRs are in `docs/adr/`.
+//!
+//! This crate never makes the engine wait, never puts a user's text into SQL other than as a bound
+//! parameter, and never acknowledges a log position that it has not written. The broker runs the
+//! view; the view depends on neither the broker nor the engine.
 
 mod answer;
 mod audit;

@@ -1,10 +1,12 @@
-//! What the readers of BPMN and DMN files share: an XML tree within [limits], and every reason against a
-//! file with the place of its element.
+//! The XML parser and violation reporting shared by `skep-bpmn` and `skep-dmn`
+//! (`docs/adr/0016-one-reader-of-each-format.md`).
 //!
-//! [`read`] gives the tree, a [`Report`] collects what is wrong with it. What differs between the kinds
-//! of files is in a [`FileKind`].
+//! [`read()`] parses a tree within [limits]. A [`Report`] collects every violation with its element
+//! id, line and construct. A [`FileKind`] describes what differs between the formats, such as the
+//! names of their elements.
 //!
-//! Absent on purpose: what elements mean, and bytes, which `skep-text` turns into text.
+//! This crate never interprets elements and does no IO. It takes text, not bytes: `skep-text`
+//! decodes them.
 #![forbid(unsafe_code)]
 #![deny(clippy::indexing_slicing)]
 #![cfg_attr(test, allow(clippy::indexing_slicing))]
