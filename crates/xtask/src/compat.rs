@@ -1,11 +1,12 @@
 //! `cargo xtask compat`: the official clients of the field against a real server.
 //!
 //! Each suite is a small program in `tests/compat/`, with its client from its own registry. Every suite gets a server of its own, so
-//! that they run side by side and none sees what another does.
+//! that they run side by side and none sees what another does. The example job workers of `examples/` follow, see [`workers`].
 
 mod cluster;
 mod options;
 mod process_test;
+pub(crate) mod workers;
 
 use crate::server::{Ports, Server};
 use crate::shell::{self, Outcome};
@@ -19,7 +20,7 @@ pub(crate) use options::Options;
 
 /// A client of the field: where its program is, what it needs, how it runs.
 #[derive(Clone, Copy)]
-struct Suite {
+pub(crate) struct Suite {
     name: &'static str,
     /// Programs that have to be installed, with the argument that makes them print their version.
     tools: &'static [(&'static str, &'static str)],
@@ -31,6 +32,33 @@ struct Suite {
     server_flags: &'static [&'static str],
     /// The folder of the repository that has its sources, under its name.
     parent: &'static str,
+    /// Whether the program is an example job worker, which [`workers::verify`] tests from outside.
+    is_worker: bool,
+}
+
+impl Suite {
+    pub(crate) fn name(&self) -> &'static str {
+        self.name
+    }
+
+    /// The first required program that is not installed.
+    pub(crate) fn missing_tool(&self) -> Option<&'static str> {
+        let missing = self.tools.iter().find(|(tool, version)| !shell::is_installed(tool, version));
+        missing.map(|(tool, _)| *tool)
+    }
+
+    /// Installs the dependencies and builds the program below `target`.
+    pub(crate) fn build(&self, root: &Path, target: &Path) -> Result<Places, String> {
+        let places = Places {
+            sources: root.join(self.parent).join(self.name),
+            made: target.join("compat").join(self.name),
+            target: target.to_owned(),
+        };
+        std::fs::create_dir_all(&places.made)
+            .map_err(|error| format!("cannot create {}: {error}", places.made.display()))?;
+        (self.prepare)(&places)?;
+        Ok(places)
+    }
 }
 
 /// The folder of the programs for official clients.
@@ -45,6 +73,7 @@ const SUITES: [Suite; 8] = [
         searches: None,
         server_flags: &[],
         parent: CLIENTS,
+        is_worker: false,
     },
     Suite {
         name: "java-8.8",
@@ -54,6 +83,7 @@ const SUITES: [Suite; 8] = [
         searches: Some(&["-Dexec.args=searches"]),
         server_flags: &[],
         parent: CLIENTS,
+        is_worker: false,
     },
     process_test::SUITE,
     Suite {
@@ -64,6 +94,7 @@ const SUITES: [Suite; 8] = [
         searches: Some(&["searches"]),
         server_flags: &[],
         parent: CLIENTS,
+        is_worker: false,
     },
     Suite {
         name: "python",
@@ -73,6 +104,7 @@ const SUITES: [Suite; 8] = [
         searches: None,
         server_flags: &[],
         parent: CLIENTS,
+        is_worker: false,
     },
     Suite {
         name: "python-rest",
@@ -82,6 +114,7 @@ const SUITES: [Suite; 8] = [
         searches: Some(&[]),
         server_flags: &[],
         parent: CLIENTS,
+        is_worker: false,
     },
     Suite {
         name: "go",
@@ -91,6 +124,7 @@ const SUITES: [Suite; 8] = [
         searches: None,
         server_flags: &[],
         parent: CLIENTS,
+        is_worker: false,
     },
     Suite {
         name: "contract",
@@ -100,13 +134,16 @@ const SUITES: [Suite; 8] = [
         searches: None,
         server_flags: &[],
         parent: CLIENTS,
+        is_worker: false,
     },
 ];
 
 /// Where a suite finds its sources and keeps what it makes.
-struct Places {
-    sources: PathBuf,
-    made: PathBuf,
+pub(crate) struct Places {
+    pub(crate) sources: PathBuf,
+    pub(crate) made: PathBuf,
+    /// Cargo's target directory.
+    pub(crate) target: PathBuf,
 }
 
 /// An address of a server that is there already, instead of one that is started here.
@@ -168,11 +205,16 @@ fn run_suites(options: &Options, against: Option<&Against>) -> Outcome {
     let verdicts: Vec<(&str, Verdict)> = if against.is_some() {
         suites.iter().map(run_one).collect()
     } else {
-        std::thread::scope(|scope| {
-            let threads: Vec<_> =
-                suites.iter().map(|suite| scope.spawn(|| run_one(suite))).collect();
-            threads.into_iter().filter_map(|thread| thread.join().ok()).collect()
-        })
+        // Building the example workers would starve the client suites, which have timeouts.
+        let groups = suites.chunk_by(|one, next| one.is_worker == next.is_worker);
+        let run_group = |group: &[Suite]| -> Vec<_> {
+            std::thread::scope(|scope| {
+                let threads: Vec<_> =
+                    group.iter().map(|suite| scope.spawn(|| run_one(suite))).collect();
+                threads.into_iter().filter_map(|thread| thread.join().ok()).collect()
+            })
+        };
+        groups.flat_map(run_group).collect()
     };
     if verdicts.len() < suites.len() {
         return Err("a suite panicked".to_owned());
@@ -181,8 +223,9 @@ fn run_suites(options: &Options, against: Option<&Against>) -> Outcome {
 }
 
 fn chosen(names: &[String], only_searches: bool) -> Result<Vec<Suite>, String> {
+    let all = SUITES.into_iter().chain(workers::SUITES);
     let suites: Vec<Suite> =
-        SUITES.into_iter().filter(|suite| !only_searches || suite.searches.is_some()).collect();
+        all.filter(|suite| !only_searches || suite.searches.is_some()).collect();
     if names.is_empty() {
         return Ok(suites);
     }
@@ -218,21 +261,14 @@ pub(crate) fn build(root: &Path, target: &Path, release: bool) -> Result<PathBuf
 }
 
 fn run_suite(suite: &Suite, session: &Session<'_>) -> Verdict {
-    let missing = suite.tools.iter().find(|(tool, version)| !shell::is_installed(tool, version));
-    if let Some((tool, _)) = missing {
-        return skipped(&format!("{tool} is not installed"));
-    }
-    if !suite.server_flags.is_empty() && session.against.is_some() {
+    if (suite.is_worker || !suite.server_flags.is_empty()) && session.against.is_some() {
         return Verdict::Skipped("it runs only on a server of its own".to_owned());
     }
-    let places = Places {
-        sources: session.root.join(suite.parent).join(suite.name),
-        made: session.target.join("compat").join(suite.name),
-    };
-    let outcome = std::fs::create_dir_all(&places.made)
-        .map_err(|error| format!("cannot create {}: {error}", places.made.display()))
-        .and_then(|()| (suite.prepare)(&places))
-        .and_then(|()| match session.against {
+    if let Some(tool) = suite.missing_tool() {
+        return skipped(&format!("{tool} is not installed"));
+    }
+    let outcome =
+        suite.build(session.root, session.target).and_then(|places| match session.against {
             Some(against) => execute(suite, &places, session, against),
             None => execute_on_own_server(suite, &places, session),
         });
@@ -293,6 +329,9 @@ fn execute(
     session: &Session<'_>,
     against: &Against,
 ) -> Result<(String, Duration), String> {
+    if suite.is_worker {
+        return workers::verify(suite, places, session, against);
+    }
     let mut command = (suite.run)(places);
     command
         .env("SKEP_GRPC_ADDRESS", &against.grpc)
@@ -329,28 +368,28 @@ fn last_counts(text: &str) -> Option<(u64, u64)> {
 }
 
 fn report(verdicts: &[(&str, Verdict)]) -> Outcome {
-    println!("\n{:<11} {:>7} {:>7} {:>8}", "client", "passed", "failed", "seconds");
+    println!("\n{:<13} {:>7} {:>7} {:>8}", "client", "passed", "failed", "seconds");
     let mut wrong = Vec::new();
     for (name, verdict) in verdicts {
         match verdict {
             Verdict::Ran { passed, failed, time } => {
-                println!("{name:<11} {passed:>7} {failed:>7} {:>8.1}", time.as_secs_f64());
+                println!("{name:<13} {passed:>7} {failed:>7} {:>8.1}", time.as_secs_f64());
                 if *failed > 0 {
                     wrong.push(*name);
                 }
             }
             Verdict::Broken(message) => {
-                println!("{name:<11} BROKEN: {message}");
+                println!("{name:<13} BROKEN: {message}");
                 wrong.push(*name);
             }
-            Verdict::Skipped(reason) => println!("{name:<11} SKIPPED: {reason}"),
+            Verdict::Skipped(reason) => println!("{name:<13} SKIPPED: {reason}"),
         }
     }
     if wrong.is_empty() { Ok(()) } else { Err(format!("{} failed", wrong.join(", "))) }
 }
 
 /// Runs a preparing command quietly; what it said is in the message when it fails.
-fn prepare(command: &mut Command) -> Outcome {
+pub(crate) fn prepare(command: &mut Command) -> Outcome {
     let text = shell::shown(command);
     let output = command
         .stdin(Stdio::null())

@@ -19,6 +19,7 @@ mod deny;
 mod dist;
 mod install;
 mod licence;
+mod lint;
 mod notices;
 mod server;
 mod shell;
@@ -65,6 +66,8 @@ enum Task {
     },
     /// Check the crates that we depend on against deny.toml: bans, licences, sources, advisories
     Deny,
+    /// Lint and type-check the example job workers in Java, Python, TypeScript and Go
+    Lint,
     /// Run the official clients of the field (Java, Node, Python, Go) against a real server
     Compat(compat::Options),
     /// Hold the golden files of `skep chaos run --compat` against the real Chaos Toolkit
@@ -128,6 +131,7 @@ fn main() -> ExitCode {
         Task::Test { arguments } => suite::run(&arguments),
         Task::Tidy { fix } => tidy::run(fix),
         Task::Deny => deny::run(),
+        Task::Lint => lint::run(),
         Task::Compat(options) => compat::run(&options),
         Task::ChaosCompat { only, write } => chaos_compat::run(only.as_deref(), write),
         Task::Dist => dist::run(),

@@ -13,6 +13,7 @@ pub(super) const SUITE: Suite = Suite {
     searches: None,
     server_flags: &["--virtual-time"],
     parent: "examples",
+    is_worker: false,
 };
 
 /// Not quiet: Surefire prints its summary at the level INFO.

@@ -1,0 +1,82 @@
+//! `cargo xtask lint`: the linters and type checkers of the example job workers.
+//!
+//! The examples are built as for `cargo xtask compat`, below `target/`. That build is already the check for Java
+//! (`javac -Xlint:all -Werror`) and the type check for TypeScript (`tsc`). Clippy covers the Rust example.
+
+use std::process::Command;
+
+use crate::compat::{self, Places, Suite, prepare, workers};
+use crate::shell::{self, Outcome};
+use crate::workspace;
+
+/// An example, the names of its checks, and those of them that its build does not run.
+type Language = (Suite, &'static str, fn(&Places) -> Outcome);
+
+const LANGUAGES: [Language; 4] = [
+    (workers::JAVA, "javac -Xlint:all", |_| Ok(())),
+    (workers::PYTHON, "ruff, mypy", python),
+    (workers::NODE, "tsc, biome", typescript),
+    (workers::GO, "go vet, gofmt", go),
+];
+
+/// Checks every language, also after one has failed.
+pub(crate) fn run() -> Outcome {
+    let root = workspace::root();
+    let target = workspace::metadata(false)?.target_directory;
+    let is_ci = std::env::var_os("CI").is_some_and(|value| !value.is_empty());
+    let (mut failed, mut skipped) = (Vec::new(), 0);
+    for (example, checks, lint) in LANGUAGES {
+        let name = example.name();
+        let outcome = match example.missing_tool() {
+            Some(tool) if is_ci => Err(format!("{tool} is not installed, and CI is set")),
+            Some(tool) => {
+                println!("SKIPPED: {name} ({checks}): {tool} is not installed");
+                skipped += 1;
+                continue;
+            }
+            None => example.build(&root, &target).and_then(|places| lint(&places)),
+        };
+        match outcome {
+            Ok(()) => println!("ok   {name} ({checks})"),
+            Err(message) => {
+                println!("FAIL {name} ({checks}): {message}");
+                failed.push(name);
+            }
+        }
+    }
+    let passed = LANGUAGES.len() - failed.len() - skipped;
+    println!("{passed} passed, {} failed, {skipped} skipped", failed.len());
+    if failed.is_empty() { Ok(()) } else { Err(format!("lint failed: {}", failed.join(", "))) }
+}
+
+fn python(places: &Places) -> Outcome {
+    let tools = places.target.join("lint/python");
+    compat::install_python(&places.sources.join("requirements-lint.txt"), &tools)?;
+    let tool = |name: &str| {
+        let mut command = Command::new(tools.join("venv/bin").join(name));
+        command.current_dir(&places.sources);
+        command
+    };
+    prepare(tool("ruff").args(["check", "--no-cache"]))?;
+    prepare(tool("ruff").args(["format", "--diff", "--no-cache"]))?;
+    prepare(
+        tool("mypy")
+            .arg("--python-executable")
+            .arg(places.made.join("venv/bin/python"))
+            .arg("--cache-dir")
+            .arg(tools.join("mypy-cache"))
+            .arg("."),
+    )
+}
+
+fn typescript(places: &Places) -> Outcome {
+    let biome = places.made.join("node_modules/.bin/biome");
+    prepare(Command::new(biome).args(["ci", "--error-on-warnings"]).current_dir(&places.sources))
+}
+
+fn go(places: &Places) -> Outcome {
+    prepare(Command::new("go").args(["vet", "./..."]).current_dir(&places.sources))?;
+    // With `-l`, gofmt lists unformatted files and still exits with 0.
+    let files = shell::output(Command::new("gofmt").arg("-l").arg(&places.sources))?;
+    if files.is_empty() { Ok(()) } else { Err(format!("run `gofmt -w` on:\n{files}")) }
+}
