@@ -62,7 +62,7 @@ impl Facts {
 
     fn is_fact(&self, word: &str) -> bool {
         word.contains(|c: char| c.is_ascii_digit() || c == '_')
-            || STATES.contains(&word)
+            || STATES.iter().any(|state| state.eq_ignore_ascii_case(word))
             || self.names.contains(word)
     }
 
@@ -115,6 +115,7 @@ fn wording_and_keys_may_differ_but_facts_may_not() {
     let mut facts = Facts::default();
     assert!(facts.compare(&shown, "job 2000000000000002 completed, retries 2").is_err());
     assert!(facts.compare(&shown, "job 2000000000000002 failed, retries 3").is_err());
+    assert!(facts.compare(&["COMPLETED".to_owned()], "ACTIVE").is_err());
     assert!(facts.compare(&shown, "Job 2000000000000002 has failed: 2 attempts left.").is_ok());
     assert_eq!(facts.with_actual_keys("skep show 1000000000000001"), "skep show 2000000000000002");
     assert!(facts.compare(&shown, "job 3000000000000003 failed, retries 2").is_err());
