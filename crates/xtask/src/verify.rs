@@ -1,7 +1,7 @@
 //! `cargo xtask verify`: everything that a change has to pass, read-only, each step with its time.
 
 use crate::shell::{self, Outcome};
-use crate::{chaos_compat, compat, console, deny, portable, suite, tidy, workspace};
+use crate::{chaos_compat, compat, console, deny, lint, portable, suite, tidy, workspace};
 use std::time::Instant;
 
 /// A step of the gate, in the order in which they run: what fails fast comes first.
@@ -21,6 +21,8 @@ pub(crate) enum Step {
     Doc,
     /// Types, lints and format of the console's pages, where Node is
     Console,
+    /// Linters and type checkers of the example job workers
+    Lint,
     /// The official clients against a real server
     Compat,
     /// The golden files of `skep chaos run --compat` against the real Chaos Toolkit
@@ -30,7 +32,7 @@ pub(crate) enum Step {
 }
 
 /// Last comes the one with the summary that a script reads.
-const STEPS: [Step; 10] = [
+const STEPS: [Step; 11] = [
     Step::Fmt,
     Step::Console,
     Step::Clippy,
@@ -38,6 +40,7 @@ const STEPS: [Step; 10] = [
     Step::Tidy,
     Step::Deny,
     Step::Doc,
+    Step::Lint,
     Step::Compat,
     Step::ChaosCompat,
     Step::Test,
@@ -81,6 +84,7 @@ fn run_step(step: Step) -> Outcome {
             |reason| shell::skip_missing("console", &reason),
         ),
         Step::Portable => portable::run(),
+        Step::Lint => lint::run(),
         Step::Tidy => tidy::run(false),
         Step::Deny => deny::run(),
         Step::Doc => shell::run(

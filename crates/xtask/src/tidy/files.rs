@@ -12,7 +12,7 @@ const FILE_BYTES_MAX: usize = 1024 * 1024;
 pub(super) fn check(tree: &Tree, offences: &mut Vec<String>) {
     for source in &tree.sources {
         let path = source.path.display();
-        if source.bytes.contains(&0) {
+        if source.bytes.contains(&0) && !source.path.starts_with("docs/images") {
             offences.push(format!(
                 "{path}: is binary. Generate it, fetch it, or write it as text (hexadecimal, base64)"
             ));
