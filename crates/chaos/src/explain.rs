@@ -36,7 +36,7 @@ fn steps(activities: Option<&Value>, programs: &dyn Programs, lines: &mut Vec<St
         }
         let text = |key: &str| python::text(activity.get(key).unwrap_or(&Value::Null));
         let background = if activity.get("background").is_some_and(python::truth) {
-            ", beside what follows"
+            ", in the background"
         } else {
             ""
         };
@@ -44,7 +44,7 @@ fn steps(activities: Option<&Value>, programs: &dyn Programs, lines: &mut Vec<St
         pause(activity, "before", lines);
         lines.push(format!("     {}", deed(activity, programs)));
         if let Some(tolerance) = activity.get("tolerance") {
-            lines.push(format!("     good is: {}", good(tolerance)));
+            lines.push(format!("     tolerance: {}", good(tolerance)));
         }
         pause(activity, "after", lines);
     }
@@ -76,9 +76,9 @@ fn deed(activity: &Value, programs: &dyn Programs) -> String {
         }
         Some("http") => {
             let method = provider.get("method").map_or_else(|| "GET".to_owned(), python::text);
-            format!("calls {method} {} {arguments}{limit}", part("url"))
+            format!("calls {method} {} {arguments}{limit}", skep_http::redact(&part("url")))
         }
-        _ => "does nothing that is known here".to_owned(),
+        _ => "has an unsupported provider".to_owned(),
     }
 }
 
@@ -88,10 +88,10 @@ fn good(tolerance: &Value) -> String {
     match (tolerance, tolerance.get("type").and_then(Value::as_str)) {
         (Value::Number(number), _) => format!("exit code or status {number}"),
         (Value::Array(_), _) => format!("one of, or between, {}", python::text(tolerance)),
-        (_, Some("regex")) => format!("{target} has something like {}", part("pattern")),
-        (_, Some("jsonpath")) => format!("{target} has something at {}", part("path")),
+        (_, Some("regex")) => format!("{target} matches the regex {}", part("pattern")),
+        (_, Some("jsonpath")) => format!("{target} matches the JSONPath {}", part("path")),
         (_, Some("range")) => format!("{target} is within {}", part("range")),
-        (_, Some("probe")) => format!("the probe {} says so", part("name")),
+        (_, Some("probe")) => format!("the probe {} accepts it", part("name")),
         _ => python::text(tolerance),
     }
 }
@@ -116,8 +116,8 @@ mod tests {
         assert_eq!(
             explain(&experiment, &NoPrograms),
             "Experiment: t\n\nHypothesis, checked before and after: h\n  1. probe: p\n     \
-             runs true , for at most 5 s\n     good is: exit code or status 0\n\nMethod:\n  \
-             1. action: a, beside what follows\n     calls GET http://x {'a': 1}\n     \
+             runs true , for at most 5 s\n     tolerance: exit code or status 0\n\nMethod:\n  \
+             1. action: a, in the background\n     calls GET http://x {'a': 1}\n     \
              waits 3 s after it\n  2. again: p\n\nRollbacks:\n  nothing"
         );
     }

@@ -177,6 +177,6 @@ impl Journal {
     /// # Errors
     /// When it is no journal.
     pub fn read(text: &str) -> Result<Self, String> {
-        serde_json::from_str(text).map_err(|error| format!("this is no journal: {error}"))
+        serde_json::from_str(text).map_err(|error| format!("invalid journal: {error}"))
     }
 }

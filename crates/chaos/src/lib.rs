@@ -16,7 +16,18 @@
 //! # }
 //! ```
 //!
-//! The crate never writes to stdout, and to stderr only through an [`Observer`].
+//! | module | job |
+//! |---|---|
+//! | `document` | parses an experiment with source positions, and reports every validation error |
+//! | `run` | runs the hypothesis, the method and the rollbacks; `run::strict` adds the stricter verdicts |
+//! | `provider` | starts processes, and sends requests with `skep_http` |
+//! | `tolerance` | checks probe results |
+//! | `journal`, [`report`] | the journal, and its HTML, JUnit and Markdown reports |
+//!
+//! The Chaos Toolkit's log, journal and exit codes are golden files in `tests/toolkit`. The caller supplies the built-in
+//! programs ([`Programs`]) and receives the events ([`Observer`]).
+//!
+//! Never: knowledge of clusters; stdout, or stderr except through an [`Observer`]; a secret in the log or the journal.
 #![forbid(unsafe_code)]
 
 mod clock;

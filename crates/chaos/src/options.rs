@@ -69,7 +69,7 @@ impl FromStr for HypothesisStrategy {
             // The original's own misspelling, which it still takes.
             "continuously" | "continously" => Self::Continuously,
             "skip" => Self::Skip,
-            other => return Err(format!("unknown strategy of the hypothesis: '{other}'")),
+            other => return Err(format!("unknown hypothesis strategy: '{other}'")),
         })
     }
 }
@@ -108,7 +108,7 @@ impl FromStr for RollbackStrategy {
             "always" => Self::Always,
             "never" => Self::Never,
             "deviated" => Self::Deviated,
-            other => return Err(format!("unknown strategy of the rollbacks: '{other}'")),
+            other => return Err(format!("unknown rollback strategy: '{other}'")),
         })
     }
 }

@@ -1,4 +1,6 @@
 //! Substitution: `${name}` and `$name` stand for values of the configuration and the secrets.
+//!
+//! No template crate has the Chaos Toolkit's rules: an unknown name stays, and a lone `${name}` keeps its JSON type.
 
 use serde_json::{Map, Value};
 

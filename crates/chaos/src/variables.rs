@@ -1,4 +1,6 @@
 //! Values from outside: `--var key[:type]=value` and files of variables.
+//!
+//! `.env` values are literal, as in the Chaos Toolkit; `dotenvy` would strip quotes and expand `$NAME`.
 
 use std::path::Path;
 
@@ -66,7 +68,7 @@ impl Variables {
                 Some(Value::Object(map)) => merge(into, map),
                 Some(_) => {
                     return Err(read
-                        .finding(&format!("/{part}"), format!("`{part}` has to be a map"))
+                        .finding(&format!("/{part}"), format!("`{part}` must be a map"))
                         .to_string());
                 }
             }

@@ -105,7 +105,8 @@ impl Arguments {
         Ok(switch.unwrap_or(default))
     }
 
-    /// Takes a number of bytes such as `100MB`, or the default.
+    /// Takes a number of bytes such as `100MB`, or the default. Units are powers of 1024: `bytesize` reads `MB` as a
+    /// million, and `parse-size` accepts typos such as `1 5MB`.
     ///
     /// # Errors
     /// When it is none.

@@ -14,7 +14,7 @@ use crate::sink::elasticsearch::{Engine, Flavour};
 use crate::sink::file::Files;
 use crate::sink::postgresql::Database;
 use crate::sink::pull::Records;
-use crate::sink::webhook::Hook;
+use crate::sink::webhook::Webhook;
 
 /// Systems that records can be brought to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -109,7 +109,7 @@ pub fn build(
         }
         Kind::Webhook => {
             let plan = Plan::take(name, version, arguments, "", WEBHOOK_DELAY)?;
-            let hook = Hook::take(arguments, runtime.clone())?;
+            let hook = Webhook::take(arguments, runtime.clone())?;
             Arc::new(Exporter::new(plan, hook, control.clone()))
         }
         Kind::PostgreSql => {

@@ -169,7 +169,7 @@ impl Control {
         self.wish.subscribe()
     }
 
-    pub(crate) fn tell(&self, partition: PartitionId, report: &Report) {
+    pub(crate) fn report(&self, partition: PartitionId, report: &Report) {
         self.reports.lock().insert(partition, report.clone());
     }
 

@@ -222,7 +222,10 @@ fn only(arguments: &mut Arguments) -> Result<Option<BTreeSet<ValueType>>, Settin
         let known = EXAMPLES.iter().map(Payload::value_type).find(is);
         wanted.insert(known.ok_or_else(|| {
             let all: Vec<_> = EXAMPLES.iter().map(|it| it.value_type().name()).collect();
-            SettingError(format!("value-types: there is no '{name}'; there are {}", all.join(", ")))
+            SettingError(format!(
+                "value-types: unknown value type '{name}'; expected one of {}",
+                all.join(", ")
+            ))
         })?);
     }
     Ok((!names.is_empty()).then_some(wanted))

@@ -1,9 +1,18 @@
-//! What leaves a cluster: its committed records as JSON, with the names, the fields and the order that readers of
-//! Zeebe's exports know, and the exporters that bring them to other systems.
+//! Exporters: they send committed records to external systems (sinks), as JSON with the names, fields and order of
+//! Zeebe's exported records (ADR 19). The tables of `skep_protocol` declare the fields; [`RecordWriter`] writes them.
 //!
-//! What a record holds is said by the tables of `skep_protocol`; [`RecordWriter`] only knows how each kind of field is
-//! written. What the engine keeps in a record for itself stays inside. `runner.rs` brings records out, whatever happens
-//! there; `sink/` has a file for each kind of system.
+//! | module | job |
+//! |---|---|
+//! | `runner` | reads the log on a partition's leader; batching, backoff and acknowledgement for all sinks |
+//! | `runner::rejection` | distinguishes a bad record from an outage (ADR 24) |
+//! | `dead_letters` | keeps rejected records in the partition's replicated state |
+//! | `sink` | one module for each system, which only encodes and sends; HTTP and TLS come from `skep_http` |
+//! | `filter`, `masks` | select records, and redact variables |
+//! | `status`, `control` | metrics, logging and status; pause, skip and reset by operators |
+//!
+//! Requests run on the server's I/O runtime, and everything else on the log reader's own thread.
+//!
+//! Never: a dependency on the broker; a field that only the engine needs.
 #![forbid(unsafe_code)]
 
 mod arguments;
@@ -13,7 +22,6 @@ mod control;
 mod dead_letters;
 mod field;
 mod filter;
-mod http;
 mod json;
 pub mod limits;
 mod masks;
@@ -23,7 +31,7 @@ mod record;
 mod repeat;
 mod runner;
 mod sink;
-mod teller;
+mod status;
 #[cfg(test)]
 mod testing;
 

@@ -27,8 +27,11 @@ pub const REPORT_MS: u64 = 1_000;
 /// What a request that is under way gets when its replica ends, in milliseconds: replicas wait a little longer.
 pub const LAST_REQUEST_MS: u64 = 3_000;
 
-/// Largest answer of another system that is read, in bytes: one with an error for each record of a batch.
+/// Largest response of a sink that is read, in bytes: one with an error for each record of a batch.
 pub const ANSWER_BYTES_MAX: usize = 64 * 1024 * 1024;
+
+/// Silence after which a search engine's templates are checked again, in milliseconds: no restart is that quick.
+pub const TEMPLATE_CHECK_MS: u64 = 1_000;
 
 /// Characters of another system's error that are shown: the rest repeats the record.
 pub const REASON_CHARS: usize = 500;

@@ -24,7 +24,7 @@ use crate::plan::{Plan, WhenFull};
 use crate::progress::{Missing, Progress, sequence_offset};
 use crate::record::RecordWriter;
 use crate::sink::{Exported, Sink, Source, Target};
-use crate::teller::Teller;
+use crate::status::StatusReporter;
 use rejection::Evidence;
 
 /// An exporter as a reader of the log.
@@ -78,7 +78,7 @@ impl<T: Target> Reader for Exporter<T> {
 struct Run<S> {
     plan: Arc<Plan>,
     wishes: watch::Receiver<Wish>,
-    teller: Teller,
+    status: StatusReporter,
     partition: PartitionId,
     feed: Box<dyn Feed>,
     timelines: Timelines,
@@ -111,7 +111,7 @@ impl<S: Sink> Run<S> {
         let dead_letters = DeadLetters::load(feed.stored(), &plan.masks);
         Self {
             wishes: control.wishes(),
-            teller: Teller::new(&plan.name, partition, control, dead_letters.clone()),
+            status: StatusReporter::new(&plan.name, partition, control, dead_letters.clone()),
             partition,
             sink,
             place: feed.acknowledged(),
@@ -140,7 +140,7 @@ impl<S: Sink> Run<S> {
                 self.failed(&reason).await;
                 continue;
             }
-            let wait_ms = wish.paused_until_ms.map_or(0, |until| until - self.teller.now_ms());
+            let wait_ms = wish.paused_until_ms.map_or(0, |until| until - self.status.now_ms());
             if wish.disabled {
                 self.let_go().await;
             } else if wish.paused || wait_ms > 0 {
@@ -174,7 +174,7 @@ impl<S: Sink> Run<S> {
             self.skip_to = skip_to;
             self.batch.cut(self.plan.batch);
             let skipped = self.batch.skip_to(skip_to);
-            self.teller.skipped(skipped);
+            self.status.skipped(skipped);
             self.failures = 0;
             if !self.batch.has_unsent() {
                 self.begin_at(self.place);
@@ -197,15 +197,15 @@ impl<S: Sink> Run<S> {
         }
     }
 
-    fn tell(&mut self, phase: Phase) {
-        self.teller.tell(phase, &*self.feed, self.batch.first());
+    fn report(&mut self, phase: Phase) {
+        self.status.report(phase, &*self.feed, self.batch.first());
     }
 
     /// A disabled exporter needs no log.
     async fn let_go(&mut self) {
         self.begin_at(self.place.max(self.feed.committed()));
         self.acknowledge();
-        self.tell(Phase::Disabled);
+        self.report(Phase::Disabled);
         let file_due = self.file_due();
         tokio::select! {
             () = self.dead_letters.requested.notified() => {}
@@ -217,7 +217,7 @@ impl<S: Sink> Run<S> {
 
     /// Stands still, at most so long, while the log is kept.
     async fn stand(&mut self, wait_ms: u64) {
-        self.tell(Phase::Paused);
+        self.report(Phase::Paused);
         self.enforce_log_limit();
         tokio::select! {
             () = self.dead_letters.requested.notified() => {}
@@ -229,7 +229,7 @@ impl<S: Sink> Run<S> {
 
     /// Drops the backlog when it exceeds `log-limit`, if the settings allow that.
     fn enforce_log_limit(&mut self) {
-        if !exceeds_log_limit(&self.plan, &self.teller, &*self.feed) {
+        if !exceeds_log_limit(&self.plan, &self.status, &*self.feed) {
             return;
         }
         let end = self.feed.committed();
@@ -242,7 +242,7 @@ impl<S: Sink> Run<S> {
             self.progress.miss(gap.first, gap.last);
             first = if gap.last == first { first + 1 } else { first };
         }
-        self.teller.missing(first, end.position, "the log retained for them exceeded log-limit");
+        self.status.missing(first, end.position, "the log retained for them exceeded log-limit");
         self.progress.miss(first, end.position);
         self.again_to = Place::default();
         self.begin_at(end);
@@ -275,7 +275,7 @@ impl<S: Sink> Run<S> {
     /// Fills the batch until it is full or due, and until there is something that can be acknowledged; true when an
     /// operator wants something else meanwhile.
     async fn gather(&mut self) -> bool {
-        self.tell(Phase::Exporting);
+        self.report(Phase::Exporting);
         self.add_missing();
         if !self.batch.is_empty() {
             self.due.get_or_insert_with(|| Instant::now() + self.plan.delay);
@@ -315,7 +315,7 @@ impl<S: Sink> Run<S> {
                 if (1..place.position).contains(&self.place.position) && self.place >= self.again_to
                 {
                     let first = self.place.position + 1;
-                    self.teller.missing(first, place.position, "the log begins behind them");
+                    self.status.missing(first, place.position, "the log no longer contains them");
                     self.progress.miss(first, place.position);
                 }
                 self.place = place;
@@ -338,7 +338,7 @@ impl<S: Sink> Run<S> {
             Ok(records) => records,
             Err(error) => {
                 let first = self.place.position + 1;
-                self.teller.missing(first, entry.position, &error.to_string());
+                self.status.missing(first, entry.position, &error.to_string());
                 self.progress.miss(first, entry.position);
                 return self.add_missing();
             }
@@ -350,7 +350,7 @@ impl<S: Sink> Run<S> {
             if record.position > self.skip_to {
                 self.push(&record);
             } else {
-                self.teller.skipped(1);
+                self.status.skipped(1);
             }
         }
     }
@@ -396,7 +396,7 @@ impl<S: Sink> Run<S> {
             position: last,
             source_position: NO_KEY,
             key: NO_KEY,
-            timestamp_ms: self.teller.now_ms(),
+            timestamp_ms: self.status.now_ms(),
             record_type: RecordType::Event,
             operation_reference: NO_KEY,
             caller: Caller::default(),
@@ -410,21 +410,22 @@ impl<S: Sink> Run<S> {
     /// The sink works.
     fn succeeded(&mut self) {
         if self.failures > 0 {
-            self.teller.recovered(self.failures);
+            self.status.recovered(self.failures);
             self.failures = 0;
         }
     }
 
-    /// Backs off exponentially before the next attempt.
+    /// Backs off exponentially before the next attempt, or longer if the sink asks for that.
     async fn failed(&mut self, reason: &str) {
         self.failures = self.failures.saturating_add(1);
-        self.teller.failed(reason, self.failures);
+        self.status.failed(reason, self.failures);
         let doubled = limits::PAUSE_MIN_MS << (self.failures - 1).min(16);
         let end = Instant::now() + Duration::from_millis(doubled.min(limits::PAUSE_MAX_MS));
+        let end = self.sink.retry_at().map_or(end, |requested| requested.max(end));
         while Instant::now() < end {
-            self.tell(Phase::Retrying);
+            self.report(Phase::Retrying);
             let may_drop = self.batch.has_unsent() && self.dead_letters.lock().is_committed();
-            if may_drop && exceeds_log_limit(&self.plan, &self.teller, &*self.feed) {
+            if may_drop && exceeds_log_limit(&self.plan, &self.status, &*self.feed) {
                 return;
             }
             let tick = Instant::now() + Duration::from_millis(limits::REPORT_MS);
@@ -439,10 +440,10 @@ impl<S: Sink> Run<S> {
 }
 
 /// Whether the backlog may be dropped. The last report is checked first, because a measurement is expensive.
-fn exceeds_log_limit(plan: &Plan, teller: &Teller, feed: &dyn Feed) -> bool {
+fn exceeds_log_limit(plan: &Plan, status: &StatusReporter, feed: &dyn Feed) -> bool {
     let WhenFull::Drop(limit) = plan.when_full else { return false };
     let is_behind = feed.acknowledged() < feed.committed();
-    is_behind && teller.held_bytes() > limit && feed.retained_bytes() > limit
+    is_behind && status.held_bytes() > limit && feed.retained_bytes() > limit
 }
 
 async fn when_due(due: Option<Instant>) {

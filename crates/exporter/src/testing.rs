@@ -1,7 +1,7 @@
 //! A server that tests ask: it notes every request and answers what the test wants.
 
 use std::io::{BufRead, BufReader, Write};
-use std::net::TcpListener;
+use std::net::{TcpListener, TcpStream};
 use std::sync::Arc;
 
 use parking_lot::Mutex;
@@ -30,24 +30,30 @@ pub(crate) struct Mock {
 
 impl Mock {
     /// Answers each request with a status and a body.
-    pub(crate) fn start(answer: impl Fn(&Seen) -> (u16, &'static str) + Send + 'static) -> Self {
+    pub(crate) fn start(
+        answer: impl Fn(&Seen) -> (u16, &'static str) + Send + Sync + 'static,
+    ) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
         let url = format!("http://{}", listener.local_addr().expect("an address"));
         let seen: Arc<Mutex<Vec<Seen>>> = Arc::default();
         let noted = seen.clone();
+        let converse = Arc::new(move |mut writer: TcpStream| {
+            let mut reader = BufReader::new(writer.try_clone().expect("a stream"));
+            while let Some(request) = read(&mut reader) {
+                let (status, body) = answer(&request);
+                noted.lock().push(request);
+                let length = body.len();
+                let _ =
+                    write!(writer, "HTTP/1.1 {status} X\r\ncontent-length: {length}\r\n\r\n{body}");
+            }
+        });
         let serve = move || {
             for stream in listener.incoming().flatten() {
-                let mut writer = stream.try_clone().expect("a stream");
-                let mut reader = BufReader::new(stream);
-                while let Some(request) = read(&mut reader) {
-                    let (status, body) = answer(&request);
-                    noted.lock().push(request);
-                    let length = body.len();
-                    let _ = write!(
-                        writer,
-                        "HTTP/1.1 {status} X\r\ncontent-length: {length}\r\n\r\n{body}"
-                    );
-                }
+                let converse = converse.clone();
+                drop(
+                    skep_env::task::spawn_thread("mock", move || converse(stream))
+                        .expect("a thread"),
+                );
             }
         };
         drop(skep_env::task::spawn_thread("mock", serve).expect("a thread"));

@@ -19,11 +19,11 @@ pub struct ConnectionArgs {
     #[arg(long, global = true, env = "SKEP_ADDRESS", value_name = "HOST:PORT")]
     address: Option<String>,
 
-    /// Bearer token sent with each call
+    /// Bearer token sent with each request
     #[arg(long, global = true, env = "SKEP_TOKEN", hide_env_values = true, value_name = "TOKEN")]
     token: Option<String>,
 
-    /// How long one call may take
+    /// Timeout of each request
     #[arg(long, global = true, value_name = "DURATION", default_value = "20s",
         value_parser = duration::parse)]
     request_timeout: Duration,

@@ -1,11 +1,14 @@
 //! Durations as people type them: `250ms`, `30s`, `5m`, `2h`, `1d`.
+//!
+//! `humantime` rejects `.5s`, which releases accept, and silently reads `5M` as five months.
 
 use std::time::Duration;
 
 /// Reads a duration of one number and one unit.
 pub fn parse(text: &str) -> Result<Duration, String> {
-    let wrong =
-        || format!("{text:?} is no duration: write a number with ms, s, m, h or d, like 30s");
+    let wrong = || {
+        format!("{text:?} is not a duration: expected a number with ms, s, m, h or d, such as 30s")
+    };
     let digits = text.find(|c: char| !c.is_ascii_digit() && c != '.').ok_or_else(wrong)?;
     let (number, unit) = text.split_at(digits);
     let number: f64 = number.parse().map_err(|_| wrong())?;

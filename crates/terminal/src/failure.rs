@@ -98,15 +98,15 @@ impl Failure {
     /// What to do next.
     pub fn advice(&self) -> &str {
         match self {
-            Self::Usage(_) => "Nothing was sent. See --help of the command for what it takes.",
+            Self::Usage(_) => "Nothing was sent. See the command's --help for its usage.",
             Self::Answer(_) => "Check the variables against what the model expects.",
-            Self::Different(_) => "Each difference is listed with its place in the tables.",
-            Self::Unreachable(_) => "Check that the cluster is up and that the address is right.",
+            Self::Different(_) => "Each difference is listed with its location in the tables.",
+            Self::Unreachable(_) => "Check that the cluster is up and that the address is correct.",
             Self::Cluster(error) => error.advice(),
             Self::Guided { advice, .. } => advice,
             Self::Said(_) => "",
             Self::Start(_) => "No server was started, and no data was changed.",
-            Self::Local(_) => "This is a fault of this program or machine, not of the cluster.",
+            Self::Local(_) => "This is a local error, not an error of the cluster.",
         }
     }
 

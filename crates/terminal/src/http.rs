@@ -1,125 +1,135 @@
-//! One request to a node.
+//! Blocking requests to a node's management or REST port. They never use a proxy.
 
-use std::io::{Read, Write};
-use std::net::{SocketAddr, SocketAddrV4, TcpStream, ToSocketAddrs};
+use std::net::{SocketAddr, SocketAddrV4, ToSocketAddrs};
 use std::time::Duration;
 
 use serde_json::Value;
+use skep_http::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, HeaderValue};
+use skep_http::{Client, Endpoint, ErrorKind, Method, Options, Proxies, Request, Response};
 
 use crate::failure::Failure;
+use crate::limits::{POLL_TIMEOUT_MS, RESPONSE_BYTES_MAX};
 
-/// How long a node may take: it is on this machine, and the next question comes soon.
-const PATIENCE: Duration = Duration::from_millis(1_000);
-
-/// Largest answer that is read, bytes: a dead letter includes its record, which can have many megabytes.
-const ANSWER_BYTES_MAX: u64 = 64 * 1024 * 1024;
-
-/// The status and body of a GET; nothing when there is no answer.
+/// The status and body of a GET; `None` without a response.
 pub fn get(address: SocketAddrV4, path: &str) -> Option<(u16, String)> {
-    request(address.into(), "GET", path, None, PATIENCE)
+    request(address.into(), "GET", path, None, Duration::from_millis(POLL_TIMEOUT_MS))
 }
 
-/// The status and body; nothing when there is no answer.
+/// The status and body; `None` without a response. The timeout applies to connecting and to each read.
 pub fn request(
     address: SocketAddr,
     method: &str,
     path: &str,
     body: Option<&str>,
-    patience: Duration,
+    timeout: Duration,
 ) -> Option<(u16, String)> {
-    request_as(None, address, (method, path), body, patience)
+    request_as(None, address, (method, path), body, timeout)
 }
 
-/// The same, with a token that says that one may ask.
+/// Like [`request`], with a bearer token.
 pub fn request_as(
     token: Option<&str>,
     address: SocketAddr,
     (method, path): (&str, &str),
     body: Option<&str>,
-    patience: Duration,
+    timeout: Duration,
 ) -> Option<(u16, String)> {
-    let stream = TcpStream::connect_timeout(&address, patience).ok()?;
-    talk(stream, token, (method, path), body, patience)
+    let request = build(token, address, (method, path), body).ok()?;
+    let response = send(request, timeout).ok()?.ok()?;
+    Some((response.status.as_u16(), response.text().into_owned()))
 }
 
-/// Sends a request and reads the answer; without one it may have been done all the same.
-fn talk(
-    mut stream: TcpStream,
+fn build(
     token: Option<&str>,
+    address: SocketAddr,
     (method, path): (&str, &str),
     body: Option<&str>,
-    patience: Duration,
-) -> Option<(u16, String)> {
-    let address = stream.peer_addr().ok()?;
-    stream.set_read_timeout(Some(patience)).ok()?;
-    stream.set_write_timeout(Some(patience)).ok()?;
-    let mut request =
-        format!("{method} {path} HTTP/1.0\r\nHost: {address}\r\nAccept: application/json\r\n");
+) -> Result<Request, Box<dyn std::error::Error>> {
+    const JSON: HeaderValue = HeaderValue::from_static("application/json");
+    let endpoint = Endpoint::parse(&format!("http://{address}"))?.join(path);
+    let mut request = Request::new(method.parse::<Method>()?, endpoint);
+    request.headers.insert(ACCEPT, JSON);
     if let Some(token) = token {
-        request.push_str(&format!("Authorization: Bearer {token}\r\n"));
+        request.headers.insert(AUTHORIZATION, format!("Bearer {}", token.trim()).try_into()?);
     }
     if let Some(body) = body {
-        let length = body.len();
-        request.push_str(&format!(
-            "Content-Type: application/json\r\nContent-Length: {length}\r\n\r\n{body}"
-        ));
-    } else {
-        request.push_str("\r\n");
+        request.headers.insert(CONTENT_TYPE, JSON);
+        request.body = body.to_owned().into();
     }
-    stream.write_all(request.as_bytes()).ok()?;
-    let mut answer = String::new();
-    stream.take(ANSWER_BYTES_MAX).read_to_string(&mut answer).ok()?;
-    parse(&answer)
+    Ok(request)
 }
 
-/// Where a management port named on the command line may be.
+/// Sends on a thread of its own, because the caller may be inside a runtime. The outer error is a local one.
+fn send(
+    request: Request,
+    timeout: Duration,
+) -> std::io::Result<Result<Response, skep_http::Error>> {
+    let options = Options {
+        proxies: Proxies::none(),
+        timeout: None,
+        connect_timeout: Some(timeout),
+        read_timeout: Some(timeout),
+        body_bytes_max: RESPONSE_BYTES_MAX,
+        ..Options::default()
+    };
+    let thread = skep_env::task::spawn_thread("http", move || {
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+        Ok(runtime.block_on(async { Client::new(options)?.send(request).await }))
+    })?;
+    thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+}
+
+/// Resolves a management address from the command line.
 pub fn management(text: &str) -> Result<Vec<SocketAddr>, Failure> {
     let address = text.trim_start_matches("http://").trim_end_matches('/');
     let found = address.to_socket_addrs().map_err(|error| {
-        Failure::Usage(format!("{text:?} is no address like 127.0.0.1:9600: {error}"))
+        Failure::Usage(format!("{text:?} is not a valid HOST:PORT such as 127.0.0.1:9600: {error}"))
     })?;
     Ok(found.collect())
 }
 
-/// How the port for clients answers what only operators ask.
+/// How the REST port responds to a management path.
 const NO_SUCH_PATH: &str = "No endpoint has this path";
 
-/// What users are told to do about a refusal with this status.
+/// The remedy for an error response with this status.
 pub type Advice = fn(u16) -> &'static str;
 
-/// Asks nodes in turn until one answers on its management port. What changes something is asked of one node only, once
-/// that node was reached.
+/// Tries the management ports in order until one responds. Only a GET fails over once it may have been received.
 ///
 /// # Errors
-/// When none answers, or when one refuses: with the exit code that belongs to the reason.
+/// When none responds, or one responds with an error: with the exit code for that error.
 pub fn ask(
     addresses: &[SocketAddr],
     (method, path): (&str, &str),
     body: Option<&Value>,
-    patience: Duration,
+    timeout: Duration,
     advice: Advice,
 ) -> Result<Value, Failure> {
     let body = body.map(Value::to_string);
+    let mut errors = Vec::new();
     for address in addresses {
-        let Ok(stream) = TcpStream::connect_timeout(address, patience) else { continue };
-        match talk(stream, None, (method, path), body.as_deref(), patience) {
-            Some((status, text)) => return read_answer(status, &text, advice),
-            None if method == "GET" => {}
-            None => {
+        let request = build(None, *address, (method, path), body.as_deref());
+        let request = request.map_err(|error| Failure::Usage(error.to_string()))?;
+        let result = send(request, timeout);
+        match result.map_err(|error| Failure::Local(format!("cannot send a request: {error}")))? {
+            Ok(response) => return read_answer(response.status.as_u16(), &response.text(), advice),
+            Err(error) if method == "GET" || error.kind() == ErrorKind::Connect => {
+                errors.push(error.to_string())
+            }
+            Err(error) => {
                 return Err(Failure::guided(
                     7,
-                    format!("{address} took the request and did not answer in {patience:?}"),
-                    "It may have been done: look at the state of things before you ask again.",
+                    format!("the request was sent, but its outcome is unknown: {error}"),
+                    "It may have been applied: check the cluster's state before you retry.",
                 ));
             }
         }
     }
-    let asked: Vec<String> = addresses.iter().map(ToString::to_string).collect();
-    let asked = asked.join(", ");
-    Err(Failure::Unreachable(format!("no node answers on its management port: {asked}")))
+    let errors = errors.join("; ");
+    Err(Failure::Unreachable(format!("no management port is reachable: {errors}")))
 }
 
-/// What a node answered, or the refusal with the exit code that belongs to it.
+/// The JSON of a successful response, or the failure with the exit code for its status.
 pub fn read_answer(status: u16, text: &str, advice: Advice) -> Result<Value, Failure> {
     let json: Value = serde_json::from_str(text).unwrap_or(Value::Null);
     if (200..300).contains(&status) {
@@ -134,30 +144,36 @@ pub fn read_answer(status: u16, text: &str, advice: Advice) -> Result<Value, Fai
         _ => 1,
     };
     let advice = if detail.starts_with(NO_SUCH_PATH) {
-        "This port is not for operators: name the management port, 9600 unless it was chosen otherwise."
+        "This is not the management port, which is 9600 by default."
     } else {
         advice(status)
     };
     Err(Failure::guided(code, detail, advice))
 }
 
-fn parse(answer: &str) -> Option<(u16, String)> {
-    let (head, body) = answer.split_once("\r\n\r\n")?;
-    let status = head.split(' ').nth(1)?.parse().ok()?;
-    Some((status, body.to_owned()))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    #[test]
-    fn an_answer_has_a_status_and_a_body() {
-        assert_eq!(
-            parse("HTTP/1.0 503 Service Unavailable\r\na: b\r\n\r\n{}"),
-            Some((503, "{}".to_owned()))
-        );
-        assert_eq!(parse("nonsense"), None);
+    #[tokio::test]
+    async fn a_request_blocks_inside_a_runtime_too() {
+        use std::io::{BufRead, BufReader, Write};
+        let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+        let address = listener.local_addr().unwrap();
+        let server = std::thread::spawn(move || {
+            let (mut stream, _) = listener.accept().unwrap();
+            let lines = BufReader::new(&stream).lines().map(Result::unwrap);
+            let head: Vec<String> = lines.take_while(|line| !line.is_empty()).collect();
+            stream.write_all(b"HTTP/1.1 503 X\r\ncontent-length: 2\r\n\r\n{}").unwrap();
+            head
+        });
+        let response =
+            request_as(Some("t"), address, ("POST", "/a?b=c"), None, Duration::from_secs(60));
+        assert_eq!(response, Some((503, "{}".to_owned())));
+        let head = server.join().unwrap();
+        for line in ["POST /a?b=c HTTP/1.1", "authorization: Bearer t", "content-length: 0"] {
+            assert!(head.iter().any(|it| it == line), "{head:?}");
+        }
     }
 
     #[test]
@@ -176,16 +192,16 @@ mod tests {
         let silent = listener.local_addr().unwrap();
         let closed = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
         let ask = |method| {
-            let (nodes, patience) = ([closed, silent, silent], Duration::from_millis(20));
+            let (nodes, patience) = ([closed, silent, silent], Duration::from_millis(500));
             ask(&nodes, (method, "/"), None, patience, |_| "").unwrap_err()
         };
         let calls = || {
             listener.set_nonblocking(true).unwrap();
             std::iter::from_fn(|| listener.accept().ok()).count()
         };
-        assert!(ask("POST").text().contains("took the request"));
+        assert!(ask("POST").text().contains("outcome is unknown"));
         assert_eq!(calls(), 1);
-        assert!(ask("GET").text().contains("no node answers"));
+        assert!(ask("GET").text().contains("no management port is reachable"));
         assert_eq!(calls(), 2);
     }
 

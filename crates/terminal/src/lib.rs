@@ -1,5 +1,8 @@
-//! What every command takes and says, whether it is an everyday verb or one of the laboratory: where the cluster is,
-//! variables and durations as people type them, lines and tables, the signals that end a command, and why it failed.
+//! Input and output shared by all commands, those of `skep_cli` and of `skep_lab`: connection options, parsers for
+//! variables and durations, blocking requests to a management port, lines and tables, shutdown signals, and
+//! [`failure::Failure`], which carries a remedy and the exit code.
+//!
+//! Never: a command.
 // This surface talks to a person at a terminal: it may look at the clock and the environment, which the rest of Skep
 // takes as inputs.
 #![allow(clippy::disallowed_methods)]

@@ -18,7 +18,7 @@ impl StopSignals {
     pub fn new() -> Result<Self, Failure> {
         let listen = |kind| {
             signal(kind)
-                .map_err(|error| Failure::Local(format!("signals cannot be heard: {error}")))
+                .map_err(|error| Failure::Local(format!("cannot install signal handlers: {error}")))
         };
         Ok(Self {
             terminate: listen(SignalKind::terminate())?,

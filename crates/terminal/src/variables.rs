@@ -60,7 +60,9 @@ fn checked(text: &str, argument: &str) -> Result<String, Failure> {
         Ok(_) => Err(Failure::Usage(format!(
             "variables must be a JSON object like {{\"name\": \"value\"}}, not {argument}"
         ))),
-        Err(error) => Err(Failure::Usage(format!("variables {argument:?} are no JSON: {error}"))),
+        Err(error) => {
+            Err(Failure::Usage(format!("variables {argument:?} are not valid JSON: {error}")))
+        }
     }
 }
 

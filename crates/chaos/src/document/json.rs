@@ -1,4 +1,5 @@
-//! JSON with the place of every value.
+//! A JSON parser that records the line and column of every value, for validation findings. `serde_json` has positions
+//! only for syntax errors.
 
 use serde_json::{Map, Number, Value};
 
@@ -24,7 +25,7 @@ pub(super) fn read(text: &str) -> Result<(Value, Positions), Failure> {
     if reader.rest.is_empty() {
         Ok((value, reader.positions))
     } else {
-        Err(reader.failure("there is more after the end of the value"))
+        Err(reader.failure("trailing characters after the value"))
     }
 }
 
@@ -89,7 +90,7 @@ impl Reader<'_> {
             Some('f') => self.word("false", Value::Bool(false)),
             Some('n') => self.word("null", Value::Null),
             Some(other) => Err(self.failure(&format!("expected a value, found '{other}'"))),
-            None => Err(self.failure("expected a value, found the end of the text")),
+            None => Err(self.failure("expected a value, found the end of the input")),
         }
     }
 
@@ -117,11 +118,11 @@ impl Reader<'_> {
         loop {
             self.skip_space();
             if self.peek() != Some('"') {
-                return Err(self.failure("expected a name in double quotes"));
+                return Err(self.failure("expected a key in double quotes"));
             }
             let name = self.string()?;
             self.skip_space();
-            self.expect(':', "expected ':' after the name")?;
+            self.expect(':', "expected ':' after the key")?;
             self.skip_space();
             let length = self.path.len();
             self.path.push('/');
@@ -202,11 +203,11 @@ impl Reader<'_> {
         let mut text = String::new();
         loop {
             match self.next() {
-                None => return Err(self.failure("the string does not end")),
+                None => return Err(self.failure("unterminated string")),
                 Some('"') => return Ok(text),
                 Some('\\') => text.push(self.escape()?),
                 Some(character) if character < ' ' => {
-                    return Err(self.failure("a control character in a string has to be escaped"));
+                    return Err(self.failure("unescaped control character in a string"));
                 }
                 Some(character) => text.push(character),
             }
@@ -280,15 +281,15 @@ mod tests {
     #[test]
     fn mistakes_have_a_place() {
         for (text, place, part) in [
-            ("", "1:1", "end of the text"),
+            ("", "1:1", "end of the input"),
             ("{\"a\": }", "1:7", "found '}'"),
             ("{\"a\" 1}", "1:6", "':'"),
             ("{\n\"a\": 1,\n}", "3:1", "double quotes"),
             ("[1 2]", "1:4", "',' or ']'"),
             ("[01]", "1:2", "not a number"),
             ("[tru]", "1:2", "expected a value"),
-            ("{} x", "1:4", "more after"),
-            ("\"a", "1:3", "does not end"),
+            ("{} x", "1:4", "trailing characters"),
+            ("\"a", "1:3", "unterminated"),
             ("\"\\q\"", "1:4", "unknown escape"),
             ("\"\\u12g4\"", "1:7", "hexadecimal"),
             ("\"\n\"", "2:1", "control character"),

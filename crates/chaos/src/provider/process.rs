@@ -1,9 +1,9 @@
 //! The process provider: runs a program and gives its exit code and what it printed.
 
 use std::ffi::OsString;
-use std::os::unix::fs::PermissionsExt;
+use std::os::unix::ffi::{OsStrExt, OsStringExt};
 use std::os::unix::process::ExitStatusExt;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::{ExitStatus, Stdio};
 use std::time::Duration;
 
@@ -28,7 +28,7 @@ pub(crate) async fn run(
 ) -> Result<Answer, Failure> {
     let path = provider.get("path").and_then(Value::as_str).unwrap_or("");
     let program = program(path, surroundings).ok_or_else(|| {
-        Failure::Crash(format!("the program '{path}' cannot be found, or not executed"))
+        Failure::Crash(format!("the program '{path}' was not found or is not executable"))
     })?;
     let arguments = arguments(provider, surroundings)?;
     let timeout = timeout(provider, surroundings)?;
@@ -95,7 +95,7 @@ fn timeout(provider: &Value, surroundings: Surroundings<'_>) -> Result<Option<Du
     };
     let strict = surroundings.options.judging == Judging::Strict;
     let seconds = seconds(value).filter(|_| strict || !value.is_string()).ok_or_else(|| {
-        Failure::Crash(format!("the timeout {} is no number", python::representation(value)))
+        Failure::Crash(format!("timeout {} is not a number", python::representation(value)))
     })?;
     Ok(Some(Duration::from_secs_f64(seconds.clamp(0.0, TIMEOUT_SECONDS_MAX))))
 }
@@ -134,15 +134,10 @@ fn command(program: &Program, arguments: &Arguments) -> Command {
     command
 }
 
-/// A word for a shell; plain ones stay as they are.
+/// Quotes a word for the shell. One with a NUL is left for `spawn` to reject.
 fn quoted(word: &std::ffi::OsStr) -> OsString {
-    let plain = |c: char| c.is_ascii_alphanumeric() || "/._-+=:@%".contains(c);
-    match word.to_str() {
-        Some(text) if !text.is_empty() && text.chars().all(plain) => word.to_owned(),
-        Some(text) => OsString::from(format!("'{}'", text.replace('\'', "'\\''"))),
-        // Not a text; it has to do as it is.
-        None => word.to_owned(),
-    }
+    let quoted = shlex::bytes::try_quote(word.as_bytes());
+    quoted.map_or_else(|_| word.to_owned(), |quoted| OsString::from_vec(quoted.into_owned()))
 }
 
 /// Kills a process and all that it started, unless it is waited for in time.
@@ -193,21 +188,10 @@ pub(crate) fn expand_user(path: &str) -> String {
     }
 }
 
-/// The executable file that a path or the name of a program stands for.
+/// The executable that a path or a program name means. A path stays as it was written, as with Python's `shutil.which`.
 pub(crate) fn which(path: &str) -> Option<PathBuf> {
-    if path.is_empty() {
-        return None;
-    }
-    if path.contains('/') {
-        return Some(PathBuf::from(path)).filter(|path| is_executable(path));
-    }
-    let folders = std::env::var_os("PATH")?;
-    std::env::split_paths(&folders).map(|folder| folder.join(path)).find(|path| is_executable(path))
-}
-
-fn is_executable(path: &Path) -> bool {
-    path.metadata()
-        .is_ok_and(|metadata| metadata.is_file() && metadata.permissions().mode() & 0o111 != 0)
+    let found = which::which(path).ok()?;
+    Some(if path.contains('/') { path.into() } else { found })
 }
 
 #[cfg(test)]

@@ -52,7 +52,7 @@ pub(super) fn cause(entry: &RunEntry) -> String {
     }
     match &entry.output {
         Value::Null | Value::Object(_) => String::new(),
-        value => short(&format!("it gave {}", python::text(value))),
+        value => short(&format!("it returned {}", python::text(value))),
     }
 }
 

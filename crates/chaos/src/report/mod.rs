@@ -12,7 +12,8 @@ pub use html::html;
 pub use junit::junit;
 pub use markdown::markdown;
 
-/// The text as it may stand in XML and HTML, in an attribute too.
+/// Escapes text for XML and HTML, including attributes. Unlike escaping crates, it also replaces the control characters
+/// that XML forbids, which process output often contains.
 #[must_use]
 pub fn escaped(text: &str) -> String {
     let mut escaped = String::with_capacity(text.len());

@@ -82,7 +82,7 @@ impl Run {
             Some(Value::Object(arguments)) => {
                 arguments.insert("value".to_owned(), output.clone());
             }
-            _ => return Err("the tolerance's probe has no map of arguments".to_owned()),
+            _ => return Err("the tolerance's probe has no `arguments` map".to_owned()),
         }
         match provider::run(&probe, self.surroundings()).await {
             Ok(answer) => {
@@ -106,9 +106,9 @@ impl Run {
 fn failure_of(activity: &Value, output: &Value) -> Option<String> {
     let status = output.get("status")?.as_i64()?;
     match activity.get("provider")?.get("type")?.as_str()? {
-        "process" if status < 0 => Some(format!("signal {} ended it", -status)),
+        "process" if status < 0 => Some(format!("it was terminated by signal {}", -status)),
         "process" if status != 0 => Some(format!("its exit code is {status}")),
-        "http" if status > 399 => Some(format!("the answer has the status {status}")),
+        "http" if status > 399 => Some(format!("the response status is {status}")),
         _ => None,
     }
 }

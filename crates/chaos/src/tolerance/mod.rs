@@ -7,9 +7,10 @@ pub(crate) mod pattern;
 
 use serde_json::Value;
 
+use crate::provider::http::with_header_spelling;
 use crate::python;
 use crate::template::Names;
-use decimal::Decimal;
+use decimal::decimal;
 
 /// What a tolerance says about a result.
 #[derive(Debug, Clone, PartialEq)]
@@ -104,7 +105,9 @@ fn within_regex(tolerance: &Value, output: &Value, names: &Names) -> Judgement {
 
 fn within_path(tolerance: &Value, output: &Value, names: &Names) -> Judgement {
     let path = names.substitute(tolerance.get("path").unwrap_or(&Value::Null));
-    let path = match jsonpath::Path::parse(path.as_str().unwrap_or("")) {
+    let path = path.as_str().unwrap_or("");
+    let output = &with_header_spelling(output, path);
+    let path = match jsonpath::Path::parse(path) {
         Ok(path) => path,
         Err(message) => return Judgement::Crash(message),
     };
@@ -140,8 +143,8 @@ fn within_range(tolerance: &Value, output: &Value) -> Judgement {
         let kind = python::type_name(value);
         return Judgement::Crash(format!("conversion from {kind} to Decimal is not supported"));
     }
-    let bound = |index: usize| tolerance.get("range")?.get(index).and_then(Decimal::of);
-    let (Some(value), Some(low), Some(high)) = (Decimal::of(value), bound(0), bound(1)) else {
+    let bound = |index: usize| tolerance.get("range")?.get(index).and_then(decimal);
+    let (Some(value), Some(low), Some(high)) = (decimal(value), bound(0), bound(1)) else {
         return Judgement::Met(false);
     };
     Judgement::Met(low <= value && value <= high)

@@ -105,5 +105,8 @@ fn an_unknown_value_type_is_refused_with_those_that_there_are() {
     let mut arguments = Arguments::default();
     arguments.add("value-types", Argument { place: String::new(), value: "JOBS".to_owned() });
     let error = Filter::take(&mut arguments, "").unwrap_err().0;
-    assert!(error.contains("no 'JOBS'") && error.contains("PROCESS_INSTANCE"), "{error}");
+    assert!(
+        error.contains("unknown value type 'JOBS'") && error.contains("PROCESS_INSTANCE"),
+        "{error}"
+    );
 }

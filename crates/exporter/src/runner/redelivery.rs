@@ -10,7 +10,7 @@ use crate::batch::{Batch, Delivery};
 use crate::dead_letters::DeadLetter;
 use crate::filter::EXAMPLES;
 use crate::limits;
-use crate::sink::{Exported, Sink, Trouble};
+use crate::sink::{Exported, Sink, SinkError};
 
 impl<S: Sink> Run<S> {
     /// Commits the queue's changes. Nothing is sent or acknowledged until that has succeeded.
@@ -70,22 +70,22 @@ impl<S: Sink> Run<S> {
             let Some(letter) = next.filter(|_| !self.is_over) else { return };
             let outcome = match self.encode_again(&letter) {
                 Some(single) => self.request(Some(&single), Delivery::Retry).await,
-                None => Outcome::Failed(Trouble::Rejected(
+                None => Outcome::Failed(SinkError::Rejected(
                     "this release does not know the record's value type; upgrade the broker"
                         .to_owned(),
                 )),
             };
             match outcome {
                 Outcome::Accepted(_) => {
-                    self.teller.exported(1);
+                    self.status.exported(1);
                     self.dead_letters.lock().remove(letter.position);
                 }
-                Outcome::Failed(Trouble::Rejected(reason)) => {
-                    self.teller.retry_failed(letter.position, &reason);
+                Outcome::Failed(SinkError::Rejected(reason)) => {
+                    self.status.retry_failed(letter.position, &reason);
                     self.dead_letters.lock().fail_retry(letter.position, &reason);
                 }
-                Outcome::Failed(Trouble::Away(reason) | Trouble::Busy(reason)) => {
-                    self.teller.retry_failed(letter.position, &reason);
+                Outcome::Failed(SinkError::Unavailable(reason) | SinkError::Overloaded(reason)) => {
+                    self.status.retry_failed(letter.position, &reason);
                     self.dead_letters.lock().fail_retries(&reason);
                 }
                 Outcome::Interrupted => return,

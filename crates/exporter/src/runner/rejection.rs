@@ -19,7 +19,7 @@ use crate::batch::{Batch, Delivery};
 use crate::dead_letters::DeadLetter;
 use crate::limits;
 use crate::plan::OnRefusal;
-use crate::sink::{Refused, Sink, Trouble};
+use crate::sink::{Refused, Sink, SinkError};
 use skep_feed::News;
 
 /// What is known about the sink since it last accepted a record of the stream.
@@ -47,7 +47,7 @@ impl<S: Sink> Run<S> {
     /// The sink accepted the next part, except for these records.
     pub(super) async fn accepted(&mut self, refused: Vec<Refused>) {
         let records = self.batch.next(self.partition).map_or(0, |part| part.records.len());
-        self.teller.exported(records - refused.len());
+        self.status.exported(records - refused.len());
         let last = (0..records).rfind(|index| refused.iter().all(|it| it.index != *index));
         let canary = last.and_then(|index| self.batch.copy_unsent(index));
         self.evidence =
@@ -121,7 +121,7 @@ impl<S: Sink> Run<S> {
             }
             match self.request(Some(&probe), Delivery::Probe).await {
                 Outcome::Accepted(_) => return self.enqueue_next(letters).await,
-                Outcome::Failed(Trouble::Rejected(reason)) => {
+                Outcome::Failed(SinkError::Rejected(reason)) => {
                     letters.extend(self.dead_letter(index, &reason));
                 }
                 // Without a clear response the probe may have been accepted.
@@ -153,7 +153,7 @@ impl<S: Sink> Run<S> {
         }
         if !queue.contains(position) {
             let reason = "it was rejected under an earlier leader, and the receiver may have accepted a later record since";
-            let rejected_at_ms = self.teller.now_ms();
+            let rejected_at_ms = self.status.now_ms();
             queue.insert(DeadLetter {
                 position,
                 rejected_at_ms,
@@ -161,7 +161,7 @@ impl<S: Sink> Run<S> {
                 json: json.to_owned(),
             });
             drop(queue);
-            self.teller.refused(position, reason);
+            self.status.refused(position, reason);
         }
         true
     }
@@ -207,7 +207,7 @@ impl<S: Sink> Run<S> {
         let single = self.batch.copy_unsent(index)?;
         Some(DeadLetter {
             position: single.first()?.position,
-            rejected_at_ms: self.teller.now_ms(),
+            rejected_at_ms: self.status.now_ms(),
             reason: reason.chars().take(limits::REASON_CHARS).collect(),
             json: String::from_utf8_lossy(S::decode(single.next(self.partition)?.bytes))
                 .into_owned(),
@@ -230,7 +230,9 @@ impl<S: Sink> Run<S> {
     fn enqueue(&mut self, letter: DeadLetter) -> Result<(), String> {
         let DeadLetter { position, reason, .. } = &letter;
         if self.plan.on_refusal == OnRefusal::Stop {
-            return Err(format!("a record is refused, which somebody has to skip: {reason}"));
+            return Err(format!(
+                "a record was rejected and on-refusal is stop; repair the sink, or use `skep exporters skip`: {reason}"
+            ));
         }
         // The previous leader committed it, but not its position in the log.
         if self.dead_letters.lock().contains(*position) {
@@ -240,7 +242,7 @@ impl<S: Sink> Run<S> {
             self.evidence.proven_to = self.evidence.proven_to.max(*position);
             return Err(format!("record {position} is rejected, and {full}: {reason}"));
         }
-        self.teller.refused(*position, reason);
+        self.status.refused(*position, reason);
         self.dead_letters.lock().insert(letter);
         Ok(())
     }

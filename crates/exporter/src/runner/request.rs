@@ -8,14 +8,14 @@ use super::{Run, exceeds_log_limit};
 use crate::batch::{Batch, Delivery, Part};
 use crate::control::Phase;
 use crate::limits;
-use crate::sink::{Refused, Sink, Trouble};
+use crate::sink::{Refused, Sink, SinkError};
 
 /// The outcome of a request.
 pub(super) enum Outcome {
     /// At least one record was accepted; these were rejected.
     Accepted(Vec<Refused>),
     /// No record is known to be accepted.
-    Failed(Trouble),
+    Failed(SinkError),
     /// The request was abandoned: an operator intervened, the leadership ended, or `log-limit` was exceeded.
     Interrupted,
 }
@@ -26,17 +26,17 @@ impl<S: Sink> Run<S> {
         let is_vouched_for = self.evidence.take_vouched();
         match self.request(None, Delivery::Stream).await {
             Outcome::Accepted(refused) => self.accepted(refused).await,
-            Outcome::Failed(Trouble::Rejected(_)) if self.batch.halve() => {}
-            Outcome::Failed(Trouble::Rejected(reason)) => {
+            Outcome::Failed(SinkError::Rejected(_)) if self.batch.halve() => {}
+            Outcome::Failed(SinkError::Rejected(reason)) => {
                 self.rejected(reason, is_vouched_for).await;
             }
-            Outcome::Failed(Trouble::Busy(reason)) => {
+            Outcome::Failed(SinkError::Overloaded(reason)) => {
                 if (self.failures + 1).is_multiple_of(limits::FAILURES_BEFORE_HALF) {
                     self.batch.halve();
                 }
                 self.failed(&reason).await;
             }
-            Outcome::Failed(Trouble::Away(reason)) => self.failed(&reason).await,
+            Outcome::Failed(SinkError::Unavailable(reason)) => self.failed(&reason).await,
             Outcome::Interrupted if self.is_over => self.failures += 1,
             Outcome::Interrupted => {}
         }
@@ -62,8 +62,8 @@ impl<S: Sink> Run<S> {
                 // Whatever is wanted, it is not this request: what it has not sent is sent again.
                 _ = self.wishes.changed() => return Outcome::Interrupted,
                 () = sleep(Duration::from_millis(limits::REPORT_MS)) => {
-                    self.teller.tell(phase, &*self.feed, self.batch.first());
-                    if single.is_none() && exceeds_log_limit(&self.plan, &self.teller, &*self.feed) {
+                    self.status.report(phase, &*self.feed, self.batch.first());
+                    if single.is_none() && exceeds_log_limit(&self.plan, &self.status, &*self.feed) {
                         return Outcome::Interrupted;
                     }
                 }
@@ -71,10 +71,10 @@ impl<S: Sink> Run<S> {
         };
         match result {
             Ok(mut refused) if refused.len() >= part.records.len() => {
-                Outcome::Failed(Trouble::Rejected(refused.swap_remove(0).reason))
+                Outcome::Failed(SinkError::Rejected(refused.swap_remove(0).reason))
             }
             Ok(refused) => Outcome::Accepted(refused),
-            Err(trouble) => Outcome::Failed(trouble),
+            Err(error) => Outcome::Failed(error),
         }
     }
 }

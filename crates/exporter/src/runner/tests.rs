@@ -15,7 +15,7 @@ use skep_protocol::{JobIntent, JobRecord};
 use super::*;
 use crate::arguments::{Argument, Arguments};
 use crate::batch::{Delivery, Part};
-use crate::sink::{Refused, Trouble};
+use crate::sink::{Refused, SinkError};
 
 /// A log that a test adds to. Everybody who holds it sees the same.
 #[derive(Clone)]
@@ -175,7 +175,7 @@ enum LostResponse {
 
 #[derive(Default)]
 struct Answers {
-    next: VecDeque<Result<Vec<Refused>, Trouble>>,
+    next: VecDeque<Result<Vec<Refused>, SinkError>>,
     /// Without an answer of the test: nobody is there.
     is_away: bool,
     /// Requests never get a response.
@@ -183,6 +183,7 @@ struct Answers {
     /// The response to an accepted request is a timeout, or never comes.
     loses_response: Option<LostResponse>,
     largest: Option<usize>,
+    retry_at: Option<Instant>,
     /// A request with a position for which this is true is rejected.
     rejects: Option<fn(u64) -> bool>,
     /// Positions that were accepted as dead letters.
@@ -221,7 +222,7 @@ impl Sink for System {
         out.push(b'\n');
     }
 
-    async fn send(&mut self, part: Part<'_>) -> Result<Vec<Refused>, Trouble> {
+    async fn send(&mut self, part: Part<'_>) -> Result<Vec<Refused>, SinkError> {
         if self.0.lock().hangs {
             std::future::pending::<()>().await;
         }
@@ -229,26 +230,30 @@ impl Sink for System {
         let lost = self.0.lock().loses_response.take();
         match lost {
             None => Ok(refused),
-            Some(LostResponse::Timeout) => Err(Trouble::Busy("timeout".to_owned())),
+            Some(LostResponse::Timeout) => Err(SinkError::Overloaded("timeout".to_owned())),
             Some(LostResponse::Silence) => std::future::pending().await,
         }
+    }
+
+    fn retry_at(&self) -> Option<Instant> {
+        self.0.lock().retry_at
     }
 }
 
 impl System {
-    fn receive(&self, part: &Part<'_>) -> Result<Vec<Refused>, Trouble> {
+    fn receive(&self, part: &Part<'_>) -> Result<Vec<Refused>, SinkError> {
         let mut answers = self.0.lock();
         answers.requests.push(part.records.iter().map(|record| record.position).collect());
         if answers.largest.is_some_and(|largest| part.records.len() > largest) {
-            return Err(Trouble::Rejected("413".to_owned()));
+            return Err(SinkError::Rejected("413".to_owned()));
         }
         if answers.rejects.is_some_and(|rejects| part.records.iter().any(|it| rejects(it.position)))
         {
-            return Err(Trouble::Rejected("400".to_owned()));
+            return Err(SinkError::Rejected("400".to_owned()));
         }
         let answer = answers.next.pop_front();
         if answer.is_none() && answers.is_away {
-            return Err(Trouble::Away("nobody".to_owned()));
+            return Err(SinkError::Unavailable("nobody".to_owned()));
         }
         let refused = answer.unwrap_or_else(|| Ok(Vec::new()))?;
         for (index, line) in part.bytes.split(|byte| *byte == b'\n').enumerate() {
@@ -327,6 +332,19 @@ async fn everything_arrives_once_over_several_leaders() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn retry_after_extends_the_backoff() {
+    let (stand, retry_at) = (Stand::new(&[]), Instant::now() + Duration::from_secs(120));
+    stand.system.0.lock().next.push_back(Err(SinkError::Overloaded("429".to_owned())));
+    stand.system.0.lock().retry_at = Some(retry_at);
+    stand.log.add(1);
+    let run = stand.start();
+    sleep_until(retry_at - Duration::from_secs(1)).await;
+    assert_eq!(stand.system.requests().len(), 1);
+    stand.acknowledged(1).await;
+    stand.end(run).await;
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_batch_does_not_grow_while_nobody_is_there() {
     let stand = Stand::new(&[("bulk.size", "2")]);
     stand.system.0.lock().is_away = true;
@@ -366,7 +384,7 @@ async fn what_is_too_large_is_halved_down_to_one_record() {
 #[tokio::test(start_paused = true)]
 async fn a_busy_system_gets_less_at_a_time() {
     let stand = Stand::new(&[]);
-    let busy = || Err(Trouble::Busy("429".to_owned()));
+    let busy = || Err(SinkError::Overloaded("429".to_owned()));
     stand.system.0.lock().next.extend((0..3).map(|_| busy()));
     stand.log.add(4);
     let run = stand.start();

@@ -1,24 +1,28 @@
 //! Elasticsearch and OpenSearch, with the indices that readers of Zeebe's exports know. Each record has an id of its own,
 //! so that what is sent twice is there once.
 
-mod answer;
+mod bulk_response;
 mod date;
 mod settings;
 mod template;
 
 use std::io::Write;
 use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::Bytes;
-use http::{Method, StatusCode};
 use serde_json::Value;
+use skep_http::header::HeaderMap;
+use skep_http::{Method, Response, StatusCode};
 use skep_protocol::Payload;
 use tokio::sync::Mutex;
+use tokio::time::Instant;
 
-use super::{Exported, Refused, Sink, Source, Target, Trouble};
+use super::http::{HttpClient, content_type, summary};
+use super::{Exported, Refused, Sink, SinkError, Source, Target};
 use crate::batch::Part;
 use crate::filter::EXAMPLES;
-use crate::http::{Answer, Client, Server, content};
+use crate::limits::TEMPLATE_CHECK_MS;
 
 pub(crate) use settings::Flavour;
 use settings::Settings;
@@ -27,7 +31,7 @@ use settings::Settings;
 pub(crate) struct Engine(Arc<Inner>);
 
 struct Inner {
-    server: Server,
+    client: HttpClient,
     settings: Settings,
     /// Templates and policy are there.
     is_ready: Mutex<bool>,
@@ -36,14 +40,16 @@ struct Inner {
 /// The way of one partition to it.
 pub(crate) struct Indexer {
     engine: Arc<Inner>,
-    client: Client,
+    client: HttpClient,
+    /// When its last bulk request got a 200.
+    confirmed_at: Option<Instant>,
 }
 
 impl Target for Engine {
     type Sink = Indexer;
 
     fn open(&self, _source: &Source) -> Indexer {
-        Indexer { engine: self.0.clone(), client: self.0.server.client() }
+        Indexer { engine: self.0.clone(), client: self.0.client.clone(), confirmed_at: None }
     }
 }
 
@@ -67,32 +73,44 @@ impl Sink for Indexer {
         encoded.split(|byte| *byte == b'\n').nth(1).unwrap_or_default()
     }
 
-    async fn send(&mut self, part: Part<'_>) -> Result<Vec<Refused>, Trouble> {
+    async fn send(&mut self, part: Part<'_>) -> Result<Vec<Refused>, SinkError> {
         self.make_ready().await?;
         let path = "/_bulk?filter_path=errors,items.*.status,items.*.error";
-        let headers = vec![content("application/x-ndjson")];
-        let body = Bytes::copy_from_slice(part.bytes);
-        let answer = self.client.ask(Method::POST, path, headers, body).await;
-        match answer {
-            Ok(answer) => answer::read(&answer),
-            Err(error) => {
-                // Who comes back may have lost everything.
-                *self.engine.is_ready.lock().await = false;
-                Err(error.into())
-            }
+        let (headers, body) =
+            (content_type("application/x-ndjson"), Bytes::copy_from_slice(part.bytes));
+        let response = self.client.send(Method::POST, path, headers, body).await;
+        self.confirmed_at =
+            response.as_ref().is_ok_and(|it| it.status.is_success()).then(Instant::now);
+        if response.is_err() {
+            // The cluster may come back empty.
+            *self.engine.is_ready.lock().await = false;
         }
+        bulk_response::classify(&response?)
+    }
+
+    fn retry_at(&self) -> Option<Instant> {
+        self.client.retry_at
     }
 }
 
 impl Indexer {
     /// Puts policy and templates before the first record of any partition: an index that makes itself has the wrong fields.
-    async fn make_ready(&mut self) -> Result<(), Trouble> {
+    async fn make_ready(&mut self) -> Result<(), SinkError> {
         let engine = self.engine.clone();
-        let mut is_ready = engine.is_ready.lock().await;
         let settings = &engine.settings;
-        if *is_ready && (self.client.is_open() || self.has_templates(settings).await?) {
+        // Checked without the lock, so that a slow node does not block the other partitions.
+        let was_ready = *engine.is_ready.lock().await;
+        let is_recent = |at: Instant| at.elapsed() < Duration::from_millis(TEMPLATE_CHECK_MS);
+        if was_ready
+            && (self.confirmed_at.is_some_and(is_recent) || self.has_templates(settings).await?)
+        {
             return Ok(());
         }
+        let mut is_ready = engine.is_ready.lock().await;
+        if *is_ready && !was_ready {
+            return Ok(());
+        }
+        *is_ready = false;
         if let Some(retention) = &settings.retention {
             let put = self.put_policy(&retention.path(), &retention.policy()).await;
             put.map_err(without_policies)?;
@@ -108,13 +126,16 @@ impl Indexer {
         Ok(())
     }
 
-    /// Who was away, even if nobody asked meanwhile, may have come back without them.
-    async fn has_templates(&mut self, settings: &Settings) -> Result<bool, Trouble> {
+    /// A cluster may have restarted without its templates while the exporter was idle.
+    async fn has_templates(&mut self, settings: &Settings) -> Result<bool, SinkError> {
         if !settings.creates_templates {
             return Ok(true);
         }
         let path = format!("/_component_template/{}", settings.prefix);
-        let known = self.client.ask(Method::GET, &path, Vec::new(), Bytes::new()).await?;
+        let known = self.get(&path).await?;
+        if known.status.is_server_error() || known.status == StatusCode::TOO_MANY_REQUESTS {
+            return Err(refused(&Method::GET, &path, &known));
+        }
         Ok(known.status != StatusCode::NOT_FOUND)
     }
 
@@ -122,18 +143,17 @@ impl Indexer {
         &mut self,
         settings: &Settings,
         payload: &Payload,
-    ) -> Result<(), Trouble> {
+    ) -> Result<(), SinkError> {
         let name = settings.index_of_version(payload.value_type());
         self.put(&format!("/_index_template/{name}"), &template::of_type(settings, payload)).await
     }
 
     /// OpenSearch wants to hear of the policy that is replaced.
-    async fn put_policy(&mut self, path: &str, policy: &Value) -> Result<(), Trouble> {
+    async fn put_policy(&mut self, path: &str, policy: &Value) -> Result<(), SinkError> {
         if self.engine.settings.flavour == Flavour::Elasticsearch {
             return self.put(path, policy).await;
         }
-        let known = self.client.ask(Method::GET, path, Vec::new(), Bytes::new()).await;
-        let known = known?;
+        let known = self.get(path).await?;
         if known.status == StatusCode::NOT_FOUND {
             return self.put(path, policy).await;
         }
@@ -145,36 +165,40 @@ impl Indexer {
         self.put(&format!("{path}?if_seq_no={number}&if_primary_term={term}"), policy).await
     }
 
-    async fn put(&mut self, path: &str, body: &Value) -> Result<(), Trouble> {
-        let headers = vec![content("application/json")];
-        let answer = self.client.ask(Method::PUT, path, headers, body.to_string().into()).await;
-        let answer = answer?;
-        if answer.status.is_success() {
+    async fn get(&mut self, path: &str) -> Result<Response, SinkError> {
+        self.client.send(Method::GET, path, HeaderMap::new(), Bytes::new()).await
+    }
+
+    async fn put(&mut self, path: &str, body: &Value) -> Result<(), SinkError> {
+        let headers = content_type("application/json");
+        let response =
+            self.client.send(Method::PUT, path, headers, body.to_string().into()).await?;
+        if response.status.is_success() {
             return Ok(());
         }
-        Err(refused(&Method::PUT, path, &answer))
+        Err(refused(&Method::PUT, path, &response))
     }
 }
 
 /// A request without which nothing is indexed.
-fn refused(method: &Method, path: &str, answer: &Answer) -> Trouble {
-    Trouble::Away(format!("{method} {path}: {}", answer.text()))
+fn refused(method: &Method, path: &str, response: &Response) -> SinkError {
+    SinkError::Unavailable(format!("{method} {path}: {}", summary(response)))
 }
 
 /// Engines without the part for policies do not know their address.
-fn without_policies(trouble: Trouble) -> Trouble {
-    match trouble {
-        Trouble::Away(reason) if reason.contains("no handler found") => Trouble::Away(format!(
-            "retention.enabled needs life-cycle policies, which this engine does not have: {reason}"
-        )),
-        trouble => trouble,
+fn without_policies(error: SinkError) -> SinkError {
+    match error {
+        SinkError::Unavailable(reason) if reason.contains("no handler found") => {
+            SinkError::Unavailable(format!(
+                "retention.enabled requires ILM or ISM, which this cluster does not support: {reason}"
+            ))
+        }
+        error => error,
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
-
     use tokio::runtime::Handle;
 
     use super::*;
@@ -195,7 +219,7 @@ mod tests {
             .open(&Source { partition: 1, ..Source::default() })
     }
 
-    async fn send(indexer: &mut Indexer) -> Result<Vec<Refused>, Trouble> {
+    async fn send(indexer: &mut Indexer) -> Result<Vec<Refused>, SinkError> {
         let mut batch = Batch::default();
         batch.push(1, 0, |out| out.extend_from_slice(b"{}\n{}\n"));
         batch.cut(BatchLimits { records: 1, bytes: 10 });
@@ -222,7 +246,8 @@ mod tests {
             bulk,
             bulk,
         ];
-        assert_eq!(lines(&mock), expected);
+        let writes = lines(&mock).into_iter().filter(|line| !line.starts_with("GET"));
+        assert_eq!(writes.collect::<Vec<_>>(), expected);
         let component: Value = serde_json::from_str(&mock.seen()[1].body).expect("JSON");
         let policy = &component["template"]["settings"]["index"]["lifecycle"]["name"];
         assert_eq!(policy, "zeebe-record-retention-policy");
@@ -258,8 +283,7 @@ mod tests {
         let mut first = indexer(Flavour::Elasticsearch, &mock.url);
         assert_eq!(send(&mut first).await, Ok(Vec::new()));
         let before = lines(&mock).len();
-        // Its connection is a new one, as after a restart of the engine.
-        first.client = first.engine.server.client();
+        first.confirmed_at = Some(Instant::now() - Duration::from_millis(TEMPLATE_CHECK_MS));
         assert_eq!(send(&mut first).await, Ok(Vec::new()));
         let again = &lines(&mock)[before..];
         assert_eq!(again[0], "GET /_component_template/zeebe-record");
@@ -269,8 +293,8 @@ mod tests {
     #[tokio::test]
     async fn nothing_is_indexed_without_templates() {
         let mock = Mock::start(|_| (403, "no"));
-        let trouble = send(&mut indexer(Flavour::Elasticsearch, &mock.url)).await.unwrap_err();
-        assert!(matches!(trouble, Trouble::Away(reason) if reason.contains("403 no")));
+        let error = send(&mut indexer(Flavour::Elasticsearch, &mock.url)).await.unwrap_err();
+        assert!(matches!(error, SinkError::Unavailable(reason) if reason.contains("403 no")));
         assert_eq!(lines(&mock).len(), 1);
     }
 }

@@ -1,5 +1,7 @@
 //! Lines of JSON in a file that is changed for a new one when it is full, or on stdout. The partitions of a broker share
 //! it: each line says whose it is.
+//!
+//! Rotating appenders such as `tracing-appender` and `file-rotate` do not sync to disk before a record is acknowledged.
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Read, Seek, SeekFrom, Write};
@@ -8,7 +10,7 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 
-use super::{Exported, Refused, Sink, Source, Target, Trouble};
+use super::{Exported, Refused, Sink, SinkError, Source, Target};
 use crate::arguments::{Arguments, SettingError};
 use crate::batch::Part;
 use crate::limits;
@@ -87,7 +89,7 @@ impl Rotation {
         }
         // Whoever moved the file may have read it before these lines were there.
         if !is_at(&file, &self.path)? {
-            return Err(io::Error::other("the file was moved during a write, which is repeated"));
+            return Err(io::Error::other("the file was moved during a write; retrying"));
         }
         *slot = Some(file);
         Ok(())
@@ -190,8 +192,8 @@ impl Sink for Files {
     }
 
     /// Blocks its thread, which has nothing else to do.
-    async fn send(&mut self, part: Part<'_>) -> Result<Vec<Refused>, Trouble> {
-        self.write(part.bytes).map(|()| Vec::new()).map_err(Trouble::Away)
+    async fn send(&mut self, part: Part<'_>) -> Result<Vec<Refused>, SinkError> {
+        self.write(part.bytes).map(|()| Vec::new()).map_err(SinkError::Unavailable)
     }
 }
 

@@ -2,6 +2,7 @@
 
 pub(crate) mod elasticsearch;
 pub(crate) mod file;
+mod http;
 pub(crate) mod postgresql;
 pub(crate) mod pull;
 pub(crate) mod webhook;
@@ -9,10 +10,12 @@ pub(crate) mod webhook;
 use std::future::Future;
 
 use skep_feed::Timelines;
+use skep_http::tls::Roots;
 use skep_protocol::{PartitionId, ValueType};
+use tokio::time::Instant;
 
+use crate::arguments::{Arguments, SettingError};
 use crate::batch::Part;
-use crate::http::NoAnswer;
 
 /// A record on its way out.
 #[derive(Clone, Copy, Debug)]
@@ -52,24 +55,15 @@ pub(crate) struct Refused {
     pub reason: String,
 }
 
-/// Why nothing of a part is known to have arrived.
+/// A failed request: no record of it is known to be accepted.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Trouble {
-    /// Nobody answers, or somebody has to act first: the same part is sent again.
-    Away(String),
-    /// The system answers that it cannot now, or takes too long: less at a time may be easier for it.
-    Busy(String),
+pub(crate) enum SinkError {
+    /// The sink is unreachable or misconfigured. The same request is retried.
+    Unavailable(String),
+    /// The sink is overloaded or timed out. Smaller requests may succeed.
+    Overloaded(String),
     /// It rejects the request for its size or content. The cause is the size, one of the records, or the sink itself.
     Rejected(String),
-}
-
-impl From<NoAnswer> for Trouble {
-    fn from(error: NoAnswer) -> Self {
-        match error {
-            NoAnswer::Away(reason) => Self::Away(reason),
-            NoAnswer::Slow(reason) => Self::Busy(reason),
-        }
-    }
 }
 
 /// A way out for the records of one partition.
@@ -85,11 +79,16 @@ pub(crate) trait Sink: Send {
         encoded.trim_ascii_end()
     }
 
-    /// Sends records in the order of the log, all again after trouble: they arrive at least once.
+    /// Sends records in the order of the log, all again after an error: they arrive at least once.
     fn send(
         &mut self,
         part: Part<'_>,
-    ) -> impl Future<Output = Result<Vec<Refused>, Trouble>> + Send;
+    ) -> impl Future<Output = Result<Vec<Refused>, SinkError>> + Send;
+
+    /// The earliest time for the next attempt, if the last response named one.
+    fn retry_at(&self) -> Option<Instant> {
+        None
+    }
 }
 
 /// A system that records are brought to.
@@ -99,4 +98,16 @@ pub(crate) trait Target: Send + Sync + 'static {
 
     /// Opens one. What can fail is left to [`Sink::send`], which is tried again.
     fn open(&self, source: &Source) -> Self::Sink;
+}
+
+/// Takes `ca-file` out of the settings, and checks that it has certificates and that TLS is in use.
+fn take_roots(arguments: &mut Arguments, uses_tls: bool) -> Result<Roots, SettingError> {
+    let read = |file: &str| {
+        if !uses_tls {
+            return Err("has no effect unless url has https:// or sslmode=require".to_owned());
+        }
+        let roots = Roots::File(file.into());
+        roots.load().map(|_| roots)
+    };
+    Ok(arguments.read("ca-file", read)?.unwrap_or_default())
 }

@@ -4,7 +4,6 @@ mod address;
 mod connection;
 mod migration;
 mod schema;
-mod tls;
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -14,8 +13,9 @@ use tokio::runtime::Handle;
 use tokio_postgres::error::SqlState;
 use tokio_postgres::types::Type;
 use tokio_postgres::{Client, Error, IsolationLevel};
+use tokio_util::task::AbortOnDropHandle;
 
-use super::{Exported, Refused, Sink, Source, Target, Trouble};
+use super::{Exported, Refused, Sink, SinkError, Source, Target};
 use crate::arguments::{Arguments, SettingError};
 use crate::batch::{Delivery, Part};
 use crate::limits::{REASON_CHARS, REQUEST_MS};
@@ -64,14 +64,16 @@ impl Database {
 }
 
 impl Inner {
-    async fn connect(&self) -> Result<Connection, Trouble> {
-        let mut connection = self.connector.connect().await.map_err(Trouble::Away)?;
-        migration::migrate(&mut connection.client, &self.schema).await.map_err(Trouble::Away)?;
+    async fn connect(&self) -> Result<Connection, SinkError> {
+        let mut connection = self.connector.connect().await.map_err(SinkError::Unavailable)?;
+        migration::migrate(&mut connection.client, &self.schema)
+            .await
+            .map_err(SinkError::Unavailable)?;
         Ok(connection)
     }
 
     /// Writes the records and the partition's position. A probe is rolled back; a dead letter ignores the position.
-    async fn write(&self, client: &mut Client, write: &Write) -> Result<(), Trouble> {
+    async fn write(&self, client: &mut Client, write: &Write) -> Result<(), SinkError> {
         let Write { source, delivery, records, last_position } = write;
         let (name, partition) = (&self.schema.name, source.partition);
         let builder = client.build_transaction().isolation_level(IsolationLevel::ReadCommitted);
@@ -92,7 +94,7 @@ impl Inner {
             known = row.map_or(Ok(0), |row| row.try_get::<_, i64>(0))?;
         }
         if known > source.end.cast_signed() {
-            return Err(Trouble::Away(format!(
+            return Err(SinkError::Unavailable(format!(
                 "schema {name} has partition {partition} up to position {known}, but this log ends at {}: \
                  the rows come from another cluster or data folder, and new records would be ignored; \
                  set another schema, or drop this one",
@@ -140,7 +142,7 @@ impl Sink for Writer {
         out.push(b'\n');
     }
 
-    async fn send(&mut self, part: Part<'_>) -> Result<Vec<Refused>, Trouble> {
+    async fn send(&mut self, part: Part<'_>) -> Result<Vec<Refused>, SinkError> {
         let last_position = part.records.last().map_or(0, |record| record.position);
         self.source.end = self.source.end.max(last_position);
         let lines = String::from_utf8_lossy(part.bytes);
@@ -154,17 +156,16 @@ impl Sink for Writer {
                 _ => database.connect().await?,
             };
             let written = database.write(&mut connection.client, &write).await;
-            Ok::<_, Trouble>((connection, written))
+            Ok::<_, SinkError>((connection, written))
         };
         let Inner { timeout, runtime, .. } = &*self.database.0;
-        let work = runtime.spawn(tokio::time::timeout(*timeout, work));
-        let _guard = crate::http::AbortOnDrop(work.abort_handle());
+        let work = AbortOnDropHandle::new(runtime.spawn(tokio::time::timeout(*timeout, work)));
         let (connection, written) =
-            work.await.map_err(|error| Trouble::Away(error.to_string()))?.map_err(|_| {
-                Trouble::Busy(format!("PostgreSQL does not answer within {timeout:?}"))
-            })??;
+            work.await.map_err(|error| SinkError::Unavailable(error.to_string()))?.map_err(
+                |_| SinkError::Overloaded(format!("PostgreSQL timed out after {timeout:?}")),
+            )??;
         // After other failures a new connection checks the schema again.
-        if matches!(written, Ok(()) | Err(Trouble::Rejected(_))) {
+        if matches!(written, Ok(()) | Err(SinkError::Rejected(_))) {
             self.connection = Some(connection);
         }
         written.map(|()| Vec::new())
@@ -193,7 +194,7 @@ fn describe(error: &Error) -> String {
     reason.chars().take(REASON_CHARS).collect()
 }
 
-impl From<Error> for Trouble {
+impl From<Error> for SinkError {
     /// A value that no column can hold is a rejection.
     fn from(error: Error) -> Self {
         const DATA_EXCEPTION: &str = "22";
@@ -201,8 +202,8 @@ impl From<Error> for Trouble {
         match error.code() {
             Some(code) if code.code().starts_with(DATA_EXCEPTION) => Self::Rejected(reason),
             Some(&SqlState::PROGRAM_LIMIT_EXCEEDED) => Self::Rejected(reason),
-            Some(&SqlState::QUERY_CANCELED) => Self::Busy(reason),
-            _ => Self::Away(reason),
+            Some(&SqlState::QUERY_CANCELED) => Self::Overloaded(reason),
+            _ => Self::Unavailable(reason),
         }
     }
 }

@@ -12,7 +12,7 @@ use skep_feed::Timelines;
 use skep_protocol::PartitionId;
 use tokio::time::timeout;
 
-use super::{Exported, Refused, Sink, Source, Target, Trouble};
+use super::{Exported, Refused, Sink, SinkError, Source, Target};
 use crate::batch::{Delivery, Part};
 
 /// Records that wait for somebody.
@@ -105,11 +105,11 @@ impl Sink for Offering {
     }
 
     /// Waits until somebody has them all.
-    async fn send(&mut self, part: Part<'_>) -> Result<Vec<Refused>, Trouble> {
+    async fn send(&mut self, part: Part<'_>) -> Result<Vec<Refused>, SinkError> {
         if part.delivery == Delivery::Retry {
             let reason =
                 "a pull exporter offers only new positions; read the dead letters and discard them";
-            return Err(Trouble::Away(reason.to_owned()));
+            return Err(SinkError::Unavailable(reason.to_owned()));
         }
         let mut start = 0;
         let place = |record: &crate::batch::Encoded| {
@@ -125,7 +125,11 @@ impl Sink for Offering {
         let taken =
             self.stand.subscribe().wait_for(|stand| stand.acknowledged >= last).await.is_ok();
         self.stand.send_modify(|stand| stand.offer = Offer::default());
-        if taken { Ok(Vec::new()) } else { Err(Trouble::Away("nobody can ask".to_owned())) }
+        if taken {
+            Ok(Vec::new())
+        } else {
+            Err(SinkError::Unavailable("the pull endpoint is closed".to_owned()))
+        }
     }
 }
 

@@ -4,20 +4,19 @@
 //! out when records come again.
 
 use std::fmt::Write;
-use std::time::Duration;
 
 use bytes::Bytes;
-use http::header::{AUTHORIZATION, HeaderName, HeaderValue};
-use http::{Method, StatusCode};
 use ring::hmac;
 use skep_env::{Clock, SystemClock};
+use skep_http::header::{HeaderName, HeaderValue};
+use skep_http::{Method, Response, StatusCode};
 use tokio::runtime::Handle;
+use tokio::time::Instant;
 
-use super::{Exported, Refused, Sink, Source, Target, Trouble};
+use super::http::{HttpClient, content_type, summary};
+use super::{Exported, Refused, Sink, SinkError, Source, Target};
 use crate::arguments::{Arguments, SettingError};
 use crate::batch::{Delivery, Part};
-use crate::http::{Answer, Client, Server, content};
-use crate::limits::REQUEST_MS;
 
 const PARTITION: HeaderName = HeaderName::from_static("skep-partition");
 const FIRST: HeaderName = HeaderName::from_static("skep-first-position");
@@ -26,35 +25,30 @@ const DEAD_LETTER: HeaderName = HeaderName::from_static("skep-dead-letter");
 const TIMESTAMP: HeaderName = HeaderName::from_static("skep-timestamp");
 const SIGNATURE: HeaderName = HeaderName::from_static("skep-signature");
 
-/// Where requests go.
+/// The webhook sink. Each partition has a clone.
 #[derive(Clone)]
-pub(crate) struct Hook {
-    server: Server,
+pub(crate) struct Webhook {
+    client: HttpClient,
     key: Option<hmac::Key>,
 }
 
-/// The way of one partition to it.
-pub(crate) struct Caller {
-    hook: Hook,
-    client: Client,
-}
-
-impl Hook {
+impl Webhook {
     /// Takes `url`, `ca-file`, `secret`, `token` and `request-timeout-ms` out of the settings.
     pub(crate) fn take(arguments: &mut Arguments, runtime: Handle) -> Result<Self, SettingError> {
         let url = arguments.needed("url", "https://example.com/records")?;
-        let patience = arguments.number("request-timeout-ms", REQUEST_MS, 1..=3_600_000)?;
-        let mut server =
-            Server::new(runtime, &url, Duration::from_millis(patience))?.trusting(arguments)?;
+        let mut client = HttpClient::take(&url, arguments, runtime)?;
         if let Some(token) = arguments.text("token") {
-            let mut value = HeaderValue::try_from(format!("Bearer {token}"))
-                .map_err(|_| SettingError("token: a header cannot hold it".to_owned()))?;
+            let mut value = HeaderValue::try_from(format!("Bearer {token}")).map_err(|_| {
+                SettingError(
+                    "token: contains characters that are invalid in an HTTP header".to_owned(),
+                )
+            })?;
             value.set_sensitive(true);
-            server = server.with_headers(vec![(AUTHORIZATION, value)]);
+            client.authorization = Some(value);
         }
         let secret = arguments.text("secret");
         let key = secret.map(|secret| hmac::Key::new(hmac::HMAC_SHA256, secret.as_bytes()));
-        Ok(Self { server, key })
+        Ok(Self { client, key })
     }
 }
 
@@ -71,15 +65,15 @@ fn signature(key: &hmac::Key, timestamp_ms: i64, body: &[u8]) -> String {
     text
 }
 
-impl Target for Hook {
-    type Sink = Caller;
+impl Target for Webhook {
+    type Sink = Self;
 
-    fn open(&self, _source: &Source) -> Caller {
-        Caller { hook: self.clone(), client: self.server.client() }
+    fn open(&self, _source: &Source) -> Self {
+        self.clone()
     }
 }
 
-impl Sink for Caller {
+impl Sink for Webhook {
     const IGNORES_EARLIER_RECORDS: bool = true;
 
     fn encode(&mut self, record: &Exported<'_>, out: &mut Vec<u8>) {
@@ -87,40 +81,48 @@ impl Sink for Caller {
         out.push(b'\n');
     }
 
-    async fn send(&mut self, part: Part<'_>) -> Result<Vec<Refused>, Trouble> {
+    async fn send(&mut self, part: Part<'_>) -> Result<Vec<Refused>, SinkError> {
         let position = |record: Option<&crate::batch::Encoded>| record.map_or(0, |it| it.position);
-        let mut headers = vec![
-            content("application/x-ndjson"),
+        let mut headers = content_type("application/x-ndjson");
+        headers.extend([
             (PARTITION, HeaderValue::from(part.partition)),
             (FIRST, HeaderValue::from(position(part.records.first()))),
             (LAST, HeaderValue::from(position(part.records.last()))),
-        ];
+        ]);
         if part.delivery == Delivery::Retry {
-            headers.push((DEAD_LETTER, HeaderValue::from_static("true")));
+            headers.insert(DEAD_LETTER, HeaderValue::from_static("true"));
         }
-        if let Some(key) = &self.hook.key {
+        if let Some(key) = &self.key {
             let now_ms = SystemClock.now_ms();
-            headers.push((TIMESTAMP, HeaderValue::from(now_ms)));
+            headers.insert(TIMESTAMP, HeaderValue::from(now_ms));
             let signature = HeaderValue::try_from(signature(key, now_ms, part.bytes));
-            headers.push((SIGNATURE, signature.map_err(|error| Trouble::Away(error.to_string()))?));
+            headers.insert(
+                SIGNATURE,
+                signature.map_err(|error| SinkError::Unavailable(error.to_string()))?,
+            );
         }
         let body = Bytes::copy_from_slice(part.bytes);
-        let answer = self.client.ask(Method::POST, "", headers, body).await?;
-        judge(&answer)
+        classify(&self.client.send(Method::POST, "", headers, body).await?)
+    }
+
+    fn retry_at(&self) -> Option<Instant> {
+        self.client.retry_at
     }
 }
 
 /// Classifies a response. Only a status that can be about the body is a rejection.
-fn judge(answer: &Answer) -> Result<Vec<Refused>, Trouble> {
-    let reason = answer.text();
-    match answer.status {
+fn classify(response: &Response) -> Result<Vec<Refused>, SinkError> {
+    let reason = summary(response);
+    match response.status {
         status if status.is_success() => Ok(Vec::new()),
         StatusCode::BAD_REQUEST
         | StatusCode::PAYLOAD_TOO_LARGE
-        | StatusCode::UNPROCESSABLE_ENTITY => Err(Trouble::Rejected(reason)),
-        StatusCode::REQUEST_TIMEOUT | StatusCode::TOO_MANY_REQUESTS => Err(Trouble::Busy(reason)),
-        status if status.is_server_error() => Err(Trouble::Busy(reason)),
-        _ => Err(Trouble::Away(reason)),
+        | StatusCode::UNPROCESSABLE_ENTITY => Err(SinkError::Rejected(reason)),
+        StatusCode::REQUEST_TIMEOUT | StatusCode::TOO_MANY_REQUESTS => {
+            Err(SinkError::Overloaded(reason))
+        }
+        status if status.is_server_error() => Err(SinkError::Overloaded(reason)),
+        _ => Err(SinkError::Unavailable(reason)),
     }
 }
 
@@ -147,7 +149,7 @@ mod tests {
             let argument = crate::Argument { place: name.to_owned(), value: value.to_owned() };
             arguments.add(name, argument);
         }
-        let mut caller = Hook::take(&mut arguments, Handle::current())
+        let mut webhook = Webhook::take(&mut arguments, Handle::current())
             .unwrap()
             .open(&Source { partition: 2, ..Source::default() });
         let mut batch = crate::batch::Batch::default();
@@ -155,7 +157,7 @@ mod tests {
             batch.push(position, 0, |out| out.extend_from_slice(b"{}\n"));
         }
         batch.cut(crate::batch::BatchLimits { records: 2, bytes: 10 });
-        assert_eq!(caller.send(batch.next(2).expect("a part")).await, Ok(Vec::new()));
+        assert_eq!(webhook.send(batch.next(2).expect("a part")).await, Ok(Vec::new()));
         let seen = mock.seen().remove(0);
         assert_eq!((seen.line.as_str(), seen.body.as_str()), ("POST /hook?key=1", "{}\n{}\n"));
         let header = |name| seen.header(name).expect("a header");
@@ -170,17 +172,17 @@ mod tests {
     fn only_a_status_about_the_body_is_a_rejection() {
         let judged = |status: u16| {
             let status = StatusCode::from_u16(status).expect("a status");
-            judge(&Answer { status, body: Bytes::new() })
+            classify(&Response { status, ..Response::default() })
         };
         assert_eq!(judged(204), Ok(Vec::new()));
         for status in [400, 413, 422] {
-            assert!(matches!(judged(status), Err(Trouble::Rejected(_))), "{status}");
+            assert!(matches!(judged(status), Err(SinkError::Rejected(_))), "{status}");
         }
         for status in [408, 429, 500, 503] {
-            assert!(matches!(judged(status), Err(Trouble::Busy(_))), "{status}");
+            assert!(matches!(judged(status), Err(SinkError::Overloaded(_))), "{status}");
         }
         for status in [301, 401, 403, 404, 405] {
-            assert!(matches!(judged(status), Err(Trouble::Away(_))), "{status}");
+            assert!(matches!(judged(status), Err(SinkError::Unavailable(_))), "{status}");
         }
     }
 }

@@ -18,7 +18,7 @@ pub(crate) struct Database {
 }
 
 /// What vouches for it, and what does not.
-pub(crate) const CERTIFICATES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/tls");
+pub(crate) const CERTIFICATES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../http/tests/tls");
 
 impl Database {
     /// Starts one that lets everybody in; none where PostgreSQL is not installed.

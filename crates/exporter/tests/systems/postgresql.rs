@@ -183,8 +183,8 @@ async fn tls_is_negotiated_as_the_url_says() {
         ("tls:word", "sslmode=disable", Some("remove sslmode=disable")),
         ("tls:wrong", "", Some("password authentication failed")),
         ("plain", "sslmode=require&ROOT/ca.pem", Some("no pg_hba.conf entry")),
-        ("either", "sslmode=require&ROOT/expired.pem", Some("has to have the certificate")),
-        ("either", "sslmode=verify-ca&ROOT/expired.pem", Some("has to have the certificate")),
+        ("either", "sslmode=require&ROOT/expired.pem", Some("has an unknown issuer")),
+        ("either", "sslmode=verify-ca&ROOT/expired.pem", Some("has an unknown issuer")),
         (
             "either",
             "sslmode=verify-full&ROOT/ca.pem&hostaddr=127.0.0.1",

@@ -42,7 +42,7 @@ impl Check<'_> {
         {
             self.error(&format!("{path}/timeout"), "activity timeout must be a number");
         } else if self.judging == Judging::Strict && map.contains_key("timeout") {
-            let message = "the timeout of an activity is not used; it belongs into its provider";
+            let message = "an activity's timeout is ignored; set it in the provider";
             self.warning(&format!("{path}/timeout"), message);
         }
         self.pauses(activity, path);

@@ -49,7 +49,7 @@ impl Check<'_> {
         if self.strict() {
             let message = format!(
                 "python controls are not supported: control '{name}' is the module '{module}'. \
-                 Remove it, or run with --compat, which goes on without it"
+                 Remove it, or run with --compat, which ignores it"
             );
             return self.error(&format!("{path}/provider"), message);
         }

@@ -74,8 +74,8 @@ fn the_head_is_checked() {
     }
     let runtime = json!({"title": "t", "runtime": {"rollbacks": {"strategy": "x"},
         "hypothesis": {"strategy": "y"}}});
-    has(&runtime.to_string(), Judging::Strict, "unknown strategy of the rollbacks: 'x'");
-    has(&runtime.to_string(), Judging::Strict, "unknown strategy of the hypothesis: 'y'");
+    has(&runtime.to_string(), Judging::Strict, "unknown rollback strategy: 'x'");
+    has(&runtime.to_string(), Judging::Strict, "unknown hypothesis strategy: 'y'");
 }
 
 #[test]

@@ -1,245 +1,210 @@
-//! The http provider: calls a URL and gives status, headers and body.
-
-mod client;
-mod tls;
-mod url;
+//! The http provider: sends a request as Python's `requests` does, and returns status, headers and body.
 
 use std::time::Duration;
 
-use base64::Engine;
-use base64::engine::general_purpose::STANDARD;
 use serde_json::{Map, Value, json};
+use skep_http::header::{AUTHORIZATION, CONTENT_TYPE, HeaderMap, HeaderName, HeaderValue};
+use skep_http::tls::{Tls, Verification};
+use skep_http::{
+    Client, Endpoint, ErrorKind, Method, Options, Redirects, Request, Response, redact,
+};
 
-use self::client::{Answer as Response, Failure as Fault, Patience, Request};
-use self::url::{Url, form_escaped};
 use super::process::seconds;
 use super::{Answer, Failure, Surroundings};
 use crate::document::{Document, Language, LoadError, read};
-use crate::limits::{REDIRECTS_MAX, TIMEOUT_SECONDS_MAX};
+use crate::limits::{OUTPUT_BYTES_MAX, TIMEOUT_SECONDS_MAX, TRANSFER_TIMEOUT_SECONDS};
 use crate::python;
 
 const WARNING: &str = "This HTTP call returned a response with a HTTP status code above 400. This may \
                        indicate some error and not what you expected. Please have a look at the logs.";
 
-/// Calls the URL. `judged` when the activity has a tolerance: then any status may be what is wanted.
+/// The connect timeout and the read timeout.
+type Timeouts = [Option<Duration>; 2];
+
+const TRANSFER_TIMEOUTS: Timeouts = [Some(Duration::from_secs(TRANSFER_TIMEOUT_SECONDS)); 2];
+
+/// Runs the activity. With `has_tolerance` any status may be the expected one, so there is no warning.
 pub(crate) async fn run(
     provider: &Value,
-    judged: bool,
+    has_tolerance: bool,
     surroundings: Surroundings<'_>,
 ) -> Result<Answer, Failure> {
     let names = surroundings.names;
     let part = |name: &str| names.substitute(provider.get(name).unwrap_or(&Value::Null));
     let url = python::text(&part("url"));
-    let request = request(provider, &url, &part("headers"), surroundings)?;
-    let patience = patience(&part("timeout"))?;
-    let verify = provider.get("verify_tls").map_or(surroundings.options.verify_tls, python::truth);
-    let retries = provider.get("max_retries").and_then(Value::as_u64).unwrap_or(0);
-    let response =
-        follow(request, patience, verify, retries).await.map_err(|fault| match fault {
-            Fault::Slow => Failure::Failed("activity took too long to complete".to_owned()),
-            Fault::Nobody(reason) | Fault::Connection(reason) => {
-                Failure::Failed(format!("failed to connect to {url}: {reason}"))
-            }
-        })?;
-    let warning = (response.status > 399 && !judged).then_some(WARNING);
-    Ok(Answer { output: output(response)?, warning })
-}
-
-fn request(
-    provider: &Value,
-    url: &str,
-    headers: &Value,
-    surroundings: Surroundings<'_>,
-) -> Result<Request, Failure> {
-    let mut url = Url::parse(url).map_err(Failure::Crash)?;
-    let method = provider.get("method").and_then(Value::as_str).unwrap_or("GET").to_uppercase();
+    let method = provider.get("method").and_then(Value::as_str).unwrap_or("GET");
     let mut arguments = provider.get("arguments").cloned().unwrap_or(Value::Null);
-    if python::truth(&arguments) && !surroundings.names.is_empty() {
-        arguments = surroundings.names.substitute(&arguments);
+    if python::truth(&arguments) && !names.is_empty() {
+        arguments = names.substitute(&arguments);
     }
-    let mut own: Vec<(String, String)> = headers
-        .as_object()
-        .into_iter()
-        .flatten()
-        .filter(|(_, value)| !value.is_null())
-        .map(|(name, value)| (name.clone(), python::text(value)))
-        .collect();
-    let json_wanted =
-        headers.get("Content-Type").and_then(Value::as_str) == Some("application/json");
-    let mut body = Vec::new();
-    let mut kind = None;
-    if method == "GET" {
-        url.add_query(&form(&arguments));
-    } else if json_wanted {
-        if !arguments.is_null() {
-            body = arguments.to_string().into_bytes();
+    let request = request(method, &url, &part("headers"), &arguments).map_err(Failure::Crash)?;
+    let verify = provider.get("verify_tls").map_or(surroundings.options.verify_tls, python::truth);
+    let client =
+        client(timeouts(&part("timeout"))?, verify, Redirects::All).map_err(Failure::Crash)?;
+    let mut retries = provider.get("max_retries").and_then(Value::as_u64).unwrap_or(0);
+    let response = loop {
+        let error = match client.send(request.clone()).await {
+            Ok(response) => break response,
+            Err(error) => error,
+        };
+        if retries > 0 && (request.is_idempotent || error.kind() == ErrorKind::Connect) {
+            retries -= 1;
+            continue;
         }
-    } else if python::truth(&arguments) {
-        body = form(&arguments).into_bytes();
-        kind = (!arguments.is_string()).then_some("application/x-www-form-urlencoded");
-    }
-    let mut add = |name: &str, value: &str| {
-        if !own.iter().any(|(header, _)| header.eq_ignore_ascii_case(name)) {
-            own.push((name.to_owned(), value.to_owned()));
-        }
+        return Err(Failure::Failed(match error.kind() {
+            ErrorKind::Timeout => "activity took too long to complete".to_owned(),
+            _ => format!("failed to connect to {}: {error}", redact(&url)),
+        }));
     };
-    add("Host", &url.authority());
-    add("User-Agent", concat!("skep/", env!("CARGO_PKG_VERSION")));
-    add("Accept", "*/*");
-    add("Connection", "close");
-    if let Some(kind) = kind {
-        add("Content-Type", kind);
-    }
-    if !body.is_empty() || method != "GET" {
-        add("Content-Length", &body.len().to_string());
-    }
-    if let Some(user) = url.user.take() {
-        add("Authorization", &format!("Basic {}", STANDARD.encode(user)));
-    }
-    Ok(Request { method, url, headers: own, body })
+    let warning = (response.status.as_u16() > 399 && !has_tolerance).then_some(WARNING);
+    Ok(Answer { output: output(&response)?, warning })
 }
 
-/// `a=1&b=2`; lists repeat their name, texts stay as they are.
-fn form(arguments: &Value) -> String {
-    let mut pairs = Vec::new();
-    match arguments {
-        Value::String(text) => return text.clone(),
-        Value::Object(map) => {
-            for (name, value) in map {
-                let values = match value {
-                    Value::Array(items) => items.as_slice(),
-                    other => std::slice::from_ref(other),
-                };
-                for value in values.iter().filter(|value| !value.is_null()) {
-                    let value = form_escaped(&python::text(value));
-                    pairs.push(format!("{}={value}", form_escaped(name)));
-                }
-            }
+fn client(
+    [connect_timeout, read_timeout]: Timeouts,
+    verify_tls: bool,
+    redirects: Redirects,
+) -> Result<Client, String> {
+    let verification = if verify_tls { Verification::Full } else { Verification::None };
+    let options = Options {
+        tls: Tls { verification, ..Tls::default() },
+        redirects,
+        timeout: None,
+        connect_timeout,
+        read_timeout,
+        body_bytes_max: usize::try_from(OUTPUT_BYTES_MAX).unwrap_or(usize::MAX),
+        title_case_headers: true,
+        ..Options::default()
+    };
+    Client::new(options).map_err(|error| error.to_string())
+}
+
+fn request(method: &str, url: &str, headers: &Value, arguments: &Value) -> Result<Request, String> {
+    let endpoint = Endpoint::parse(url).map_err(|error| error.to_string())?;
+    let method =
+        method.to_uppercase().parse().map_err(|_| format!("invalid HTTP method '{method}'"))?;
+    let mut request = Request::new(method, endpoint);
+    for (name, value) in headers.as_object().into_iter().flatten().filter(|(_, it)| !it.is_null()) {
+        // A secret that was read from a file often ends with a line break.
+        let value = HeaderValue::try_from(python::text(value).replace(['\r', '\n'], " ").trim());
+        let (Ok(header), Ok(value)) = (HeaderName::try_from(name), value) else {
+            return Err(format!("header '{name}' has an invalid name or value"));
+        };
+        request.headers.append(header, value);
+    }
+    if request.method == Method::GET {
+        request.endpoint.append_query(&form(arguments));
+    } else if headers.get("Content-Type").and_then(Value::as_str) == Some("application/json") {
+        if !arguments.is_null() {
+            request.body = arguments.to_string().into();
         }
-        _ => {}
+    } else if python::truth(arguments) {
+        request.body = form(arguments).into();
+        if !arguments.is_string() {
+            let form = HeaderValue::from_static("application/x-www-form-urlencoded");
+            request.headers.entry(CONTENT_TYPE).or_insert(form);
+        }
     }
-    pairs.join("&")
+    Ok(request)
 }
 
-/// One number for connecting and for reading, or one of each.
-fn patience(timeout: &Value) -> Result<Patience, Failure> {
+/// Form encoding: a list repeats its name, and a string is sent as it is.
+fn form(arguments: &Value) -> String {
+    if let Value::String(text) = arguments {
+        return text.clone();
+    }
+    let mut form = url::form_urlencoded::Serializer::new(String::new());
+    for (name, value) in arguments.as_object().into_iter().flatten() {
+        let values = value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice);
+        form.extend_pairs(
+            values.iter().filter(|it| !it.is_null()).map(|it| (name, python::text(it))),
+        );
+    }
+    form.finish()
+}
+
+/// One number for both timeouts, or `[connect, read]`.
+fn timeouts(timeout: &Value) -> Result<Timeouts, Failure> {
     let part = |value: &Value| match value {
         Value::Null => Ok(None),
         value => seconds(value)
             .map(|seconds| Some(Duration::from_secs_f64(seconds.clamp(0.0, TIMEOUT_SECONDS_MAX))))
             .ok_or_else(|| {
-                Failure::Crash(format!("the timeout {} is no number", python::text(value)))
+                Failure::Crash(format!("timeout {} is not a number", python::text(value)))
             }),
     };
-    match timeout {
-        Value::Array(parts) => match parts.as_slice() {
-            [connect, read] => Ok(Patience { connect: part(connect)?, read: part(read)? }),
-            _ => Err(Failure::Crash("a list as timeout is [connect, read]".to_owned())),
-        },
-        one => Ok(Patience { connect: part(one)?, read: part(one)? }),
+    match timeout.as_array().map(Vec::as_slice) {
+        Some([connect, read]) => Ok([part(connect)?, part(read)?]),
+        Some(_) => Err(Failure::Crash("timeout must be a number or [connect, read]".to_owned())),
+        None => Ok([part(timeout)?; 2]),
     }
 }
 
-/// Goes where the answers lead.
-async fn follow(
-    mut request: Request,
-    patience: Patience,
-    verify: bool,
-    retries: u64,
-) -> Result<Response, Fault> {
-    for _ in 0..=REDIRECTS_MAX {
-        let response = persist(&request, patience, verify, retries).await?;
-        let place = response.header("Location").map(str::to_owned);
-        let (301..=303 | 307..=308, Some(place)) = (response.status, place) else {
-            return Ok(response);
+fn output(response: &Response) -> Result<Value, Failure> {
+    let body: Value =
+        if response.headers.get(CONTENT_TYPE).is_some_and(|it| it == "application/json") {
+            serde_json::from_slice(&response.body).map_err(|error| {
+                Failure::Crash(format!("the response is not valid JSON: {error}"))
+            })?
+        } else {
+            response.text().into()
         };
-        let from = request.url.authority();
-        request.url = request.url.join(&place).map_err(Fault::Connection)?;
-        let moved = request.url.authority() != from;
-        let becomes_get = match response.status {
-            303 => request.method != "HEAD",
-            301 | 302 => request.method == "POST",
-            _ => false,
-        };
-        if becomes_get {
-            "GET".clone_into(&mut request.method);
-            request.body.clear();
-        }
-        let host = request.url.authority();
-        request.headers.retain(|(name, _)| {
-            let is = |other: &str| name.eq_ignore_ascii_case(other);
-            // What is for one server is not for another.
-            !(is("Host")
-                || (moved && is("Authorization"))
-                || (becomes_get && (is("Content-Length") || is("Content-Type"))))
-        });
-        request.headers.push(("Host".to_owned(), host));
-    }
-    Err(Fault::Connection(format!("Exceeded {REDIRECTS_MAX} redirects.")))
+    Ok(
+        json!({"status": response.status.as_u16(), "headers": headers(&response.headers), "body": body}),
+    )
 }
 
-/// Tries again what was certainly not taken, and what may be done twice.
-async fn persist(
-    request: &Request,
-    patience: Patience,
-    verify: bool,
-    retries: u64,
-) -> Result<Response, Fault> {
-    let mut left = retries;
-    loop {
-        match client::exchange(request, patience, verify).await {
-            Err(fault) if left > 0 && fault.may_repeat(&request.method) => left -= 1,
-            other => return other,
-        }
-    }
-}
-
-fn output(response: Response) -> Result<Value, Failure> {
-    let body = if response.header("Content-Type") == Some("application/json") {
-        serde_json::from_slice(&response.body)
-            .map_err(|error| Failure::Crash(format!("the answer is no JSON: {error}")))?
-    } else {
-        Value::String(String::from_utf8_lossy(&response.body).into_owned())
+/// Names in title case, because hyper does not expose the server's spelling; values in Latin-1, repeated ones joined.
+fn headers(headers: &HeaderMap) -> Map<String, Value> {
+    let entry = |name: &HeaderName| {
+        let words = name.as_str().split_inclusive('-');
+        let title = words.map(|word| word[..1].to_ascii_uppercase() + &word[1..]).collect();
+        let latin_1 =
+            |value: &HeaderValue| value.as_bytes().iter().copied().map(char::from).collect();
+        let values: Vec<String> = headers.get_all(name).iter().map(latin_1).collect();
+        (title, values.join(", ").into())
     };
-    let headers: Map<String, Value> =
-        response.headers.into_iter().map(|(name, value)| (name, Value::String(value))).collect();
-    Ok(json!({"status": response.status, "headers": headers, "body": body}))
+    headers.keys().map(entry).collect()
 }
 
-/// Reads an experiment from the network.
+/// The output with its header names spelled as a JSONPath spells them, so that the path matches in any case.
+pub(crate) fn with_header_spelling(output: &Value, path: &str) -> Value {
+    let mut output = output.clone();
+    if let Some(Value::Object(headers)) = output.get_mut("headers") {
+        let respell = |(name, value): (String, Value)| {
+            let mut words = path.split(['.', '[', ']', '"', '\'', ',', ' ', '(', ')', '=']);
+            (words.find(|word| word.eq_ignore_ascii_case(&name)).map_or(name, str::to_owned), value)
+        };
+        *headers = std::mem::take(headers).into_iter().map(respell).collect();
+    }
+    output
+}
+
+/// Downloads an experiment.
 ///
 /// # Errors
-/// When it cannot be fetched, or is none.
+/// When it cannot be fetched or parsed.
 pub async fn fetch(url: &str, verify_tls: bool) -> Result<Document, LoadError> {
     let failed = |reason: String| LoadError(format!("Failed to fetch the experiment: {reason}"));
     let mut headers = json!({"Accept": "application/json, application/x-yaml"});
     if let Some(token) = std::env::var_os("CHAOSTOOLKIT_LOADER_AUTH_BEARER_TOKEN") {
-        headers["Authorization"] = json!(format!("bearer {}", token.to_string_lossy().trim()));
+        headers[AUTHORIZATION.as_str()] =
+            json!(format!("bearer {}", token.to_string_lossy().trim()));
     }
-    let names = crate::template::Names::default();
-    let options = crate::options::RunOptions::default();
-    let programs = crate::program::NoPrograms;
-    let surroundings = Surroundings { names: &names, options: &options, programs: &programs };
-    let request =
-        request(&json!({}), url, &headers, surroundings).map_err(|failure| match failure {
-            Failure::Crash(reason) | Failure::Failed(reason) => failed(reason),
-        })?;
-    let patience = Patience { connect: Some(FETCH_PATIENCE), read: Some(FETCH_PATIENCE) };
-    let response = follow(request, patience, verify_tls, 0).await.map_err(|fault| match fault {
-        Fault::Slow => failed("the server takes too long".to_owned()),
-        Fault::Nobody(reason) | Fault::Connection(reason) => failed(reason),
-    })?;
-    let text = String::from_utf8_lossy(&response.body);
+    let request = request("GET", url, &headers, &Value::Null).map_err(failed)?;
+    let client = client(TRANSFER_TIMEOUTS, verify_tls, Redirects::All).map_err(failed)?;
+    let response = client.send(request).await.map_err(|error| failed(error.to_string()))?;
+    let (name, text) = (redact(url), response.text());
     if response.status != 200 {
         return Err(failed(text.into_owned()));
     }
-    let kind = response.header("Content-Type").unwrap_or("");
+    let kind = response.headers.get(CONTENT_TYPE).and_then(|it| it.to_str().ok()).unwrap_or("");
     if kind.contains("application/json") {
-        read(url, &text, Language::Json)
+        read(&name, &text, Language::Json)
     } else if kind.contains("application/x-yaml") || kind.contains("text/yaml") {
-        read(url, &text, Language::Yaml)
+        read(&name, &text, Language::Yaml)
     } else if kind.contains("text/plain") {
-        read(url, &text, Language::Json).or_else(|_| read(url, &text, Language::Yaml))
+        read(&name, &text, Language::Json).or_else(|_| read(&name, &text, Language::Yaml))
     } else {
         Err(LoadError("only files with json, yaml or yml extensions are supported".to_owned()))
     }
@@ -248,31 +213,16 @@ pub async fn fetch(url: &str, verify_tls: bool) -> Result<Document, LoadError> {
 /// Posts JSON to a URL.
 ///
 /// # Errors
-/// When nobody takes it, or the answer is a refusal.
+/// Unless the POST itself gets a 2xx response.
 pub async fn post(url: &str, body: &Value) -> Result<(), String> {
-    let provider = json!({"method": "POST", "arguments": body});
-    let names = crate::template::Names::default();
-    let options = crate::options::RunOptions::default();
-    let programs = crate::program::NoPrograms;
-    let surroundings = Surroundings { names: &names, options: &options, programs: &programs };
-    let headers = json!({"Content-Type": "application/json"});
-    let request =
-        request(&provider, url, &headers, surroundings).map_err(|failure| match failure {
-            Failure::Crash(reason) | Failure::Failed(reason) => reason,
-        })?;
-    let patience = Patience { connect: Some(FETCH_PATIENCE), read: Some(FETCH_PATIENCE) };
-    let response = follow(request, patience, true, 0).await.map_err(|fault| match fault {
-        Fault::Slow => "the server takes too long".to_owned(),
-        Fault::Nobody(reason) | Fault::Connection(reason) => reason,
-    })?;
-    match response.status {
+    let request = request("POST", url, &json!({"Content-Type": "application/json"}), body)?;
+    let client = client(TRANSFER_TIMEOUTS, true, Redirects::SameMethod)?;
+    let response = client.send(request).await.map_err(|error| error.to_string())?;
+    match response.status.as_u16() {
         200..=299 => Ok(()),
-        status => Err(format!("{status} {}", String::from_utf8_lossy(&response.body))),
+        status => Err(format!("{status} {}", response.text())),
     }
 }
-
-/// How long a server may take to give an experiment: a person waits for it.
-const FETCH_PATIENCE: Duration = Duration::from_secs(30);
 
 #[cfg(test)]
 mod tests;

@@ -9,6 +9,7 @@ use super::*;
 use crate::options::RunOptions;
 use crate::program::NoPrograms;
 use crate::template::Names;
+use crate::tolerance::{Judgement, judge};
 
 /// Answers each connection with the next answer; gives what was asked.
 fn serve(answers: Vec<String>) -> (String, std::thread::JoinHandle<Vec<String>>) {
@@ -44,7 +45,7 @@ fn serve(answers: Vec<String>) -> (String, std::thread::JoinHandle<Vec<String>>)
 }
 
 fn answer(head: &str, body: &str) -> String {
-    format!("HTTP/1.1 {head}\r\nContent-Length: {}\r\n\r\n{body}", body.len())
+    format!("HTTP/1.1 {head}\r\nConnection: close\r\nContent-Length: {}\r\n\r\n{body}", body.len())
 }
 
 async fn called(provider: Value) -> Result<Answer, Failure> {
@@ -69,9 +70,13 @@ async fn a_call_gives_status_headers_and_body() {
     assert_eq!(
         answer.output,
         json!({"status": 200, "body": {"a": [1]},
-            "headers": {"Content-Type": "application/json", "X-A": "1, 2", "Content-Length": "10"}})
+            "headers": {"Content-Type": "application/json", "X-A": "1, 2", "Connection": "close", "Content-Length": "10"}})
     );
     assert_eq!(answer.warning, None);
+    for path in ["$.headers['X-A']", "$.headers[\"x-a\"]"] {
+        let tolerance = json!({"type": "jsonpath", "path": path, "expect": "1, 2"});
+        assert_eq!(judge(&tolerance, &answer.output, &Names::default()), Judgement::Met(true));
+    }
     let asked = server.join().expect("no panic").remove(0);
     assert!(asked.starts_with("GET /x?q=a+b&l=1&l=2 HTTP/1.1\r\n"), "{asked}");
     assert!(asked.contains("X-Mine: a b\r\n"), "{asked}");
@@ -119,6 +124,9 @@ async fn nobody_there_is_a_failure() {
     assert!(
         matches!(&none, Failure::Failed(text) if text.starts_with(&format!("failed to connect to {url}: ")))
     );
+    let hidden =
+        called(json!({"url": url.replace("//", "//ada:secret@")})).await.expect_err("nobody");
+    assert!(!format!("{hidden:?}").contains("secret"), "{hidden:?}");
     let wrong = called(json!({"url": "nowhere"})).await.expect_err("no URL");
     assert!(matches!(wrong, Failure::Crash(_)));
 }
@@ -133,6 +141,14 @@ async fn what_may_have_been_done_is_not_sent_again() {
         assert!(matches!(&failed, Failure::Failed(text) if text.contains("closed")), "{failed:?}");
         assert_eq!(server.join().expect("no panic").len(), times, "{method}");
     }
+}
+
+#[tokio::test]
+async fn a_report_that_is_redirected_to_a_get_is_not_delivered() {
+    let (url, server) = serve(vec![answer("302 Found\r\nLocation: /login", "")]);
+    let error = post(&url, &json!({})).await.expect_err("not delivered");
+    assert!(error.contains("/login not followed"), "{error}");
+    server.join().expect("no panic");
 }
 
 #[tokio::test]
@@ -199,10 +215,10 @@ async fn a_certificate_that_nobody_vouches_for_is_refused_unless_told_otherwise(
     let Err(Failure::Failed(reason)) = called(json!({ "url": url })).await else {
         panic!("believed");
     };
-    assert!(reason.contains("invalid peer certificate"), "{reason}");
+    assert!(reason.contains("the certificate of localhost"), "{reason}");
     let believed = called(json!({"url": url, "verify_tls": false})).await.expect("an answer");
     assert_eq!(believed.output["body"], "safe");
     let refused = fetch(&url, true).await.expect_err("not believed either");
-    assert!(refused.0.contains("invalid peer certificate"), "{}", refused.0);
+    assert!(refused.0.contains("the certificate of localhost"), "{}", refused.0);
     server.abort();
 }

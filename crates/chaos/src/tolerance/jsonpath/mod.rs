@@ -2,6 +2,9 @@
 //!
 //! A filter looks at the value it stands behind, not at the values within it. Beyond that dialect,
 //! names may stand in single quotes and `==` is `=`.
+//!
+//! Crates such as `serde_json_path` and `jsonpath-rust` implement RFC 9535, where a filter selects among children. The
+//! same experiment would select other values, and `=`, `and`, `not` and calls such as `keys()` would be syntax errors.
 
 mod evaluate;
 mod parse;

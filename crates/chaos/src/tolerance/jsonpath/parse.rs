@@ -16,7 +16,7 @@ pub(super) fn path(text: &str) -> Result<Node, String> {
     if reader.rest.is_empty() {
         Ok(Node { from_root: true, steps })
     } else {
-        Err(reader.failure("expected the end"))
+        Err(reader.failure("unexpected trailing characters"))
     }
 }
 
@@ -195,7 +195,7 @@ impl<'a> Reader<'a> {
             return Ok(None);
         }
         let number = self.number()?;
-        number.as_i64().map(Some).ok_or_else(|| self.failure("expected a whole number"))
+        number.as_i64().map(Some).ok_or_else(|| self.failure("expected an integer"))
     }
 
     fn number(&mut self) -> Result<Number, String> {
@@ -224,7 +224,7 @@ impl<'a> Reader<'a> {
                 return Ok(inner[..at].to_owned());
             }
         }
-        Err(self.failure("the text in quotes does not end"))
+        Err(self.failure("unterminated string"))
     }
 
     fn node(&mut self) -> Result<Node, String> {

@@ -93,7 +93,7 @@ async fn an_outage_that_ends_before_the_canary_leaves_no_dead_letter() {
     stand.log.add(1);
     let run = stand.start();
     stand.acknowledged(1).await;
-    stand.system.0.lock().next.push_back(Err(Trouble::Rejected("400".to_owned())));
+    stand.system.0.lock().next.push_back(Err(SinkError::Rejected("400".to_owned())));
     stand.log.add(1);
     stand.acknowledged(2).await;
     assert_eq!((stand.consumed(), stand.dead_letters()), (vec![1, 2], vec![]));

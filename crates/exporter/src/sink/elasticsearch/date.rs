@@ -1,4 +1,5 @@
-//! Dates in the names of indices, by the patterns that settings of the field have.
+//! Date suffixes of index names. Zeebe's settings use the patterns of Java's `DateTimeFormatter`; `jiff` and `chrono`
+//! read only `strftime` patterns, and translating is as much code as formatting.
 
 use skep_env::rfc3339;
 
@@ -38,7 +39,7 @@ impl DatePattern {
                 }
                 _ => {
                     return Err(format!(
-                        "'{pattern}' is no pattern of yyyy, MM, dd and HH such as yyyy-MM-dd"
+                        "unsupported date pattern '{pattern}'; use yyyy, MM, dd and HH, as in yyyy-MM-dd"
                     ));
                 }
             };

@@ -1,7 +1,6 @@
 //! The settings that exporters of the field have, and the names that follow from them.
 
 use std::collections::BTreeSet;
-use std::time::Duration;
 
 use serde_json::{Value, json};
 use skep_protocol::ValueType;
@@ -10,9 +9,8 @@ use tokio::runtime::Handle;
 use super::date::DatePattern;
 use super::{Engine, Inner};
 use crate::arguments::{Arguments, SettingError};
-use crate::http::Server;
-use crate::limits::REQUEST_MS;
 use crate::plan::Plan;
+use crate::sink::http::HttpClient;
 
 /// Which search engine it is: they differ in how old indices are deleted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -56,33 +54,34 @@ impl Engine {
         plan: &Plan,
         runtime: Handle,
     ) -> Result<Self, SettingError> {
-        let server = server(flavour, arguments, runtime)?;
+        let client = client(flavour, arguments, runtime)?;
         let settings = Settings::take(flavour, arguments, plan)?;
-        Ok(Self(std::sync::Arc::new(Inner { server, settings, is_ready: false.into() })))
+        Ok(Self(std::sync::Arc::new(Inner { client, settings, is_ready: false.into() })))
     }
 }
 
-fn server(
+fn client(
     flavour: Flavour,
     arguments: &mut Arguments,
     runtime: Handle,
-) -> Result<Server, SettingError> {
+) -> Result<HttpClient, SettingError> {
     let urls = arguments.text("url").unwrap_or_else(|| "http://localhost:9200".to_owned());
-    let patience = arguments.number("request-timeout-ms", REQUEST_MS, 1..=3_600_000)?;
-    let server =
-        Server::new(runtime, &urls, Duration::from_millis(patience))?.trusting(arguments)?;
+    let mut client = HttpClient::take(&urls, arguments, runtime)?;
     if flavour == Flavour::OpenSearch && arguments.switch("aws.enabled", false)? {
         return Err(SettingError(
-            "aws.enabled: requests are not signed for AWS; let a proxy sign them, or use a password"
+            "aws.enabled: AWS SigV4 is not supported; use a signing proxy or basic authentication"
                 .to_owned(),
         ));
     }
     let user = arguments.text("authentication.username");
     match (user, arguments.text("authentication.password")) {
-        (Some(user), Some(password)) => server.with_password(&user, &password),
-        (None, None) => Ok(server),
+        (Some(user), Some(password)) => {
+            client.authorization = Some(skep_http::basic_auth(&user, &password));
+            Ok(client)
+        }
+        (None, None) => Ok(client),
         _ => Err(SettingError(
-            "authentication.username and authentication.password belong together".to_owned(),
+            "authentication.username and authentication.password must be set together".to_owned(),
         )),
     }
 }
@@ -97,8 +96,8 @@ impl Settings {
         let is_name = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || "-.".contains(c);
         if !prefix.chars().all(is_name) || prefix.starts_with(['-', '.']) {
             return Err(SettingError(format!(
-                "index.prefix: '{prefix}' has to consist of small letters, digits, dots and hyphens; an \
-                 underscore ends the prefix in the names of indices"
+                "index.prefix: '{prefix}' must consist of lowercase letters, digits, dots and hyphens; an \
+                 underscore ends the prefix in index names"
             )));
         }
         let date = arguments.read("index.index-suffix-date-pattern", DatePattern::read)?;
@@ -201,6 +200,8 @@ impl Retention {
 
 #[cfg(test)]
 mod tests {
+    use std::time::Duration;
+
     use super::*;
     use crate::arguments::Argument;
 

@@ -1,4 +1,4 @@
-//! Connection URLs in libpq's syntax.
+//! Connection URLs in libpq's syntax. `tokio-postgres` parses them, except for the TLS parameters that it rejects.
 
 use std::error::Error as _;
 
@@ -83,7 +83,7 @@ fn take_tls_parameters(url: &str) -> Result<(String, Option<Mode>, Option<String
             ("sslmode", "require" | "verify-full") => mode = Some(Mode::VerifyFull),
             ("sslmode", _) => {
                 let modes = "disable, allow, prefer, require, verify-ca or verify-full";
-                return Err(format!("sslmode is {modes}"));
+                return Err(format!("sslmode must be {modes}"));
             }
             ("sslrootcert", file) => {
                 root = Some(percent_decode_str(file).decode_utf8_lossy().into_owned());
@@ -126,7 +126,7 @@ mod tests {
     fn a_mistake_is_named_and_a_password_is_not() {
         let address = "postgresql://skep:secret@localhost/reports";
         for (parameters, told) in [
-            ("sslmode=always", "sslmode is disable"),
+            ("sslmode=always", "sslmode must be disable"),
             ("sslmode=prefer&sslrootcert=/ca.pem", "needs sslmode=verify-ca"),
             ("ssl=true", "unknown option `ssl`"),
         ] {

@@ -1,35 +1,28 @@
 //! Connects, and negotiates TLS as libpq does.
 
-use std::error::Error as _;
-use std::io;
-
-use tokio::task::JoinHandle;
+use skep_http::tls::{Roots, Tls, Verification};
 use tokio_postgres::config::{Host, SslMode};
 use tokio_postgres::error::SqlState;
 use tokio_postgres::{Client, Config, Error};
+use tokio_postgres_rustls::MakeRustlsConnect;
+use tokio_util::task::AbortOnDropHandle;
 
 use super::address::{Address, Mode};
-use super::{describe, tls};
+use super::describe;
 use crate::arguments::{Arguments, SettingError};
-use crate::http::tls::Trust;
+use crate::sink::take_roots;
 
 /// Where the database is, and how to connect to it.
 pub(super) struct Connector {
     config: Config,
     mode: Mode,
-    trust: Trust,
+    tls: Tls,
 }
 
 /// An open connection. It has no session state, so a pooler may run each transaction on another server connection.
 pub(super) struct Connection {
     pub(super) client: Client,
-    driver: JoinHandle<()>,
-}
-
-impl Drop for Connection {
-    fn drop(&mut self) {
-        self.driver.abort();
-    }
+    _driver: AbortOnDropHandle<()>,
 }
 
 impl Connector {
@@ -39,30 +32,38 @@ impl Connector {
         let in_url = |error: &dyn std::fmt::Display| SettingError(format!("url: {error}"));
         let Address { mut config, mode, root_file } =
             Address::read(&url).map_err(|error| in_url(&error))?;
-        let mut trust = Trust::take(arguments, mode.verifies())?;
+        let mut roots = take_roots(arguments, mode.verifies())?;
         if let Some(file) = root_file {
-            if trust != Trust::Machine {
-                return Err(in_url(&"sslrootcert and ca-file mean the same; remove one"));
+            if roots != Roots::System {
+                return Err(in_url(&"sslrootcert and ca-file are mutually exclusive"));
             }
-            trust = Trust::File(file.into());
-            trust.roots().map_err(|error| in_url(&error))?;
+            roots = Roots::File(file.into());
+            roots.load().map_err(|error| in_url(&error))?;
         }
         if let Some(password) = arguments.text("password") {
             config.password(password);
         }
         config.application_name("skep");
-        Ok(Self { config, mode, trust })
+        let verification = match (mode, &roots) {
+            (Mode::Disable | Mode::Allow | Mode::Prefer, _) => Verification::None,
+            (Mode::VerifyCa, Roots::File(_)) => Verification::Chain,
+            // Anybody can get a certificate from a public CA, so there the name is checked, too.
+            (Mode::VerifyCa | Mode::VerifyFull, _) => Verification::Full,
+        };
+        Ok(Self { config, mode, tls: Tls { roots, verification } })
     }
 
     pub(super) async fn connect(&self) -> Result<Connection, String> {
-        let connector =
-            tls::connector(self.mode, &self.trust).map_err(|error| error.to_string())?;
+        let mut tls = self.tls.client_config();
+        // Servers require it for `sslnegotiation=direct`.
+        tls.alpn_protocols = vec![b"postgresql".to_vec()];
+        let connector = MakeRustlsConnect::new(tls);
         let attempt = async |mode| {
             let mut config = self.config.clone();
             let (client, driver) = config.ssl_mode(mode).connect(connector.clone()).await?;
             Ok::<_, Error>(Connection {
                 client,
-                driver: tokio::spawn(async { drop(driver.await) }),
+                _driver: AbortOnDropHandle::new(tokio::spawn(async { drop(driver.await) })),
             })
         };
         let first = match self.mode {
@@ -86,7 +87,7 @@ impl Connector {
         if connected.is_ok() && second == SslMode::Disable {
             tracing::warn!(
                 reason,
-                "TLS to PostgreSQL failed, and the connection is not encrypted; sslmode=require prevents that"
+                "TLS to PostgreSQL failed; fell back to an unencrypted connection (sslmode=require prevents this)"
             );
         }
         connected.map_err(|error| format!("{reason}; {how} TLS: {}", self.explain(&error)))
@@ -95,7 +96,7 @@ impl Connector {
     fn explain(&self, error: &Error) -> String {
         if self.mode == Mode::Disable && is_refused_by_rule(error) {
             return format!(
-                "{}; if the server wants TLS, remove sslmode=disable from url",
+                "{}; if the server requires TLS, remove sslmode=disable from url",
                 describe(error)
             );
         }
@@ -103,8 +104,7 @@ impl Connector {
             [Host::Tcp(host)] => host,
             _ => "the database server",
         };
-        let cause = error.source().and_then(|cause| cause.downcast_ref::<io::Error>());
-        cause.and_then(|cause| self.trust.explain(cause, host)).unwrap_or_else(|| describe(error))
+        self.tls.explain(error, host).unwrap_or_else(|| describe(error))
     }
 }
 

@@ -62,7 +62,7 @@ impl Schema {
             || name.starts_with(|c: char| c.is_ascii_digit())
         {
             return Err(format!(
-                "schema: '{name}' has to consist of small letters, digits and underscores"
+                "schema: '{name}' must consist of lowercase letters, digits and underscores"
             ));
         }
         let mut tables = Vec::new();

@@ -1,11 +1,11 @@
-//! What a search engine says to a bulk request.
+//! Classifies the response to a bulk request.
 
-use http::StatusCode;
 use serde::Deserialize;
 use serde_json::Value;
+use skep_http::{Response, StatusCode};
 
-use crate::http::Answer;
-use crate::sink::{Refused, Trouble};
+use crate::sink::http::summary;
+use crate::sink::{Refused, SinkError};
 
 /// Errors that are about the record. Everything else, such as a full disk or too many shards, passes once somebody has
 /// looked after it, and no record may be lost for that.
@@ -40,17 +40,17 @@ struct Outcome {
     error: Value,
 }
 
-/// Which records were refused for good; trouble when others have to be sent again.
-pub(super) fn read(answer: &Answer) -> Result<Vec<Refused>, Trouble> {
-    match answer.status {
+/// The permanently rejected records, or an error when the request must be retried.
+pub(super) fn classify(response: &Response) -> Result<Vec<Refused>, SinkError> {
+    match response.status {
         StatusCode::OK => {}
-        StatusCode::PAYLOAD_TOO_LARGE => return Err(Trouble::Rejected(answer.text())),
-        StatusCode::TOO_MANY_REQUESTS => return Err(Trouble::Busy(answer.text())),
-        status if status.is_server_error() => return Err(Trouble::Busy(answer.text())),
-        _ => return Err(Trouble::Away(answer.text())),
+        StatusCode::PAYLOAD_TOO_LARGE => return Err(SinkError::Rejected(summary(response))),
+        StatusCode::TOO_MANY_REQUESTS => return Err(SinkError::Overloaded(summary(response))),
+        status if status.is_server_error() => return Err(SinkError::Overloaded(summary(response))),
+        _ => return Err(SinkError::Unavailable(summary(response))),
     }
-    let bulk: Bulk = serde_json::from_slice(&answer.body)
-        .map_err(|error| Trouble::Away(format!("this is no answer to a bulk request: {error}")))?;
+    let bulk: Bulk = serde_json::from_slice(&response.body)
+        .map_err(|error| SinkError::Unavailable(format!("invalid bulk response: {error}")))?;
     if !bulk.errors {
         return Ok(Vec::new());
     }
@@ -62,12 +62,12 @@ pub(super) fn read(answer: &Answer) -> Result<Vec<Refused>, Trouble> {
         let reason = reason(&outcome.error);
         let kind = outcome.error["type"].as_str().unwrap_or_default();
         if outcome.status == 429 || outcome.status >= 500 {
-            return Err(Trouble::Busy(reason));
+            return Err(SinkError::Overloaded(reason));
         }
         let is_of_cluster = kind == "illegal_argument_exception"
             && OF_CLUSTER.iter().any(|text| reason.contains(text));
         if outcome.status != 400 || !OF_RECORDS.contains(&kind) || is_of_cluster {
-            return Err(Trouble::Away(reason));
+            return Err(SinkError::Unavailable(reason));
         }
         refused.push(Refused { index, reason });
     }
@@ -92,9 +92,9 @@ mod tests {
 
     use super::*;
 
-    fn answer(status: u16, body: &Value) -> Result<Vec<Refused>, Trouble> {
+    fn answer(status: u16, body: &Value) -> Result<Vec<Refused>, SinkError> {
         let status = StatusCode::from_u16(status).expect("a status");
-        read(&Answer { status, body: body.to_string().into() })
+        classify(&Response { status, body: body.to_string().into(), ..Response::default() })
     }
 
     fn items(outcomes: &[(u16, &str)]) -> Value {
@@ -117,13 +117,13 @@ mod tests {
             (404, "index_not_found_exception"),
         ] {
             assert!(
-                matches!(answer(200, &items(&[(status, kind)])), Err(Trouble::Away(_))),
+                matches!(answer(200, &items(&[(status, kind)])), Err(SinkError::Unavailable(_))),
                 "{kind}"
             );
         }
         let busy =
             items(&[(400, "mapper_parsing_exception"), (429, "es_rejected_execution_exception")]);
-        assert!(matches!(answer(200, &busy), Err(Trouble::Busy(_))));
+        assert!(matches!(answer(200, &busy), Err(SinkError::Overloaded(_))));
     }
 
     #[test]
@@ -133,16 +133,16 @@ mod tests {
         let error = json!({"type": "illegal_argument_exception", "reason": reason});
         let items = json!([{"index": {"status": 201}}, {"index": {"status": 400, "error": error}}]);
         let answer = answer(200, &json!({"errors": true, "items": items}));
-        assert!(matches!(answer, Err(Trouble::Away(_))), "{answer:?}");
+        assert!(matches!(answer, Err(SinkError::Unavailable(_))), "{answer:?}");
     }
 
     #[test]
     fn a_whole_request_can_be_refused() {
         let none = json!({});
-        assert!(matches!(answer(413, &none), Err(Trouble::Rejected(_))));
-        assert!(matches!(answer(429, &none), Err(Trouble::Busy(_))));
-        assert!(matches!(answer(503, &none), Err(Trouble::Busy(_))));
-        assert!(matches!(answer(401, &none), Err(Trouble::Away(_))));
-        assert!(matches!(answer(200, &json!("a proxy's page")), Err(Trouble::Away(_))));
+        assert!(matches!(answer(413, &none), Err(SinkError::Rejected(_))));
+        assert!(matches!(answer(429, &none), Err(SinkError::Overloaded(_))));
+        assert!(matches!(answer(503, &none), Err(SinkError::Overloaded(_))));
+        assert!(matches!(answer(401, &none), Err(SinkError::Unavailable(_))));
+        assert!(matches!(answer(200, &json!("a proxy's page")), Err(SinkError::Unavailable(_))));
     }
 }

@@ -15,20 +15,20 @@ use crate::dead_letters::DeadLetters;
 use crate::limits::{BATCH_RECORDS_MAX, REASON_CHARS, REPORT_MS};
 
 /// Owns the report and the metrics of one exporter on one partition.
-pub(crate) struct Teller {
+pub(crate) struct StatusReporter {
     exporter: String,
     partition: PartitionId,
     control: Arc<Control>,
     report: Report,
-    /// Since when it lags, as far as no record says it.
+    /// When the lag began, for when there is no record to take a timestamp from.
     behind_since_ms: Option<i64>,
     /// When the retained log was last measured.
     measured_at: Option<Instant>,
     dead_letters: Arc<DeadLetters>,
-    figures: Figures,
+    metrics: Metrics,
 }
 
-struct Figures {
+struct Metrics {
     exported: Counter,
     skipped: Counter,
     rejected: Counter,
@@ -39,7 +39,7 @@ struct Figures {
     lag_seconds: Gauge,
 }
 
-impl Teller {
+impl StatusReporter {
     pub(crate) fn new(
         exporter: &str,
         partition: PartitionId,
@@ -48,7 +48,7 @@ impl Teller {
     ) -> Self {
         control.register(partition, dead_letters.clone());
         let labels = [("exporter", exporter.to_owned()), ("partition", partition.to_string())];
-        let figures = Figures {
+        let metrics = Metrics {
             exported: counter!("skep_exporter_records_total", &labels),
             skipped: counter!("skep_exporter_skipped_total", &labels),
             rejected: counter!("skep_exporter_rejected_total", &labels),
@@ -66,7 +66,7 @@ impl Teller {
             behind_since_ms: None,
             measured_at: None,
             dead_letters,
-            figures,
+            metrics,
         }
     }
 
@@ -79,8 +79,8 @@ impl Teller {
         self.report.held_bytes
     }
 
-    /// Renews the report. `next` is the record that it sends next, if there is one.
-    pub(crate) fn tell(&mut self, phase: Phase, feed: &dyn Feed, next: Option<&Encoded>) {
+    /// Updates the report and the gauges. `next` is the next record to send.
+    pub(crate) fn report(&mut self, phase: Phase, feed: &dyn Feed, next: Option<&Encoded>) {
         let (acknowledged, end, now_ms) = (feed.acknowledged(), feed.committed(), self.now_ms());
         let timelines = feed.timelines();
         let kept = end.position.saturating_sub(acknowledged.position);
@@ -109,27 +109,27 @@ impl Teller {
         (report.dead_letters, report.dead_letter_bytes) = (queue.len() as u64, queue.bytes());
         drop(queue);
         report.timelines = timelines;
-        self.figures.dead_letters.set(figure(report.dead_letters));
-        self.figures.lag_records.set(figure(lag_records));
-        self.figures.lag_seconds.set(figure(report.lag_ms) / 1_000.0);
-        self.control.tell(self.partition, report);
+        self.metrics.dead_letters.set(gauge_value(report.dead_letters));
+        self.metrics.lag_records.set(gauge_value(lag_records));
+        self.metrics.lag_seconds.set(gauge_value(report.lag_ms) / 1_000.0);
+        self.control.report(self.partition, report);
     }
 
     pub(crate) fn exported(&mut self, records: usize) {
         self.report.exported += records as u64;
-        self.figures.exported.increment(records as u64);
+        self.metrics.exported.increment(records as u64);
     }
 
-    /// Records are left out.
+    /// Counts skipped records.
     pub(crate) fn skipped(&mut self, records: usize) {
         self.report.skipped += records as u64;
-        self.figures.skipped.increment(records as u64);
+        self.metrics.skipped.increment(records as u64);
     }
 
     /// A rejected record has become a dead letter.
     pub(crate) fn refused(&mut self, position: u64, reason: &str) {
         self.skipped(1);
-        self.figures.rejected.increment(1);
+        self.metrics.rejected.increment(1);
         let reason = self.remember(format!("record {position} was rejected: {reason}"));
         let (exporter, partition) = (&self.exporter, self.partition);
         tracing::error!(
@@ -137,7 +137,7 @@ impl Teller {
             partition,
             position,
             reason,
-            "a record is rejected and kept as a dead letter; see `skep exporters dead-letters`"
+            "record rejected and moved to the dead-letter queue; see `skep exporters dead-letters`"
         );
     }
 
@@ -145,12 +145,12 @@ impl Teller {
     pub(crate) fn retry_failed(&mut self, position: u64, reason: &str) {
         let reason = self.remember(format!("dead letter {position} was not delivered: {reason}"));
         let (exporter, partition) = (&self.exporter, self.partition);
-        tracing::warn!(exporter, partition, position, reason, "a dead letter stays in the queue");
+        tracing::warn!(exporter, partition, position, reason, "dead-letter redelivery failed");
     }
 
-    /// Something has to be tried again. Only what is new is a line in the log: a system may be away for a day.
+    /// Counts a failed attempt. Only a new reason is logged, because an outage may last a day.
     pub(crate) fn failed(&mut self, reason: &str, failures: u32) {
-        self.figures.failures.increment(1);
+        self.metrics.failures.increment(1);
         let known = self.report.last_error.take().map(|error| error.reason);
         let reason = self.remember(reason.to_owned());
         let (exporter, partition) = (&self.exporter, self.partition);
@@ -159,20 +159,20 @@ impl Teller {
                 exporter,
                 partition,
                 reason,
-                "cannot export; the log is kept and it is tried again"
+                "export failed; retaining the log and retrying"
             );
         }
     }
 
-    /// What failed before works.
+    /// Logs the end of an outage.
     pub(crate) fn recovered(&self, failures: u32) {
         let (exporter, partition) = (&self.exporter, self.partition);
-        tracing::info!(exporter, partition, failures, "exports again");
+        tracing::info!(exporter, partition, failures, "export recovered");
     }
 
     /// The records between these log positions will never be exported.
     pub(crate) fn missing(&mut self, first: u64, last: u64, why: &str) {
-        self.figures.dropped.increment((last + 1).saturating_sub(first));
+        self.metrics.dropped.increment((last + 1).saturating_sub(first));
         let [first, last] = [first, last].map(|it| self.report.timelines.export_position(it));
         self.remember(format!("records {first} to {last} were dropped: {why}"));
         let (exporter, partition) = (&self.exporter, self.partition);
@@ -182,7 +182,7 @@ impl Teller {
             first,
             last,
             why,
-            "records are missing in what is exported"
+            "records were dropped from the export"
         );
     }
 
@@ -194,17 +194,17 @@ impl Teller {
     }
 }
 
-impl Drop for Teller {
-    /// Another broker leads, and tells how it stands there.
+impl Drop for StatusReporter {
+    /// The next leader reports from now on.
     fn drop(&mut self) {
         self.control.forget(self.partition);
-        self.figures.lag_records.set(0.0);
-        self.figures.lag_seconds.set(0.0);
-        self.figures.dead_letters.set(0.0);
+        self.metrics.lag_records.set(0.0);
+        self.metrics.lag_seconds.set(0.0);
+        self.metrics.dead_letters.set(0.0);
     }
 }
 
-#[expect(clippy::cast_precision_loss, reason = "figures are for charts")]
-fn figure(number: u64) -> f64 {
+#[expect(clippy::cast_precision_loss, reason = "gauges are approximate")]
+fn gauge_value(number: u64) -> f64 {
     number as f64
 }
