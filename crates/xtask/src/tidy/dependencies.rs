@@ -9,7 +9,7 @@ use super::Tree;
 const LAW: [(&str, &[&str]); 29] = [
     ("testing", &[]),
     ("yaml", &[]),
-    ("http", &[]),
+    ("http", &["env"]),
     ("text", &[]),
     ("xml", &[]),
     ("protocol", &[]),
@@ -48,7 +48,7 @@ const LAW: [(&str, &[&str]); 29] = [
             "terminal", "config",
         ],
     ),
-    ("lab", &["terminal", "protocol", "env", "broker", "client", "chaos", "check"]),
+    ("lab", &["http", "terminal", "protocol", "env", "broker", "client", "chaos", "check"]),
     (
         "cli",
         &[
