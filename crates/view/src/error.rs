@@ -40,6 +40,12 @@ pub enum ViewError {
         "the view of partition {0} lacks history and is fetching it from another replica; try again"
     )]
     Incomplete(u32),
+    /// A replica that may have more history does not respond.
+    #[error(
+        "the view of partition {0} lacks history, and a replica that may have it does not respond; start that broker \
+         or remove it from the cluster"
+    )]
+    Unconfirmed(u32),
     /// Too many searches at once.
     #[error(
         "too many searches: this broker runs {SEARCHES_RUNNING_MAX} at a time and its queue is too long; send fewer or \

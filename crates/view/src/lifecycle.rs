@@ -63,7 +63,7 @@ impl View {
 
     /// A view that lacks history serves no search before it has looked for a replica that has more.
     pub(crate) fn doubt(&self, partition: &Partition) {
-        let has_others = self.others().is_some_and(|it| !it.nodes(partition.number()).is_empty());
+        let has_others = self.has_others(partition.number());
         partition.set_outdone(has_others && !partition.coverage().is_complete());
     }
 

@@ -34,6 +34,8 @@ pub(crate) struct Partition {
     coverage: Mutex<Coverage>,
     /// Another replica has history that this one lacks.
     is_outdone: AtomicBool,
+    /// The gaps that every other replica has confirmed it cannot fill.
+    shared_gaps: Mutex<Vec<Gap>>,
     /// The last write found the disk full.
     is_blocked: AtomicBool,
     /// Its files were replaced or removed.
@@ -72,6 +74,7 @@ impl Partition {
             written: watch::Sender::new(searchable(written)),
             first_seen: OnceLock::new(),
             is_outdone: AtomicBool::new(false),
+            shared_gaps: Mutex::default(),
             is_blocked: AtomicBool::new(false),
             is_closed: AtomicBool::new(false),
             backlog_bytes: AtomicU64::new(0),
@@ -150,6 +153,17 @@ impl Partition {
 
     pub(crate) fn set_outdone(&self, is_outdone: bool) {
         self.is_outdone.store(is_outdone, Ordering::SeqCst);
+    }
+
+    /// Every other replica has confirmed that it cannot fill these gaps.
+    pub(crate) fn confirm_gaps(&self, gaps: Vec<Gap>) {
+        *self.shared_gaps.lock() = gaps;
+    }
+
+    /// Whether it has gaps that a replica which has not responded yet may be able to fill.
+    pub(crate) fn has_unconfirmed_gaps(&self) -> bool {
+        let gaps = self.coverage().gaps;
+        !gaps.is_empty() && gaps != *self.shared_gaps.lock() && !self.is_outdone()
     }
 
     pub(crate) fn is_blocked(&self) -> bool {

@@ -243,6 +243,7 @@ impl Answer {
             | ViewError::NoSnapshot { .. }
             | ViewError::Closed
             | ViewError::Incomplete(_)
+            | ViewError::Unconfirmed(_)
             | ViewError::Overloaded
             | ViewError::NoSpace
             | ViewError::Stopped { .. } => ProblemKind::Unavailable,

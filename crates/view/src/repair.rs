@@ -9,12 +9,12 @@ use skep_env::knob;
 use tokio::time::{Instant, sleep};
 
 use crate::audit;
-use crate::coverage::Inventory;
+use crate::coverage::{Gap, Inventory};
 use crate::fetching::has_room;
 use crate::limits::{REPAIR_PAUSE, REPAIR_QUERY_TIMEOUT, REPAIR_RETRY_PAUSE};
 use crate::others::Others;
 use crate::partition::Partition;
-use crate::question::{Answer, Asked, Question};
+use crate::question::{Answer, Asked, ProblemKind, Question};
 use crate::view::View;
 
 /// The search of one view for a better replica.
@@ -27,6 +27,8 @@ pub(crate) struct Repair {
     audited: BTreeSet<u32>,
     /// Replicas whose copy lacked something of this one.
     rejected: BTreeSet<u32>,
+    /// Replicas that cannot fill the gaps, as of when the view had these.
+    without_more: (Vec<Gap>, BTreeSet<u32>),
     /// The last donor that failed, and when.
     failed: Option<(u32, Instant)>,
 }
@@ -41,8 +43,8 @@ pub(crate) struct Donor {
 
 impl Repair {
     pub(crate) fn new(view: View, partition: Arc<Partition>, unaudited: Option<i64>) -> Self {
-        let (audited, rejected) = Default::default();
-        Self { view, partition, unaudited, audited, rejected, failed: None }
+        let (audited, rejected, without_more) = Default::default();
+        Self { view, partition, unaudited, audited, rejected, without_more, failed: None }
     }
 
     /// A copy did not arrive, or was rejected by the audit.
@@ -78,10 +80,22 @@ impl Repair {
             return donors;
         }
         let nodes = others.nodes(self.partition.number());
+        let gaps = self.partition.coverage().gaps;
+        if self.without_more.0 != gaps {
+            self.without_more = (gaps, BTreeSet::new());
+        }
         for &node in &nodes {
-            let answer = self.query(others, node, 0, Question::Inventory(())).await;
-            let Some(Inventory { coverage, bytes, is_rebuilding: false, .. }) =
-                answer.and_then(|it| it.inventory)
+            let asked = Asked { position: 0, question: Some(Question::Inventory(())) };
+            let answer = others.ask(node, self.partition.number(), asked, REPAIR_QUERY_TIMEOUT);
+            let Some(answer) = answer.await else { continue };
+            if let Some(problem) = answer.problem {
+                // It has no view, or runs a release that cannot send one.
+                if problem.kind() != ProblemKind::Unavailable {
+                    self.without_more.1.insert(node);
+                }
+                continue;
+            }
+            let Some(Inventory { coverage, bytes, is_rebuilding: false, .. }) = answer.inventory
             else {
                 continue;
             };
@@ -91,8 +105,14 @@ impl Repair {
                 && (!by_audit || self.has_counted_more(others, node).await == Some(true))
             {
                 donors.push((Donor { node, by_audit }, bytes));
+                self.without_more.1.remove(&node);
+            } else {
+                self.without_more.1.insert(node);
             }
         }
+        let (gaps, without_more) = &self.without_more;
+        let is_confirmed = nodes.iter().all(|it| without_more.contains(it));
+        self.partition.confirm_gaps(if is_confirmed { gaps.clone() } else { Vec::new() });
         let is_audited = !nodes.is_empty() && nodes.iter().all(|it| self.audited.contains(it));
         if is_audited
             && self.unaudited.is_some()

@@ -244,7 +244,7 @@ impl View {
     /// that has made no progress for `timeout`.
     ///
     /// # Errors
-    /// When there is no such snapshot, or another replica has more history.
+    /// When there is no such snapshot, or another replica has or may have more history.
     pub async fn snapshot(
         &self,
         number: PartitionId,
@@ -255,6 +255,9 @@ impl View {
         let (mut has, mut since) = (0, Instant::now());
         loop {
             let error = match self.seat(number) {
+                Ok(partition) if self.has_others(number) && partition.has_unconfirmed_gaps() => {
+                    ViewError::Unconfirmed(number)
+                }
                 Ok(partition) => {
                     if let Some(snapshot) = partition.take_snapshot(checkpoint, position) {
                         return snapshot;
@@ -275,6 +278,10 @@ impl View {
             }
             tokio::time::sleep(SNAPSHOT_POLL_PAUSE).await;
         }
+    }
+
+    pub(crate) fn has_others(&self, number: PartitionId) -> bool {
+        self.others().is_some_and(|it| !it.nodes(number).is_empty())
     }
 
     /// See [`Partition::release_snapshots`].

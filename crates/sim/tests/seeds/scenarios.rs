@@ -164,6 +164,11 @@ fn a_late_instance_waits_for_an_event() {
 }
 
 #[test]
+fn a_backup_waits_for_replicas_that_may_have_more_history() {
+    holds("a-backup-before-a-restarted-view-has-found-its-donor");
+}
+
+#[test]
 fn every_file_is_read() {
     let folder = format!("{}/scenarios", env!("CARGO_MANIFEST_DIR"));
     let mut count = 0;
