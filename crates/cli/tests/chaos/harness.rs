@@ -221,6 +221,7 @@ fn answer(mut stream: TcpStream) -> std::io::Result<()> {
         "/text" => ("200 OK", "text/plain; charset=utf-8", "hello".to_owned()),
         "/broken" => ("200 OK", "application/json", "{".to_owned()),
         "/moved" => ("302 Found\r\nLocation: /text", "text/plain; charset=utf-8", String::new()),
+        "/hangup" => return Ok(()),
         "/slow" => {
             // Until the caller gives up.
             while stream.read(&mut buffer)? > 0 {}
