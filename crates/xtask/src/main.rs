@@ -17,6 +17,7 @@ mod crash;
 mod demo;
 mod deny;
 mod dist;
+mod http;
 mod install;
 mod licence;
 mod lint;

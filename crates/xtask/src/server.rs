@@ -1,11 +1,12 @@
 //! A real `skep serve` process on free ports of this machine, ended with its value.
 
 use std::fs::File;
-use std::io::{Read, Write};
-use std::net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream};
+use std::net::{Ipv4Addr, TcpListener};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
+
+use crate::http::Http;
 
 /// How long a server may take until it serves.
 const READY_MAX: Duration = Duration::from_secs(300);
@@ -144,18 +145,5 @@ impl Drop for Server {
 
 /// Asks the management port: 200 says yes.
 fn is_ready(port: u16) -> bool {
-    let address = SocketAddr::from((Ipv4Addr::LOCALHOST, port));
-    let Ok(mut stream) = TcpStream::connect_timeout(&address, READY_POLL * 50) else {
-        return false;
-    };
-    let _ = stream.set_read_timeout(Some(Duration::from_secs(1)));
-    let request = b"GET /ready HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n";
-    if stream.write_all(request).is_err() {
-        return false;
-    }
-    let mut status = [0; 12];
-    match stream.read_exact(&mut status) {
-        Ok(()) => status.ends_with(b" 200"),
-        Err(_) => false,
-    }
+    Http::to(port, Duration::from_secs(1)).is_ok("/ready")
 }

@@ -260,6 +260,7 @@ async fn write_report(bench: &Arc<Bench>, given: &Given) -> Result<Value, Troubl
     builds::clean(&bench.folder, "");
     if let Some(url) = given.value("webhook").as_str() {
         skep_chaos::post(url, &report).await.map_err(|reason| {
+            let url = skep_http::redact(url);
             Trouble::Again(format!("the result cannot be sent to {url}: {reason}"))
         })?;
     }

@@ -3,14 +3,16 @@
 
 use super::load::{Load, Run};
 use super::system::Instance;
+use crate::http::Http;
 use crate::server::{Ports, Server};
 use crate::shell;
 use serde_json::{Value, json};
-use std::io::{BufRead, BufReader, Read, Write};
-use std::net::TcpStream;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::{Duration, Instant};
+
+/// Far above the server's own limit for a search.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Servers with and without a view, one after the other: machines drift.
 const TURNS: usize = 2;
@@ -128,7 +130,7 @@ impl Measured<'_> {
             }
             cost.catching_up = ended.elapsed();
             // Those of the warm-up are in there, too.
-            let instances = count(&mut Http::to(ports.rest)?)?;
+            let instances = count(&Http::to(ports.rest, REQUEST_TIMEOUT))?;
             let ballast = std::fs::metadata(data.join("view/ballast")).map_or(0, |it| it.len());
             cost.bytes = (size(&data.join("view"))? - ballast as f64) / instances;
         }
@@ -173,7 +175,7 @@ fn search_until(
     instances: u64,
     has_ended: impl Fn() -> bool,
 ) -> Result<Vec<(String, Vec<Duration>)>, String> {
-    let mut http = Http::to(ports.rest)?;
+    let http = Http::to(ports.rest, REQUEST_TIMEOUT);
     // Whatever the load runs at first.
     let begun = Instant::now();
     let first = loop {
@@ -249,7 +251,7 @@ fn searches(
 }
 
 /// How many process instances there are.
-fn count(http: &mut Http) -> Result<f64, String> {
+fn count(http: &Http) -> Result<f64, String> {
     let counted = http.get(
         "/v2/system/usage-metrics?startTime=1970-01-01T00:00:00Z&endTime=9999-01-01T00:00:00Z",
     )?;
@@ -258,7 +260,7 @@ fn count(http: &mut Http) -> Result<f64, String> {
 
 /// Records and time that the view is behind.
 fn lag(ports: Ports) -> Result<(u64, Duration), String> {
-    let report = Http::to(ports.management)?.get("/actuator/view")?;
+    let report = Http::to(ports.management, REQUEST_TIMEOUT).get("/actuator/view")?;
     let number = |name: &str| report["view"][0][name].as_u64();
     number("lagRecords")
         .zip(number("lagMs"))
@@ -278,57 +280,4 @@ fn size(folder: &Path) -> Result<f64, String> {
         }
     }
     Ok(bytes as f64)
-}
-
-/// A connection that is kept, as browsers do.
-struct Http(BufReader<TcpStream>);
-
-impl Http {
-    fn to(port: u16) -> Result<Self, String> {
-        let stream = TcpStream::connect(("127.0.0.1", port));
-        let stream = stream.map_err(|error| format!("cannot connect to port {port}: {error}"))?;
-        let _ = stream.set_nodelay(true);
-        Ok(Self(BufReader::new(stream)))
-    }
-
-    fn get(&mut self, path: &str) -> Result<Value, String> {
-        self.ask("GET", path, "")
-    }
-
-    fn post(&mut self, path: &str, body: &Value) -> Result<Value, String> {
-        self.ask("POST", path, &body.to_string())
-    }
-
-    fn ask(&mut self, method: &str, path: &str, body: &str) -> Result<Value, String> {
-        let length = body.len();
-        let request = format!(
-            "{method} {path} HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Type: application/json\r\nContent-Length: {length}\r\n\r\n{body}"
-        );
-        let answer = self.0.get_mut().write_all(request.as_bytes()).and_then(|()| self.answer());
-        let (status, body) = answer.map_err(|error| format!("{method} {path}: {error}"))?;
-        if !status.contains(" 200") {
-            return Err(format!("{method} {path}: {status}: {}", String::from_utf8_lossy(&body)));
-        }
-        serde_json::from_slice(&body).map_err(|error| format!("{method} {path}: {error}"))
-    }
-
-    /// The first line and the body; all answers of Skep say how long they are.
-    fn answer(&mut self) -> std::io::Result<(String, Vec<u8>)> {
-        let (mut status, mut length) = (String::new(), 0);
-        self.0.read_line(&mut status)?;
-        loop {
-            let mut line = String::new();
-            self.0.read_line(&mut line)?;
-            match line.trim_end().split_once(':') {
-                Some((name, value)) if name.eq_ignore_ascii_case("content-length") => {
-                    length = value.trim().parse().unwrap_or_default();
-                }
-                Some(_) => {}
-                None => break,
-            }
-        }
-        let mut body = vec![0; length];
-        self.0.read_exact(&mut body)?;
-        Ok((status.trim_end().to_owned(), body))
-    }
 }

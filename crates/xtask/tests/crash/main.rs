@@ -10,6 +10,9 @@
 
 #[path = "../support/binary.rs"]
 mod binary;
+#[allow(dead_code, reason = "only the readiness probe is needed here")]
+#[path = "../../src/http.rs"]
+mod http;
 #[path = "../support/look.rs"]
 mod look;
 #[path = "../../src/server.rs"]
