@@ -60,3 +60,43 @@ export function meant(text: string): string {
 /** An object whose values are JSON texts already. */
 export const object = (members: Iterable<readonly [name: string, json: string]>): string =>
   `{${[...members].map(([name, json]) => `${JSON.stringify(name)}:${json}`).join(",")}}`;
+
+/** The members of an object or the items of an array, each as JSON text. Empty for a scalar. */
+export function children(json: string): Map<string, string> {
+  const found = new Map<string, string>();
+  const isArray = json.trimStart().startsWith("[");
+  let [depth, start, name] = [0, 0, ""];
+  for (const { 0: token, index } of json.matchAll(TOKEN)) {
+    const closes = token === "}" || token === "]";
+    if (depth === 1 && (closes || token === "," || token === ":")) {
+      const text = json.slice(start, index).trim();
+      if (token === ":") name = JSON.parse(text);
+      else if (text !== "") found.set(isArray ? String(found.size) : name, text);
+      start = index + 1;
+    }
+    if (closes) depth -= 1;
+    if (token === "{" || token === "[") {
+      depth += 1;
+      if (depth === 1) start = index + 1;
+    }
+  }
+  return found;
+}
+
+const NUMBER = /^-?(\d+)(?:\.(\d+))?(?:e[+-]?\d+)?$/i;
+
+const significantDigits = (number: string): string | undefined =>
+  NUMBER.exec(number)
+    ?.slice(1)
+    .join("")
+    .replace(/^0+|0+$/g, "");
+
+/** Whether the text is a number that a JavaScript number would round. */
+export function isInexact(text: string): boolean {
+  const digits = significantDigits(text);
+  return digits !== undefined && digits !== significantDigits(String(Number(text)));
+}
+
+/** The numbers in a JSON text that JavaScript would round. */
+export const inexactNumbers = (json: string): string[] =>
+  (json.match(TOKEN) ?? []).filter(isInexact);

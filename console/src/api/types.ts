@@ -84,6 +84,9 @@ export interface Job {
   elementId: string | null;
   elementInstanceKey: string;
   processInstanceKey: string;
+  processDefinitionKey: string;
+  processDefinitionId: string;
+  businessId: string | null;
   creationTime: string | null;
   endTime: string | null;
   customHeaders: Record<string, string>;

@@ -139,8 +139,14 @@ function Head({ page }: { page: Page }) {
           {others
             .filter((one) => one.refusal(instance) === undefined)
             .map((one) => (
-              <button type="button" key={one.id} onClick={() => setAction(one)}>
+              <button
+                type="button"
+                key={one.id}
+                class={one.danger ? "danger" : ""}
+                onClick={() => setAction(one)}
+              >
                 {one.title}
+                {one.danger && " instance"}
               </button>
             ))}
         </span>

@@ -144,7 +144,7 @@ function EditorForm({
   const [scope, setScope] = useState(variable?.scopeKey ?? page.instance.processInstanceKey);
   const wrong = text === before ? undefined : fault(text);
   const save = useMutation({
-    mutationFn: () => setVariables(scope, [[name, text]]),
+    mutationFn: () => setVariables(scope, [[name, text]], "local"),
     onSuccess: async () => {
       await client.invalidateQueries({ queryKey: ["changing"] });
       onClose();
@@ -214,11 +214,15 @@ function EditorForm({
   );
 }
 
-/** Writes variables into exactly this scope; values are JSON texts and go out as they are. */
+/**
+ * Sets variables from JSON texts. `local` writes into exactly this scope. `nearest` updates the closest enclosing
+ * scope that has the variable, and otherwise the process instance.
+ */
 export const setVariables = (
   scope: string,
   variables: Iterable<readonly [string, string]>,
+  where: "local" | "nearest",
 ): Promise<void> =>
   call("PUT", `/v2/element-instances/${scope}/variables`, {
-    body: new Raw(`{"local":true,"variables":${object(variables)}}`),
+    body: new Raw(`{"local":${where === "local"},"variables":${object(variables)}}`),
   });

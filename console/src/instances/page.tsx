@@ -172,8 +172,14 @@ function Selection({ filter, total, hasMore, children }: SelectionProps) {
             </button>
             <span class="end" />
             {Object.values(ACTIONS).map((action) => (
-              <button type="button" key={action.id} onClick={() => setPlan(action)}>
+              <button
+                type="button"
+                key={action.id}
+                class={action.danger ? "danger" : ""}
+                onClick={() => setPlan(action)}
+              >
                 {action.title}
+                {action.danger && " instances"}
               </button>
             ))}
           </>

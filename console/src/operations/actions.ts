@@ -9,6 +9,8 @@ export interface Action {
   title: string;
   /** `20 can be retried`. */
   done: string;
+  /** Set if the action cannot be undone: its consequence, and the label of the way out. */
+  danger?: { consequence: string; keep: string };
   /** Why an instance refuses it; nothing when it can. */
   refusal: (instance: ProcessInstance) => string | undefined;
 }
@@ -40,6 +42,11 @@ export const ACTIONS: Record<ActionId, Action> = {
     id: "cancel",
     title: "Cancel",
     done: "canceled",
+    danger: {
+      consequence:
+        "Canceling terminates all active elements, jobs, user tasks and called instances. This cannot be undone.",
+      keep: "Keep running",
+    },
     refusal: (it) =>
       ended(it) ??
       (it.parentProcessInstanceKey
@@ -50,6 +57,11 @@ export const ACTIONS: Record<ActionId, Action> = {
     id: "delete",
     title: "Delete",
     done: "deleted",
+    danger: {
+      consequence:
+        "Deleting removes the history, including variables and incidents. This cannot be undone.",
+      keep: "Keep history",
+    },
     refusal: (it) =>
       it.endDate === null
         ? "is running"
@@ -102,25 +114,28 @@ function detailsOfMany(action: ActionId, { target, mapping = [] }: Details): obj
   return {};
 }
 
-/** Does it with one instance; with `dryRun` the server only says whether it could. */
+/**
+ * Applies the action to one instance; `dryRun` only validates it. A retry runs as a batch operation, whose key is
+ * returned.
+ */
 export async function doWithOne(
   action: ActionId,
   key: string,
   details: Details,
   dryRun = false,
-): Promise<void> {
+): Promise<string | undefined> {
   const path = `/v2/process-instances/${key}`;
   const dry = dryRun ? "?dryRun=true" : "";
   switch (action) {
     case "repair":
-      await post(`${path}/incident-resolution`);
-      return;
+      return (await post<{ batchOperationKey: string }>(`${path}/incident-resolution`))
+        .batchOperationKey;
     case "migrate":
       await post(`${path}/migration${dry}`, {
         targetProcessDefinitionKey: details.target,
         mappingInstructions: details.mapping ?? [],
       });
-      return;
+      return undefined;
     case "move": {
       const moveInstructions = (details.mapping ?? []).map(
         ({ sourceElementId, targetElementId }) => ({
@@ -130,9 +145,10 @@ export async function doWithOne(
         }),
       );
       await post(`${path}/modification${dry}`, { moveInstructions });
-      return;
+      return undefined;
     }
     default:
       await call("POST", `${path}/${OF_MANY[action]}`, { body: {} });
+      return undefined;
   }
 }

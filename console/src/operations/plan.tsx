@@ -2,14 +2,17 @@
 import { useMutation, useQuery, useQueryClient } from "@tanstack/preact-query";
 import { useMemo, useState } from "preact/hooks";
 import { address } from "../address.ts";
+import { get, Refusal } from "../api/client.ts";
 import type { ProcessInstance } from "../api/types.ts";
-import { count, many } from "../format.ts";
+import { count, many, words } from "../format.ts";
 import { setVariables } from "../instance/variables.tsx";
 import { Dialog } from "../parts/dialog.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { Failed, Loading } from "../parts/small.tsx";
+import { State } from "../parts/state.tsx";
 import { type Fix, Fixes, valuesOf } from "../repair/fixes.tsx";
 import { type Action, beginForMany, type Details, doWithOne } from "./actions.ts";
+import { openIncidents } from "./incidents.ts";
 import { MigrationFields } from "./migration.tsx";
 import { MoveFields } from "./move.tsx";
 import { blockers, CHECKED_MAX, type Preview, preview } from "./preview.ts";
@@ -67,9 +70,9 @@ function Plan({ action, found: { able, refused }, from, onClose }: PlanProps) {
   const one = useMutation({
     mutationFn: async (it: ProcessInstance) => {
       await setFor([it], fixes);
-      await doWithOne(action.id, it.processInstanceKey, details ?? {});
+      const operation = await doWithOne(action.id, it.processInstanceKey, details ?? {});
       setTried(new Set([...tried, it.processInstanceKey]));
-      return it;
+      return { instance: it, operation };
     },
   });
   const run = useMutation({
@@ -79,33 +82,55 @@ function Plan({ action, found: { able, refused }, from, onClose }: PlanProps) {
       return beginForMany(action.id, chosen, details ?? {}, Number(perSecond) || 0);
     },
   });
-  const keys = useMemo(() => able.map((it) => it.processInstanceKey), [able]);
-  if (run.data) return <Progress operation={run.data} action={action.id} keys={keys} />;
+  if (run.data) return <Progress operation={run.data} />;
   const isBusy = one.isPending || run.isPending || check.isPending;
   const isReady = details !== undefined && first !== undefined && !isBusy;
   const isAlone = able.length === 1;
+  const isOver = rest.length === 0;
+  const { danger } = action;
+  const confirm = danger
+    ? `${action.title} ${isAlone ? "instance" : many(rest.length, "instance")}`
+    : `${action.title}${isAlone ? "" : ` ${count(rest.length)}`}`;
   return (
     <>
-      {(!needsDetails(action) || able.length !== 1) && (
+      {(refused.size > 0 || (!isAlone && !isOver)) && (
         <Refused able={able.length} refused={refused} done={action.done} />
       )}
-      {able.length > 0 && action.id === "migrate" && (
+      {isAlone && first && (
+        <p>
+          Instance <b>{first.businessId ?? first.processInstanceKey}</b> of{" "}
+          {first.processDefinitionName ?? first.processDefinitionId}
+        </p>
+      )}
+      {danger && !isOver && (
+        <p class="failed">
+          <Icon name="incident" /> {danger.consequence}
+        </p>
+      )}
+      {!isOver && action.id === "migrate" && (
         <MigrationFields instances={able} onChange={setDetails} />
       )}
-      {able.length > 0 && action.id === "move" && (
+      {!isOver && action.id === "move" && (
         <MoveFields instances={able} from={from} onChange={setDetails} />
       )}
-      {able.length > 0 && action.id === "repair" && (
+      {!isOver && action.id === "repair" && (
         <details open={fixes.length > 0}>
           <summary>Set variables first</summary>
           <Fixes fixes={fixes} onChange={setFixes} />
+          {fixes.length > 0 && (
+            <p class="quiet">
+              Your browser sets them incident by incident. Keep this page open until the retry
+              starts.
+            </p>
+          )}
         </details>
       )}
       <Blockers found={check.data} checked={Math.min(rest.length, CHECKED_MAX)} />
       <Failed error={check.error ?? one.error ?? run.error} />
-      {one.data && <Tried instance={one.data} done={action.done} />}
+      {one.data?.operation && <Progress operation={one.data.operation} />}
+      {one.data && !one.data.operation && <Tried instance={one.data.instance} action={action} />}
       <footer class="row">
-        {needsDetails(action) && (
+        {needsDetails(action) && !isOver && (
           <button
             type="button"
             disabled={!isReady}
@@ -114,39 +139,43 @@ function Plan({ action, found: { able, refused }, from, onClose }: PlanProps) {
             Check
           </button>
         )}
-        {!isAlone && able.length > 0 && (
+        {!isAlone && !isOver && (
           <label class="row quiet">
             at most{" "}
             <input
               type="number"
               min="1"
-              aria-label="Instances a second"
+              aria-label="Instances per second"
               placeholder="any"
               style="width: 80px"
               value={perSecond}
               onInput={(event) => setPerSecond(event.currentTarget.value)}
             />{" "}
-            a second
+            per second
           </label>
         )}
         <span class="end" />
-        {!isAlone && (
-          <button type="button" disabled={!isReady} onClick={() => first && one.mutate(first)}>
-            Try with one
-          </button>
-        )}
-        {isAlone && tried.size > 0 ? (
-          <button type="button" class="main" onClick={onClose}>
-            Close
-          </button>
-        ) : (
+        <button type="button" onClick={onClose}>
+          {danger && !isOver ? danger.keep : "Close"}
+        </button>
+        {!isAlone && !isOver && (
           <button
             type="button"
-            class="main"
+            class={danger ? "danger" : ""}
+            disabled={!isReady}
+            onClick={() => first && one.mutate(first)}
+          >
+            {danger ? `${action.title} only one` : "Try with one"}
+          </button>
+        )}
+        {!isOver && (
+          <button
+            type="button"
+            class={danger ? "main danger" : "main"}
             disabled={!isReady}
             onClick={() => (isAlone && first ? one.mutate(first) : run.mutate())}
           >
-            {isAlone ? action.title : `${action.title} ${count(rest.length)}`}
+            {confirm}
           </button>
         )}
       </footer>
@@ -155,15 +184,16 @@ function Plan({ action, found: { able, refused }, from, onClose }: PlanProps) {
 }
 
 const AT_ONCE = 6;
+const KEYS_SHOWN = 200;
 
-/** Gives each instance the variables, before anything is retried. */
+/** Sets the variables where each incident reads them, before anything is retried. */
 async function setFor(instances: readonly ProcessInstance[], fixes: readonly Fix[]): Promise<void> {
   const values = valuesOf(fixes);
   if (values.length === 0) return;
-  const waiting = [...instances];
+  const waiting = await openIncidents(instances.map((it) => it.processInstanceKey));
   const work = async () => {
     for (let it = waiting.shift(); it; it = waiting.shift()) {
-      await setVariables(it.processInstanceKey, values);
+      await setVariables(it.elementInstanceKey, values, "nearest");
     }
   };
   await Promise.all(Array.from({ length: AT_ONCE }, work));
@@ -184,7 +214,9 @@ function Refused({
   return (
     <div class="stack">
       <p>
-        <b>{able === 1 && no === 0 ? `It can be ${done}.` : `${count(able)} can be ${done}`}</b>
+        <b>
+          {count(able)} can be {done}
+        </b>
         {no > 0 && `, ${count(no)} cannot:`}
       </p>
       {[...refused].map(([reason, them]) => (
@@ -194,9 +226,10 @@ function Refused({
           </summary>
           <p class="key padded">
             {them
-              .slice(0, 200)
+              .slice(0, KEYS_SHOWN)
               .map((it) => it.processInstanceKey)
               .join(", ")}
+            {them.length > KEYS_SHOWN && ` and ${count(them.length - KEYS_SHOWN)} more`}
           </p>
         </details>
       ))}
@@ -229,19 +262,41 @@ function Blockers({ found, checked }: { found: Map<string, number> | undefined; 
   );
 }
 
-function Tried({ instance, done }: { instance: ProcessInstance; done: string }) {
+const TRIED_POLL_MS = 1_000;
+
+/** The instance's state after the action, read back from the server. */
+function Tried({ instance, action }: { instance: ProcessInstance; action: Action }) {
+  const key = instance.processInstanceKey;
+  const after = useQuery({
+    queryKey: ["tried", action.id, key],
+    queryFn: ({ signal }) =>
+      get<ProcessInstance>(`/v2/process-instances/${key}`, signal).catch((error: unknown) => {
+        if (error instanceof Refusal && error.status === 404) return null;
+        throw error;
+      }),
+    refetchInterval: ({ state }) => state.data !== null && TRIED_POLL_MS,
+    gcTime: 0,
+  });
+  const now = after.data;
+  const name = instance.businessId ?? key;
+  if (now === undefined) return after.error ? <Failed error={after.error} /> : <Loading />;
+  if (now === null)
+    return (
+      <p class="told" role="status">
+        <Icon name="done" /> {name} is deleted.
+      </p>
+    );
+  const isPending = action.id === "delete" || (action.id === "cancel" && now.endDate === null);
+  const isGood = !isPending && !now.hasIncident;
   return (
-    <p class="told" role="status">
-      <Icon name="done" />
+    <p class={isGood ? "told" : "told warned"} role="status">
       <span>
-        {done.charAt(0).toUpperCase() + done.slice(1)}:{" "}
-        <a
-          href={address(["instances", instance.processInstanceKey])}
-          target="_blank"
-          rel="noreferrer"
-        >
-          {instance.businessId ?? instance.processInstanceKey}
+        {isPending ? `Not ${action.done} yet` : words(action.done)}:{" "}
+        <a href={address(["instances", key])} target="_blank" rel="noreferrer">
+          {name}
         </a>
+        , version {now.processDefinitionVersion}. State:{" "}
+        <State state={now.state} hasIncident={now.hasIncident} />
       </span>
     </p>
   );

@@ -36,7 +36,9 @@ export async function preview(action: Action, keys: readonly string[]): Promise<
 }
 
 function refuse({ refused }: Preview, reason: string, instance: ProcessInstance): void {
-  refused.set(reason, [...(refused.get(reason) ?? []), instance]);
+  const them = refused.get(reason) ?? [];
+  them.push(instance);
+  refused.set(reason, them);
 }
 
 /** Asks the server what would stand in the way of a migration or a move. */

@@ -2,16 +2,19 @@
 import { useMutation, useQuery } from "@tanstack/preact-query";
 import { address } from "../address.ts";
 import { get, post } from "../api/client.ts";
-import type { BatchItem, BatchOperation, Found, Incident } from "../api/types.ts";
-import { count } from "../format.ts";
+import { usePaged } from "../api/paging.ts";
+import type { BatchItem, BatchOperation } from "../api/types.ts";
+import { count, many } from "../format.ts";
+import { allKeys } from "../instances/list.ts";
 import { Csv } from "../parts/csv.tsx";
 import { Icon } from "../parts/icon.tsx";
+import { MorePages } from "../parts/more.tsx";
 import { Failed, Loading } from "../parts/small.tsx";
 import { State } from "../parts/state.tsx";
-import type { ActionId } from "./actions.ts";
+import { openIncidents } from "./incidents.ts";
 
 const POLL_MS = 700;
-const FAILED_SHOWN = 200;
+const MESSAGES_SHOWN = 20;
 /** Instances that are named beside a message that many have. */
 const LINKS_SHOWN = 3;
 
@@ -27,14 +30,7 @@ export function useOperation(key: string) {
   });
 }
 
-interface Props {
-  operation: string;
-  action?: ActionId;
-  /** The instances, where they are known: whether they have incidents again. */
-  keys?: readonly string[];
-}
-
-export function Progress({ operation, action, keys = [] }: Props) {
+export function Progress({ operation }: { operation: string }) {
   const asked = useOperation(operation);
   const it = asked.data;
   const steer = useMutation({
@@ -44,26 +40,27 @@ export function Progress({ operation, action, keys = [] }: Props) {
   });
   if (!it) return asked.error ? <Failed error={asked.error} /> : <Loading />;
   const ended = it.operationsCompletedCount + it.operationsFailedCount;
+  const isRetry = it.batchOperationType === "RESOLVE_INCIDENT";
   return (
     <div class="stack" role="status">
       <div class="row">
         <State state={it.state} />
         <progress aria-label="Done" max={Math.max(1, it.operationsTotalCount)} value={ended} />
         <span>
-          {count(it.operationsCompletedCount)} done
+          {count(it.operationsCompletedCount)} {isRetry ? "retried" : "done"}
           {it.operationsFailedCount > 0 && (
             <b class="bad"> · {count(it.operationsFailedCount)} failed</b>
           )}
-          {isOpen(it) && ` · ${count(it.operationsTotalCount - ended)} to go`}
+          {isOpen(it) && ` · ${count(it.operationsTotalCount - ended)} remaining`}
         </span>
       </div>
       <div class="row">
-        <a href={address(["operations", operation])}>This operation</a>
-        <span class="quiet">It goes on when this page is closed.</span>
+        <a href={address(["operations", operation])}>Batch operation</a>
+        {isOpen(it) && <span class="quiet">It continues if you close this page.</span>}
         <span class="end" />
         {it.state === "SUSPENDED" ? (
           <button type="button" onClick={() => steer.mutate("resumption")}>
-            Go on
+            Resume
           </button>
         ) : (
           isOpen(it) && (
@@ -73,39 +70,30 @@ export function Progress({ operation, action, keys = [] }: Props) {
           )
         )}
         {isOpen(it) && (
-          <button type="button" onClick={() => steer.mutate("cancellation")}>
-            Stop
+          <button type="button" class="danger" onClick={() => steer.mutate("cancellation")}>
+            Skip remaining items
           </button>
         )}
       </div>
-      <Failed error={steer.error} />
+      <Failed error={steer.error ?? asked.error} />
       {it.operationsFailedCount > 0 && <FailedItems operation={operation} />}
-      {!isOpen(it) && action === "repair" && <Again keys={keys} />}
+      {!isOpen(it) && isRetry && <StillOpen operation={operation} />}
     </div>
   );
 }
 
 function FailedItems({ operation }: { operation: string }) {
-  const items = useQuery({
-    queryKey: ["operation", operation, "failed"],
-    queryFn: ({ signal }) =>
-      post<Found<BatchItem>>(
-        "/v2/batch-operation-items/search",
-        {
-          filter: { batchOperationKey: operation, state: "FAILED" },
-          page: { limit: FAILED_SHOWN },
-        },
-        signal,
-      ),
-    refetchInterval: 2_000,
-  });
+  const filter = { batchOperationKey: operation, state: "FAILED" };
+  const items = usePaged<BatchItem>(
+    ["operation"],
+    "/v2/batch-operation-items/search",
+    { filter },
+    { refetchInterval: 2_000 },
+  );
   return (
     <ul class="plain results">
       <li>
-        <Csv
-          list="batch-operation-items"
-          search={{ filter: { batchOperationKey: operation, state: "FAILED" } }}
-        />
+        <Csv list="batch-operation-items" search={{ filter }} />
       </li>
       {items.data?.items.map((it) => (
         <li key={it.itemKey}>
@@ -115,29 +103,30 @@ function FailedItems({ operation }: { operation: string }) {
           <span class="bad">{it.errorMessage}</span>
         </li>
       ))}
+      <li>
+        <Failed error={items.error} />
+        <MorePages list={items} what="failed items" />
+      </li>
     </ul>
   );
 }
 
-/** A retry that meets the same error is no repair: it is told. */
-function Again({ keys }: { keys: readonly string[] }) {
+/** The result of a retry: the incidents that its instances, or instances that they called, have now. */
+function StillOpen({ operation }: { operation: string }) {
   const incidents = useQuery({
-    queryKey: ["changing", "again", keys],
-    queryFn: ({ signal }) =>
-      post<Found<Incident>>(
-        "/v2/incidents/search",
-        {
-          filter: { processInstanceKey: { $in: keys.slice(0, 10_000) }, state: "ACTIVE" },
-          page: { limit: 100 },
-        },
+    queryKey: ["operation", operation, "incidents"],
+    queryFn: async ({ signal }) =>
+      openIncidents(
+        await allKeys({ filter: { batchOperationKey: operation, hasIncident: true } }),
         signal,
       ),
-    enabled: keys.length > 0,
     refetchInterval: 3_000,
+    gcTime: 0,
   });
-  if (!incidents.data) return null;
-  const { items, page } = incidents.data;
-  const byMessage = Map.groupBy(items, (it) => it.errorMessage);
+  if (incidents.error) return <Failed error={incidents.error} />;
+  if (!incidents.data) return <Loading />;
+  const items = incidents.data;
+  const byMessage = [...Map.groupBy(items, (it) => it.errorMessage)];
   if (items.length === 0) {
     return (
       <p class="told">
@@ -149,9 +138,9 @@ function Again({ keys }: { keys: readonly string[] }) {
     <div class="told warned">
       <Icon name="incident" />
       <div class="stack">
-        <b>{count(page.totalItems)} incidents are there again:</b>
+        <b>{many(items.length, "incident is", "incidents are")} open after the retry:</b>
         <ul class="plain results">
-          {[...byMessage].map(([message, them]) => (
+          {byMessage.slice(0, MESSAGES_SHOWN).map(([message, them]) => (
             <li key={message}>
               <p>{message}</p>
               {them.slice(0, LINKS_SHOWN).map((it) => (
@@ -166,6 +155,8 @@ function Again({ keys }: { keys: readonly string[] }) {
             </li>
           ))}
         </ul>
+        {byMessage.length > MESSAGES_SHOWN &&
+          `and ${many(byMessage.length - MESSAGES_SHOWN, "more error")}`}
       </div>
     </div>
   );

@@ -250,23 +250,23 @@ function DeleteDialog({ definition, onClose }: { definition: Definition; onClose
       onClose={onClose}
     >
       <div class="stack">
-        <p>
-          No instance can be started from it afterwards. What runs goes on to its end, and history
-          stays.
+        <p class="failed">
+          No new instance can be started from this version. Active instances continue, and their
+          history is kept. This cannot be undone.
         </p>
         <Failed error={remove.error} />
         <footer class="row">
           <span class="end" />
           <button type="button" onClick={onClose}>
-            Keep it
+            Keep version
           </button>
           <button
             type="button"
-            class="main"
+            class="main danger"
             disabled={remove.isPending}
             onClick={() => remove.mutate()}
           >
-            Delete
+            Delete version {definition.version}
           </button>
         </footer>
       </div>

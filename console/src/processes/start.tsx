@@ -60,7 +60,7 @@ export function StartDialog({
         </label>
         {form.isPending && !form.error && <Loading />}
         {form.data ? (
-          <FormView schema={form.data.schema} data={{}} handle={handle} />
+          <FormView schema={form.data.schema} variables="{}" handle={handle} />
         ) : (
           <label class="field">
             Variables, a JSON object

@@ -1,14 +1,13 @@
 /** Cause, fix, retry, and what came of it. */
 import { useMutation, useQuery, useQueryClient } from "@tanstack/preact-query";
-import { useEffect, useMemo, useRef, useState } from "preact/hooks";
-import { change } from "../address.ts";
+import { useMemo, useState } from "preact/hooks";
+import { address } from "../address.ts";
 import { useVersions } from "../api/ask.ts";
-import { call, post, Raw } from "../api/client.ts";
+import { call, callForText, post, Raw } from "../api/client.ts";
 import type { Incident, InstancePage } from "../api/types.ts";
 import { words } from "../format.ts";
-import { instanceQuery } from "../instance/ask.ts";
 import { setVariables } from "../instance/variables.tsx";
-import { object } from "../json.ts";
+import { children, object } from "../json.ts";
 import type { Model } from "../model/model.ts";
 import { ACTIONS, type Action } from "../operations/actions.ts";
 import { PlanDialog } from "../operations/plan.tsx";
@@ -17,7 +16,7 @@ import { Icon } from "../parts/icon.tsx";
 import { Failed, Time } from "../parts/small.tsx";
 import { causeOf } from "./cause.ts";
 import { type Fix, Fixes, valuesOf } from "./fixes.tsx";
-import { follow, type Outcome } from "./follow.ts";
+import { type Outcome, outcomeOf } from "./outcome.ts";
 
 interface Props {
   page: InstancePage;
@@ -39,29 +38,21 @@ export function RepairDrawer({ page, incident, model, onClose }: Props) {
     cause.missing.map(({ name }) => ({ name, value: "" })),
   );
   const [retries, setRetries] = useState(RETRIES);
-  const [outcome, setOutcome] = useState<Outcome>();
-  const watch = useRef<AbortController>(undefined);
-  useEffect(() => () => watch.current?.abort(), []);
   const variables = valuesOf(fixes);
 
   const retry = useMutation({
     mutationFn: async () => {
-      setOutcome(undefined);
-      if (variables.length > 0) await setVariables(incident.processInstanceKey, variables);
+      const known = new Set(page.incidents.items.map((it) => it.incidentKey));
+      if (variables.length > 0)
+        await setVariables(incident.elementInstanceKey, variables, "nearest");
       if (incident.jobKey)
         await call("PATCH", `/v2/jobs/${incident.jobKey}`, { body: { changeset: { retries } } });
       await post(`/v2/incidents/${incident.incidentKey}/resolution`);
-      watch.current = new AbortController();
-      const tell = (next: Outcome, seen: InstancePage) => {
-        setOutcome(next);
-        client.setQueryData(instanceQuery(incident.processInstanceKey), seen);
-      };
-      const watched = follow(incident, tell, watch.current.signal);
-      watched
-        .catch(() => undefined)
-        .finally(() => client.invalidateQueries({ queryKey: ["changing"] }));
+      await client.invalidateQueries({ queryKey: ["changing"] });
+      return known;
     },
   });
+  const outcome = retry.data && outcomeOf(incident, retry.data, page);
   const isDone = incident.state !== "ACTIVE" && incident.state !== "PENDING";
   const element = model?.elements.get(incident.elementId);
   return (
@@ -128,7 +119,7 @@ export function RepairDrawer({ page, incident, model, onClose }: Props) {
           </>
         )}
         {outcome && <Came outcome={outcome} />}
-        {isDone && !outcome && (
+        {isDone && !outcome && !retry.isPending && (
           <p class="told">This incident is {words(incident.state).toLowerCase()}.</p>
         )}
       </form>
@@ -162,7 +153,7 @@ function OtherWays({ page, incident }: { page: InstancePage; incident: Incident 
   return (
     <div class="row">
       <button type="button" onClick={() => setAction(ACTIONS.move)}>
-        Go on at another element
+        Move to another element
       </button>
       {newest > page.instance.processDefinitionVersion && (
         <button type="button" onClick={() => setAction(ACTIONS.migrate)}>
@@ -193,12 +184,14 @@ function Check({ expression, scope, variables }: CheckProps) {
   const body = `{"expression":${JSON.stringify(`=${expression}`)},"scopeKey":"${scope}","variables":${object(variables)}}`;
   const answer = useQuery({
     queryKey: ["expression", asked],
-    queryFn: ({ signal }) =>
-      post<{ result: unknown; warnings: { message: string }[] }>(
-        "/v2/expression/evaluation",
-        new Raw(asked),
+    queryFn: async ({ signal }) => {
+      const text = await callForText("POST", "/v2/expression/evaluation", {
+        body: new Raw(asked),
         signal,
-      ),
+      });
+      const { warnings } = JSON.parse(text) as { warnings: { message: string }[] };
+      return { result: children(text).get("result"), warnings };
+    },
     enabled: asked !== "",
     staleTime: 0,
   });
@@ -213,7 +206,7 @@ function Check({ expression, scope, variables }: CheckProps) {
         </button>
         {answer.data && asked === body && (
           <span role="status">
-            gives <code>{JSON.stringify(answer.data.result)}</code>
+            gives <code>{answer.data.result}</code>
             {answer.data.warnings.map(({ message }) => (
               <span key={message} class="warned">
                 {" "}
@@ -236,9 +229,13 @@ function Came({ outcome }: { outcome: Outcome }) {
       <span>
         {outcome.text}{" "}
         {incident && (
-          <button type="button" onClick={() => change({ repair: incident.incidentKey })}>
-            Look at it
-          </button>
+          <a
+            href={address(["instances", incident.processInstanceKey], {
+              repair: incident.incidentKey,
+            })}
+          >
+            Open the incident
+          </a>
         )}
       </span>
     </div>

@@ -40,6 +40,12 @@ export function Fixes({
           />
         </div>
       ))}
+      {fixes.length > 0 && (
+        <p class="quiet">
+          An existing variable is updated in its own scope. A new one is created in the process
+          instance.
+        </p>
+      )}
       <div>
         <button type="button" onClick={() => onChange([...fixes, { name: "", value: "" }])}>
           Set a variable

@@ -1,14 +1,20 @@
 /** User tasks: the lists, one of them with its form and variables, and what is done with it. */
 import { useQuery } from "@tanstack/preact-query";
 import { call, get, post, Raw } from "../api/client.ts";
-import type { Found, UserTask, Variable } from "../api/types.ts";
+import { searchAll, usePaged } from "../api/paging.ts";
+import type { UserTask, Variable } from "../api/types.ts";
 import type { FormSchema } from "./form.tsx";
 
-export const LISTS = { open: "Open", mine: "Mine", free: "Nobody's", done: "Done" } as const;
+export const LISTS = { open: "Open", mine: "Mine", free: "Unassigned", done: "Completed" } as const;
 export type List = keyof typeof LISTS;
 
 const OPEN = { $in: ["CREATED", "ASSIGNING", "UPDATING", "CREATING", "COMPLETING"] };
-const LIMIT = 200;
+
+/** A native or job-based user task. For the latter, `userTaskKey` is the job's key. */
+export type Task = Omit<
+  UserTask,
+  "creationDate" | "followUpDate" | "processDefinitionVersion" | "customHeaders" | "candidateUsers"
+> & { isJob?: boolean };
 
 export function listFilter(list: List, me: string, group: string): Record<string, unknown> {
   const ofGroup = group ? { candidateGroup: group } : {};
@@ -25,51 +31,42 @@ export function listFilter(list: List, me: string, group: string): Record<string
 }
 
 export function useTasks(list: List, me: string, group: string) {
-  return useQuery({
-    queryKey: ["changing", "tasks", list, me, group],
-    queryFn: ({ signal }) =>
-      post<Found<UserTask>>(
-        "/v2/user-tasks/search",
-        {
-          filter: listFilter(list, me, group),
-          sort:
-            list === "done"
-              ? [{ field: "completionDate", order: "DESC" }]
-              : [
-                  { field: "priority", order: "DESC" },
-                  { field: "creationDate", order: "ASC" },
-                ],
-          page: { limit: LIMIT },
-        },
-        signal,
-      ),
-    enabled: list !== "mine" || me !== "",
-    placeholderData: (before) => before,
-  });
+  const sort =
+    list === "done"
+      ? [{ field: "completionDate", order: "DESC" }]
+      : [
+          { field: "priority", order: "DESC" },
+          { field: "creationDate", order: "ASC" },
+        ];
+  return usePaged<Task>(
+    ["changing", "tasks"],
+    "/v2/user-tasks/search",
+    { filter: listFilter(list, me, group), sort },
+    { enabled: list !== "mine" || me !== "" },
+  );
 }
 
 export interface TaskPage {
-  task: UserTask;
-  form: FormSchema | null;
+  task: Task;
+  /** The form's schema, as JSON text. */
+  form: string | undefined;
   variables: Variable[];
 }
 
-export function useTask(key: string | undefined) {
+export async function readTask(key: string, signal: AbortSignal): Promise<TaskPage> {
+  const path = `/v2/user-tasks/${key}`;
+  const [task, form, variables] = await Promise.all([
+    get<UserTask>(path, signal),
+    get<FormSchema | undefined>(`${path}/form`, signal),
+    searchAll<Variable>(`${path}/effective-variables/search?truncateValues=false`, {}, { signal }),
+  ]);
+  return { task, form: form?.schema, variables: variables.items };
+}
+
+export function useTask(key: string, read: typeof readTask) {
   return useQuery({
     queryKey: ["task", key],
-    queryFn: async ({ signal }): Promise<TaskPage> => {
-      const [task, form, variables] = await Promise.all([
-        get<UserTask>(`/v2/user-tasks/${key}`, signal),
-        get<FormSchema | undefined>(`/v2/user-tasks/${key}/form`, signal),
-        post<Found<Variable>>(
-          `/v2/user-tasks/${key}/effective-variables/search?truncateValues=false`,
-          { page: { limit: 1000 } },
-          signal,
-        ),
-      ]);
-      return { task, form: form ?? null, variables: variables.items };
-    },
-    enabled: key !== undefined,
+    queryFn: ({ signal }) => read(key, signal),
     // A field that somebody types into is not touched by what happens elsewhere.
     refetchOnWindowFocus: false,
     staleTime: Number.POSITIVE_INFINITY,
@@ -77,11 +74,25 @@ export function useTask(key: string | undefined) {
   });
 }
 
-export const take = (key: string, assignee: string): Promise<void> =>
-  post(`/v2/user-tasks/${key}/assignment`, { assignee, allowOverride: true });
+/** Fails if somebody else claimed the task first. */
+export const claim = (key: string, assignee: string): Promise<void> =>
+  post(`/v2/user-tasks/${key}/assignment`, { assignee, allowOverride: false });
 
-export const giveBack = (key: string): Promise<void> =>
-  call("DELETE", `/v2/user-tasks/${key}/assignee`);
+export async function unassign(task: Task): Promise<void> {
+  await checkAssignee(task);
+  await call("DELETE", `/v2/user-tasks/${task.userTaskKey}/assignee`);
+}
 
-export const complete = (key: string, variables: string): Promise<void> =>
-  post(`/v2/user-tasks/${key}/completion`, new Raw(`{"variables":${variables}}`));
+export async function complete(task: Task, variables: string): Promise<void> {
+  if (!task.isJob) await checkAssignee(task);
+  const path = `/v2/${task.isJob ? "jobs" : "user-tasks"}/${task.userTaskKey}/completion`;
+  await post(path, new Raw(`{"variables":${variables}}`));
+}
+
+/** The API lets anyone complete or unassign a task, so a stale page must not. */
+async function checkAssignee(shown: Task): Promise<void> {
+  const { assignee } = await get<UserTask>(`/v2/user-tasks/${shown.userTaskKey}`);
+  if (assignee !== null && assignee !== shown.assignee) {
+    throw new Error(`${assignee} has claimed this task in the meantime.`);
+  }
+}

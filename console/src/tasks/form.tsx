@@ -1,8 +1,10 @@
 /** A form of bpmn.io, drawn by its viewer, which is loaded with the first form. */
 import type { Form } from "@bpmn-io/form-js-viewer";
 import type { RefObject } from "preact";
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useMemo, useRef, useState } from "preact/hooks";
+import { children, inexactNumbers } from "../json.ts";
 import { Loading } from "../parts/small.tsx";
+import { submission } from "./submission.ts";
 import "./form.css";
 
 export interface FormSchema {
@@ -19,16 +21,26 @@ export interface FormHandle {
 
 interface Props {
   schema: string;
-  data: Record<string, unknown>;
+  /** The stored variables, as one JSON object. */
+  variables: string;
   handle: RefObject<FormHandle | undefined>;
   isReadOnly?: boolean;
 }
 
-export function FormView({ schema, data, handle, isReadOnly = false }: Props) {
+export function FormView({ schema, variables, handle, isReadOnly = false }: Props) {
   const place = useRef<HTMLDivElement>(null);
   const [state, setState] = useState<"loading" | "ready" | Error>("loading");
   // What is typed must survive an update of the page: the form is made once for a schema.
-  const first = useRef(data);
+  const [stored] = useState(variables);
+  const [hasFilePicker, setHasFilePicker] = useState(false);
+  const rounded = useMemo(
+    () =>
+      [...children(stored)].flatMap(([name, json]) => {
+        const [number] = inexactNumbers(json);
+        return number === undefined ? [] : [`${name} (${number})`];
+      }),
+    [stored],
+  );
   useEffect(() => {
     let form: Form | undefined;
     let isGone = false;
@@ -38,9 +50,11 @@ export function FormView({ schema, data, handle, isReadOnly = false }: Props) {
       // What is typed counts at once: who presses the button a moment later must not lose the last word.
       const options = { container: place.current, debounce: false };
       form = new Form(options);
-      await form.importSchema(JSON.parse(schema), first.current);
+      const root: Field = JSON.parse(schema);
+      setHasFilePicker(lockFilePickers(root));
+      await form.importSchema(root, JSON.parse(stored));
       if (isReadOnly) form.setProperty("readOnly", true);
-      handle.current = { submit: () => submitted(form) };
+      handle.current = { submit: () => form && submitted(form, stored, options.container) };
       setState("ready");
     };
     show().catch((error: Error) => setState(error));
@@ -49,17 +63,59 @@ export function FormView({ schema, data, handle, isReadOnly = false }: Props) {
       handle.current = undefined;
       form?.destroy();
     };
-  }, [schema, isReadOnly, handle]);
+  }, [schema, stored, isReadOnly, handle]);
   return (
     <>
       {state === "loading" && <Loading />}
       {state instanceof Error && <p class="failed">The form cannot be shown: {state.message}</p>}
+      {hasFilePicker && (
+        <p class="told warned">
+          File upload is not supported, because Skep does not store documents. A form that requires
+          a file cannot be submitted here.
+        </p>
+      )}
+      {rounded.length > 0 && (
+        <p class="told warned">
+          The form rounds long numbers for display. They keep every digit unless you edit them:{" "}
+          {rounded.join(", ")}
+        </p>
+      )}
       <div class="form" ref={place} />
     </>
   );
 }
 
-function submitted(form: Form | undefined): string | undefined {
-  const { data, errors } = form?.submit() ?? { data: {}, errors: {} };
-  return Object.keys(errors).length > 0 ? undefined : JSON.stringify(data);
+interface Field {
+  type?: string;
+  components?: Field[];
+  validate?: { required?: boolean };
+  readonly?: boolean;
+  disabled?: boolean;
+}
+
+/** Prevents choosing a file, which could not be stored. Returns whether there is a file picker. */
+function lockFilePickers(field: Field): boolean {
+  if (field.type !== "filepicker")
+    return (field.components ?? []).map(lockFilePickers).includes(true);
+  // A disabled field is neither validated nor submitted; a required file must still block the form.
+  field[field.validate?.required ? "readonly" : "disabled"] = true;
+  return true;
+}
+
+interface FieldInstances {
+  getAllKeyed(): { valuePath: (string | number)[] }[];
+}
+
+function submitted(form: Form, stored: string, container: HTMLElement): string | undefined {
+  const { data, errors } = form.submit();
+  if (Object.keys(errors).length > 0) return undefined;
+  const instances = form.get("formFieldInstanceRegistry") as FieldInstances;
+  const inputs = container.querySelectorAll<HTMLInputElement>(".fjs-form-field-number input");
+  return submission({
+    stored,
+    initial: form._getState().initialData,
+    submitted: data,
+    fields: instances.getAllKeyed().map((it) => it.valuePath),
+    typed: [...inputs].map((it) => it.value.trim().replace(/^(-?)\./, "$10.")),
+  });
 }

@@ -1,0 +1,80 @@
+/** Pagination of REST searches. */
+import { useInfiniteQuery } from "@tanstack/preact-query";
+import { post } from "./client.ts";
+import type { Found } from "./types.ts";
+
+/** The largest page that the API returns. */
+const PAGE_MAX = 10_000;
+
+export interface Search {
+  filter?: object;
+  sort?: object;
+}
+
+/** Whether the search matches more rows than `found` holds. */
+export const isPartial = ({ items, page }: Found<unknown>): boolean =>
+  page.hasMoreTotalItems === true || page.totalItems > items.length;
+
+interface Options<T> {
+  signal?: AbortSignal | undefined;
+  /** Stops after this many rows; `isPartial` then holds for the result. */
+  max?: number;
+  /** Rows of the same search that are already loaded. */
+  loaded?: Found<T>;
+}
+
+/** Reads a search page by page. */
+export async function searchAll<T>(
+  path: string,
+  search: Search,
+  { signal, max = Number.POSITIVE_INFINITY, loaded }: Options<T> = {},
+): Promise<Found<T>> {
+  let all = loaded;
+  while (all === undefined || (isPartial(all) && all.items.length < max)) {
+    const before: T[] = all?.items ?? [];
+    const limit = Math.min(PAGE_MAX, max - before.length);
+    const page = { limit, ...(all && nextPage(all, before.length)) };
+    const found: Found<T> = await post(path, { ...search, page }, signal);
+    const items = before.concat(found.items);
+    if (found.items.length < limit) return { items, page: { totalItems: items.length } };
+    all = { items, page: found.page };
+  }
+  return all;
+}
+
+/** Statistics have no cursor and page by offset. */
+const nextPage = ({ page }: Found<unknown>, loaded: number): object =>
+  page.endCursor ? { after: page.endCursor } : { from: loaded };
+
+interface PagedOptions {
+  size?: number;
+  enabled?: boolean;
+  refetchInterval?: number;
+}
+
+/** A list that grows by one page with each `fetchNextPage`. */
+export function usePaged<T>(
+  key: readonly string[],
+  path: string,
+  search: Search,
+  { size = 100, ...options }: PagedOptions = {},
+) {
+  return useInfiniteQuery({
+    queryKey: [...key, path, search, size],
+    queryFn: ({ pageParam, signal }) =>
+      post<Found<T>>(path, { ...search, page: { limit: size, ...pageParam } }, signal),
+    initialPageParam: {},
+    getNextPageParam: (last, pages): object | undefined =>
+      last.items.length === size && isPartial(joined(pages))
+        ? nextPage(last, pages.length * size)
+        : undefined,
+    select: ({ pages }) => joined(pages),
+    placeholderData: (before) => before,
+    ...options,
+  });
+}
+
+const joined = <T>(pages: readonly Found<T>[]): Found<T> => ({
+  items: pages.flatMap((it) => it.items),
+  page: pages[0]?.page ?? { totalItems: 0 },
+});

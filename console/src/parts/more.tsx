@@ -1,0 +1,39 @@
+/** Footer of a list that shows only some of its rows. */
+import type { Found, Page } from "../api/types.ts";
+import { count } from "../format.ts";
+
+interface Props {
+  shown: number;
+  page: Page;
+  onMore: () => void;
+  /** Plural name of the rows. */
+  what?: string;
+}
+
+export function More({ shown, page, onMore, what = "" }: Props) {
+  if (shown >= page.totalItems && !page.hasMoreTotalItems) return null;
+  const total = `${page.hasMoreTotalItems ? "more than " : ""}${count(Math.max(shown, page.totalItems))}`;
+  return (
+    <p class="row padded quiet">
+      <span>
+        {count(shown)} of {total} {what}
+      </span>
+      <button type="button" onClick={onMore}>
+        Show more
+      </button>
+    </p>
+  );
+}
+
+interface Paged {
+  data: Found<unknown> | undefined;
+  hasNextPage: boolean;
+  fetchNextPage: () => unknown;
+}
+
+/** The footer for a result of `usePaged`. */
+export function MorePages({ list, what = "" }: { list: Paged; what?: string }) {
+  if (!list.data || !list.hasNextPage) return null;
+  const { items, page } = list.data;
+  return <More shown={items.length} page={page} what={what} onMore={() => list.fetchNextPage()} />;
+}

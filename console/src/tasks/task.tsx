@@ -1,0 +1,185 @@
+/** One user task: its form or variables, and the buttons to claim and complete it. */
+import { useMutation, useQueryClient } from "@tanstack/preact-query";
+import { useRef, useState } from "preact/hooks";
+import { address } from "../address.ts";
+import { useModel } from "../api/ask.ts";
+import { object, objectFault, pretty } from "../json.ts";
+import { Icon } from "../parts/icon.tsx";
+import { Failed, Loading, Time } from "../parts/small.tsx";
+import { State } from "../parts/state.tsx";
+import {
+  claim,
+  complete,
+  type TaskPage as Page,
+  readTask,
+  type Task,
+  unassign,
+  useTask,
+} from "./ask.ts";
+import { type FormHandle, FormView } from "./form.tsx";
+import { readJobTask } from "./jobs.ts";
+
+/** A job has no names, so they come from its model. */
+export function useNames(task: Task): { name: string; instance: string } {
+  const elements = useModel(task.isJob ? task.processDefinitionKey : undefined).data?.elements;
+  const nameOf = (id: string) => elements?.get(id)?.name ?? id;
+  return {
+    name: task.name ?? nameOf(task.elementId),
+    instance: task.businessId ?? task.processName ?? nameOf(task.processDefinitionId),
+  };
+}
+
+interface Props {
+  task: string;
+  isJob: boolean;
+  me: string;
+  onDone: () => void;
+}
+
+export function OneTask({ task, isJob, me, onDone }: Props) {
+  const found = useTask(task, isJob ? readJobTask : readTask);
+  if (!found.data)
+    return (
+      <section class="sheet padded">
+        {found.error ? <Failed error={found.error} /> : <Loading />}
+      </section>
+    );
+  return <Work page={found.data} me={me} onDone={onDone} onChange={() => found.refetch()} />;
+}
+
+interface WorkProps {
+  page: Page;
+  me: string;
+  onDone: () => void;
+  onChange: () => void;
+}
+
+function Work({ page: { task, form, variables }, me, onDone, onChange }: WorkProps) {
+  const client = useQueryClient();
+  const key = task.userTaskKey;
+  const handle = useRef<FormHandle>(undefined);
+  const names = useNames(task);
+  const isOthers = !task.isJob && task.assignee !== null && task.assignee !== me;
+  const [text, setText] = useState("");
+  const isOpen =
+    task.completionDate === null && !["CANCELED", "CANCELING", "FAILED"].includes(task.state);
+  const wrong = text.trim() === "" ? undefined : objectFault(text);
+  const changes = () => client.invalidateQueries({ queryKey: ["changing"] });
+  const own = useMutation({
+    mutationFn: () => (task.assignee === null ? claim(key, me) : unassign(task)),
+    onMutate: (): void => finish.reset(),
+    onSettled: () => {
+      changes();
+      onChange();
+    },
+  });
+  const finish = useMutation({
+    mutationFn: async () => {
+      const filled = form ? handle.current?.submit() : text.trim() || "{}";
+      if (filled === undefined) return false;
+      await complete(task, filled);
+      return true;
+    },
+    onSuccess: (isDone) => isDone && onDone(),
+    onMutate: (): void => own.reset(),
+    onError: onChange,
+  });
+  return (
+    <section class="sheet work">
+      <header class="row">
+        <h2>{names.name}</h2>
+        <State state={task.state} />
+        <a href={address(["instances", task.processInstanceKey], { element: task.elementId })}>
+          {names.instance}
+        </a>
+        {task.dueDate && (
+          <span class="quiet">
+            due <Time at={task.dueDate} />
+          </span>
+        )}
+      </header>
+      <div class="padded stack">
+        {form ? (
+          <FormView
+            schema={form}
+            variables={object(variables.map((it) => [it.name, it.value]))}
+            handle={handle}
+            isReadOnly={!isOpen}
+          />
+        ) : (
+          <>
+            {task.externalFormReference && <ExternalForm reference={task.externalFormReference} />}
+            <dl class="pairs">
+              {variables.map((it) => (
+                <div key={it.variableKey}>
+                  <dt>{it.name}</dt>
+                  <dd>
+                    <pre>{pretty(it.value)}</pre>
+                  </dd>
+                </div>
+              ))}
+            </dl>
+            {isOpen && (
+              <label class="field">
+                Variables to set, a JSON object; may be empty
+                <textarea
+                  rows={4}
+                  spellcheck={false}
+                  placeholder={object([["approved", "true"]])}
+                  value={text}
+                  onInput={(event) => setText(event.currentTarget.value)}
+                />
+              </label>
+            )}
+            {wrong && <p class="warned">{wrong}</p>}
+          </>
+        )}
+        <Failed error={own.error ?? finish.error} />
+        {isOpen && (
+          <footer class="row">
+            <span class="quiet">
+              {task.assignee ? `Assigned to ${task.assignee}` : "Unassigned"}
+              {task.isJob && ". A job-based user task cannot be claimed."}
+              {isOthers && ". Unassign it to work on it."}
+            </span>
+            <span class="end" />
+            {!task.isJob && (
+              <button
+                type="button"
+                disabled={(me === "" && task.assignee === null) || own.isPending}
+                title={me === "" ? "Enter your name at the top right" : ""}
+                onClick={() => own.mutate()}
+              >
+                {task.assignee === null ? "Claim" : "Unassign"}
+              </button>
+            )}
+            <button
+              type="button"
+              class="main"
+              disabled={wrong !== undefined || isOthers || finish.isPending}
+              onClick={() => finish.mutate()}
+            >
+              <Icon name="done" /> Complete and next
+            </button>
+          </footer>
+        )}
+      </div>
+    </section>
+  );
+}
+
+/** Only addresses of the web become links. */
+function ExternalForm({ reference }: { reference: string }) {
+  return (
+    <p>
+      External form:{" "}
+      {/^https?:\/\//i.test(reference) ? (
+        <a href={reference} target="_blank" rel="noreferrer">
+          {reference}
+        </a>
+      ) : (
+        <code>{reference}</code>
+      )}
+    </p>
+  );
+}
