@@ -1,9 +1,11 @@
 /** The frame of all pages, and which page an address shows. */
+
 import type { ComponentChildren } from "preact";
 import { useEffect, useErrorBoundary, useState } from "preact/hooks";
 import { address, go, type Place, usePlace } from "./address.ts";
 import { reach } from "./api/client.ts";
 import { useIsLive } from "./api/live.ts";
+import { HealthBanner } from "./cluster/health.tsx";
 import { ClusterPage } from "./cluster/page.tsx";
 import { DecisionPage } from "./decisions/page.tsx";
 import { moment } from "./format.ts";
@@ -62,6 +64,7 @@ export function App() {
       </a>
       <Bar place={place} onKeys={() => setShowsKeys(true)} />
       <Lost />
+      <HealthBanner />
       <main id="main" tabIndex={-1}>
         <Caught key={place.path.join("/")}>
           <Page place={place} />
@@ -152,15 +155,15 @@ function Lost() {
   if (!since) return null;
   return (
     <p class="lost" role="alert">
-      The server has not answered since {moment(since)}. What you see is from before; the page goes
-      on by itself.
+      The server has been unreachable since {moment(since)}. This page may be out of date; it
+      reconnects automatically.
     </p>
   );
 }
 
 /** A fault of a page stays in it. */
 function Caught({ children }: { children: ComponentChildren }) {
-  const [error, reset] = useErrorBoundary();
+  const [error, reset] = useErrorBoundary((caught) => console.error(caught));
   if (!error) return <>{children}</>;
   return (
     <div class="nothing" role="alert">

@@ -86,3 +86,34 @@ export const constant = (
 <rule id="r1-${id}"><inputEntry id="a1-${id}"><text>&gt; 1000</text></inputEntry><outputEntry id="b1-${id}"><text>0</text></outputEntry></rule>
 <rule id="r2-${id}"><inputEntry id="a2-${id}"><text></text></inputEntry><outputEntry id="b2-${id}"><text>${value}</text></outputEntry></rule>
 </decisionTable></decision></definitions>`;
+
+export const callActivity = (id: string, name: string, called: string): Node => ({
+  id,
+  name,
+  xml: `<bpmn:callActivity id="${id}" name="${name}"><bpmn:extensionElements><zeebe:calledElement processId="${called}" propagateAllChildVariables="false"/></bpmn:extensionElements></bpmn:callActivity>`,
+});
+
+/** A user task without `zeebe:userTask`. */
+export const jobUserTask = (id: string, name: string, more = ""): Node => ({
+  id,
+  name,
+  xml: `<bpmn:userTask id="${id}" name="${name}"><bpmn:extensionElements>${more}</bpmn:extensionElements></bpmn:userTask>`,
+});
+
+/** A parallel multi-instance sub-process around one node; each iteration has the variable `item`. */
+export const forEach = (id: string, name: string, collection: string, inner: Node): Node => ({
+  id,
+  name,
+  xml: `<bpmn:subProcess id="${id}" name="${name}"><bpmn:multiInstanceLoopCharacteristics><bpmn:extensionElements><zeebe:loopCharacteristics inputCollection="=${collection}" inputElement="item"/></bpmn:extensionElements></bpmn:multiInstanceLoopCharacteristics><bpmn:startEvent id="${id}-start"/>${inner.xml}<bpmn:sequenceFlow id="${id}-flow" sourceRef="${id}-start" targetRef="${inner.id}"/></bpmn:subProcess>`,
+});
+
+/** The decision `ID` is 10 times the decision `base`, which is 4. With a diagram. */
+export const twoDecisions = (id: string): string => `<?xml version="1.0" encoding="UTF-8"?>
+<definitions xmlns="https://www.omg.org/spec/DMN/20191111/MODEL/" xmlns:dmndi="https://www.omg.org/spec/DMN/20191111/DMNDI/" xmlns:dc="http://www.omg.org/spec/DMN/20180521/DC/" xmlns:di="http://www.omg.org/spec/DMN/20180521/DI/" id="file-${id}" name="Prices" namespace="http://skep.example">
+<decision id="${id}" name="Price"><variable name="price"/><informationRequirement id="needs"><requiredDecision href="#base"/></informationRequirement><literalExpression><text>base * 10</text></literalExpression></decision>
+<decision id="base" name="Base"><variable name="base"/><literalExpression><text>4</text></literalExpression></decision>
+<dmndi:DMNDI><dmndi:DMNDiagram id="diagram">
+<dmndi:DMNShape id="one" dmnElementRef="${id}"><dc:Bounds x="400" y="80" width="180" height="80"/></dmndi:DMNShape>
+<dmndi:DMNShape id="two" dmnElementRef="base"><dc:Bounds x="100" y="80" width="180" height="80"/></dmndi:DMNShape>
+<dmndi:DMNEdge id="edge" dmnElementRef="needs"><di:waypoint x="280" y="120"/><di:waypoint x="400" y="120"/></dmndi:DMNEdge>
+</dmndi:DMNDiagram></dmndi:DMNDI></definitions>`;

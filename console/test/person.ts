@@ -82,8 +82,10 @@ export class Person {
     );
   }
 
+  /** Closes the page. Fails if it threw or logged an error. */
   async leave(): Promise<void> {
     await this.page.context().close();
+    if (this.complaints.length > 0) throw new Error(`page errors: ${this.complaints.join("\n")}`);
   }
 }
 

@@ -64,3 +64,27 @@ export async function completeAll(type: string, variables = {}): Promise<void> {
     await api(`/v2/jobs/${jobKey}/completion`, { variables });
   }
 }
+
+export const search = async <T = Record<string, string>>(
+  list: string,
+  filter: object,
+): Promise<T[]> =>
+  (await api<{ items: T[] }>(`/v2/${list}/search`, { filter, page: { limit: 10_000 } })).items;
+
+export const stateOf = async (instance: string): Promise<string> =>
+  (await api<{ state: string }>(`/v2/process-instances/${instance}`, undefined, "GET")).state;
+
+/** The variables of one scope, as JSON texts by name. */
+export const variablesOf = async (scopeKey: string): Promise<Record<string, string>> =>
+  Object.fromEntries((await search("variables", { scopeKey })).map((it) => [it.name, it.value]));
+
+/** Starts an instance with variables as JSON text, for numbers that JavaScript would round. */
+export async function startWithJson(process: string, variables: string): Promise<Started> {
+  const response = await fetch(`${SERVER}/v2/process-instances`, {
+    method: "POST",
+    headers: { "content-type": "application/json" },
+    body: `{"processDefinitionId":"${process}","variables":${variables}}`,
+  });
+  if (!response.ok) throw new Error(await response.text());
+  return (await response.json()) as Started;
+}

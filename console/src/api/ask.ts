@@ -2,7 +2,8 @@
 import { useQuery } from "@tanstack/preact-query";
 import { readModel } from "../model/model.ts";
 import { callForText, get, post } from "./client.ts";
-import type { Definition, ElementCount, Found, VersionCount } from "./types.ts";
+import { searchAll } from "./paging.ts";
+import type { Definition, ElementCount, VersionCount } from "./types.ts";
 
 /** The file of a definition never changes. */
 const FOR_EVER = { staleTime: Number.POSITIVE_INFINITY, gcTime: 600_000 };
@@ -25,14 +26,13 @@ export function useVersions(process: string | undefined) {
   return useQuery({
     queryKey: ["versions", process],
     queryFn: ({ signal }) =>
-      post<Found<Definition>>(
+      searchAll<Definition>(
         "/v2/process-definitions/search",
         {
           filter: { processDefinitionId: process },
           sort: [{ field: "version", order: "DESC" }],
-          page: { limit: 1000 },
         },
-        signal,
+        { signal },
       ),
     enabled: process !== undefined && process !== "",
     select: (found) => found.items,
@@ -44,24 +44,24 @@ export function useVersionCounts(process: string | undefined) {
   return useQuery({
     queryKey: ["changing", "version-counts", process],
     queryFn: ({ signal }) =>
-      post<Found<VersionCount>>(
+      searchAll<VersionCount>(
         "/v2/process-definitions/statistics/process-instances-by-version",
-        { filter: { processDefinitionId: process }, page: { limit: 1000 } },
-        signal,
+        { filter: { processDefinitionId: process } },
+        { signal },
       ),
     enabled: process !== undefined && process !== "",
     select: (found) => found.items,
   });
 }
 
-/** Where the instances of a definition stand. */
-export function useElementCounts(definition: string | undefined) {
+/** Element statistics of the instances of a definition that match a process instance filter. */
+export function useElementCounts(definition: string | undefined, filter: object) {
   return useQuery({
-    queryKey: ["changing", "element-counts", definition],
+    queryKey: ["changing", "element-counts", definition, filter],
     queryFn: ({ signal }) =>
       post<{ items: ElementCount[] }>(
         `/v2/process-definitions/${definition}/statistics/element-instances`,
-        { filter: { state: { $in: ["ACTIVE", "SUSPENDED"] } } },
+        { filter },
         signal,
       ),
     enabled: definition !== undefined,

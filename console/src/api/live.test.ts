@@ -16,3 +16,19 @@ it("asks at once, then once for all that changed in a pause", () => {
   call();
   expect(ask).toHaveBeenCalledTimes(3);
 });
+
+it("lets a slow request finish before it starts the next", async () => {
+  let resolve = () => {};
+  const promise = new Promise<void>((done) => {
+    resolve = done;
+  });
+  const ask = vi.fn(() => promise);
+  const { call } = paced(ask, 1_000);
+  call();
+  call();
+  await vi.advanceTimersByTimeAsync(5_000);
+  expect(ask).toHaveBeenCalledTimes(1);
+  resolve();
+  await vi.advanceTimersByTimeAsync(1_000);
+  expect(ask).toHaveBeenCalledTimes(2);
+});

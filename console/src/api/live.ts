@@ -26,7 +26,7 @@ function lose(change: 1 | -1): void {
 }
 
 /** Calls back after each change of what is watched; without keys, after any change. */
-export function useLive(watched: Watched, changed: () => void): void {
+export function useLive(watched: Watched, changed: () => unknown): void {
   const latest = useRef(changed);
   latest.current = changed;
   const keys = (list?: readonly string[]) => [...new Set(list)].sort().slice(0, 500).join(",");
@@ -44,24 +44,33 @@ export function useLive(watched: Watched, changed: () => void): void {
   }, [instances, definitions, watched.pauseMs]);
 }
 
-/** Calls at once, and then after each pause in which it was called. */
+/** Throttles an action. If it returns a promise, the pause starts when that settles, so slow requests can finish. */
 export function paced(
-  action: () => void,
+  action: () => unknown,
   pauseMs: number,
 ): { call: () => void; cancel: () => void } {
   let timer: ReturnType<typeof setTimeout> | undefined;
-  let isWanted = false;
+  let [isBusy, isWanted] = [false, false];
   const end = () => {
-    timer = undefined;
+    isBusy = false;
     if (isWanted) call();
   };
-  const call = () => {
-    isWanted = timer !== undefined;
-    if (isWanted) return;
-    action();
+  const pause = () => {
     timer = setTimeout(end, pauseMs);
   };
-  return { call, cancel: () => clearTimeout(timer) };
+  const call = () => {
+    isWanted = isBusy;
+    if (isBusy) return;
+    isBusy = true;
+    const result = action();
+    if (result instanceof Promise) result.then(pause, pause);
+    else pause();
+  };
+  const cancel = () => {
+    isWanted = false;
+    clearTimeout(timer);
+  };
+  return { call, cancel };
 }
 
 function listen(address: string, changed: () => void): () => void {

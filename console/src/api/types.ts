@@ -280,6 +280,8 @@ export interface InstancePage {
   sequenceFlows: { elementId: string }[];
   workers: Record<string, { connected: number; waiting: number }>;
   position: string;
+  /** Added by the console if `elementInstances` is partial. */
+  elementCounts?: ElementCount[];
 }
 
 export interface ClusterPage {

@@ -1,4 +1,5 @@
 /** "Is the cluster well?": brokers, partitions, disks, views, exporters and workers. */
+
 import { useQuery } from "@tanstack/preact-query";
 import { address } from "../address.ts";
 import { get } from "../api/client.ts";
@@ -7,6 +8,7 @@ import { bytes, count, duration, many, words } from "../format.ts";
 import { Icon } from "../parts/icon.tsx";
 import { Failed, Loading, Nothing } from "../parts/small.tsx";
 import { type Column, Table } from "../parts/table.tsx";
+import { Empty } from "./health.tsx";
 import { Tests } from "./tests.tsx";
 import "./cluster.css";
 
@@ -38,7 +40,7 @@ export function ClusterPage() {
       <Failed error={cluster.error} />
       {it.missing && it.missing.length > 0 && (
         <p class="told warned" role="status">
-          <Icon name="incident" /> Not all is known just now: {it.missing.join(", ")}
+          <Icon name="incident" /> Could not be read: {it.missing.join(", ")}
         </p>
       )}
       {faults.length > 0 && (
@@ -60,14 +62,16 @@ export function ClusterPage() {
             <Table
               label="Workers by job type"
               rows={it.workers}
-              columns={WORKERS}
+              columns={it.missing?.includes("jobs") ? WORKERS.slice(0, 2) : WORKERS}
               keyOf={(worker) => worker.jobType}
             />
+          ) : it.missing?.includes("jobs") ? (
+            <Nothing>Unknown.</Nothing>
           ) : (
-            <Nothing>No worker is connected and no job waits.</Nothing>
+            <Empty what="workers or open jobs" />
           )}
         </section>
-        <Exporters exporters={it.exporters} />
+        <Exporters exporters={it.exporters} isKnown={!it.missing?.includes("exporters")} />
         <Tests />
       </div>
       <Rules />
@@ -98,7 +102,7 @@ function Brokers({ cluster: { brokers, partitionsCount } }: { cluster: Page }) {
                   <span class="quiet">{broker.version}</span>
                 ) : (
                   <span class="bad">
-                    <Icon name="incident" /> away
+                    <Icon name="incident" /> Unreachable
                   </span>
                 )}
               </td>
@@ -167,14 +171,15 @@ const WORKERS: readonly Column<Page["workers"][number]>[] = [
     ),
   },
   { title: "Waiting", kind: "number", cell: (it) => count(it.waiting) },
-  { title: "Taken", kind: "number", cell: (it) => count(it.taken) },
+  { title: "Activated", kind: "number", cell: (it) => count(it.taken) },
 ];
 
-function Exporters({ exporters }: { exporters: Page["exporters"] }) {
+function Exporters({ exporters, isKnown }: { exporters: Page["exporters"]; isKnown: boolean }) {
   return (
     <section class="sheet">
       <h2>Exporters</h2>
-      {exporters.length === 0 && <Nothing>Nothing is exported.</Nothing>}
+      {exporters.length === 0 &&
+        (isKnown ? <Empty what="exporters" /> : <Nothing>Unknown.</Nothing>)}
       <ul class="plain padded">
         {exporters.map((it) => {
           const lag = Math.max(0, ...it.partitions.map(({ lagMs }) => lagMs));

@@ -1,19 +1,20 @@
 /** One decision that was made: the graph, the table with the rules that matched, and "what if". */
+
 import { useMutation, useQuery } from "@tanstack/preact-query";
 import { useMemo, useState } from "preact/hooks";
 import { address } from "../address.ts";
 import { callForText, get, post, Raw } from "../api/client.ts";
+import { searchAll } from "../api/paging.ts";
 import type {
   DecisionDefinition,
   DecisionInstance,
   DecisionTrace,
-  Found,
   Variable,
 } from "../api/types.ts";
 import { fault, object, pretty } from "../json.ts";
 import { Failed, Loading, Time } from "../parts/small.tsx";
 import { State } from "../parts/state.tsx";
-import { Graph } from "./graph.tsx";
+import { Graph, hasGraph } from "./graph.tsx";
 import { type Decision, type DecisionTable, readDecisions } from "./table.ts";
 import "./decisions.css";
 
@@ -50,10 +51,10 @@ function useSurroundings(trace: DecisionTrace) {
   const others = useQuery({
     queryKey: ["evaluation", trace.decisionEvaluationKey],
     queryFn: ({ signal }) =>
-      post<Found<DecisionInstance>>(
+      searchAll<DecisionInstance>(
         "/v2/decision-instances/search",
         { filter: { decisionEvaluationKey: trace.decisionEvaluationKey } },
-        signal,
+        { signal },
       ),
   });
   return { xml: file.data, error: file.error, others: others.data?.items ?? [] };
@@ -99,7 +100,7 @@ function Shown({ trace }: { trace: DecisionTrace }) {
           ))}
         </nav>
       )}
-      {xml && <Graph xml={xml} evaluated={others} />}
+      {xml && hasGraph(xml) && <Graph xml={xml} evaluated={others} />}
       <section class="sheet">
         <h2>{trace.decisionDefinitionName}</h2>
         {decision && <Rules decision={decision} trace={trace} />}
@@ -175,10 +176,10 @@ function WhatIf({ trace }: { trace: DecisionTrace }) {
   const variables = useQuery({
     queryKey: ["decided-with", instance],
     queryFn: ({ signal }) =>
-      post<Found<Variable>>(
+      searchAll<Variable>(
         "/v2/variables/search?truncateValues=false",
-        { filter: { scopeKey: instance }, page: { limit: 1000 } },
-        signal,
+        { filter: { scopeKey: instance } },
+        { signal },
       ),
     enabled: instance !== null,
     staleTime: Number.POSITIVE_INFINITY,

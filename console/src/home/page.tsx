@@ -1,21 +1,24 @@
 /** "Is anything wrong?": what runs, and incidents by error. */
+
 import { useQuery, useQueryClient } from "@tanstack/preact-query";
 import { useState } from "preact/hooks";
 import { address } from "../address.ts";
+import { useModel } from "../api/ask.ts";
 import { post } from "../api/client.ts";
 import { useLive } from "../api/live.ts";
+import { searchAll, usePaged } from "../api/paging.ts";
 import type { ErrorCount, Found, Incident, ProcessCount } from "../api/types.ts";
-import { count, many } from "../format.ts";
+import { Empty, useIsCurrent } from "../cluster/health.tsx";
+import { count } from "../format.ts";
 import { allKeys } from "../instances/list.ts";
 import { ACTIONS } from "../operations/actions.ts";
 import { PlanDialog } from "../operations/plan.tsx";
-import { Failed, Loading, Nothing, Time } from "../parts/small.tsx";
+import { MorePages } from "../parts/more.tsx";
+import { Failed, Loading, Time } from "../parts/small.tsx";
 import { type Column, Table } from "../parts/table.tsx";
 import { Rates } from "./rates.tsx";
 import "./home.css";
 
-/** Processes of which the counts are added up; a page lists fewer. */
-const PROCESSES_MAX = 1_000;
 const ERRORS_SHOWN = 10;
 /** This page asks for each error: under load it lags by so much. */
 const PAUSE_MS = 3_000;
@@ -24,16 +27,15 @@ function useCounts() {
   return useQuery({
     queryKey: ["changing", "counts"],
     queryFn: ({ signal }) =>
-      post<Found<ProcessCount>>(
+      searchAll<ProcessCount>(
         "/v2/process-definitions/statistics/process-instances",
         {
           sort: [
             { field: "activeInstancesWithIncidentCount", order: "DESC" },
             { field: "activeInstancesWithoutIncidentCount", order: "DESC" },
           ],
-          page: { limit: PROCESSES_MAX },
         },
-        signal,
+        { signal },
       ),
   });
 }
@@ -42,6 +44,7 @@ export function HomePage() {
   const client = useQueryClient();
   useLive({ pauseMs: PAUSE_MS }, () => client.invalidateQueries({ queryKey: ["changing"] }));
   const counts = useCounts();
+  const isCurrent = useIsCurrent() && !counts.error;
   const processes = counts.data?.items ?? [];
   const failing = processes.reduce((sum, it) => sum + it.activeInstancesWithIncidentCount, 0);
   const running = processes.reduce(
@@ -56,15 +59,15 @@ export function HomePage() {
       {counts.data && (
         <div class="row numbers">
           <a href={address(["instances"])}>
-            <b>{count(running)}</b> running
+            <b>{isCurrent || running > 0 ? count(running) : "?"}</b> running
           </a>
           <a
             href={address(["instances"], { state: "incident" })}
-            class={failing > 0 ? "bad" : "good"}
+            class={failing > 0 ? "bad" : isCurrent ? "good" : ""}
           >
-            <b>{count(failing)}</b> with incidents
+            <b>{isCurrent || failing > 0 ? count(failing) : "?"}</b> with incidents
           </a>
-          <Rates />
+          {isCurrent && <Rates />}
         </div>
       )}
       <div class="columns">
@@ -79,10 +82,10 @@ export function HomePage() {
               keyOf={(it) => it.processDefinitionId}
             />
           )}
-          {counts.data && processes.length === 0 && (
-            <Nothing>
-              Nothing runs. <a href={address(["processes"])}>Deploy a process or start one</a>
-            </Nothing>
+          {counts.isSuccess && processes.length === 0 && (
+            <Empty what="active instances">
+              <a href={address(["processes"])}>Deploy or start a process</a>
+            </Empty>
           )}
         </section>
       </div>
@@ -129,19 +132,12 @@ const PROCESSES: readonly Column<ProcessCount>[] = [
 function Errors() {
   // The dialog outlives the row of its error, which goes when the retry succeeds.
   const [keys, setKeys] = useState<string[]>();
-  const errors = useQuery({
-    queryKey: ["changing", "errors"],
-    queryFn: ({ signal }) =>
-      post<Found<ErrorCount>>(
-        "/v2/incidents/statistics/process-instances-by-error",
-        {
-          sort: [{ field: "activeInstancesWithErrorCount", order: "DESC" }],
-          page: { limit: ERRORS_SHOWN },
-        },
-        signal,
-      ),
-  });
-  const rest = (errors.data?.page.totalItems ?? 0) - ERRORS_SHOWN;
+  const errors = usePaged<ErrorCount>(
+    ["changing", "errors"],
+    "/v2/incidents/statistics/process-instances-by-error",
+    { sort: [{ field: "activeInstancesWithErrorCount", order: "DESC" }] },
+    { size: ERRORS_SHOWN },
+  );
   return (
     <section class="sheet">
       <h2>Incidents by error</h2>
@@ -153,12 +149,9 @@ function Errors() {
           </li>
         ))}
       </ul>
-      {errors.data?.items.length === 0 && <Nothing>No incidents. Everything goes its way.</Nothing>}
-      {rest > 0 && (
-        <p class="padded">
-          <a href={address(["instances"], { state: "incident" })}>{many(rest, "more error")}</a>
-        </p>
-      )}
+      {errors.isPending && <Loading />}
+      {errors.isSuccess && errors.data.items.length === 0 && <Empty what="open incidents" />}
+      <MorePages list={errors} what="errors" />
       {keys && (
         <PlanDialog action={ACTIONS.repair} keys={keys} onClose={() => setKeys(undefined)} />
       )}
@@ -181,6 +174,8 @@ function OneError({ error, onRetry }: { error: ErrorCount; onRetry: (keys: strin
         signal,
       ),
   }).data?.items[0];
+  const elements = useModel(first?.processDefinitionKey).data?.elements;
+  const name = (id: string) => elements?.get(id)?.name ?? id;
   const filter = { state: "incident", error: String(error.errorHashCode) };
   // Those that have it now are the ones that are retried.
   const repair = () =>
@@ -197,7 +192,8 @@ function OneError({ error, onRetry }: { error: ErrorCount; onRetry: (keys: strin
         </p>
         {first && (
           <p class="quiet">
-            {first.processDefinitionId} · {first.elementId} · since <Time at={first.creationTime} />
+            {name(first.processDefinitionId)} · {name(first.elementId)} · since{" "}
+            <Time at={first.creationTime} />
           </p>
         )}
         <Failed error={failure} />

@@ -1,4 +1,5 @@
 /** Changes of one instance, collected and checked before they are made. The draft outlives the page, not a timer. */
+
 import { useMutation, useQueryClient } from "@tanstack/preact-query";
 import { useState } from "preact/hooks";
 import { useModel } from "../api/ask.ts";
@@ -8,6 +9,7 @@ import { objectFault } from "../json.ts";
 import { Dialog } from "../parts/dialog.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { Failed, Loading } from "../parts/small.tsx";
+import { leavesNoToken, tokensOf } from "./tokens.ts";
 
 export interface Step {
   kind: "start" | "end" | "move";
@@ -18,9 +20,9 @@ export interface Step {
 }
 
 const KINDS: Record<Step["kind"], string> = {
-  move: "Move what stands at",
-  start: "Start at",
-  end: "End what stands at",
+  move: "Move tokens from",
+  start: "Add a token at",
+  end: "Cancel tokens at",
 };
 
 /** The steps as the API takes them. Variables are JSON texts and stay as they were typed. */
@@ -69,6 +71,15 @@ export function ModifyDialog({ page, onClose }: { page: InstancePage; onClose: (
     setSteps(next);
   };
   const name = (id: string) => model?.elements.get(id)?.name ?? id;
+  const cancelsInstance =
+    model !== undefined &&
+    steps.length > 0 &&
+    steps.every((it) => it.kind === "end") &&
+    leavesNoToken(
+      page,
+      model,
+      steps.map((it) => it.from),
+    );
   return (
     <Dialog title={`Modify ${page.instance.businessId ?? key}`} onClose={onClose}>
       <div class="stack">
@@ -113,9 +124,18 @@ export function ModifyDialog({ page, onClose }: { page: InstancePage; onClose: (
             <Icon name="done" /> The server would do it.
           </p>
         )}
+        {cancelsInstance && (
+          <p class="failed" role="alert">
+            <Icon name="incident" /> This removes the last token, which cancels the instance. This
+            cannot be undone.
+          </p>
+        )}
         <Failed error={check.error ?? apply.error} />
         <footer class="row">
           <span class="end" />
+          <button type="button" onClick={onClose}>
+            {cancelsInstance ? "Keep running" : "Close"}
+          </button>
           <button
             type="button"
             disabled={steps.length === 0 || check.isPending}
@@ -125,11 +145,11 @@ export function ModifyDialog({ page, onClose }: { page: InstancePage; onClose: (
           </button>
           <button
             type="button"
-            class="main"
-            disabled={steps.length === 0 || apply.isPending}
+            class={cancelsInstance ? "main danger" : "main"}
+            disabled={steps.length === 0 || !model || apply.isPending}
             onClick={() => apply.mutate()}
           >
-            Apply
+            {cancelsInstance ? "Apply and cancel instance" : "Apply"}
           </button>
         </footer>
       </div>
@@ -144,13 +164,9 @@ interface NewStepProps {
 }
 
 function NewStep({ page, elements, onAdd }: NewStepProps) {
-  const standing = [
-    ...new Map(
-      page.elementInstances.items
-        .filter((it) => it.endDate === null && it.type !== "PROCESS")
-        .map((it) => [it.elementId, it.elementName]),
-    ),
-  ];
+  const standing = [...tokensOf(page).keys()].map(
+    (id) => [id, elements.find((it) => it.id === id)?.name ?? id] as const,
+  );
   const [kind, setKind] = useState<Step["kind"]>("move");
   const [from, setFrom] = useState(standing[0]?.[0] ?? "");
   const [to, setTo] = useState("");

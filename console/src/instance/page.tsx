@@ -1,33 +1,38 @@
 /** One process instance: where it stands, why, how it got there, and what can be done. */
+
 import { useQueryClient } from "@tanstack/preact-query";
 import { useMemo, useState } from "preact/hooks";
 import { address, change, usePlace } from "../address.ts";
 import { useModel } from "../api/ask.ts";
 import { Refusal } from "../api/client.ts";
 import { useLive } from "../api/live.ts";
+import { isPartial } from "../api/paging.ts";
 import type { Incident, InstancePage as Page } from "../api/types.ts";
-import type { ElementBadge } from "../diagram/badges.ts";
 import { Diagram } from "../diagram/diagram.tsx";
 import { duration } from "../format.ts";
 import { useKeys } from "../keys.ts";
 import { ACTIONS, type Action } from "../operations/actions.ts";
 import { PlanDialog } from "../operations/plan.tsx";
 import { Icon } from "../parts/icon.tsx";
+import { More } from "../parts/more.tsx";
 import { Copy, Failed, Key, Loading, Nothing, Time } from "../parts/small.tsx";
 import { State } from "../parts/state.tsx";
 import { RepairDrawer } from "../repair/drawer.tsx";
-import { useInstance } from "./ask.ts";
+import { ROWS_STEP, useInstance } from "./ask.ts";
 import { ModifyDialog } from "./modify.tsx";
 import { Details } from "./tabs.tsx";
 import { Timeline } from "./timeline.tsx";
+import { tokensOf } from "./tokens.ts";
 import { Waits } from "./waits.tsx";
 import "./instance.css";
 
 export function InstancePage({ instance }: { instance: string }) {
   const client = useQueryClient();
-  const asked = useInstance(instance);
+  const [rows, setRows] = useState(ROWS_STEP);
+  const asked = useInstance(instance, rows, usePlace().query.has("repair"));
   useLive({ instances: [instance] }, () => client.invalidateQueries({ queryKey: ["changing"] }));
-  if (asked.data) return <Shown page={asked.data} error={asked.error} />;
+  if (asked.data)
+    return <Shown page={asked.data} error={asked.error} onMore={() => setRows(rows + ROWS_STEP)} />;
   if (asked.error instanceof Refusal && asked.error.status === 404) {
     return (
       <Nothing>
@@ -40,13 +45,13 @@ export function InstancePage({ instance }: { instance: string }) {
 
 const isOpen = (it: Incident): boolean => it.state === "ACTIVE" || it.state === "PENDING";
 
-function Shown({ page, error }: { page: Page; error: unknown }) {
+function Shown({ page, error, onMore }: { page: Page; error: unknown; onMore: () => void }) {
   const { query } = usePlace();
   const model = useModel(page.instance.processDefinitionKey);
   const element = query.get("element") || undefined;
   const incidents = page.incidents.items.filter(isOpen);
   const repaired = page.incidents.items.find((it) => it.incidentKey === query.get("repair"));
-  const badges = useMemo(() => badgesOf(page), [page]);
+  const badges = useMemo(() => tokensOf(page), [page]);
   const taken = useMemo(() => new Set(page.sequenceFlows.map((it) => it.elementId)), [page]);
   const repair = (incident: Incident | undefined) =>
     change({ repair: incident?.incidentKey ?? "" }, "push");
@@ -55,8 +60,8 @@ function Shown({ page, error }: { page: Page; error: unknown }) {
     <>
       <Head page={page} />
       <Failed error={error} />
-      <Incidents page={page} incidents={incidents} onRepair={repair} />
-      <Waits page={page} />
+      <Incidents page={page} incidents={incidents} onRepair={repair} onMore={onMore} />
+      <Waits page={page} model={model.data} />
       <div class="columns">
         <div class="sheet">
           <Failed error={model.error} />
@@ -72,9 +77,9 @@ function Shown({ page, error }: { page: Page; error: unknown }) {
             />
           )}
         </div>
-        <Timeline page={page} element={element} />
+        <Timeline page={page} element={element} onMore={onMore} />
       </div>
-      <Details page={page} model={model.data} element={element} />
+      <Details page={page} model={model.data} element={element} onMore={onMore} />
       {repaired && (
         <RepairDrawer
           key={repaired.incidentKey}
@@ -86,17 +91,6 @@ function Shown({ page, error }: { page: Page; error: unknown }) {
       )}
     </>
   );
-}
-
-function badgesOf(page: Page): Map<string, ElementBadge> {
-  const badges = new Map<string, ElementBadge>();
-  for (const it of page.elementInstances.items) {
-    if (it.endDate !== null || it.type === "PROCESS") continue;
-    const badge = badges.get(it.elementId) ?? { active: 0, incidents: 0 };
-    badge[it.hasIncident ? "incidents" : "active"] += 1;
-    badges.set(it.elementId, badge);
-  }
-  return badges;
 }
 
 function Head({ page }: { page: Page }) {
@@ -196,20 +190,30 @@ function Callers({ page: { callHierarchy, instance } }: { page: Page }) {
 }
 
 const INCIDENTS_SHOWN = 3;
+const INCIDENTS_STEP = 50;
 
 function Incidents({
   page,
   incidents,
   onRepair,
+  onMore,
 }: {
   page: Page;
   incidents: readonly Incident[];
   onRepair: (it: Incident) => void;
+  onMore: () => void;
 }) {
+  const [shown, setShown] = useState(INCIDENTS_SHOWN);
+  // Open incidents are sorted first, so more of them can only follow an open one.
+  const hasMore = incidents.length === page.incidents.items.length && isPartial(page.incidents);
+  const more = () => {
+    setShown(shown + INCIDENTS_STEP);
+    if (hasMore && shown + INCIDENTS_STEP > incidents.length) onMore();
+  };
   const names = new Map(page.elementInstances.items.map((it) => [it.elementId, it.elementName]));
   return (
     <>
-      {incidents.slice(0, INCIDENTS_SHOWN).map((it) => (
+      {incidents.slice(0, shown).map((it) => (
         <div class="failed incident-line" key={it.incidentKey}>
           <Icon name="incident" />
           <span>
@@ -232,9 +236,12 @@ function Incidents({
           )}
         </div>
       ))}
-      {incidents.length > INCIDENTS_SHOWN && (
-        <p class="bad">{incidents.length - INCIDENTS_SHOWN} more incidents</p>
-      )}
+      <More
+        shown={Math.min(shown, incidents.length)}
+        page={{ totalItems: incidents.length, hasMoreTotalItems: hasMore }}
+        what="incidents"
+        onMore={more}
+      />
     </>
   );
 }

@@ -1,5 +1,7 @@
 /** What stands below diagram and timeline, a part at a time. */
+
 import { address } from "../address.ts";
+import { isPartial } from "../api/paging.ts";
 import type {
   DecisionInstance,
   InstancePage,
@@ -10,6 +12,7 @@ import type {
 import { words } from "../format.ts";
 import type { Element, Mapping, Model } from "../model/model.ts";
 import { Csv } from "../parts/csv.tsx";
+import { More } from "../parts/more.tsx";
 import { Nothing, Time } from "../parts/small.tsx";
 import { State } from "../parts/state.tsx";
 import { type Column, Table } from "../parts/table.tsx";
@@ -22,7 +25,7 @@ interface Props {
   element: string | undefined;
 }
 
-export function Details({ page, model, element }: Props) {
+export function Details({ page, model, element, onMore }: Props & { onMore: () => void }) {
   const at = <T extends { elementId: string | null }>(items: readonly T[]) =>
     element ? items.filter((it) => it.elementId === element) : items;
   const jobs = at(page.jobs.items);
@@ -36,6 +39,14 @@ export function Details({ page, model, element }: Props) {
     { id: "model", title: element ? "Element" : "Model" },
   ] as const;
   const open = useTab(tabs) ?? "variables";
+  const loaded = {
+    variables: page.variables,
+    jobs: page.jobs,
+    messages: page.messageSubscriptions,
+    decisions: page.decisions,
+    called: page.called,
+    model: undefined,
+  }[open];
   const search = LISTS[open]?.(page.instance.processInstanceKey, element);
   const parts: Record<(typeof tabs)[number]["id"], () => preact.ComponentChildren> = {
     variables: () => <Variables page={page} element={element} />,
@@ -84,6 +95,9 @@ export function Details({ page, model, element }: Props) {
         <span class="end" />
         {search && <Csv list={search.list} search={{ filter: search.filter }} />}
       </div>
+      {loaded && isPartial(loaded) && (
+        <More shown={loaded.items.length} page={loaded.page} what="loaded" onMore={onMore} />
+      )}
       {parts[open]()}
     </section>
   );

@@ -77,9 +77,17 @@ export function notes(page: InstancePage): Map<string, string> {
   const note = (key: string | null, text: string) =>
     key !== null && text !== "" && notes.set(key, text);
   for (const it of page.userTasks.items)
-    note(it.elementInstanceKey, it.assignee ? `done by ${it.assignee}` : "");
-  for (const it of page.decisions.items)
-    note(it.elementInstanceKey, `${it.decisionDefinitionName}: ${it.result || it.state}`);
+    note(
+      it.elementInstanceKey,
+      it.assignee
+        ? `${it.state === "COMPLETED" ? "completed by" : "assigned to"} ${it.assignee}`
+        : "",
+    );
+  // Only the called decision counts, not those that it requires; after a retry, its newest evaluation.
+  for (const it of page.decisions.items.toReversed()) {
+    if (it.decisionDefinitionKey === it.rootDecisionDefinitionKey)
+      note(it.elementInstanceKey, `${it.decisionDefinitionName}: ${it.result || it.state}`);
+  }
   for (const it of page.jobs.items.toReversed()) {
     const failed =
       it.errorMessage && it.endTime === null

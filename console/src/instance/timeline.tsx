@@ -1,9 +1,11 @@
 /** The way of an instance, the newest first: the diagram's twin in words. */
+
 import { useMemo, useState } from "preact/hooks";
 import { address, changed } from "../address.ts";
 import type { ElementInstance, InstancePage } from "../api/types.ts";
 import { count } from "../format.ts";
 import { Icon } from "../parts/icon.tsx";
+import { More } from "../parts/more.tsx";
 import { Nothing, Time } from "../parts/small.tsx";
 import { type Kind, lasted, notes, type Row, rows, Scale } from "./timeline.ts";
 
@@ -14,14 +16,18 @@ const SHOWN = 200;
 interface Props {
   page: InstancePage;
   element: string | undefined;
+  onMore: () => void;
 }
 
-export function Timeline({ page, element }: Props) {
+export function Timeline({ page, element, onMore }: Props) {
   const [kind, setKind] = useState<Kind>("all");
   const [text, setText] = useState("");
   const [shown, setShown] = useState(SHOWN);
   const { items, page: found } = page.elementInstances;
-  const now = page.instance.endDate ? Date.parse(page.instance.endDate) : Date.now();
+  const now = useMemo(
+    () => (page.instance.endDate ? Date.parse(page.instance.endDate) : Date.now()),
+    [page],
+  );
   const scale = useMemo(() => Scale.of(items, now), [items, now]);
   const said = useMemo(() => notes(page), [page]);
   const called = useMemo(
@@ -68,15 +74,13 @@ export function Timeline({ page, element }: Props) {
           </li>
         ))}
       </ul>
-      {all.length === 0 && <Nothing>No such element was reached.</Nothing>}
+      {all.length === 0 && <Nothing>No element matches.</Nothing>}
       {all.length > shown && (
         <button type="button" class="bare more" onClick={() => setShown(shown + 1000)}>
           {count(all.length - shown)} more
         </button>
       )}
-      {(found.hasMoreTotalItems || found.totalItems > items.length) && (
-        <p class="quiet padded">The newest {count(items.length)} are shown.</p>
-      )}
+      <More shown={items.length} page={found} what="elements loaded" onMore={onMore} />
     </section>
   );
 }
@@ -128,6 +132,7 @@ function Line({ it, scale, said, called, now, element }: LineProps & { it: Eleme
 /** Many of one element: a line that opens. */
 function Group({ row, ...line }: LineProps & { row: Row }) {
   const [isOpen, setIsOpen] = useState(false);
+  const [shown, setShown] = useState(SHOWN);
   const [active, failed] = [
     row.items.filter((it) => it.endDate === null).length,
     row.items.filter((it) => it.hasIncident).length,
@@ -143,8 +148,15 @@ function Group({ row, ...line }: LineProps & { row: Row }) {
       </summary>
       {isOpen &&
         row.items
-          .slice(0, 1000)
+          .slice(0, shown)
           .map((it) => <Line key={it.elementInstanceKey} it={it} {...line} />)}
+      {isOpen && (
+        <More
+          shown={shown}
+          page={{ totalItems: row.items.length }}
+          onMore={() => setShown(shown + 1000)}
+        />
+      )}
     </details>
   );
 }

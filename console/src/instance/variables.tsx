@@ -1,4 +1,5 @@
 /** Variables by scope: edit, copy, find others with the same value. */
+
 import { useMutation, useQuery, useQueryClient } from "@tanstack/preact-query";
 import { useState } from "preact/hooks";
 import { address } from "../address.ts";
@@ -8,11 +9,13 @@ import { fault, object, pretty } from "../json.ts";
 import { useKeys } from "../keys.ts";
 import { Dialog } from "../parts/dialog.tsx";
 import { Icon } from "../parts/icon.tsx";
+import { More } from "../parts/more.tsx";
 import { Copy, Failed, Loading, Nothing } from "../parts/small.tsx";
 import { equality } from "../search/condition.ts";
 
 /** Values beyond it are found by their beginning only. */
 const FINDABLE_MAX = 200;
+const ROWS_STEP = 200;
 
 interface Props {
   page: InstancePage;
@@ -23,9 +26,12 @@ export function Variables({ page, element }: Props) {
   const [edited, setEdited] = useState<Variable | "new">();
   const { instance } = page;
   const scopes = new Map(page.elementInstances.items.map((it) => [it.elementInstanceKey, it]));
-  const shown = page.variables.items.filter(
-    (it) => !element || scopes.get(it.scopeKey)?.elementId === element,
-  );
+  const [rows, setRows] = useState(ROWS_STEP);
+  const isRoot = (it: Variable) => it.scopeKey === instance.processInstanceKey;
+  const all = page.variables.items
+    .filter((it) => !element || scopes.get(it.scopeKey)?.elementId === element)
+    .sort((one, other) => Number(isRoot(other)) - Number(isRoot(one)));
+  const shown = all.slice(0, rows);
   const isRunning = instance.endDate === null;
   useKeys({ e: () => isRunning && setEdited(shown[0] ?? "new") });
   return (
@@ -50,7 +56,9 @@ export function Variables({ page, element }: Props) {
                   {it.value.slice(0, 300)}
                   {(it.isTruncated || it.value.length > 300) && "…"}
                 </td>
-                <td class="narrow quiet">{scopes.get(it.scopeKey)?.elementName ?? "process"}</td>
+                <td class="narrow quiet">
+                  {isRoot(it) ? "process" : (scopes.get(it.scopeKey)?.elementName ?? it.scopeKey)}
+                </td>
                 <td class="actions">
                   {isRunning && (
                     <button
@@ -63,7 +71,7 @@ export function Variables({ page, element }: Props) {
                       <Icon name="edit" />
                     </button>
                   )}
-                  <Copy text={it.value} what={it.name} />
+                  <Copy text={it.isTruncated ? () => fullValue(it) : it.value} what={it.name} />
                   {it.value.length <= FINDABLE_MAX && (
                     <a
                       class="bare"
@@ -83,6 +91,12 @@ export function Variables({ page, element }: Props) {
           </tbody>
         </table>
       )}
+      <More
+        shown={shown.length}
+        page={{ totalItems: all.length }}
+        what="variables"
+        onMore={() => setRows(rows + ROWS_STEP)}
+      />
       {shown.length === 0 && (
         <Nothing>
           {element ? "This element has no variables of its own." : "It has no variables."}
@@ -99,6 +113,9 @@ export function Variables({ page, element }: Props) {
     </>
   );
 }
+
+const fullValue = async ({ variableKey }: Variable): Promise<string> =>
+  (await get<Variable>(`/v2/variables/${variableKey}`)).value;
 
 interface EditorProps {
   page: InstancePage;

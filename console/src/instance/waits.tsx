@@ -1,19 +1,31 @@
 /** What an instance waits for, in a line. */
+
 import type { ComponentChildren } from "preact";
 import { address } from "../address.ts";
 import type { InstancePage, WaitState } from "../api/types.ts";
-import { duration, moment } from "../format.ts";
+import { duration, many, moment } from "../format.ts";
+import type { Model } from "../model/model.ts";
+import { USER_TASK_JOB } from "../tasks/jobs.ts";
 
 const SHOWN = 4;
 
-export function Waits({ page }: { page: InstancePage }) {
+export function Waits({ page, model }: { page: InstancePage; model: Model | undefined }) {
   const { items, page: found, problem } = page.waitStates;
-  if (problem)
-    return <p class="waits warned">What it waits for is not known just now: {problem}</p>;
+  if (problem) return <p class="waits warned">The wait states are unknown: {problem}</p>;
   if (items.length === 0) return null;
+  const failed = new Set(
+    page.incidents.items.filter((it) => it.state === "ACTIVE").map((it) => it.jobKey),
+  );
+  const isBlocked = ({ details }: WaitState) =>
+    details.waitStateType === "JOB" && (details.retries === 0 || failed.has(details.jobKey ?? ""));
+  const name = ({ elementId }: WaitState) => model?.elements.get(elementId)?.name ?? elementId;
   const seen = new Map<string, { wait: WaitState; count: number }>();
   for (const wait of items) {
-    const same = JSON.stringify({ ...wait.details, jobKey: 0, taskKey: 0 });
+    const same = JSON.stringify([
+      wait.elementId,
+      isBlocked(wait),
+      { ...wait.details, jobKey: 0, taskKey: 0 },
+    ]);
     seen.set(same, { wait, count: (seen.get(same)?.count ?? 0) + 1 });
   }
   const rest =
@@ -24,7 +36,13 @@ export function Waits({ page }: { page: InstancePage }) {
       {[...seen.values()].slice(0, SHOWN).map(({ wait, count }, at) => (
         <span key={wait.elementInstanceKey + at}>
           {at > 0 && "; "}
-          {what(wait, page)}
+          {isBlocked(wait) ? (
+            <>
+              the incident at <b>{name(wait)}</b> to be resolved
+            </>
+          ) : (
+            what(wait, name(wait), page)
+          )}
           {count > 1 && ` (${count}×)`}
         </span>
       ))}
@@ -33,10 +51,12 @@ export function Waits({ page }: { page: InstancePage }) {
   );
 }
 
-function what({ details, elementId }: WaitState, { workers }: InstancePage): ComponentChildren {
+function what({ details }: WaitState, name: string, { workers }: InstancePage): ComponentChildren {
   switch (details.waitStateType) {
     case "JOB": {
       const type = details.jobType ?? "";
+      if (type === USER_TASK_JOB)
+        return userTask(address(["tasks", details.jobKey ?? ""], { kind: "job" }), name);
       const known = workers[type];
       return (
         <>
@@ -44,8 +64,8 @@ function what({ details, elementId }: WaitState, { workers }: InstancePage): Com
           {known && (
             <span class={known.connected === 0 ? "warned" : "quiet"}>
               {" "}
-              ({known.connected} connected,{" "}
-              {known.waiting === 1 ? "1 job waits" : `${known.waiting} jobs wait`})
+              ({known.connected} connected
+              {known.waiting > 0 && `, ${many(known.waiting, "job waits", "jobs wait")}`})
             </span>
           )}
         </>
@@ -64,11 +84,7 @@ function what({ details, elementId }: WaitState, { workers }: InstancePage): Com
         </>
       );
     case "USER_TASK":
-      return (
-        <>
-          somebody to do <a href={address(["tasks", details.taskKey ?? ""])}>{elementId}</a>
-        </>
-      );
+      return userTask(address(["tasks", details.taskKey ?? ""]), name);
     case "TIMER":
       return <>{until(details.dueDate)}</>;
     case "SIGNAL":
@@ -81,7 +97,7 @@ function what({ details, elementId }: WaitState, { workers }: InstancePage): Com
       if (details.missingSequenceFlowIds)
         return (
           <>
-            {details.expression} at the gateway <b>{elementId}</b>
+            {details.expression} at the gateway <b>{name}</b>
           </>
         );
       return (
@@ -91,6 +107,12 @@ function what({ details, elementId }: WaitState, { workers }: InstancePage): Com
       );
   }
 }
+
+const userTask = (href: string, name: string): ComponentChildren => (
+  <>
+    the user task <a href={href}>{name}</a>
+  </>
+);
 
 function until(due: string | number | null | undefined): string {
   if (due === null || due === undefined) return "its time";

@@ -81,12 +81,12 @@ function Stands({
   standing: Standing | undefined;
 }) {
   if (instance.endDate !== null) return <State state={instance.state} />;
-  const names = standing?.names.join(", ") ?? "";
+  const names = standing?.names.join(", ") ?? "…";
   if (instance.hasIncident) {
     return (
       <span title={standing?.incident}>
         <span class="state incident">
-          <Icon name="incident" /> {names || "Incident"}
+          <Icon name="incident" /> {(standing && names) || "Incident"}
         </span>{" "}
         <span class="quiet">{standing?.incident}</span>
       </span>

@@ -1,6 +1,8 @@
 /** Pages of instances, and where each of them stands. */
+
 import { useInfiniteQuery, useQuery } from "@tanstack/preact-query";
 import { post } from "../api/client.ts";
+import { searchAll } from "../api/paging.ts";
 import type { ElementInstance, Found, Incident, ProcessInstance } from "../api/types.ts";
 import { apiFilter, apiSort, type Filter } from "./filter.ts";
 
@@ -36,17 +38,10 @@ export async function allKeys(
   search: { filter: object; sort?: object },
   max = Number.POSITIVE_INFINITY,
 ): Promise<string[]> {
-  const keys: string[] = [];
-  let after = "";
-  do {
-    const found = await post<Found<ProcessInstance>>("/v2/process-instances/search", {
-      ...search,
-      page: { limit: 1000, ...(after && { after }) },
-    });
-    keys.push(...found.items.map((it) => it.processInstanceKey));
-    after = found.items.length === 1000 ? (found.page.endCursor ?? "") : "";
-  } while (after !== "" && keys.length < max);
-  return keys.slice(0, max);
+  const { items } = await searchAll<ProcessInstance>("/v2/process-instances/search", search, {
+    max,
+  });
+  return items.map((it) => it.processInstanceKey);
 }
 
 export interface Standing {
@@ -64,6 +59,9 @@ const CONTAINERS = new Set([
   "EVENT_SUB_PROCESS",
 ]);
 
+/** Active elements and incidents that are read for the rows in view. */
+const DETAILS_MAX = 20_000;
+
 /** Where instances stand, by key; the list does not wait for it. */
 export function useStandings(instances: readonly ProcessInstance[]) {
   const keys = instances.filter((it) => it.endDate === null).map((it) => it.processInstanceKey);
@@ -72,12 +70,12 @@ export function useStandings(instances: readonly ProcessInstance[]) {
     queryFn: async ({ signal }) => {
       const filter = { processInstanceKey: { $in: keys }, state: "ACTIVE" };
       const [elements, incidents] = await Promise.all([
-        post<Found<ElementInstance>>(
+        searchAll<ElementInstance>(
           "/v2/element-instances/search",
-          { filter, page: { limit: 2000 } },
-          signal,
+          { filter },
+          { signal, max: DETAILS_MAX },
         ),
-        post<Found<Incident>>("/v2/incidents/search", { filter, page: { limit: 1000 } }, signal),
+        searchAll<Incident>("/v2/incidents/search", { filter }, { signal, max: DETAILS_MAX }),
       ]);
       return standings(elements.items, incidents.items);
     },

@@ -1,4 +1,5 @@
 /** The list of instances: what is shown stands in the address. */
+
 import { useQueryClient } from "@tanstack/preact-query";
 import { useMemo, useState } from "preact/hooks";
 import { change, usePlace } from "../address.ts";
@@ -11,6 +12,7 @@ import { PlanDialog } from "../operations/plan.tsx";
 import { Csv } from "../parts/csv.tsx";
 import { Failed, Loading } from "../parts/small.tsx";
 import { Choice } from "./choice.tsx";
+import { CsvWithVariables } from "./export.tsx";
 import { apiFilter, apiSort, type Filter, faults, readFilter } from "./filter.ts";
 import { Filters } from "./filters.tsx";
 import { allKeys, useInstances } from "./list.ts";
@@ -53,14 +55,19 @@ export function InstancesPage() {
         <span class="end" />
         <Saved text={text} />
         <Choice shown={shown} />
-        {problems.length === 0 && <Csv list="process-instances" search={searchOf(filter)} />}
+        {problems.length === 0 &&
+          (shown.variables.length > 0 ? (
+            <CsvWithVariables search={searchOf(filter)} names={shown.variables} />
+          ) : (
+            <Csv list="process-instances" search={searchOf(filter)} />
+          ))}
       </div>
       <Filters filter={filter} elementName={(id) => model.data?.elements.get(id)?.name ?? id} />
       {problems.map((problem) => (
         <Failed key={problem} error={new Error(problem)} />
       ))}
       <Failed error={found.error} />
-      {definition && model.data && (
+      {definition && model.data && problems.length === 0 && (
         <Standing definition={definition} filter={filter} xml={model.data.xml} />
       )}
       {found.isPending && problems.length === 0 && !found.error && <Loading />}
@@ -107,7 +114,14 @@ function Standing({
   filter: Filter;
   xml: string;
 }) {
-  const counts = useElementCounts(definition);
+  // The definition implies process and version. Without the element, the other elements keep their badges.
+  const counts = useElementCounts(
+    definition,
+    apiFilter({ ...filter, process: "", version: "", element: "" }),
+  );
+  const version = useVersions(filter.process).data?.find(
+    (it) => it.processDefinitionKey === definition,
+  )?.version;
   const badges = useMemo(
     () =>
       new Map(
@@ -120,7 +134,8 @@ function Standing({
   );
   return (
     <details class="sheet" open>
-      <summary>Where they stand</summary>
+      <summary>Active elements in version {version}</summary>
+      <Failed error={counts.error} />
       <Diagram
         xml={xml}
         process={filter.process}
@@ -160,6 +175,9 @@ function Selection({ filter, total, hasMore, children }: SelectionProps) {
           {count(total)} found
         </b>
         {selected.size > 0 && <span>· {count(selected.size)} selected</span>}
+        {selected.size === PLAN_MAX && (
+          <span class="warned">This is the limit of one operation; more may match.</span>
+        )}
         {total > 0 && selected.size < total && (
           <button type="button" onClick={selectAll}>
             Select all {hasMore ? "" : count(total)}

@@ -1,7 +1,9 @@
 /** The rows of the list. They stay in their places while somebody points at them or has selected some. */
+
 import { useMemo, useReducer, useState } from "preact/hooks";
 import { change } from "../address.ts";
 import type { ProcessInstance } from "../api/types.ts";
+import { Empty } from "../cluster/health.tsx";
 import { count } from "../format.ts";
 import { Nothing } from "../parts/small.tsx";
 import { useSteady } from "../parts/steady.ts";
@@ -11,8 +13,8 @@ import type { Filter } from "./filter.ts";
 import { ROWS_MAX, type useInstances, useStandings } from "./list.ts";
 import { type Shown, useValues } from "./shown.ts";
 
-/** Rows whose places are asked for; who scrolls has the newest of them in sight. */
-const STANDINGS_MAX = 200;
+/** Details are loaded for two blocks of this many rows, around those in view. */
+const BLOCK = 100;
 
 interface Props {
   found: ReturnType<typeof useInstances>;
@@ -31,9 +33,11 @@ export function Rows({ found, list, filter, shown, selected, onSelect }: Props) 
   const [, redraw] = useReducer((times: number) => times + 1, 0);
   const all = useMemo(() => found.data?.pages.flatMap((page) => page.items) ?? [], [found.data]);
   const { rows, waiting, release } = useSteady(all, keyOf, isPointed || selected.size > 0, list);
-  const newest = rows.slice(-STANDINGS_MAX);
-  const standings = useStandings(newest);
-  const values = useValues(newest, shown.variables);
+  const [first, setFirst] = useState(0);
+  const from = first - (first % BLOCK);
+  const inView = rows.slice(from, from + 2 * BLOCK);
+  const standings = useStandings(inView);
+  const values = useValues(inView, shown.variables);
   const show = () => {
     release();
     redraw(undefined);
@@ -58,9 +62,10 @@ export function Rows({ found, list, filter, shown, selected, onSelect }: Props) 
         sort={filter.sort}
         selected={selected}
         onSelect={onSelect}
+        onScroll={setFirst}
         onEnd={() => found.hasNextPage && !found.isFetchingNextPage && found.fetchNextPage()}
       />
-      {rows.length === 0 && <Empty filter={filter} />}
+      {rows.length === 0 && <NoMatch filter={filter} />}
       {rows.length >= ROWS_MAX && (
         <Nothing>
           The first {count(ROWS_MAX)} are shown. Narrow the filter, or go to a date with "started
@@ -71,16 +76,15 @@ export function Rows({ found, list, filter, shown, selected, onSelect }: Props) 
   );
 }
 
-function Empty({ filter }: { filter: Filter }) {
+function NoMatch({ filter }: { filter: Filter }) {
   const isNarrow = filter.state !== "all";
   return (
-    <Nothing>
-      No instance is found.{" "}
+    <Empty what="matching instances">
       {isNarrow && (
         <button type="button" onClick={() => change({ state: "all" })}>
           Look in all states
         </button>
       )}
-    </Nothing>
+    </Empty>
   );
 }

@@ -1,8 +1,8 @@
 /** Which columns the list of instances has: as it stands in the address, and the variables among them. */
 import { useQuery } from "@tanstack/preact-query";
 import type { Query } from "../address.ts";
-import { post } from "../api/client.ts";
-import type { Found, ProcessInstance, Variable } from "../api/types.ts";
+import { searchAll } from "../api/paging.ts";
+import type { ProcessInstance, Variable } from "../api/types.ts";
 
 /** Those that can be left out; the first column has the link to the instance. */
 export const OPTIONAL = {
@@ -54,9 +54,8 @@ export function useValues(instances: readonly ProcessInstance[], names: readonly
   return useQuery({
     queryKey: ["changing", "values", keys, names],
     queryFn: async ({ signal }): Promise<Values> => {
-      const filter = { processInstanceKey: { $in: keys }, name: { $in: names } };
-      const page = { limit: 10_000 };
-      const found = await post<Found<Variable>>("/v2/variables/search", { filter, page }, signal);
+      const filter = { scopeKey: { $in: keys }, name: { $in: names } };
+      const found = await searchAll<Variable>("/v2/variables/search", { filter }, { signal });
       return valuesOf(found.items);
     },
     enabled: keys.length > 0 && names.length > 0,

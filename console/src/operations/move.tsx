@@ -44,7 +44,7 @@ export function MoveFields({ instances, from, onChange }: Props) {
   return (
     <div class="row">
       <label class="field">
-        What stands at
+        Move tokens from
         <select value={at} onChange={(event) => setSource(event.currentTarget.value)}>
           {standing.map((id) => (
             <option key={id} value={id}>
@@ -54,7 +54,7 @@ export function MoveFields({ instances, from, onChange }: Props) {
         </select>
       </label>
       <label class="field">
-        goes on at
+        To
         <select value={target} onChange={(event) => setTarget(event.currentTarget.value)}>
           <option value="">choose…</option>
           {elements.map((it) => (

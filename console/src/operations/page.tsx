@@ -1,10 +1,12 @@
 /** Operations on many instances, whoever began them. */
-import { useQuery } from "@tanstack/preact-query";
+
 import { address } from "../address.ts";
-import { post } from "../api/client.ts";
-import type { BatchOperation, Found } from "../api/types.ts";
+import { usePaged } from "../api/paging.ts";
+import type { BatchOperation } from "../api/types.ts";
+import { Empty } from "../cluster/health.tsx";
 import { count, words } from "../format.ts";
-import { Failed, Key, Loading, Nothing, Time } from "../parts/small.tsx";
+import { MorePages } from "../parts/more.tsx";
+import { Failed, Key, Loading, Time } from "../parts/small.tsx";
 import { State } from "../parts/state.tsx";
 import { type Column, Table } from "../parts/table.tsx";
 import { Progress, useOperation } from "./progress.tsx";
@@ -50,16 +52,12 @@ const COLUMNS: readonly Column<BatchOperation>[] = [
 ];
 
 function List() {
-  const found = useQuery({
-    queryKey: ["operations"],
-    queryFn: ({ signal }) =>
-      post<Found<BatchOperation>>(
-        "/v2/batch-operations/search",
-        { sort: [{ field: "startDate", order: "DESC" }], page: { limit: 500 } },
-        signal,
-      ),
-    refetchInterval: 3_000,
-  });
+  const found = usePaged<BatchOperation>(
+    ["operations"],
+    "/v2/batch-operations/search",
+    { sort: [{ field: "startDate", order: "DESC" }] },
+    { refetchInterval: 3_000 },
+  );
   return (
     <>
       <h1>Operations</h1>
@@ -74,11 +72,11 @@ function List() {
             keyOf={(it) => it.batchOperationKey}
           />
           {found.data.items.length === 0 && (
-            <Nothing>
-              Nobody did anything with many instances yet. Select some in the{" "}
-              <a href={address(["instances"])}>list</a>.
-            </Nothing>
+            <Empty what="batch operations">
+              Select instances in the <a href={address(["instances"])}>list</a> to start one.
+            </Empty>
           )}
+          <MorePages list={found} what="batch operations" />
         </section>
       )}
     </>

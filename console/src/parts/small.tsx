@@ -16,11 +16,13 @@ export function Time({ at }: { at: string | number | null | undefined }) {
   );
 }
 
-/** A button that copies a text; it says so for a moment. */
-export function Copy({ text, what }: { text: string; what: string }) {
+/** A button that copies a text, or loads it first. */
+export function Copy({ text, what }: { text: string | (() => Promise<string>); what: string }) {
   const [isDone, setIsDone] = useState(false);
+  const [failure, setFailure] = useState<Error>();
   const copy = async () => {
-    await copied(text);
+    await copied(typeof text === "string" ? text : await text());
+    setFailure(undefined);
     setIsDone(true);
     setTimeout(() => setIsDone(false), 1_500);
   };
@@ -28,11 +30,11 @@ export function Copy({ text, what }: { text: string; what: string }) {
     <button
       type="button"
       class="bare"
-      title={`Copy ${what}`}
-      aria-label={isDone ? "Copied" : `Copy ${what}`}
-      onClick={copy}
+      title={failure ? `Not copied: ${failure.message}` : `Copy ${what}`}
+      aria-label={failure ? `Not copied: ${what}` : isDone ? "Copied" : `Copy ${what}`}
+      onClick={() => copy().catch(setFailure)}
     >
-      <Icon name={isDone ? "done" : "copy"} />
+      <Icon name={failure ? "incident" : isDone ? "done" : "copy"} />
     </button>
   );
 }
@@ -44,8 +46,9 @@ async function copied(text: string): Promise<void> {
   field.value = text;
   document.body.append(field);
   field.select();
-  document.execCommand("copy");
+  const isCopied = document.execCommand("copy");
   field.remove();
+  if (!isCopied) throw new Error("the browser denied access to the clipboard");
 }
 
 export function Key({ value }: { value: string }) {

@@ -27,6 +27,8 @@ interface Props<T> {
   onSelect?: (keys: ReadonlySet<string>) => void;
   /** Called when the end comes into sight. */
   onEnd?: () => void;
+  /** Called with the index of the first rendered row. */
+  onScroll?: (first: number) => void;
 }
 
 const ROW_HEIGHT = 40;
@@ -39,6 +41,7 @@ export function Table<T>(props: Props<T>) {
   const { label, rows, columns, keyOf, sort, selected, onSelect } = props;
   const body = useRef<HTMLTableSectionElement>(null);
   const [first, last] = useSeen(body, rows.length, props.onEnd);
+  useEffect(() => props.onScroll?.(first), [first, props.onScroll]);
   useRowKeys(body, onSelect && ((key) => onSelect(toggled(selected, key))));
   const shown = rows.slice(first, last);
   const all = rows.length > 0 && rows.every((row) => selected?.has(keyOf(row)));

@@ -1,14 +1,18 @@
 /** What is deployed: processes and decisions, their versions, and how to bring out a new one. */
-import { useMutation, useQuery, useQueryClient } from "@tanstack/preact-query";
+
+import { useMutation, useQueryClient } from "@tanstack/preact-query";
 import { useState } from "preact/hooks";
 import { address, change, usePlace } from "../address.ts";
 import { useModel, useVersionCounts, useVersions } from "../api/ask.ts";
 import { post } from "../api/client.ts";
-import type { DecisionDefinition, Definition, Found } from "../api/types.ts";
+import { usePaged } from "../api/paging.ts";
+import type { DecisionDefinition, Definition } from "../api/types.ts";
+import { Empty } from "../cluster/health.tsx";
 import { Diagram } from "../diagram/diagram.tsx";
 import { count } from "../format.ts";
 import { Csv } from "../parts/csv.tsx";
 import { Dialog } from "../parts/dialog.tsx";
+import { MorePages } from "../parts/more.tsx";
 import { Failed, Key, Loading, Nothing } from "../parts/small.tsx";
 import { type Column, Table } from "../parts/table.tsx";
 import { Tabs, useTab } from "../parts/tabs.tsx";
@@ -21,8 +25,6 @@ const TABS = [
   { id: "processes", title: "Processes" },
   { id: "decisions", title: "Decisions" },
 ] as const;
-
-const LIMIT = 200;
 
 export function ProcessesPage() {
   const { query } = usePlace();
@@ -41,16 +43,6 @@ export function ProcessesPage() {
   );
 }
 
-/** A list that can be searched by name or id. */
-function useDefinitions<T>(list: string, search: object) {
-  return useQuery({
-    queryKey: ["definitions", list, search],
-    queryFn: ({ signal }) =>
-      post<Found<T>>(`/v2/${list}/search`, { ...search, page: { limit: LIMIT } }, signal),
-    placeholderData: (before) => before,
-  });
-}
-
 interface SearchedProps<T> {
   label: string;
   /** Its name in paths of the API. */
@@ -67,7 +59,7 @@ function Searched<T>({ label, list, id, columns, keyOf }: SearchedProps<T>) {
     filter: { isLatestVersion: true, ...like },
     sort: [{ field: id, order: "ASC" }],
   };
-  const found = useDefinitions<T>(list, search);
+  const found = usePaged<T>(["definitions"], `/v2/${list}/search`, search);
   return (
     <>
       <p class="padded row">
@@ -87,11 +79,11 @@ function Searched<T>({ label, list, id, columns, keyOf }: SearchedProps<T>) {
         <Table label={label} rows={found.data.items} columns={columns} keyOf={keyOf} />
       )}
       {found.data?.items.length === 0 && (
-        <Nothing>Nothing is deployed{text && " with such an id"}. Drop a file above.</Nothing>
+        <Empty what={`${label.toLowerCase()}${text && " with this id"}`}>
+          Drop a file above to deploy it.
+        </Empty>
       )}
-      {(found.data?.page.totalItems ?? 0) > LIMIT && (
-        <Nothing>The first {LIMIT} are shown: search for the others.</Nothing>
-      )}
+      <MorePages list={found} what={label.toLowerCase()} />
     </>
   );
 }
@@ -146,9 +138,8 @@ function Decisions() {
 /** The versions of one process, with what runs in each. */
 function OneProcess({ process }: { process: string }) {
   const versions = useVersions(process);
-  const counts = new Map(
-    useVersionCounts(process).data?.map((it) => [it.processDefinitionKey, it]),
-  );
+  const counted = useVersionCounts(process).data;
+  const counts = new Map(counted?.map((it) => [it.processDefinitionKey, it]));
   const [shown, setShown] = useState<string>();
   const [started, setStarted] = useState<Definition>();
   const [deleted, setDeleted] = useState<Definition>();
@@ -182,7 +173,7 @@ function OneProcess({ process }: { process: string }) {
           (running?.activeInstancesWithoutIncidentCount ?? 0);
         return (
           <a href={address(["instances"], { process, version: String(it.version) })}>
-            {count(all)}
+            {counted ? count(all) : "?"}
           </a>
         );
       },

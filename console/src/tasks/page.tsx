@@ -1,8 +1,10 @@
 /** Tasks of people: a list, and the one that is worked on. */
+
 import { useQueryClient } from "@tanstack/preact-query";
 import { useState } from "preact/hooks";
 import { address, change, changed, go, usePlace } from "../address.ts";
 import { useLive } from "../api/live.ts";
+import { Empty } from "../cluster/health.tsx";
 import { Csv } from "../parts/csv.tsx";
 import { MorePages } from "../parts/more.tsx";
 import { Failed, Loading, Nothing, Time } from "../parts/small.tsx";
@@ -95,7 +97,7 @@ export function TasksPage({ task }: { task?: string }) {
           <MorePages list={jobs} what={isFiltered ? "searched" : "tasks"} />
           {needsName && <Nothing>Enter your name at the top right.</Nothing>}
           {!needsName && tasks.isSuccess && jobs.isSuccess && rows.length === 0 && !hasJobs && (
-            <Nothing>No tasks.</Nothing>
+            <Empty what="tasks" />
           )}
         </section>
         {task ? (

@@ -33,8 +33,7 @@ const isUnedited = (initial: unknown, value: unknown): boolean =>
 export function submission({ stored, initial, submitted, fields, typed }: Submission): string {
   const fieldPaths = new Set(fields.map((path) => JSON.stringify(path)));
   const retyped = new Set(typed.filter(isInexact).map(Number));
-  const typedTexts = Map.groupBy(typed.filter(Boolean), Number);
-  const storedTexts = Map.groupBy(inexactNumbers(stored), Number);
+  const storedNumbers = inexactNumbers(stored);
 
   /** Serializes an edited value, restoring the digits of its numbers. */
   const write = (value: unknown): string => {
@@ -42,7 +41,8 @@ export function submission({ stored, initial, submitted, fields, typed }: Submis
     if (isObject(value))
       return object(Object.entries(value).map(([name, it]) => [name, write(it)]));
     if (typeof value !== "number") return JSON.stringify(value ?? null);
-    const texts = [...new Set((retyped.has(value) ? typedTexts : storedTexts).get(value))];
+    const candidates = retyped.has(value) ? typed : storedNumbers;
+    const texts = [...new Set(candidates.filter((it) => Number(it) === value))];
     if (texts.length > 1) {
       throw new Error(
         `The form cannot tell ${texts.join(" from ")}. Set these variables on the instance's page.`,

@@ -1,0 +1,110 @@
+/** Actions warn before they destroy, and report the state that they leave behind. */
+import { expect, it } from "vitest";
+import { callActivity, forEach, line, needs, script, task } from "./models.ts";
+import { deploy, failAll, search, start, stateOf, take, variablesOf } from "./server.ts";
+import { session } from "./session.ts";
+
+const at = session("act-");
+
+const openIncidents = (processDefinitionId: string) =>
+  search("incidents", { processDefinitionId, state: "ACTIVE" });
+
+it("names the consequence of canceling, and offers a way out", async () => {
+  await deploy({ "cancel.bpmn": line("act-cancel", "Cancel", [task("act-cancel-work", "Work")]) });
+  const { processInstanceKey: key } = await start("act-cancel");
+  const me = await at(`/instances/${key}`);
+  const dialog = me.page.getByRole("dialog");
+  await me.press("Cancel instance");
+  await me.sees("This cannot be undone.");
+  expect(await me.barriers()).toEqual([]);
+  await me.press("Keep running");
+  expect(await stateOf(key)).toBe("ACTIVE");
+  await me.press("Cancel instance");
+  await dialog.locator("button.danger", { hasText: "Cancel instance" }).click();
+  await me.sees(/State: +Canceled/);
+  expect(await stateOf(key)).toBe("TERMINATED");
+  await me.press("Close");
+  await me.press("Delete instance");
+  await dialog.locator("button.danger", { hasText: "Delete instance" }).click();
+  await me.sees(`${key} is deleted.`);
+  expect(await search("process-instances", { processInstanceKey: key })).toEqual([]);
+});
+
+it("warns before the last token is removed", async () => {
+  const each = forEach("each", "Each", "[1, 2]", task("act-token", "Work"));
+  await deploy({ "token.bpmn": line("act-token-process", "Token", [each]) });
+  const { processInstanceKey: key } = await start("act-token-process");
+  const me = await at(`/instances/${key}`);
+  await me.press("Modify");
+  await me.page.getByLabel("What").selectOption("end");
+  await me.page.getByLabel("From").selectOption("act-token");
+  await me.press("Add");
+  await me.sees("This removes the last token");
+  await me.press("Apply and cancel instance");
+  await me.page.getByRole("dialog").waitFor({ state: "detached" });
+  expect(await stateOf(key)).toBe("TERMINATED");
+});
+
+it("reports incidents that stay open in called instances, and sets variables there", async () => {
+  await deploy({
+    "child.bpmn": line("act-child", "Child", [needs("pay", "Payment", "kind")]),
+    "parent.bpmn": line("act-parent", "Parent", [callActivity("call", "Call", "act-child")]),
+  });
+  for (let number = 0; number < 3; number += 1) await start("act-parent");
+  const me = await at("/instances?process=act-parent");
+  await me.press("Select all 3");
+  await me.press("Retry");
+  await me.press("Try with one");
+  await me.sees("1 incident is open after the retry");
+  await me.press("Retry 2");
+  await me.sees("2 incidents are open after the retry");
+  expect(await openIncidents("act-child")).toHaveLength(3);
+  await me.press("Close");
+  await me.press("Retry");
+  await me.page.getByText("Set variables first").click();
+  await me.press("Set a variable");
+  await me.page.getByPlaceholder("name", { exact: true }).fill("kind");
+  await me.type("Value of kind", "act-child-work");
+  await me.press("Retry 3");
+  await me.sees("None of them has an incident.");
+  expect(await take("act-child-work")).toHaveLength(3);
+});
+
+it("repairs a variable in its own scope, and reports the incident of the next step", async () => {
+  const steps = [
+    forEach("each", "Each", "[null]", script("check", "Check", "assert(item, item != null)")),
+    needs("ship", "Ship", "carrier"),
+  ];
+  await deploy({ "scope.bpmn": line("act-scope", "Scope", steps) });
+  const { processInstanceKey: key } = await start("act-scope");
+  const me = await at(`/instances/${key}`);
+  await me.press("Repair");
+  await me.press("Set a variable");
+  await me.page.getByPlaceholder("name", { exact: true }).fill("item");
+  await me.type("Value of item", "7");
+  await me.press("Save and retry");
+  await me.sees('New incident at "Ship"');
+  expect((await openIncidents("act-scope")).map((it) => it.elementId)).toEqual(["ship"]);
+  const items = await search("variables", { processInstanceKey: key, name: "item" });
+  expect(items.map((it) => it.value)).toEqual(["7"]);
+  expect(await variablesOf(key)).not.toHaveProperty("item");
+});
+
+it("names an error instead of its hash, and keeps the result of a retry on screen", async () => {
+  await deploy({ "error.bpmn": line("act-error", "Error", [task("act-error-pay", "Pay")]) });
+  const { processInstanceKey: key } = await start("act-error");
+  await start("act-error");
+  await failAll("act-error-pay", "The card has expired");
+  const me = await at(`/instances/${key}`);
+  await me.sees("Waits for the incident at Pay to be resolved");
+  await me.press("Skep");
+  await me.press("The card has expired");
+  await me.sees("error: The card has expired");
+  await me.page.goBack();
+  const row = me.page.getByRole("article").filter({ hasText: "The card has expired" });
+  await row.getByRole("button", { name: "Retry all" }).click();
+  await me.press("Retry 2");
+  await row.waitFor({ state: "detached" });
+  await me.sees("None of them has an incident.");
+  expect(await openIncidents("act-error")).toEqual([]);
+});
