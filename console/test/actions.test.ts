@@ -100,6 +100,7 @@ it("names an error instead of its hash, and keeps the result of a retry on scree
   await me.press("Skep");
   await me.press("The card has expired");
   await me.sees("error: The card has expired");
+  await me.sees("2 found");
   await me.page.goBack();
   const row = me.page.getByRole("article").filter({ hasText: "The card has expired" });
   await row.getByRole("button", { name: "Retry all" }).click();
@@ -107,4 +108,15 @@ it("names an error instead of its hash, and keeps the result of a retry on scree
   await row.waitFor({ state: "detached" });
   await me.sees("None of them has an incident.");
   expect(await openIncidents("act-error")).toEqual([]);
+});
+
+it("groups incidents of one cause although their messages contain values", async () => {
+  await deploy({ "cause.bpmn": line("act-cause", "Cause", [needs("pay", "Payment", "method")]) });
+  await Promise.all(Array.from({ length: 40 }, (_, method) => start("act-cause", { method })));
+  expect(new Set((await openIncidents("act-cause")).map((it) => it.errorMessage)).size).toBe(40);
+  const me = await at("/");
+  const row = me.page.getByRole("article").filter({ hasText: "Cause · Payment" });
+  expect(await row.locator("b").innerText()).toBe("40");
+  await row.getByRole("link").click();
+  await me.sees("40 found");
 });

@@ -139,6 +139,8 @@ it("lists and completes job-based user tasks, each with the variables of its ite
   expect(seen.sort()).toEqual(["a", "b", "c"]);
   expect(await stateOf(key)).toBe("COMPLETED");
   expect((await variablesOf(key)).note).toBe('"fine"');
+  await me.press("Completed");
+  await me.page.locator(".task").nth(2).waitFor();
 });
 
 it("pages through 260 tasks", async () => {

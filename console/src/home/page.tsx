@@ -1,25 +1,18 @@
 /** "Is anything wrong?": what runs, and incidents by error. */
 
 import { useQuery, useQueryClient } from "@tanstack/preact-query";
-import { useState } from "preact/hooks";
 import { address } from "../address.ts";
-import { useModel } from "../api/ask.ts";
-import { post } from "../api/client.ts";
 import { useLive } from "../api/live.ts";
-import { searchAll, usePaged } from "../api/paging.ts";
-import type { ErrorCount, Found, Incident, ProcessCount } from "../api/types.ts";
+import { searchAll } from "../api/paging.ts";
+import type { ProcessCount } from "../api/types.ts";
 import { Empty, useIsCurrent } from "../cluster/health.tsx";
 import { count } from "../format.ts";
-import { allKeys } from "../instances/list.ts";
-import { ACTIONS } from "../operations/actions.ts";
-import { PlanDialog } from "../operations/plan.tsx";
-import { MorePages } from "../parts/more.tsx";
-import { Failed, Loading, Time } from "../parts/small.tsx";
+import { Failed, Loading } from "../parts/small.tsx";
 import { type Column, Table } from "../parts/table.tsx";
+import { Errors } from "./errors.tsx";
 import { Rates } from "./rates.tsx";
 import "./home.css";
 
-const ERRORS_SHOWN = 10;
 /** This page asks for each error: under load it lags by so much. */
 const PAUSE_MS = 3_000;
 
@@ -128,79 +121,3 @@ const PROCESSES: readonly Column<ProcessCount>[] = [
       ),
   },
 ];
-
-function Errors() {
-  // The dialog outlives the row of its error, which goes when the retry succeeds.
-  const [keys, setKeys] = useState<string[]>();
-  const errors = usePaged<ErrorCount>(
-    ["changing", "errors"],
-    "/v2/incidents/statistics/process-instances-by-error",
-    { sort: [{ field: "activeInstancesWithErrorCount", order: "DESC" }] },
-    { size: ERRORS_SHOWN },
-  );
-  return (
-    <section class="sheet">
-      <h2>Incidents by error</h2>
-      <Failed error={errors.error} />
-      <ul class="plain errors">
-        {errors.data?.items.map((it) => (
-          <li key={it.errorHashCode}>
-            <OneError error={it} onRetry={setKeys} />
-          </li>
-        ))}
-      </ul>
-      {errors.isPending && <Loading />}
-      {errors.isSuccess && errors.data.items.length === 0 && <Empty what="open incidents" />}
-      <MorePages list={errors} what="errors" />
-      {keys && (
-        <PlanDialog action={ACTIONS.repair} keys={keys} onClose={() => setKeys(undefined)} />
-      )}
-    </section>
-  );
-}
-
-function OneError({ error, onRetry }: { error: ErrorCount; onRetry: (keys: string[]) => void }) {
-  const [failure, setFailure] = useState<unknown>();
-  const first = useQuery({
-    queryKey: ["changing", "first-incident", error.errorHashCode],
-    queryFn: ({ signal }) =>
-      post<Found<Incident>>(
-        "/v2/incidents/search",
-        {
-          filter: { errorMessage: error.errorMessage, state: "ACTIVE" },
-          sort: [{ field: "creationTime", order: "ASC" }],
-          page: { limit: 1 },
-        },
-        signal,
-      ),
-  }).data?.items[0];
-  const elements = useModel(first?.processDefinitionKey).data?.elements;
-  const name = (id: string) => elements?.get(id)?.name ?? id;
-  const filter = { state: "incident", error: String(error.errorHashCode) };
-  // Those that have it now are the ones that are retried.
-  const repair = () =>
-    allKeys({ filter: { incidentErrorHashCode: error.errorHashCode, hasIncident: true } }).then(
-      onRetry,
-      setFailure,
-    );
-  return (
-    <article>
-      <b class="bad">{count(error.activeInstancesWithErrorCount)}</b>
-      <div>
-        <p class="message">
-          <a href={address(["instances"], filter)}>{error.errorMessage || "No message"}</a>
-        </p>
-        {first && (
-          <p class="quiet">
-            {name(first.processDefinitionId)} · {name(first.elementId)} · since{" "}
-            <Time at={first.creationTime} />
-          </p>
-        )}
-        <Failed error={failure} />
-      </div>
-      <button type="button" onClick={repair}>
-        Retry all
-      </button>
-    </article>
-  );
-}

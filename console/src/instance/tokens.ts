@@ -1,5 +1,5 @@
 /** The tokens of a process instance. */
-import type { InstancePage } from "../api/types.ts";
+import type { ElementInstance, InstancePage } from "../api/types.ts";
 import type { ElementBadge } from "../diagram/badges.ts";
 import type { Model } from "../model/model.ts";
 
@@ -11,17 +11,26 @@ export function tokensOf(page: InstancePage): Map<string, ElementBadge> {
       if (active + incidents > 0 && elementId !== page.instance.processDefinitionId)
         tokens.set(elementId, { active, incidents });
     }
+    // The statistics also count the multi-instance body.
+    for (const it of page.elementInstances.items) {
+      const badge =
+        it.type === "MULTI_INSTANCE_BODY" && it.endDate === null && tokens.get(it.elementId);
+      const kind = it.hasIncident ? "incidents" : "active";
+      if (badge && badge[kind] > 1) badge[kind] -= 1;
+    }
     return tokens;
   }
   const active = page.elementInstances.items.filter(
     (it) => it.endDate === null && it.type !== "PROCESS",
   );
-  for (const [id, all] of Map.groupBy(active, (it) => it.elementId)) {
+  const isBody = (it: ElementInstance) => it.type === "MULTI_INSTANCE_BODY";
+  const iterated = new Set(active.filter((it) => !isBody(it)).map((it) => it.elementId));
+  for (const it of active) {
     // A multi-instance body has the id of its iterations, and counts only while it has none.
-    const inner = all.filter((it) => it.type !== "MULTI_INSTANCE_BODY");
-    const counted = inner.length > 0 ? inner : all;
-    const incidents = counted.filter((it) => it.hasIncident).length;
-    tokens.set(id, { active: counted.length - incidents, incidents });
+    if (isBody(it) && iterated.has(it.elementId)) continue;
+    const badge = tokens.get(it.elementId) ?? { active: 0, incidents: 0 };
+    badge[it.hasIncident ? "incidents" : "active"] += 1;
+    tokens.set(it.elementId, badge);
   }
   return tokens;
 }

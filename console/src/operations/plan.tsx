@@ -154,30 +154,31 @@ function Plan({ action, found: { able, refused }, from, onClose }: PlanProps) {
             per second
           </label>
         )}
-        <span class="end" />
-        <button type="button" onClick={onClose}>
-          {danger && !isOver ? danger.keep : "Close"}
-        </button>
-        {!isAlone && !isOver && (
-          <button
-            type="button"
-            class={danger ? "danger" : ""}
-            disabled={!isReady}
-            onClick={() => first && one.mutate(first)}
-          >
-            {danger ? `${action.title} only one` : "Try with one"}
+        <span class="end row">
+          <button type="button" onClick={onClose}>
+            {danger && !isOver ? danger.keep : "Close"}
           </button>
-        )}
-        {!isOver && (
-          <button
-            type="button"
-            class={danger ? "main danger" : "main"}
-            disabled={!isReady}
-            onClick={() => (isAlone && first ? one.mutate(first) : run.mutate())}
-          >
-            {confirm}
-          </button>
-        )}
+          {!isAlone && !isOver && (
+            <button
+              type="button"
+              class={danger ? "danger" : ""}
+              disabled={!isReady}
+              onClick={() => first && one.mutate(first)}
+            >
+              {danger ? `${action.title} only one` : "Try with one"}
+            </button>
+          )}
+          {!isOver && (
+            <button
+              type="button"
+              class={danger ? "main danger" : "main"}
+              disabled={!isReady}
+              onClick={() => (isAlone && first ? one.mutate(first) : run.mutate())}
+            >
+              {confirm}
+            </button>
+          )}
+        </span>
       </footer>
     </>
   );

@@ -12,11 +12,13 @@ interface Props {
 
 export function More({ shown, page, onMore, what = "" }: Props) {
   if (shown >= page.totalItems && !page.hasMoreTotalItems) return null;
-  const total = `${page.hasMoreTotalItems ? "more than " : ""}${count(Math.max(shown, page.totalItems))}`;
+  const total = `${page.hasMoreTotalItems ? "more than " : ""}${count(page.totalItems)}`;
   return (
     <p class="row padded quiet">
       <span>
-        {count(shown)} of {total} {what}
+        {shown < page.totalItems
+          ? `${count(shown)} of ${total} ${what}`
+          : `${count(shown)} ${what}; there are more`}
       </span>
       <button type="button" onClick={onMore}>
         Show more

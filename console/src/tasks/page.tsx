@@ -1,7 +1,7 @@
 /** Tasks of people: a list, and the one that is worked on. */
 
 import { useQueryClient } from "@tanstack/preact-query";
-import { useState } from "preact/hooks";
+import { useRef, useState } from "preact/hooks";
 import { address, change, changed, go, usePlace } from "../address.ts";
 import { useLive } from "../api/live.ts";
 import { Empty } from "../cluster/health.tsx";
@@ -12,6 +12,9 @@ import { LISTS, type List, listFilter, type Task, useTasks } from "./ask.ts";
 import { useJobTasks } from "./jobs.ts";
 import { OneTask, useNames } from "./task.tsx";
 import "./tasks.css";
+
+/** More native tasks than this push the job-based ones out of view. */
+const ROWS_IN_VIEW = 8;
 
 const isList = (text: string | null): text is List => text !== null && Object.hasOwn(LISTS, text);
 
@@ -48,6 +51,7 @@ export function TasksPage({ task }: { task?: string }) {
       ))}
     </ul>
   );
+  const jobsHeading = useRef<HTMLHeadingElement>(null);
   const hasJobs = jobRows.length > 0 || jobs.hasNextPage;
   return (
     <>
@@ -90,9 +94,19 @@ export function TasksPage({ task }: { task?: string }) {
       <div class={`tasks ${task ? "open" : ""}`}>
         <section class="sheet" aria-label={LISTS[list]}>
           {tasks.isPending && !tasks.error && !needsName && <Loading />}
+          {hasJobs && rows.length > ROWS_IN_VIEW && (
+            <p class="padded">
+              <button
+                type="button"
+                onClick={() => jobsHeading.current?.scrollIntoView({ block: "center" })}
+              >
+                Go to job-based user tasks
+              </button>
+            </p>
+          )}
           {lines(rows)}
           {!needsName && <MorePages list={tasks} what="tasks" />}
-          {hasJobs && <h2>Job-based user tasks</h2>}
+          {hasJobs && <h2 ref={jobsHeading}>Job-based user tasks</h2>}
           {lines(jobRows)}
           <MorePages list={jobs} what={isFiltered ? "searched" : "tasks"} />
           {needsName && <Nothing>Enter your name at the top right.</Nothing>}
@@ -125,7 +139,7 @@ function TaskLine({ it, href, isOpen }: { it: Task; href: string; isOpen: boolea
       <b>{names.name}</b>
       <span>{names.instance}</span>
       <span class="quiet">
-        {it.assignee ?? it.candidateGroups.join(", ")}
+        {it.assignee ?? (it.candidateGroups.join(", ") || "Unassigned")}
         {it.priority > 50 && " · high priority"}
       </span>
       {it.dueDate && (
