@@ -84,6 +84,9 @@ export interface Job {
   elementId: string | null;
   elementInstanceKey: string;
   processInstanceKey: string;
+  processDefinitionKey: string;
+  processDefinitionId: string;
+  businessId: string | null;
   creationTime: string | null;
   endTime: string | null;
   customHeaders: Record<string, string>;
@@ -277,6 +280,8 @@ export interface InstancePage {
   sequenceFlows: { elementId: string }[];
   workers: Record<string, { connected: number; waiting: number }>;
   position: string;
+  /** Added by the console if `elementInstances` is partial. */
+  elementCounts?: ElementCount[];
 }
 
 export interface ClusterPage {
