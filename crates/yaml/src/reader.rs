@@ -198,12 +198,13 @@ fn scalar_value(
     };
     match tag {
         Some(tag) if tag.is_yaml_core_schema() => tagged(&tag.suffix, text)
-            .ok_or_else(|| format!("'{text}' cannot be read as !!{}", tag.suffix)),
+            .ok_or_else(|| format!("the value cannot be read as !!{}", tag.suffix)),
         // A `!` alone says that the scalar is a text.
         Some(tag) if tag.suffix.is_empty() || (tag.handle.is_empty() && tag.suffix == "!") => {
             Ok(Value::String(text.to_owned()))
         }
-        Some(tag) => Err(format!("could not determine a constructor for the tag '{tag}'")),
+        // Errors never quote the input: this may be a password that starts with `!`.
+        Some(_) => Err("unknown tag; quote a value that starts with '!'".to_owned()),
         None if style == ScalarStyle::Plain => Ok(plain(text)),
         None => Ok(Value::String(text.to_owned())),
     }
