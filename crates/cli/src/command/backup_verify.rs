@@ -17,18 +17,18 @@ use skep_server as server;
 #[derive(Debug, Args)]
 #[command(after_help = AFTER_HELP)]
 pub(crate) struct VerifyArgs {
-    /// Its number
+    /// ID of the backup
     #[arg(value_name = "ID")]
     id: u64,
 
-    /// Folder of the backups [default: the --backup-dir of the node at --management]
+    /// Backup folder [default: the --backup-dir of the node at --management]
     #[arg(long, env = "SKEP_BACKUP_DIR", value_name = "FOLDER")]
     backup_dir: Option<PathBuf>,
 
     #[command(flatten)]
     target: TargetArgs,
 
-    /// Where the trial restore is written; needs room for the backup [default: the system's temporary folder]
+    /// Folder for the trial restore; needs as much space as the backup [default: the system's temporary folder]
     #[arg(long, value_name = "FOLDER")]
     scratch_dir: Option<PathBuf>,
 
@@ -38,8 +38,8 @@ pub(crate) struct VerifyArgs {
 }
 
 const AFTER_HELP: &str = "\
-Restores every partition into a scratch folder on this machine and removes it again: compares all
-checksums, replays the log up to the cut, and reads every page of the history.
+Restores every partition into a local scratch folder, which is then deleted. Verifies all checksums,
+replays the log up to the backup's checkpoint, and reads every page of the history.
 
 Examples:
   skep backup verify 42
@@ -84,8 +84,8 @@ impl VerifyArgs {
         if let Some(folder) = &self.backup_dir {
             return Ok(folder.clone());
         }
-        let told = self.target.show(self.id)?["backupDir"].as_str().map(PathBuf::from);
-        told.filter(|folder| folder.join(self.id.to_string()).is_dir()).ok_or_else(|| {
+        let reported = self.target.show(self.id)?["backupDir"].as_str().map(PathBuf::from);
+        reported.filter(|folder| folder.join(self.id.to_string()).is_dir()).ok_or_else(|| {
             Failure::guided(
                 2,
                 format!("the folder of backup {} was not found on this machine", self.id),
@@ -110,11 +110,12 @@ fn outcome(restored: &Restored) -> Value {
 
 fn failed(error: BackupError) -> Failure {
     let (code, advice) = match &error {
-        BackupError::NotFound { .. } => (4, "Check the number and --backup-dir."),
+        BackupError::NotFound { .. } => (4, "Check the ID and --backup-dir."),
         BackupError::Unusable { .. } => (3, "Take another backup."),
-        _ => {
-            (1, "The backup was not verified. Check --backup-dir, and that --scratch-dir has room.")
-        }
+        _ => (
+            1,
+            "The backup was not verified. Check --backup-dir, and that --scratch-dir has enough space.",
+        ),
     };
     Failure::guided(code, error.to_string(), advice)
 }

@@ -1,4 +1,4 @@
-//! `skep restore`: a data folder from a backup, while the node is not running.
+//! `skep restore`: creates a broker's data folder from a backup, offline.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -19,19 +19,19 @@ use skep_server as server;
 #[derive(Debug, Args)]
 #[command(after_help = AFTER_HELP)]
 pub(crate) struct RestoreArgs {
-    /// Folder of the backups: --backup-dir of the brokers
+    /// Backup folder: the brokers' --backup-dir
     #[arg(long, env = "SKEP_BACKUP_DIR", value_name = "FOLDER")]
     backup_dir: PathBuf,
 
-    /// Number of the backup; `skep backup list` shows them
+    /// ID of the backup; `skep backup list` shows the IDs
     #[arg(long, value_name = "ID")]
     backup_id: u64,
 
-    /// Data folder to make: missing or empty
+    /// Data folder to create; it must be missing or empty
     #[arg(long, env = "SKEP_DATA_DIR", value_name = "FOLDER", required_unless_present = "check")]
     data_dir: Option<PathBuf>,
 
-    /// The broker that it is for
+    /// Node ID of the broker to restore
     #[arg(long, env = "SKEP_NODE_ID", value_name = "NUMBER", default_value_t = 0)]
     node_id: u32,
 
@@ -39,11 +39,11 @@ pub(crate) struct RestoreArgs {
     #[arg(long, env = "SKEP_PEERS", value_name = "BROKERS")]
     peers: Option<Peers>,
 
-    /// Copies of each partition in the new cluster [default: as in the backup; 1 without --peers]
+    /// Replicas of each partition in the new cluster [default: as in the backup; 1 without --peers]
     #[arg(long, env = "SKEP_REPLICATION_FACTOR", value_name = "NUMBER")]
     replication_factor: Option<u32>,
 
-    /// Refuse a backup with another number of partitions
+    /// Expected partition count; a backup with another one is rejected
     #[arg(long, env = "SKEP_PARTITIONS", value_name = "NUMBER")]
     partitions: Option<u32>,
 
@@ -51,23 +51,23 @@ pub(crate) struct RestoreArgs {
     #[arg(long, env = "SKEP_CLUSTER_ID", value_name = "NAME")]
     cluster_id: Option<String>,
 
-    /// The new cluster may have another name than that of the backup
+    /// Allow a cluster name that differs from the backup's
     #[arg(long)]
     rename_cluster: bool,
 
-    /// Leave out what has ended: lists and searches begin with what runs
+    /// Skip the history: lists and searches start with the active instances
     #[arg(long)]
     without_history: bool,
 
-    /// Only show what the backup is, and restore nothing
+    /// Print the backup's manifest without restoring it
     #[arg(long)]
     check: bool,
 }
 
 const AFTER_HELP: &str = "\
-Everything is checked before anything is written. The folder can be started only when it is complete;
-after an interruption run the restore again. Restore every broker of a cluster from the same backup
-before the first one starts; `skep serve --data-dir` is enough then, the folder knows the rest.
+The backup is validated before anything is written. A broker does not start on an incomplete folder:
+after an interruption, run the restore again. Restore all brokers of a cluster from the same backup
+before starting any. `skep serve --data-dir` is then enough: the folder stores the cluster's settings.
 
 Examples:
   skep restore --backup-dir /share --backup-id 42 --data-dir /data
