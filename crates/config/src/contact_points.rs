@@ -1,42 +1,30 @@
-//! Deployments of the field name a cluster by its size and some addresses. Skep has to know which broker is where, and
-//! a broker that served alone instead would be a second cluster that nobody has asked for.
+//! Zeebe describes a cluster by its size and contact points, whereas Skep needs the address of each broker. Ignoring
+//! the size would start every broker as a cluster of its own.
 
-use super::ServerOptions;
-use super::layers::Layers;
-use skep_terminal::failure::Failure;
+use crate::properties::Properties;
+use crate::redact;
+use crate::report::Problem;
 
 const SIZE: [&str; 2] = ["ZEEBE_BROKER_CLUSTER_CLUSTERSIZE", "CAMUNDA_CLUSTER_SIZE"];
 const POINTS: [&str; 2] =
     ["ZEEBE_BROKER_CLUSTER_INITIALCONTACTPOINTS", "CAMUNDA_CLUSTER_INITIALCONTACTPOINTS"];
 
-/// Where brokers of the field listen for each other when nothing else is said.
+/// Zeebe's default port for traffic between brokers.
 const PORT: u16 = 26_502;
 
-/// Refuses a cluster of several brokers that is not named by `--peers`.
-///
-/// # Errors
-/// With the option that says the same.
-pub(super) fn check(layers: &Layers<ServerOptions>) -> Result<(), Failure> {
-    let Some(size) = SIZE.iter().find_map(|name| layers.said(name)) else { return Ok(()) };
-    let brokers = size.value.parse().unwrap_or(1);
-    if brokers <= 1 {
-        return Ok(());
-    }
-    let points = POINTS.iter().find_map(|name| layers.said(name)).map(|it| it.value.as_str());
-    Err(Failure::guided(
-        2,
-        format!(
-            "{} asks for a cluster of {brokers} brokers, and only --peers (SKEP_PEERS) says which broker is where",
-            size.place()
-        ),
-        &format!(
-            "Give every broker the same line: SKEP_PEERS={}",
-            peers(brokers, points.unwrap_or(""))
-        ),
-    ))
+/// The error for a cluster size above 1, for a broker without `--peers`.
+pub(crate) fn check(properties: &Properties) -> Option<Problem> {
+    let size = SIZE.iter().find_map(|name| properties.get(name))?;
+    let brokers = size.value.parse().ok().filter(|brokers| *brokers > 1)?;
+    let points = POINTS.iter().find_map(|name| properties.get(name));
+    let peers = peers(brokers, &redact::credentials(points.map_or("", |it| &it.value)));
+    let error = format!(
+        "a cluster of {brokers} brokers needs --peers with the address of each; set SKEP_PEERS={peers} on every broker"
+    );
+    Some(Problem::at(&size.origin, error))
 }
 
-/// The addresses in their order, when there is one for each broker.
+/// The equivalent `--peers` value; with placeholders unless there is one contact point for each broker.
 fn peers(brokers: usize, points: &str) -> String {
     let points: Vec<&str> =
         points.split(',').map(str::trim).filter(|point| !point.is_empty()).collect();

@@ -1,88 +1,86 @@
-//! Settings files: what they say, and in which line.
+//! Configuration files, YAML or `.properties`, with the line of every key.
 
 use std::collections::BTreeMap;
-use std::fmt;
 use std::path::{Path, PathBuf};
 
 use serde_json::{Map, Value};
+use skep_terminal::variables;
 use skep_yaml::{self as yaml, Version};
 
-use skep_terminal::failure::Failure;
-use skep_terminal::variables;
+use crate::report::{Origin, Problem, Source};
 
-/// Where a setting stands.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Place {
-    file: PathBuf,
-    line: usize,
-}
-
-impl fmt::Display for Place {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}:{}", self.file.display(), self.line)
-    }
-}
-
-/// Lines by the path of names to what stands there, such as `/zeebe/broker`.
+/// Line numbers by JSON pointer, such as `/zeebe/broker`.
 type Lines = BTreeMap<String, usize>;
 
-/// What a settings file says.
-pub(super) struct SettingsFile {
+/// A parsed configuration file.
+pub(crate) struct SettingsFile {
     path: PathBuf,
-    pub(super) values: Map<String, Value>,
+    pub(crate) values: Map<String, Value>,
     lines: Lines,
 }
 
 impl SettingsFile {
-    /// # Errors
-    /// When it is not there, or not written in what its name says; then with the line.
-    pub(super) fn read(path: &Path) -> Result<Self, Failure> {
+    pub(crate) fn read(path: &Path) -> Result<Self, Problem> {
         if !path.is_file() {
-            let message = format!("the configuration file {} is not there", path.display());
-            return Err(Failure::Usage(message));
+            let error = format!("the configuration file {} does not exist", path.display());
+            return Err(Problem::general(error));
         }
-        Self::parse(path, &variables::read_text(path)?)
+        Self::parse(path, &variables::read_text(path).map_err(|it| Problem::general(it.text()))?)
     }
 
-    pub(super) fn parse(path: &Path, text: &str) -> Result<Self, Failure> {
+    pub(crate) fn parse(path: &Path, text: &str) -> Result<Self, Problem> {
         let is_properties =
-            path.extension().is_some_and(|ending| ending.eq_ignore_ascii_case("properties"));
-        let read = if is_properties { Ok(properties(text)) } else { yaml(text) };
-        let (values, lines) = read.map_err(|(line, error)| {
-            let place = Place { file: path.to_owned(), line };
-            Failure::Usage(format!("configuration file {place}: {error}"))
+            path.extension().is_some_and(|it| it.eq_ignore_ascii_case("properties"));
+        let parsed = if is_properties { Ok(properties(text)) } else { yaml(text) };
+        let (values, lines) = parsed.map_err(|(line, error)| {
+            Problem::at(&Origin::new(Source::File(path.to_owned(), line), ""), error)
         })?;
         Ok(Self { path: path.to_owned(), values, lines })
     }
 
-    /// The place of a value, by the names that lead to it.
-    pub(super) fn place(&self, names: &str) -> Place {
-        let mut names = names;
-        // Items of a list have no name: they are where the list is.
-        while !self.lines.contains_key(names)
-            && let Some((around, _)) = names.rsplit_once('/')
+    /// The file and line of the value at a JSON pointer.
+    pub(crate) fn source(&self, mut pointer: &str) -> Source {
+        // A list item has no key, so it gets the line of its list.
+        while !self.lines.contains_key(pointer)
+            && let Some((parent, _)) = pointer.rsplit_once('/')
         {
-            names = around;
+            pointer = parent;
         }
-        let line = self.lines.get(names).copied().unwrap_or(1);
-        Place { file: self.path.clone(), line }
+        Source::File(self.path.clone(), self.lines.get(pointer).copied().unwrap_or(1))
     }
+}
+
+/// A file's value in the syntax of flags and environment variables; `None` for null.
+pub(crate) fn text(value: &Value) -> Option<String> {
+    Some(match value {
+        Value::Null => return None,
+        Value::String(text) => text.clone(),
+        // YAML 1.1 tools rewrite `log-level: off` to `false`.
+        Value::Bool(is_on) => (if *is_on { "on" } else { "off" }).to_owned(),
+        Value::Array(items) => items.iter().filter_map(text).collect::<Vec<_>>().join(","),
+        Value::Object(fields) => {
+            let pairs =
+                fields.iter().filter_map(|(name, value)| Some(format!("{name}={}", text(value)?)));
+            pairs.collect::<Vec<_>>().join(",")
+        }
+        Value::Number(number) => number.to_string(),
+    })
 }
 
 fn yaml(text: &str) -> Result<(Map<String, Value>, Lines), (usize, String)> {
     let mut parsed =
         yaml::read(text, Version::V1_2).map_err(|(position, message)| (position.line, message))?;
-    // When one setting is spelled in two ways, the order in the file does not decide.
+    // If a setting has two spellings in one file, their order must not decide which wins.
     parsed.value.sort_all_objects();
     let lines = parsed.names.into_iter().map(|(name, position)| (name, position.line)).collect();
     match parsed.value {
         Value::Object(values) => Ok((values, lines)),
         Value::Null => Ok((Map::new(), lines)),
-        _ => Err((1, "expected names with values, such as `rest-port: 8080`".to_owned())),
+        _ => Err((1, "expected a mapping, such as `rest-port: 8080`".to_owned())),
     }
 }
 
-/// The lines of a `.properties` file.
+/// Parses a `.properties` file.
 fn properties(text: &str) -> (Map<String, Value>, Lines) {
     let mut values = Map::new();
     let mut lines = Lines::new();

@@ -1,11 +1,16 @@
 //! Limits of settings, with unit and reason.
 
-/// Processes whose history is kept longer or shorter than that of others: each is one more look at what has ended.
+/// Maximum number of processes with their own retention: each adds a scan of the finished instances.
 pub(crate) const HISTORY_PROCESSES_MAX: usize = 50;
 
-/// Least memory for the state of a server, bytes: below it every checkpoint would be forced.
+/// Minimum memory budget of a broker, bytes: below it every checkpoint would be forced.
 pub(crate) const MEMORY_BYTES_MIN: usize = 64 * 1024 * 1024;
 
-/// Most partitions of one server: each is a thread with a log stream of its own, and a machine
-/// with more cores than this takes several servers.
+/// Maximum number of partitions at startup: each is a thread with its own log stream.
 pub(crate) const PARTITIONS_MAX: u32 = 256;
+
+/// Minimum length of the chaos token, bytes: a shorter one could be guessed.
+pub(crate) const CHAOS_TOKEN_BYTES_MIN: usize = 16;
+
+/// Maximum edit distance of a suggested name, characters: beyond it, unrelated names match.
+pub(crate) const SUGGESTION_DISTANCE_MAX: usize = 2;

@@ -1,15 +1,14 @@
-//! Settings that ask for protection that Skep does not have. Whoever sets one relies on it, so the start is
-//! refused; everything else that Skep does not know is only told.
+//! Settings for security features that Skep lacks. Operators rely on them, so they prevent the start, whereas other
+//! unknown settings only cause a warning.
 
-use super::names::{Setting, Settings};
-use skep_terminal::failure::Failure;
+use crate::properties::{Properties, Property};
 
-/// A kind of settings: how their names begin and end, without spelling, and which values ask for nothing.
+/// Matches canonical names by prefix and suffix. The `harmless` values leave the feature off.
 struct Rule {
-    begins: &'static str,
-    ends: &'static str,
+    prefix: &'static str,
+    suffix: &'static str,
     harmless: &'static [&'static str],
-    asks_for: &'static str,
+    feature: &'static str,
 }
 
 const OFF: &[&str] = &["false", "off", "no", "0", "none", "disabled"];
@@ -17,23 +16,23 @@ const ON: &[&str] = &["true", "on", "yes", "1"];
 
 const TLS: &str = "TLS for clients";
 const NODES: &str = "TLS between nodes";
-const WHO: &str = "authentication";
-const MAY: &str = "authorisation";
-const TENANTS: &str = "separation of tenants";
+const AUTHENTICATION: &str = "authentication";
+const AUTHORISATION: &str = "authorisation";
+const TENANTS: &str = "isolation of tenants";
 
-const fn rule(begins: &'static str, ends: &'static str, asks_for: &'static str) -> Rule {
-    Rule { begins, ends, harmless: OFF, asks_for }
+const fn rule(prefix: &'static str, suffix: &'static str, feature: &'static str) -> Rule {
+    Rule { prefix, suffix, harmless: OFF, feature }
 }
 
-/// The first that fits counts.
+/// The first match applies.
 const RULES: &[Rule] = &[
     rule("ZEEBEBROKERNETWORK", "SECURITYENABLED", NODES),
     rule("ZEEBEBROKERGATEWAYCLUSTER", "SECURITYENABLED", NODES),
     rule("ZEEBEGATEWAYCLUSTER", "SECURITYENABLED", NODES),
     rule("ZEEBEBROKERGATEWAY", "SECURITYENABLED", TLS),
     rule("ZEEBEGATEWAY", "SECURITYENABLED", TLS),
-    rule("ZEEBEBROKERGATEWAY", "AUTHENTICATIONMODE", WHO),
-    rule("ZEEBEGATEWAY", "AUTHENTICATIONMODE", WHO),
+    rule("ZEEBEBROKERGATEWAY", "AUTHENTICATIONMODE", AUTHENTICATION),
+    rule("ZEEBEGATEWAY", "AUTHENTICATIONMODE", AUTHENTICATION),
     rule("ZEEBEBROKERGATEWAY", "MULTITENANCYENABLED", TENANTS),
     rule("ZEEBEGATEWAY", "MULTITENANCYENABLED", TENANTS),
     rule("CAMUNDASECURITYTRANSPORTLAYERSECURITY", "ENABLED", NODES),
@@ -42,57 +41,61 @@ const RULES: &[Rule] = &[
     rule("CAMUNDAAPI", "SSLENABLED", TLS),
     rule("CAMUNDAAPI", "TLSENABLED", TLS),
     Rule {
-        begins: "CAMUNDASECURITYAUTHENTICATION",
-        ends: "UNPROTECTEDAPI",
+        prefix: "CAMUNDASECURITYAUTHENTICATION",
+        suffix: "UNPROTECTEDAPI",
         harmless: ON,
-        asks_for: WHO,
+        feature: AUTHENTICATION,
     },
-    rule("CAMUNDASECURITYAUTHORIZATIONS", "ENABLED", MAY),
+    rule("CAMUNDASECURITYAUTHORIZATIONS", "ENABLED", AUTHORISATION),
     rule("CAMUNDASECURITYMULTITENANCY", "CHECKSENABLED", TENANTS),
     rule("CAMUNDA", "MULTITENANCYENABLED", TENANTS),
     rule("SERVERSSL", "ENABLED", TLS),
     rule("MANAGEMENTSERVERSSL", "ENABLED", TLS),
 ];
 
-/// Names, and a word in their values, that ask for authentication unless the API is said to be open.
+/// Names, and a word in their values, that enable authentication unless [`OPEN`] is set.
 const UNLESS_OPEN: [(&str, &str); 3] = [
     ("CAMUNDASECURITYAUTHENTICATIONMETHOD", ""),
     ("SPRINGPROFILESACTIVE", "auth"),
     ("SPRINGSECURITYOAUTH2RESOURCESERVERJWTISSUERURI", ""),
 ];
 
-/// Says that the API is open on purpose.
+/// Declares the API unprotected on purpose.
 const OPEN: &str = "CAMUNDA_SECURITY_AUTHENTICATION_UNPROTECTEDAPI";
 
-/// Parts of a certificate that switch TLS on by being there.
+/// Certificate settings, which enable TLS by their presence.
 const CERTIFICATES: [&str; 4] = ["KEYSTORE", "CERTIFICATE", "BUNDLE", "KEYSTOREPASSWORD"];
 
-/// Words in a name of our own that can only mean protection; Skep has no such options.
+/// Words that mark an undeclared `SKEP_` variable as a security setting.
 const OWN_WORDS: [&str; 12] = [
     "TLS", "SSL", "SECUR", "AUTH", "CERT", "ENCRYPT", "OIDC", "OAUTH", "JWT", "PASSWORD", "TENANC",
     "PROTECT",
 ];
 
-/// What a setting says about protection.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Wish {
-    /// It asks for this, which is not there.
-    For(&'static str),
-    /// It asks for none, and so it is.
-    None,
+/// The security feature that a property enables; `None` if it leaves the feature off.
+pub(crate) struct Demand(Option<&'static str>);
+
+impl Demand {
+    pub(crate) fn error(&self) -> Option<String> {
+        Some(format!(
+            "asks for {}, which Skep does not support: its ports are unauthenticated and unencrypted. Keep them on \
+             loopback or behind a proxy on a trusted network, then remove or disable this setting",
+            self.0?
+        ))
+    }
 }
 
-/// What a setting says about protection, if anything; `name` is without spelling.
-pub(super) fn wish(name: &str, setting: &Setting, all: &Settings) -> Option<Wish> {
+/// Classifies a property by its canonical name; `None` if it is not about security.
+pub(crate) fn demand(name: &str, property: &Property, all: &Properties) -> Option<Demand> {
     if let Some(rule) =
-        RULES.iter().find(|rule| name.starts_with(rule.begins) && name.ends_with(rule.ends))
+        RULES.iter().find(|rule| name.starts_with(rule.prefix) && name.ends_with(rule.suffix))
     {
-        return Some(unless(is_one_of(setting, rule.harmless), rule.asks_for));
+        return Some(unless(is_one_of(property, rule.harmless), rule.feature));
     }
     if let Some((_, word)) = UNLESS_OPEN.iter().find(|(known, _)| *known == name) {
         let is_open = all.get(OPEN).is_some_and(|open| is_one_of(open, ON));
-        let asks = !is_one_of(setting, OFF) && setting.value.to_lowercase().contains(word);
-        return Some(unless(is_open || !asks, WHO));
+        let asks = !is_one_of(property, OFF) && property.value.to_lowercase().contains(word);
+        return Some(unless(is_open || !asks, AUTHENTICATION));
     }
     for server in ["SERVERSSL", "MANAGEMENTSERVERSSL"] {
         if name.strip_prefix(server).is_some_and(|part| CERTIFICATES.contains(&part)) {
@@ -102,58 +105,30 @@ pub(super) fn wish(name: &str, setting: &Setting, all: &Settings) -> Option<Wish
     }
     let own = name.strip_prefix("SKEP")?;
     let is_about = OWN_WORDS.iter().any(|word| own.contains(word));
-    is_about.then(|| unless(is_one_of(setting, OFF), "protection"))
+    is_about.then(|| unless(is_one_of(property, OFF), "protection"))
 }
 
-fn unless(harmless: bool, asks_for: &'static str) -> Wish {
-    if harmless { Wish::None } else { Wish::For(asks_for) }
+fn unless(harmless: bool, feature: &'static str) -> Demand {
+    if harmless { Demand(None) } else { Demand(Some(feature)) }
 }
 
-fn is_one_of(setting: &Setting, values: &[&str]) -> bool {
-    values.iter().any(|value| setting.value.eq_ignore_ascii_case(value))
-}
-
-/// Refuses what asks for protection.
-///
-/// # Errors
-/// With every such setting, what it asks for, and the way out.
-pub(super) fn check(all: &Settings, is_option: impl Fn(&str) -> bool) -> Result<(), Failure> {
-    let asked: Vec<String> = all
-        .iter()
-        .filter(|(name, _)| !is_option(name))
-        .filter_map(|(name, setting)| match wish(name, setting, all)? {
-            Wish::For(what) => Some(format!("{} asks for {what}", setting.place())),
-            Wish::None => None,
-        })
-        .collect();
-    if asked.is_empty() {
-        return Ok(());
-    }
-    Err(Failure::guided(
-        2,
-        format!(
-            "{}; Skep does not have that yet. Whoever reaches its ports may do everything, and nothing that is sent is \
-             encrypted",
-            asked.join("; ")
-        ),
-        "Nothing was started. Keep the ports on loopback or in a network that you trust, behind a proxy that protects \
-         them; then take these settings away, or switch them off.",
-    ))
+fn is_one_of(property: &Property, values: &[&str]) -> bool {
+    values.iter().any(|value| property.value.eq_ignore_ascii_case(value))
 }
 
 #[cfg(test)]
 mod tests {
-    use super::*;
+    use crate::ServerConfig;
 
     fn refused(pairs: &[(&str, &str)]) -> Option<String> {
         let environment =
             pairs.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
-        let all = Settings::of_environment(&environment.collect());
-        check(&all, |name| name == "SKEPCHAOSTOKEN").err().map(|failure| format!("{failure:?}"))
+        let resolved = ServerConfig::resolve(&Default::default(), &environment.collect(), None);
+        resolved.err().map(|failure| format!("{failure:?}"))
     }
 
     #[test]
-    fn what_asks_for_protection_is_refused_with_its_name_and_without_its_value() {
+    fn what_feature_protection_is_refused_with_its_name_and_without_its_value() {
         for (name, value, what) in [
             ("ZEEBE_BROKER_GATEWAY_SECURITY_ENABLED", "true", "TLS for clients"),
             ("ZEEBE_GATEWAY_SECURITY_ENABLED", "TRUE", "TLS for clients"),
@@ -181,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn who_asks_for_none_gets_none() {
+    fn who_feature_none_gets_none() {
         let open = "CAMUNDA_SECURITY_AUTHENTICATION_UNPROTECTEDAPI";
         for pairs in [
             &[("ZEEBE_BROKER_GATEWAY_SECURITY_ENABLED", "false")][..],

@@ -1,4 +1,21 @@
-use super::*;
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+use clap::{Args, Command, FromArgMatches};
+use skep_broker::{CLUSTER_ID_DEFAULT, Timeouts};
+use skep_engine::limits::RunawayLimits;
+use skep_gateway::management::LogLevel;
+
+use crate::settings::*;
+use crate::*;
+
+mod inspection;
+
+fn flags<const ROLES: u8>(line: &str) -> Options<ROLES> {
+    let command = Options::<ROLES>::augment_args(Command::new("skep").no_binary_name(true));
+    Options::from_arg_matches(&command.try_get_matches_from(line.split_whitespace()).unwrap())
+        .unwrap()
+}
 
 fn environment(pairs: &[(&str, &str)]) -> BTreeMap<String, String> {
     pairs.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect()
@@ -14,10 +31,16 @@ fn file(text: &str) -> tempfile::NamedTempFile {
 fn the_defaults_are_the_documented_ones() {
     let config = ServerConfig::resolve(&ServerOptions::default(), &environment(&[]), None).unwrap();
     assert_eq!(config.data_dir, PathBuf::from("skep-data"));
-    assert_eq!((config.rest_port, config.grpc_port, config.management_port), (8080, 26_500, 9600));
-    assert!(config.bind.is_loopback());
+    assert_eq!(
+        (config.common.rest_port, config.common.grpc_port, config.common.management_port),
+        (8080, 26_500, 9600)
+    );
+    assert!(config.common.bind.is_loopback());
     assert_eq!((config.partitions, config.memory_bytes), (1, 1 << 30));
-    assert!(!config.virtual_time && !config.in_memory);
+    assert!(!config.virtual_time && !config.in_memory && config.cluster.is_none());
+    assert_eq!((config.timeouts, config.runaway), Default::default());
+    assert_eq!((config.history, config.is_history_set), Default::default());
+    assert_eq!(config.state_check_interval, skep_broker::limits::STATE_CHECK_INTERVAL);
 }
 
 #[test]
@@ -38,9 +61,12 @@ fn a_purge_is_allowed_by_its_setting_or_else_by_virtual_time() {
 fn flags_win_over_environment_over_file_over_defaults() {
     let file = file("rest-port: 1\ngrpc-port: 1\nmanagement-port: 1\nmemory: 2GB\n");
     let environment = environment(&[("SKEP_REST_PORT", "2"), ("SKEP_GRPC_PORT", "2")]);
-    let flags = ServerOptions { rest_port: Some(3), ..ServerOptions::default() };
+    let flags = flags("--rest-port 3");
     let config = ServerConfig::resolve(&flags, &environment, Some(file.path())).unwrap();
-    assert_eq!((config.rest_port, config.grpc_port, config.management_port), (3, 2, 1));
+    assert_eq!(
+        (config.common.rest_port, config.common.grpc_port, config.common.management_port),
+        (3, 2, 1)
+    );
     assert_eq!(config.memory_bytes, 2 << 30);
 }
 
@@ -55,7 +81,10 @@ fn the_file_knows_every_option() {
             .unwrap();
     assert_eq!(config.data_dir, PathBuf::from("/tmp/x"));
     assert_eq!((config.partitions, config.virtual_time), (3, true));
-    assert_eq!((config.log_format, config.log_level), (LogFormat::Json, LogLevel::Off));
+    assert_eq!(
+        (config.common.log_format, config.common.log_level),
+        (LogFormat::Json, LogLevel::Off)
+    );
     assert_eq!(config.memory_bytes, 128 << 20);
 }
 
@@ -73,7 +102,7 @@ fn files_are_read_as_people_save_them() {
         std::fs::write(&path, bytes).unwrap();
         let flags = ServerOptions::default();
         let config = ServerConfig::resolve(&flags, &environment(&[]), Some(&path)).unwrap();
-        assert_eq!(config.rest_port, 8123, "{name}");
+        assert_eq!(config.common.rest_port, 8123, "{name}");
     }
 }
 
@@ -93,10 +122,10 @@ fn names_of_zeebe_deployments_are_understood() {
         None,
     )
     .unwrap();
-    assert_eq!((config.partitions, config.grpc_port), (2, 26_600));
+    assert_eq!((config.partitions, config.common.grpc_port), (2, 26_600));
     assert_eq!(config.data_dir, PathBuf::from("/data"));
-    assert!(config.virtual_time && !config.bind.is_loopback());
-    assert_eq!(config.log_format, LogFormat::Json);
+    assert!(config.virtual_time && !config.common.bind.is_loopback());
+    assert_eq!(config.common.log_format, LogFormat::Json);
 }
 
 #[test]
@@ -119,14 +148,10 @@ fn mistakes_name_their_place() {
     assert!(error(&[("SKEP_MEMORY", "1KB")], "").contains("at least 64MB"));
     let missing = ServerConfig::resolve(
         &ServerOptions::default(),
-        &environment_of_nothing(),
+        &environment(&[]),
         Some(Path::new("/nowhere/skep.yaml")),
     );
     assert!(format!("{:?}", missing.unwrap_err()).contains("/nowhere/skep.yaml"));
-}
-
-fn environment_of_nothing() -> BTreeMap<String, String> {
-    BTreeMap::new()
 }
 
 #[test]
@@ -137,8 +162,13 @@ fn misspelt_variables_are_found() {
         None,
     )
     .unwrap();
-    let [remark] = config.remarks.as_slice() else { panic!("one: {:?}", config.remarks) };
-    assert!(remark.contains("SKEP_PORTITIONS") && remark.ends_with("do you mean SKEP_PARTITIONS?"));
+    let [remark] = config.common.warnings.as_slice() else {
+        panic!("one: {:?}", config.common.warnings)
+    };
+    let remark = remark.to_string();
+    assert!(
+        remark.contains("SKEP_PORTITIONS") && remark.ends_with("did you mean SKEP_PARTITIONS?")
+    );
 }
 
 #[test]
@@ -150,9 +180,12 @@ fn settings_without_a_counterpart_are_named_once_without_their_values() {
         ("ZEEBE_CLIENT_SECRET", "hush"),
     ]);
     let config = ServerConfig::resolve(&ServerOptions::default(), &environment, None).unwrap();
-    let [remark] = config.remarks.as_slice() else { panic!("one: {:?}", config.remarks) };
+    let [remark] = config.common.warnings.as_slice() else {
+        panic!("one: {:?}", config.common.warnings)
+    };
+    let remark = remark.to_string();
     assert!(remark.contains("EXPORTERS_ELASTICSEARCH"), "{remark}");
-    assert!(remark.contains("(do you mean ZEEBE_BROKER_CLUSTER_PARTITIONSCOUNT?)"), "{remark}");
+    assert!(remark.contains("(did you mean ZEEBE_BROKER_CLUSTER_PARTITIONSCOUNT?)"), "{remark}");
     assert!(!remark.contains("SECURITY_ENABLED") && !remark.contains("CLIENT"), "{remark}");
     assert!(!remark.contains("hush"), "{remark}");
 }
@@ -170,8 +203,7 @@ fn files_of_spring_are_understood_and_asked_for_protection_too() {
     assert_eq!((config.partitions, config.memory_bytes), (3, 2 << 30));
     let secured = "zeebe.broker.gateway.security.enabled: ${TLS:true}\n";
     let refused = format!("{:?}", resolve(secured, &[]).unwrap_err());
-    assert!(refused.contains("zeebe.broker.gateway.security.enabled in /"), "{refused}");
-    assert!(refused.contains(":1 asks for"), "{refused}");
+    assert!(refused.contains(":1: zeebe.broker.gateway.security.enabled: asks for"), "{refused}");
     resolve(secured, &[("TLS", "false")]).unwrap();
     resolve(secured, &[("ZEEBE_BROKER_GATEWAY_SECURITY_ENABLED", "false")]).unwrap();
     let named = file("camunda:\n  security:\n    authentication:\n      method: oidc\n");
@@ -200,21 +232,23 @@ fn values_are_read_alike_wherever_they_stand() {
     let environment = environment(&[("SKEP_CHAOS", "0")]);
     let config =
         ServerConfig::resolve(&ServerOptions::default(), &environment, Some(file.path())).unwrap();
-    assert_eq!((config.rest_port, config.grpc_port, config.in_memory), (8081, 26_500, true));
+    assert_eq!(
+        (config.common.rest_port, config.common.grpc_port, config.in_memory),
+        (8081, 26_500, true)
+    );
     assert_eq!(config.cluster.unwrap().peers.len(), 2);
 }
 
 #[test]
 fn what_the_data_folder_knows_need_not_be_said_again() {
     let folder = tempfile::tempdir().unwrap();
-    let data_dir = Some(folder.path().to_owned());
-    let flags = ServerOptions { data_dir, ..ServerOptions::default() };
+    let flags = ServerOptions::default().or(&DATA_DIR, folder.path());
     std::fs::write(folder.path().join("node.json"), r#"{"cluster_id":"skep-cluster","node_id":2}"#)
         .unwrap();
     std::fs::write(folder.path().join("partitions"), 4_u32.to_le_bytes()).unwrap();
     let config = ServerConfig::resolve(&flags, &environment(&[]), None).unwrap();
     assert_eq!((config.node_id, config.partitions, config.cluster), (2, 4, None));
-    let flags = ServerOptions { partitions: Some(1), ..flags };
+    let flags = flags.or(&PARTITIONS, "1");
     let config = ServerConfig::resolve(&flags, &environment(&[]), None).unwrap();
     assert_eq!(config.partitions, 1, "who says something else is asked about it by the folder");
 }
@@ -249,7 +283,7 @@ fn backups_need_data_on_a_disk() {
     let resolve = |pairs: &[(&str, &str)]| {
         ServerConfig::resolve(&ServerOptions::default(), &environment(pairs), None)
     };
-    let Err(Failure::Usage(text)) = resolve(&both) else { panic!("refused") };
+    let text = resolve(&both).unwrap_err().text();
     assert!(text.contains("--backup-dir"), "{text}");
     assert_eq!(resolve(&both[..1]).unwrap().backup_dir, Some(PathBuf::from("/share")));
 }
@@ -278,4 +312,75 @@ fn raft_timeouts_are_settings_that_must_fit_each_other() {
     assert_eq!([heartbeat, election, flush].map(|it| it.as_millis()), [250, 2_500, 20_000]);
     let error = format!("{:?}", resolve("500ms").unwrap_err());
     assert!(error.contains("--election-timeout is 500ms; choose between 1s"), "{error}");
+}
+
+#[test]
+fn declarations_are_consistent() {
+    let mut names = std::collections::BTreeSet::new();
+    for setting in ALL {
+        let key = setting.key;
+        assert_eq!(
+            setting.default.map_or(Ok(()), |it| (setting.validate)(it.as_ref())),
+            Ok(()),
+            "{key}"
+        );
+        for role in [Role::Broker, Role::Gateway].into_iter().filter(|it| setting.applies_to(*it)) {
+            for name in setting.variables(role) {
+                assert!(
+                    names.insert((role as u8, properties::canonical(&name))),
+                    "{name} is declared twice"
+                );
+            }
+        }
+    }
+}
+
+#[test]
+fn switches_take_an_optional_value() {
+    let flags = flags("--in-memory --view N --virtual-time=true --allow-purge false");
+    let config = ServerConfig::resolve(&flags, &environment(&[]), None).unwrap();
+    assert!(config.in_memory && !config.has_view && config.virtual_time && !config.allows_purge);
+}
+
+#[test]
+fn fault_injection_needs_a_token_and_its_file_wins() {
+    let token = |line: &str, token: &str| {
+        let environment = environment(&[("SKEP_CHAOS_TOKEN", token)]);
+        let config = ServerConfig::resolve(&flags(line), &environment, None);
+        config.map(|it| it.common.chaos_token.map(|it| it.0)).map_err(|failure| failure.text())
+    };
+    let secret = "0123456789abcdef";
+    assert_eq!((token("", secret), token("--chaos false", secret)), (Ok(None), Ok(None)));
+    assert_eq!(token("--chaos", secret), Ok(Some(secret.to_owned())));
+    assert!(token("--chaos", "").unwrap_err().contains("--chaos-token-file"));
+    let short = token("--chaos", "guess me").unwrap_err();
+    assert!(short.contains("at least 16") && !short.contains("guess me"), "{short}");
+    let file = file("from-the-file-0123456789\n");
+    let line = format!("--chaos --chaos-token-file {}", file.path().display());
+    assert_eq!(token(&line, secret), Ok(Some("from-the-file-0123456789".to_owned())));
+    assert!(token("--chaos --chaos-token-file /nowhere", "").unwrap_err().contains("/nowhere"));
+}
+
+#[test]
+fn a_gateway_has_the_same_precedence() {
+    let environment = environment(&[
+        ("ZEEBE_GATEWAY_CLUSTER_INITIALCONTACTPOINTS", "a:1,b:1"),
+        ("SKEP_REST_PORT", "2"),
+        ("SKEP_GRPC_PORT", "2"),
+    ]);
+    let settings = GatewaySettings::resolve(&flags("--grpc-port 3"), &environment, None).unwrap();
+    assert_eq!(settings.brokers, ["a:1", "b:1"]);
+    assert_eq!((settings.common.rest_port, settings.common.grpc_port), (2, 3));
+    assert_eq!(settings.cluster_id, CLUSTER_ID_DEFAULT);
+}
+
+#[test]
+fn a_gateway_needs_brokers_and_ignores_the_variables_of_a_broker() {
+    let resolve = |pairs| GatewaySettings::resolve(&flags(""), &environment(pairs), None);
+    assert!(resolve(&[]).unwrap_err().text().contains("--brokers"));
+    let pairs =
+        [("SKEP_BROKERS", "1"), ("SKEP_PARTITIONS", "1"), ("ZEEBE_BROKER_NETWORK_HOST", "::")];
+    let CommonConfig { warnings, bind, .. } = resolve(&pairs).unwrap().common;
+    assert!(warnings.len() == 2 && warnings[0].to_string().contains("SKEP_PARTITIONS"));
+    assert!(bind.is_loopback());
 }

@@ -1,29 +1,184 @@
-//! What options hold, each read from the same text in flags, environment and file.
+//! The types of settings. Each is parsed from the same text in a flag, the environment and a file.
 
 use std::collections::BTreeMap;
+use std::ffi::OsStr;
+use std::fmt;
 use std::net::{IpAddr, Ipv4Addr};
+use std::num::NonZeroU32;
+use std::path::PathBuf;
 use std::str::FromStr;
+use std::time::Duration;
 
 use skep_gateway::management::LogLevel;
 use skep_gateway::server::TrustedHosts;
+use skep_view::History;
 
 use crate::limits::HISTORY_PROCESSES_MAX;
+use crate::redact;
 
-/// An address to listen on.
+/// How flags and output treat the values of a type.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Address(pub IpAddr);
+pub(crate) enum Kind {
+    Text,
+    Path,
+    /// The flag alone means `true`.
+    Switch,
+    Secret,
+}
 
-impl FromStr for Address {
-    type Err = String;
+/// The type of a setting.
+pub(crate) trait Value: Sized {
+    const KIND: Kind = Kind::Text;
 
-    fn from_str(text: &str) -> Result<Self, String> {
-        if text.eq_ignore_ascii_case("localhost") {
-            return Ok(Self(IpAddr::V4(Ipv4Addr::LOCALHOST)));
+    fn parse(text: &str) -> Result<Self, String>;
+
+    fn parse_os(text: &OsStr) -> Result<Self, String> {
+        Self::parse(text.to_str().ok_or("the value is not valid UTF-8")?)
+    }
+
+    /// The value of a setting that is unset and has no default.
+    fn unset() -> Option<Self> {
+        None
+    }
+}
+
+impl<T: Value> Value for Option<T> {
+    const KIND: Kind = T::KIND;
+
+    fn parse(text: &str) -> Result<Self, String> {
+        T::parse(text).map(Some)
+    }
+
+    fn parse_os(text: &OsStr) -> Result<Self, String> {
+        T::parse_os(text).map(Some)
+    }
+
+    fn unset() -> Option<Self> {
+        Some(None)
+    }
+}
+
+fn items(text: &str) -> impl Iterator<Item = &str> {
+    text.split(',').map(str::trim).filter(|item| !item.is_empty())
+}
+
+impl<T: Value> Value for Vec<T> {
+    const KIND: Kind = if matches!(T::KIND, Kind::Secret) { Kind::Secret } else { Kind::Text };
+
+    fn parse(text: &str) -> Result<Self, String> {
+        items(text).map(T::parse).collect()
+    }
+}
+
+/// Implements [`Value`] with `FromStr` and a description of the valid values.
+macro_rules! from_str {
+    ($($type:ty: $expected:literal,)*) => {$(
+        impl Value for $type {
+            fn parse(text: &str) -> Result<Self, String> {
+                text.parse().map_err(|_| format!("'{text}' is not {}", $expected))
+            }
         }
-        let address = text.parse().map_err(|_| {
-            format!("'{text}' is not an IP address such as 127.0.0.1, 0.0.0.0 or ::1")
-        })?;
-        Ok(Self(address))
+    )*};
+}
+
+from_str! {
+    String: "text",
+    u16: "a number from 0 to 65535",
+    u32: "a number from 0 to 4294967295",
+    NonZeroU32: "a number from 1 to 4294967295",
+    LogLevel: "a log level: off, error, warn, info, debug or trace",
+}
+
+impl Value for bool {
+    const KIND: Kind = Kind::Switch;
+
+    fn parse(text: &str) -> Result<Self, String> {
+        match text.to_ascii_lowercase().as_str() {
+            "true" | "t" | "on" | "yes" | "y" | "1" => Ok(true),
+            "false" | "f" | "off" | "no" | "n" | "0" => Ok(false),
+            _ => Err(format!("'{text}' is neither true nor false")),
+        }
+    }
+}
+
+impl Value for PathBuf {
+    const KIND: Kind = Kind::Path;
+
+    fn parse(text: &str) -> Result<Self, String> {
+        Self::parse_os(text.as_ref())
+    }
+
+    fn parse_os(text: &OsStr) -> Result<Self, String> {
+        // Paths are logged, so `s3://key:secret@bucket` must not pass for one.
+        let lossy = text.to_string_lossy();
+        if lossy.contains("://") && redact::credentials(&lossy) != lossy {
+            return Err("expected a path, not a URL".to_owned());
+        }
+        Ok(text.into())
+    }
+}
+
+impl Value for IpAddr {
+    fn parse(text: &str) -> Result<Self, String> {
+        if text.eq_ignore_ascii_case("localhost") {
+            return Ok(Ipv4Addr::LOCALHOST.into());
+        }
+        text.parse()
+            .map_err(|_| format!("'{text}' is not an IP address such as 127.0.0.1, 0.0.0.0 or ::1"))
+    }
+}
+
+impl Value for Duration {
+    fn parse(text: &str) -> Result<Self, String> {
+        skep_terminal::duration::parse(text.trim())
+    }
+}
+
+impl Value for TrustedHosts {
+    fn parse(text: &str) -> Result<Self, String> {
+        Self::new(items(text))
+    }
+}
+
+/// A retention, with overrides by process: `30d,order=1000d,ping=1h`.
+impl Value for History {
+    fn parse(text: &str) -> Result<Self, String> {
+        let mut history = Self::default();
+        let mut usual = None;
+        for part in text.split(',') {
+            if let Some((process, time)) = part.split_once('=') {
+                history.of_processes.insert(process.trim().to_owned(), Duration::parse(time)?);
+            } else if usual.replace(Duration::parse(part)?).is_some() {
+                return Err(format!(
+                    "'{text}' has two default retentions; write 30d,PROCESS=90d to override one process"
+                ));
+            }
+        }
+        if history.of_processes.len() > HISTORY_PROCESSES_MAX {
+            return Err(format!(
+                "at most {HISTORY_PROCESSES_MAX} processes can have their own retention"
+            ));
+        }
+        history.usual = usual.unwrap_or(history.usual);
+        Ok(history)
+    }
+}
+
+/// A value that never appears in output, errors or `Debug`.
+#[derive(Clone, PartialEq, Eq)]
+pub struct Secret(pub String);
+
+impl fmt::Debug for Secret {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Secret")
+    }
+}
+
+impl Value for Secret {
+    const KIND: Kind = Kind::Secret;
+
+    fn parse(text: &str) -> Result<Self, String> {
+        Ok(Self(text.to_owned()))
     }
 }
 
@@ -31,87 +186,34 @@ impl FromStr for Address {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ByteSize(pub usize);
 
-impl FromStr for ByteSize {
-    type Err = String;
-
-    fn from_str(text: &str) -> Result<Self, String> {
+impl Value for ByteSize {
+    fn parse(text: &str) -> Result<Self, String> {
         let text = text.trim();
-        let digits = text.bytes().take_while(u8::is_ascii_digit).count();
-        let (number, unit) = text.split_at(digits);
+        let invalid = || format!("'{text}' is not a size such as 512MB or 2GB");
+        let (number, unit) = text.split_at(text.bytes().take_while(u8::is_ascii_digit).count());
         let factor: usize = match unit.trim().to_ascii_lowercase().as_str() {
             "" | "b" => 1,
             "k" | "kb" | "kib" => 1 << 10,
             "m" | "mb" | "mib" => 1 << 20,
             "g" | "gb" | "gib" => 1 << 30,
-            _ => return Err(format!("'{text}' is not a size such as 512MB or 2GB")),
+            _ => return Err(invalid()),
         };
-        number
-            .parse::<usize>()
-            .ok()
-            .and_then(|number| number.checked_mul(factor))
-            .map(Self)
-            .ok_or_else(|| format!("'{text}' is not a size such as 512MB or 2GB"))
+        let bytes = number.parse().ok().and_then(|number| factor.checked_mul(number));
+        bytes.map(Self).ok_or_else(invalid)
     }
 }
 
-/// A duration: `500ms`, `5s`.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Interval(pub std::time::Duration);
-
-impl FromStr for Interval {
-    type Err = String;
-
-    fn from_str(text: &str) -> Result<Self, String> {
-        skep_terminal::duration::parse(text.trim()).map(Self)
-    }
-}
-
-/// How long the view remembers what has ended: `30d`, and with `30d,order=1000d,ping=1h` some processes longer or shorter.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct History(pub skep_view::History);
-
-impl FromStr for History {
-    type Err = String;
-
-    fn from_str(text: &str) -> Result<Self, String> {
-        let mut history = skep_view::History::default();
-        let mut usual = None;
-        for part in text.split(',').map(str::trim) {
-            let Some((process, time)) = part.split_once('=') else {
-                let time = skep_terminal::duration::parse(part)?;
-                if usual.replace(time).is_some() {
-                    return Err(format!(
-                        "'{text}' has two times for all: write 30d,PROCESS=90d for one process"
-                    ));
-                }
-                continue;
-            };
-            let time = skep_terminal::duration::parse(time.trim())?;
-            history.of_processes.insert(process.trim().to_owned(), time);
-        }
-        if history.of_processes.len() > HISTORY_PROCESSES_MAX {
-            return Err(format!(
-                "at most {HISTORY_PROCESSES_MAX} processes have times of their own"
-            ));
-        }
-        history.usual = usual.unwrap_or(history.usual);
-        Ok(Self(history))
-    }
-}
-
-/// What becomes of history when the disk is nearly full.
+/// The retention policy when the disk is nearly full.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum WhenFull {
-    /// What has ended goes before its time.
+    /// Delete the oldest history early.
     Delete,
-    /// It stays, and new work is rejected until there is room.
+    /// Keep the history, and reject new work until there is space.
     Keep,
 }
 
-impl FromStr for WhenFull {
-    type Err = String;
-
-    fn from_str(text: &str) -> Result<Self, String> {
+impl Value for WhenFull {
+    fn parse(text: &str) -> Result<Self, String> {
         match text.trim().to_ascii_lowercase().as_str() {
             "delete" => Ok(Self::Delete),
             "keep" => Ok(Self::Keep),
@@ -120,21 +222,19 @@ impl FromStr for WhenFull {
     }
 }
 
-/// Form of the log.
+/// The format of the log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum LogFormat {
-    /// For people.
+    /// Human-readable lines.
     Text,
-    /// One JSON object a line, with the fields of Stackdriver.
+    /// JSON lines with Stackdriver fields.
     Json,
 }
 
-impl FromStr for LogFormat {
-    type Err = String;
-
-    fn from_str(text: &str) -> Result<Self, String> {
+impl Value for LogFormat {
+    fn parse(text: &str) -> Result<Self, String> {
+        // The other names are Zeebe's appenders. Skep always logs to stderr.
         match text.to_ascii_lowercase().as_str() {
-            // What the field writes into files is here for whoever collects stderr.
             "text" | "console" | "rollingfile" => Ok(Self::Text),
             "json" | "stackdriver" => Ok(Self::Json),
             _ => Err(format!("'{text}' is not a log format: text or json")),
@@ -142,68 +242,51 @@ impl FromStr for LogFormat {
     }
 }
 
-/// A log level.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Level(pub LogLevel);
+/// A cluster address. The broker validates host and port.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct HostPort(pub String);
 
-impl FromStr for Level {
-    type Err = String;
-
-    fn from_str(text: &str) -> Result<Self, String> {
-        text.parse().map(Self)
+impl Value for HostPort {
+    fn parse(text: &str) -> Result<Self, String> {
+        // Addresses are logged, and cannot be dialled with credentials anyway.
+        if text.contains('@') {
+            return Err("a cluster address is HOST:PORT, without credentials".to_owned());
+        }
+        Ok(Self(text.to_owned()))
     }
 }
 
-/// Brokers and where they are dialled: `0=host:port,1=host:port`.
+/// The cluster addresses of brokers by node ID: `0=host:port,1=host:port`.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Peers(pub BTreeMap<u32, String>);
 
-impl FromStr for Peers {
-    type Err = String;
-
-    fn from_str(text: &str) -> Result<Self, String> {
+impl Value for Peers {
+    fn parse(text: &str) -> Result<Self, String> {
         let mut peers = BTreeMap::new();
-        for part in text.split(',').map(str::trim).filter(|part| !part.is_empty()) {
-            let wrong = || {
+        for item in items(text) {
+            let invalid = || {
                 format!(
-                    "'{part}' is not a broker such as 0=127.0.0.1:26502; separate them by commas"
+                    "'{item}' is not a broker such as 0=127.0.0.1:26502; separate brokers by commas"
                 )
             };
-            let (id, address) = part.split_once('=').ok_or_else(wrong)?;
-            let id: u32 = id.trim().parse().map_err(|_| wrong())?;
-            if peers.insert(id, address.trim().to_owned()).is_some() {
-                return Err(format!("node {id} is there twice"));
+            let (id, address) = item.split_once('=').ok_or_else(invalid)?;
+            let id: u32 = id.trim().parse().map_err(|_| invalid())?;
+            if peers.insert(id, HostPort::parse(address.trim())?.0).is_some() {
+                return Err(format!("node {id} is listed twice"));
             }
         }
         Ok(Self(peers))
     }
 }
 
-/// Addresses separated by commas.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Addresses(pub Vec<String>);
-
-impl FromStr for Addresses {
+impl FromStr for Peers {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        let parts = text.split(',').map(str::trim).filter(|part| !part.is_empty());
-        Ok(Self(parts.map(str::to_owned).collect()))
+        Self::parse(text)
     }
 }
 
-/// Host names separated by commas.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Hosts(pub TrustedHosts);
-
-impl FromStr for Hosts {
-    type Err = String;
-
-    fn from_str(text: &str) -> Result<Self, String> {
-        let names = text.split(',').map(str::trim).filter(|name| !name.is_empty());
-        TrustedHosts::new(names).map(Self)
-    }
-}
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -215,13 +298,14 @@ mod tests {
         for wrong in ["a:1", "x=a:1", "0=a:1,0=b:1", "-1=a:1"] {
             assert!(wrong.parse::<Peers>().is_err(), "{wrong}");
         }
-        assert_eq!("a:1, b:2".parse::<Addresses>().unwrap().0, ["a:1", "b:2"]);
+        let addresses = Vec::<HostPort>::parse("a:1, b:2").unwrap();
+        assert_eq!(addresses, ["a:1", "b:2"].map(|it| HostPort(it.to_owned())));
     }
 
     #[test]
     fn history_has_a_time_for_all_and_others_for_some() {
-        let days = |days: u64| std::time::Duration::from_secs(days * 24 * 60 * 60);
-        let read = |text: &str| text.parse::<History>().map(|history| history.0);
+        let days = |days: u64| Duration::from_secs(days * 24 * 60 * 60);
+        let read = History::parse;
         assert_eq!(read("12d"), Ok(days(12).into()));
         let both = read("7d, order = 900d").unwrap();
         assert_eq!((both.usual, both.of_processes["order"]), (days(7), days(900)));
@@ -236,10 +320,10 @@ mod tests {
         for (text, bytes) in
             [("1", 1), ("2k", 2048), ("512MB", 512 << 20), ("1 GiB", 1 << 30), ("7b", 7)]
         {
-            assert_eq!(text.parse::<ByteSize>().unwrap().0, bytes, "{text}");
+            assert_eq!(ByteSize::parse(text).unwrap().0, bytes, "{text}");
         }
         for text in ["", "x", "1.5GB", "-1", "9999999999999999GB", "5 parsecs"] {
-            assert!(text.parse::<ByteSize>().is_err(), "{text}");
+            assert!(ByteSize::parse(text).is_err(), "{text}");
         }
     }
 }

@@ -1,4 +1,4 @@
-//! The exporters of a broker, made of its settings.
+//! Builds a broker's exporters, and applies pause, resume, skip and reset to them.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -6,61 +6,38 @@ use std::time::Duration;
 use async_trait::async_trait;
 use skep_broker::metadata::ExportingState;
 use skep_broker::{RunningNode, Steering};
-use skep_exporter::{Built, Records, Wish, build};
+use skep_exporter::{Built, Records, Wish};
 use skep_feed::Reader;
 use skep_gateway::management::{PullRecords, Pulled};
-use skep_gateway::version::COMPATIBLE_VERSION;
 use skep_protocol::PartitionId;
 use tokio::runtime::Handle;
 
 use skep_config::ExporterSettings;
 use skep_terminal::failure::Failure;
 
-/// See the module.
+/// The configured exporters.
 #[derive(Debug, Default)]
 pub(crate) struct Exporters(Vec<Built>);
 
 impl Exporters {
-    /// Makes them, before anything else is opened.
-    ///
-    /// # Errors
-    /// When a setting makes no sense; the error names the exporter and the setting.
+    /// Builds them on the current runtime.
     pub(crate) fn build(settings: &[ExporterSettings]) -> Result<Self, Failure> {
-        let runtime = Handle::current();
-        let exporters = settings.iter().map(|settings| {
-            let ExporterSettings { name, kind, arguments, is_own } = settings;
-            let mut arguments = arguments.clone();
-            let built = build(name, *kind, COMPATIBLE_VERSION, &mut arguments, &runtime)
-                .map_err(|error| Failure::Usage(format!("exporter {name}: {error}")))?;
-            let left = arguments.left().collect::<Vec<_>>().join(", ");
-            if *is_own && !left.is_empty() {
-                let message = format!("exporter {name}: no such setting: {left}");
-                return Err(Failure::Usage(message));
-            }
-            if !left.is_empty() {
-                tracing::warn!(
-                    exporter = name,
-                    settings = left,
-                    "settings of an exporter do nothing"
-                );
-            }
-            Ok(built)
-        });
-        exporters.collect::<Result<_, _>>().map(Self)
+        let built = settings.iter().map(|settings| settings.build(&Handle::current()));
+        built.collect::<Result<_, _>>().map(Self).map_err(|error| Failure::Usage(error.to_string()))
     }
 
-    /// For the broker.
+    /// Their log readers, for the broker.
     pub(crate) fn readers(&self) -> impl Iterator<Item = Arc<dyn Reader>> {
         self.0.iter().map(|exporter| exporter.reader.clone())
     }
 
-    /// Those that programs can ask, by name.
+    /// The pull exporters.
     pub(crate) fn records(&self) -> Pull {
         let named = |exporter: &Built| Some((exporter.name.clone(), exporter.records.clone()?));
         Pull(self.0.iter().filter_map(named).collect())
     }
 
-    /// Lets them do what operators want, as long as the node runs.
+    /// Applies the operators' commands for as long as the node runs.
     pub(crate) async fn follow(self, node: RunningNode) {
         let mut known = None;
         while !self.0.is_empty() {
@@ -107,7 +84,7 @@ impl PullRecords for Pull {
     }
 }
 
-/// What one exporter shall do, of all that was said.
+/// The desired state of one exporter.
 fn wish(steering: &Steering, name: &str) -> Wish {
     let Steering { exporting, is_paused } = steering;
     let own = exporting.exporters.get(name).cloned().unwrap_or_default();

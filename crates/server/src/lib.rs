@@ -21,4 +21,4 @@ mod limits;
 pub mod logging;
 mod node;
 
-pub use node::{Server, reachable, runtime};
+pub use node::{NO_EVIDENCE, Server, reachable, runtime};

@@ -1,9 +1,8 @@
 //! Limits of a server process, with unit and reason.
 
-/// Worker threads of the server's runtime at most. Partitions have threads of their own; these
-/// only carry connections, and more of them than cores only get in each other's way.
+/// Maximum worker threads of the server's runtime. They only serve connections: partitions have their own threads.
 pub(crate) const SERVER_THREADS_MAX: usize = 8;
 
-/// Open files and connections below which a server warns, a number: usual systems allow half a million, and
-/// each client, partition and other broker takes some.
+/// File descriptor limit below which a server warns: every client, partition and peer needs some, and most systems
+/// allow half a million.
 pub(crate) const DESCRIPTORS_FEW: u64 = 1_024;

@@ -1,4 +1,4 @@
-//! The server's log on stderr: text for people, or JSON lines with the fields of Stackdriver.
+//! The server's log on stderr: text, or JSON lines with Stackdriver fields.
 
 use std::fmt;
 use std::io::{self, IsTerminal};
@@ -16,19 +16,20 @@ use tracing_subscriber::registry::LookupSpan;
 use tracing_subscriber::util::SubscriberInitExt;
 use tracing_subscriber::{Layer, reload};
 
-use skep_config::LogFormat;
+use skep_config::{CommonConfig, LogFormat};
 use skep_terminal::failure::Failure;
 
-/// Starts the log and gives what changes its levels while the server runs.
+/// Installs the global subscriber, logs the configuration's warnings, and returns the handle that changes log levels.
 ///
 /// # Errors
-/// When the process has a log already.
-pub fn start(format: LogFormat, level: LogLevel) -> Result<LogControl, Failure> {
+/// A subscriber is installed already.
+pub fn start(config: &CommonConfig) -> Result<LogControl, Failure> {
+    let level = config.log_level;
     let (filter, handle) = reload::Layer::new(EnvFilter::default());
-    // A terminal that was closed must not end what writes to the log.
+    // A closed terminal must not make a logging thread panic.
     let output =
         tracing_subscriber::fmt::layer().with_writer(io::stderr).log_internal_errors(false);
-    let output = match format {
+    let output = match config.log_format {
         LogFormat::Text => output.with_ansi(io::stderr().is_terminal()).boxed(),
         LogFormat::Json => output.event_format(Stackdriver).boxed(),
     };
@@ -36,20 +37,20 @@ pub fn start(format: LogFormat, level: LogLevel) -> Result<LogControl, Failure> 
         .with(filter)
         .with(output)
         .try_init()
-        .map_err(|error| Failure::Local(format!("the log cannot be started: {error}")))?;
+        .map_err(|error| Failure::Local(format!("cannot initialise logging: {error}")))?;
     report_panics();
     let logs = LogControl::new(level, move |directives| {
         let filter = EnvFilter::try_new(directives).map_err(|error| error.to_string())?;
         handle.reload(filter).map_err(|error| error.to_string())
     });
-    // The consensus library tells its inner life at every level but this one; whoever wants to
-    // hear it asks for debug.
+    // openraft is verbose above the error level, so it gets more only with debug or trace.
     let quiet = matches!(level, LogLevel::Info | LogLevel::Warn).then_some(LogLevel::Error);
     logs.set("openraft", quiet).map_err(Failure::Local)?;
+    config.warnings.iter().for_each(|warning| tracing::warn!("{warning}"));
     Ok(logs)
 }
 
-/// A panic is a fault of Skep: it goes to the log with its place, in whatever form the log has.
+/// Logs panics with their source location, in the configured format.
 fn report_panics() {
     std::panic::set_hook(Box::new(|panic| {
         let message = panic

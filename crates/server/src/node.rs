@@ -23,17 +23,21 @@ use tokio::task::JoinHandle;
 use crate::console;
 use crate::exporters::{Exporters, Pull};
 use crate::limits::{DESCRIPTORS_FEW, SERVER_THREADS_MAX};
-use skep_config::{GatewaySettings, Secret, ServerConfig, WhenFull};
+use skep_config::{CommonConfig, GatewaySettings, Secret, ServerConfig, WhenFull};
 use skep_terminal::failure::Failure;
 
-/// Pause between two foldings of metric samples; nobody needs them fresher than scrapers come.
+/// Interval of metrics upkeep; scrapes are less frequent than this.
 const METRICS_UPKEEP: Duration = Duration::from_secs(1);
 
-/// A server that answers.
+/// The error for `--evidence` in a binary without that feature.
+pub const NO_EVIDENCE: &str = "--evidence needs the `lab` feature, which this binary was built without; remove the \
+     setting or build with the default features";
+
+/// A running broker or gateway.
 pub struct Server {
     node: RunningNode,
     running: RunningServers,
-    /// What ends with it.
+    /// Background tasks, aborted at shutdown.
     tasks: Vec<JoinHandle<()>>,
     /// The bound addresses of its ports.
     pub addresses: BoundAddresses,
@@ -44,18 +48,22 @@ pub struct Server {
 }
 
 impl Server {
-    /// Opens ports and data, in this order: a taken port must not cost a recovery.
+    /// Starts a broker. Ports are bound first, so that a port conflict is found before a long recovery.
     ///
     /// # Errors
     /// When a port or the data cannot be used; the error says what to do.
     pub async fn start(config: &ServerConfig, logs: LogControl) -> Result<Self, Failure> {
         let exporters = Exporters::build(&config.exporters)?;
-        let opened = Opened::open(&listen_addresses(config)).await?;
+        let opened = Opened::open(&config.common).await?;
         let environment =
             if config.virtual_time { Environment::virtual_time() } else { Environment::system() };
         let has_disk = !config.in_memory;
-        let (environment, chaos) =
-            with_chaos(environment, config.chaos_token.as_ref(), Some(config.node_id), has_disk);
+        let (environment, chaos) = with_chaos(
+            environment,
+            config.common.chaos_token.as_ref(),
+            Some(config.node_id),
+            has_disk,
+        );
         let node =
             RunningNode::start(broker_config(config, &opened.addresses, &exporters)?, environment)
                 .await
@@ -68,7 +76,7 @@ impl Server {
         Ok(server)
     }
 
-    /// A gateway without data.
+    /// Starts a standalone gateway.
     ///
     /// # Errors
     /// When a port cannot be used; the error says what to do.
@@ -76,31 +84,25 @@ impl Server {
         settings: &GatewaySettings,
         logs: LogControl,
     ) -> Result<Self, Failure> {
-        let opened = Opened::open(&ListenAddresses {
-            bind: settings.bind,
-            rest_port: settings.rest_port,
-            grpc_port: settings.grpc_port,
-            management_port: settings.management_port,
-        })
-        .await?;
+        let opened = Opened::open(&settings.common).await?;
         let config = GatewayConfig {
             cluster_id: settings.cluster_id.clone(),
             brokers: settings.brokers.clone(),
             client_address: reachable(opened.addresses.grpc).to_string(),
         };
-        let token = settings.chaos_token.as_ref();
+        let token = settings.common.chaos_token.as_ref();
         let (environment, chaos) = with_chaos(Environment::system(), token, None, false);
         let node = RunningNode::start_gateway(config, environment).await.map_err(start_failure)?;
         let extras = Extras { chaos, records: None };
-        Ok(opened.serve(node, logs, extras, settings.trusted_hosts.clone()))
+        Ok(opened.serve(node, logs, extras, settings.common.trusted_hosts.clone()))
     }
 
-    /// Resolves when this node cannot go on and somebody has to act.
+    /// Resolves on a fatal error that needs an operator.
     pub async fn failure(&self) -> Failure {
         Failure::Start(self.node.failure().await)
     }
 
-    /// Finishes what is under way and closes everything.
+    /// Shuts down gracefully: drains requests in flight, then stops the node.
     pub async fn stop(self) {
         self.running.shutdown().await;
         self.node.shutdown().await;
@@ -108,13 +110,13 @@ impl Server {
     }
 }
 
-/// What some nodes have on their management port.
+/// Optional endpoints of the management port.
 struct Extras {
     chaos: Option<Chaos>,
     records: Option<Pull>,
 }
 
-/// Open ports that nobody answers yet.
+/// Bound ports that are not served yet.
 struct Opened {
     listeners: Listeners,
     addresses: BoundAddresses,
@@ -122,14 +124,16 @@ struct Opened {
 }
 
 impl Opened {
-    async fn open(addresses: &ListenAddresses) -> Result<Self, Failure> {
+    async fn open(config: &CommonConfig) -> Result<Self, Failure> {
+        let CommonConfig { bind, rest_port, grpc_port, management_port, .. } = *config;
+        let addresses = ListenAddresses { bind, rest_port, grpc_port, management_port };
         provide_descriptors();
         let metrics = install_metrics().map_err(Failure::Local)?;
         let listeners =
-            Listeners::bind(addresses).await.map_err(|error| Failure::Start(error.to_string()))?;
+            Listeners::bind(&addresses).await.map_err(|error| Failure::Start(error.to_string()))?;
         let addresses = listeners
             .addresses()
-            .map_err(|error| Failure::Local(format!("the ports cannot be read: {error}")))?;
+            .map_err(|error| Failure::Local(format!("cannot read the bound addresses: {error}")))?;
         Ok(Self { listeners, addresses, metrics })
     }
 
@@ -143,7 +147,7 @@ impl Opened {
         let Self { listeners, addresses, metrics } = self;
         let address =
             Address { host: addresses.grpc.ip().to_string(), port: addresses.grpc.port() };
-        // Durations of requests are real time, also when the engine's clock is moved by hand.
+        // Request durations use the system clock, even with virtual time.
         let gateway = Gateway::new(Arc::new(node.clone()), Arc::new(SystemClock), address);
         let management = Management::new(gateway.clone(), metrics.clone(), logs);
         let management = match extras.chaos {
@@ -157,25 +161,24 @@ impl Opened {
         let console = console::built_in();
         let has_console = console.is_there();
         let running = listeners.trusting(trusted).showing(console).serve(&gateway, management);
-        let tasks = vec![tokio::spawn(keep_up(node.clone(), metrics.clone()))];
+        let tasks = vec![tokio::spawn(metrics_upkeep(node.clone(), metrics.clone()))];
         Server { node, running, tasks, addresses, has_console, metrics }
     }
 }
 
-/// Takes as many file descriptors as the system gives: every connection needs one, and so does every file.
+/// Raises the soft limit of file descriptors to the hard limit.
 fn provide_descriptors() {
     match descriptors::provide() {
         Ok(limit) if limit < DESCRIPTORS_FEW => tracing::warn!(
             limit,
-            "this process may have few files and connections open; raise its hard limit (ulimit -Hn, or \
-             LimitNOFILE of its service)"
+            "the file descriptor limit is low; raise the hard limit (ulimit -Hn, or LimitNOFILE in systemd)"
         ),
-        Ok(limit) => tracing::debug!(limit, "files and connections that may be open"),
-        Err(error) => tracing::warn!(%error, "the limit of open files cannot be read"),
+        Ok(limit) => tracing::debug!(limit, "file descriptor limit"),
+        Err(error) => tracing::warn!(%error, "cannot read the file descriptor limit"),
     }
 }
 
-/// Puts faults in front of the machine, when there is a token for them.
+/// Adds fault injection to the environment if there is a token.
 fn with_chaos(
     machine: Environment,
     token: Option<&Secret>,
@@ -185,26 +188,16 @@ fn with_chaos(
     let Some(Secret(token)) = token else { return (machine, None) };
     let machine = chaos::with_faults(machine, node, has_disk, Box::new(|_| end_this_process()));
     let chaos = machine.faults.clone().map(|points| Chaos { points, token: token.clone() });
-    tracing::warn!("started for chaos: who has the token may break this node");
+    tracing::warn!("fault injection is enabled: anyone with the chaos token can break this node");
     (machine, chaos)
 }
 
-/// The hosts that are trusted. On a loopback address, where only known names are taken, the one that other
-/// brokers are told is one of them.
+/// The trusted hosts. On loopback, where `Host` is always checked, they include the advertised cluster address.
 fn trusted_hosts(config: &ServerConfig) -> TrustedHosts {
-    let told = config.cluster.as_ref().filter(|_| config.bind.is_loopback());
-    let told = told.and_then(|cluster| cluster.advertise.as_ref());
-    let told = told.and_then(|advertised| TrustedHosts::new([advertised]).ok());
-    config.trusted_hosts.clone().and(told.unwrap_or_default())
-}
-
-fn listen_addresses(config: &ServerConfig) -> ListenAddresses {
-    ListenAddresses {
-        bind: config.bind,
-        rest_port: config.rest_port,
-        grpc_port: config.grpc_port,
-        management_port: config.management_port,
-    }
+    let advertised = config.cluster.as_ref().filter(|_| config.common.bind.is_loopback());
+    let advertised = advertised.and_then(|cluster| cluster.advertise.as_ref());
+    let advertised = advertised.and_then(|advertised| TrustedHosts::new([advertised]).ok());
+    config.common.trusted_hosts.clone().and(advertised.unwrap_or_default())
 }
 
 fn broker_config(
@@ -259,30 +252,26 @@ fn evidence_writer(folder: &Path, node: u32) -> Result<Arc<dyn Reader>, Failure>
 
 #[cfg(not(feature = "evidence"))]
 fn evidence_writer(_: &Path, _: u32) -> Result<Arc<dyn Reader>, Failure> {
-    Err(Failure::Usage(
-        "--evidence needs the `lab` feature, which this binary was built without; remove the setting or \
-         build with the default features"
-            .to_owned(),
-    ))
+    Err(Failure::Usage(NO_EVIDENCE.to_owned()))
 }
 
-/// Where clients reach this broker. What listens on all addresses is reached where the other brokers
-/// reach it.
+/// The address advertised to clients. With a wildcard bind address, the host is that of the cluster address.
 fn client_address(config: &ServerConfig, grpc: SocketAddr) -> String {
-    let told = config.cluster.as_ref().filter(|_| grpc.ip().is_unspecified()).and_then(|cluster| {
-        let own = || cluster.peers.get(&config.node_id).cloned();
-        let (host, _) = cluster
-            .advertise
-            .clone()
-            .or_else(own)?
-            .rsplit_once(':')
-            .map(|(host, port)| (host.to_owned(), port.to_owned()))?;
-        Some(format!("{host}:{}", grpc.port()))
-    });
-    told.unwrap_or_else(|| reachable(grpc).to_string())
+    let advertised =
+        config.cluster.as_ref().filter(|_| grpc.ip().is_unspecified()).and_then(|cluster| {
+            let own = || cluster.peers.get(&config.node_id).cloned();
+            let (host, _) = cluster
+                .advertise
+                .clone()
+                .or_else(own)?
+                .rsplit_once(':')
+                .map(|(host, port)| (host.to_owned(), port.to_owned()))?;
+            Some(format!("{host}:{}", grpc.port()))
+        });
+    advertised.unwrap_or_else(|| reachable(grpc).to_string())
 }
 
-async fn keep_up(node: RunningNode, metrics: MetricsHandle) {
+async fn metrics_upkeep(node: RunningNode, metrics: MetricsHandle) {
     let mut ticks = tokio::time::interval(METRICS_UPKEEP);
     loop {
         ticks.tick().await;
@@ -296,7 +285,7 @@ fn start_failure(error: BrokerError) -> Failure {
     Failure::Start(error.to_string())
 }
 
-/// The runtime of a server: connections only, so that a few threads do.
+/// The runtime that serves connections.
 pub fn runtime() -> Result<tokio::runtime::Runtime, Failure> {
     let cores = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
     tokio::runtime::Builder::new_multi_thread()
@@ -307,7 +296,7 @@ pub fn runtime() -> Result<tokio::runtime::Runtime, Failure> {
         .map_err(|error| Failure::Local(format!("cannot start the runtime: {error}")))
 }
 
-/// Address to connect to: what listens on all addresses is reached on this machine.
+/// The address to connect to: loopback for a wildcard address.
 pub fn reachable(address: SocketAddr) -> SocketAddr {
     if !address.ip().is_unspecified() {
         return address;

@@ -1,69 +1,105 @@
-//! What a server says when it serves: where everything is, and what to do next.
+//! The startup banner of a broker or gateway: its endpoints and the next commands to try.
 
 use std::io::Write;
-use std::net::IpAddr;
 use std::time::Instant;
 
+use skep_config::{CommonConfig, LogFormat};
 use skep_gateway::server::BoundAddresses;
+use skep_server::{Server, reachable};
 
 use crate::failure::Failure;
 use crate::output::is_gone;
-use skep_server::reachable;
 
-/// Milliseconds since then.
-pub(super) fn took_ms(started: Instant) -> u64 {
-    u64::try_from(started.elapsed().as_millis()).unwrap_or(u64::MAX)
+/// The parts of the banner that differ between brokers and gateways.
+pub(super) struct Banner {
+    /// `broker` or `gateway`.
+    pub(super) role: &'static str,
+    /// Labels and values.
+    pub(super) rows: Vec<(&'static str, String)>,
+    /// Commands to try, without `skep`.
+    pub(super) next: &'static [&'static str],
+    /// The message of the JSON log entry that replaces the banner.
+    pub(super) message: &'static str,
+    /// The node ID and partition count of a broker, for that entry.
+    pub(super) broker: Option<(u32, u32)>,
 }
 
-/// Says what was set and does nothing.
-pub(super) fn warn(remarks: &[String]) {
-    for remark in remarks {
-        tracing::warn!("{remark}");
-    }
+/// The URL of the console. A binary without the console serves a notice there.
+pub(super) fn console_url(addresses: &BoundAddresses) -> String {
+    format!("http://{}/console", reachable(addresses.rest))
 }
 
-/// The lines of a banner that name the ports.
-pub(super) fn ports(addresses: &BoundAddresses) -> String {
-    let management = reachable(addresses.management);
-    format!(
-        "\n  gRPC        {}\
-         \n  REST        http://{}/v2\
-         \n  management  http://{management}/health  /metrics  /actuator/loggers",
-        reachable(addresses.grpc),
-        reachable(addresses.rest),
-    )
-}
-
-/// The end of a banner: a warning when everybody may come in, and what to do next.
-pub(super) fn next(
-    bind: IpAddr,
-    addresses: &BoundAddresses,
-    commands: &[&str],
-    kind: &str,
-) -> String {
-    let mut text = String::from("\n");
-    if !bind.is_loopback() {
-        text.push_str(
-            "\n  Anybody who reaches these ports may do everything: the API is unprotected.\n",
-        );
-    }
-    let grpc = reachable(addresses.grpc);
-    let address = if grpc.port() == 26_500 { String::new() } else { format!(" --address {grpc}") };
-    text.push_str("\nNext, in another terminal:\n");
-    for command in commands {
-        text.push_str(&format!("  skep {command}{address}\n"));
-    }
-    text.push_str(&format!("Ctrl-C stops the {kind}.\n"));
-    text
-}
-
-/// Writes a banner to stdout. Nobody has to read it.
-pub(super) fn print(banner: &str) -> Result<(), Failure> {
-    let mut out = std::io::stdout().lock();
-    match out.write_all(banner.as_bytes()).and_then(|()| out.flush()) {
-        Err(error) if !is_gone(&error) => {
-            Err(Failure::Local(format!("cannot write to stdout: {error}")))
+impl Banner {
+    /// Prints the banner to stdout, or logs one entry if the log is JSON.
+    pub(super) fn announce(
+        &self,
+        config: &CommonConfig,
+        server: &Server,
+        started: Instant,
+    ) -> Result<(), Failure> {
+        let took_ms = u64::try_from(started.elapsed().as_millis()).unwrap_or(u64::MAX);
+        let Server { addresses, has_console, .. } = server;
+        if config.log_format == LogFormat::Json {
+            tracing::info!(
+                took_ms,
+                grpc = %addresses.grpc,
+                rest = %addresses.rest,
+                management = %addresses.management,
+                console = console_url(addresses),
+                has_console,
+                partitions = self.broker.map(|(_, partitions)| partitions),
+                node_id = self.broker.map(|(node_id, _)| node_id),
+                "{}",
+                self.message
+            );
+            return Ok(());
         }
-        _ => Ok(()),
+        let text = self.text(addresses, *has_console, took_ms);
+        let mut out = std::io::stdout().lock();
+        match out.write_all(text.as_bytes()).and_then(|()| out.flush()) {
+            // A closed stdout must not stop the server.
+            Err(error) if !is_gone(&error) => {
+                Err(Failure::Local(format!("cannot write to stdout: {error}")))
+            }
+            _ => Ok(()),
+        }
     }
+
+    pub(super) fn text(
+        &self,
+        addresses: &BoundAddresses,
+        has_console: bool,
+        took_ms: u64,
+    ) -> String {
+        let (role, version) = (self.role, env!("CARGO_PKG_VERSION"));
+        let (grpc, management) = (reachable(addresses.grpc), reachable(addresses.management));
+        let missing = if has_console { "" } else { "  (not included in this build)" };
+        let endpoints = [
+            ("gRPC", grpc.to_string()),
+            ("REST", format!("http://{}/v2", reachable(addresses.rest))),
+            ("console", format!("{}{missing}", console_url(addresses))),
+            ("management", format!("http://{management}/health  /metrics  /actuator/loggers")),
+        ];
+        let mut text = format!("skep {version} started as a {role} after {took_ms} ms\n\n");
+        for (label, value) in self.rows.iter().chain(&endpoints) {
+            text += &format!("  {label:<12}{value}\n");
+        }
+        if !addresses.grpc.ip().is_loopback() {
+            text += "\n  The API is unprotected: these ports have no authentication and no TLS.\n";
+        }
+        let address =
+            if grpc.port() == 26_500 { String::new() } else { format!(" --address {grpc}") };
+        text += "\nNext, in another terminal:\n";
+        for command in self.next {
+            text += &format!("  skep {command}{address}\n");
+        }
+        text + &format!("Ctrl-C shuts the {role} down gracefully.\n")
+    }
+}
+
+/// The default REST and management ports, with the given gRPC address.
+#[cfg(test)]
+pub(super) fn example_addresses(grpc: &str) -> BoundAddresses {
+    let address = |port| std::net::SocketAddr::from(([127, 0, 0, 1], port));
+    BoundAddresses { grpc: grpc.parse().unwrap(), rest: address(8080), management: address(9600) }
 }

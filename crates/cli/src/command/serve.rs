@@ -1,4 +1,4 @@
-//! `skep serve`: the server.
+//! `skep serve`: a broker with an embedded gateway.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -6,29 +6,40 @@ use std::path::{Path, PathBuf};
 use std::time::Instant;
 
 use clap::Args;
-use skep_gateway::server::BoundAddresses;
+use skep_config::{ServerConfig, ServerOptions};
+use skep_server::{self as server, Server, logging};
 
-use crate::command::announce;
+use crate::command::announce::Banner;
 use crate::failure::Failure;
 use crate::signals::StopSignals;
-use skep_config::{LogFormat, ServerConfig, ServerOptions};
-use skep_server::logging;
-use skep_server::{self as server, Server};
 
 #[derive(Debug, Args)]
 #[command(after_help = AFTER_HELP)]
 pub(crate) struct ServeArgs {
     #[command(flatten)]
-    options: ServerOptions,
+    file: ConfigFile,
 
-    /// YAML file with the same options; environment and flags win over it
+    #[command(flatten)]
+    options: ServerOptions,
+}
+
+#[derive(Debug, Args)]
+pub(super) struct ConfigFile {
+    /// YAML or .properties file with settings; flags and environment variables override it
     #[arg(long, env = "SKEP_CONFIG", value_name = "FILE")]
     config: Option<PathBuf>,
 }
 
+impl ConfigFile {
+    pub(super) fn path(&self) -> Option<&Path> {
+        self.config.as_deref()
+    }
+}
+
 const AFTER_HELP: &str = "\
-Every option is also an environment variable (SKEP_REST_PORT) and a line of the file (rest-port: 8080).
-The API is unprotected: keep it on loopback, or put something in front of it.
+Every setting is also an environment variable (SKEP_REST_PORT) and a file key (rest-port: 8080).
+`skep config check` validates the settings, and `skep config show` prints their effective values.
+The API has no authentication and no TLS: keep it on loopback or behind a proxy.
 
 Examples:
   skep serve
@@ -37,49 +48,51 @@ Examples:
   skep serve --in-memory --virtual-time --rest-port 0 --grpc-port 0 --management-port 0";
 
 impl ServeArgs {
-    /// Serves until it is told to stop.
+    /// Serves until a shutdown signal.
     pub(crate) fn run(self) -> Result<(), Failure> {
         let started = Instant::now();
         let environment = environment();
-        let config = ServerConfig::resolve(&self.options, &environment, self.config.as_deref())?;
-        let logs = logging::start(config.log_format, config.log_level)?;
+        let config = ServerConfig::resolve(&self.options, &environment, self.file.path())?;
+        let logs = logging::start(&config.common)?;
         #[cfg(feature = "mutation")]
         if let Some(mistake) = environment.get("SKEP_MUTATION") {
-            tracing::error!(mistake, "this build makes mistakes on purpose; never use it");
+            tracing::error!(
+                mistake,
+                "this build has deliberate bugs for mutation testing; never deploy it"
+            );
             skep_broker::mutation::make_everywhere(mistake.clone());
         }
-        announce::warn(&config.remarks);
         server::runtime()?.block_on(async {
             let mut stop = StopSignals::new()?;
             let server = Server::start(&config, logs).await?;
-            announce(&config, &server.addresses, started)?;
+            banner(&config).announce(&config.common, &server, started)?;
             serve_until_stopped(server, &mut stop).await
         })
     }
 }
 
-/// Serves until a signal comes, or the cluster refuses this node.
+/// Serves until a signal arrives or the node fails, then shuts down gracefully.
 pub(super) async fn serve_until_stopped(
     server: Server,
     stop: &mut StopSignals,
 ) -> Result<(), Failure> {
-    let refused = tokio::select! {
+    let failure = tokio::select! {
         () = stop.first() => None,
-        refused = server.failure() => Some(refused),
+        failure = server.failure() => Some(failure),
     };
-    tracing::info!("stopping: no new requests, what is under way finishes");
+    tracing::info!("graceful shutdown: rejecting new requests, draining those in flight");
     tokio::select! {
         () = server.stop() => {
             tracing::info!("stopped");
-            refused.map_or(Ok(()), Err)
+            failure.map_or(Ok(()), Err)
         }
         () = stop.again() => {
-            Err(Failure::Local("stopped a second time, and so at once; nothing that was acknowledged is lost".to_owned()))
+            Err(Failure::Local("a second signal aborted the graceful shutdown; no acknowledged data is lost".to_owned()))
         }
     }
 }
 
-/// The environment, as far as it is text.
+/// The environment variables that are valid UTF-8.
 pub(super) fn environment() -> BTreeMap<String, String> {
     let text = |(name, value): (OsString, OsString)| {
         Some((name.into_string().ok()?, value.into_string().ok()?))
@@ -87,90 +100,61 @@ pub(super) fn environment() -> BTreeMap<String, String> {
     std::env::vars_os().filter_map(text).collect()
 }
 
-fn announce(
-    config: &ServerConfig,
-    addresses: &BoundAddresses,
-    started: Instant,
-) -> Result<(), Failure> {
-    let took_ms = announce::took_ms(started);
-    if config.log_format == LogFormat::Text {
-        return announce::print(&banner(config, addresses, took_ms));
-    }
-    tracing::info!(
-        took_ms,
-        grpc = %addresses.grpc,
-        rest = %addresses.rest,
-        management = %addresses.management,
-        partitions = config.partitions,
-        node_id = config.node_id,
-        "skep is serving"
-    );
-    Ok(())
-}
-
-fn full_path(path: &Path) -> String {
-    std::path::absolute(path).unwrap_or_else(|_| path.to_owned()).display().to_string()
-}
-
-fn banner(config: &ServerConfig, addresses: &BoundAddresses, took_ms: u64) -> String {
+fn banner(config: &ServerConfig) -> Banner {
     let data = if config.in_memory {
-        "in memory; all is gone when the server stops".to_owned()
+        "in memory; lost when the server stops".to_owned()
     } else {
-        full_path(&config.data_dir)
+        let path = std::path::absolute(&config.data_dir);
+        path.as_ref().unwrap_or(&config.data_dir).display().to_string()
     };
     let clock = if config.virtual_time {
         "virtual: PUT /v2/clock, POST /actuator/clock/add"
     } else {
-        "the machine's"
+        "system"
     };
-    let cluster = config.cluster.as_ref().map_or_else(String::new, |cluster| {
+    let mut rows = vec![("data", data), ("partitions", config.partitions.to_string())];
+    if let Some(cluster) = &config.cluster {
         let others = cluster.peers.keys().filter(|id| **id != config.node_id).count();
-        format!(
-            "\n  cluster     {}: node {}, {others} other broker(s), replication factor {}",
+        let text = format!(
+            "{}: node {}, {others} other broker(s), replication factor {}",
             cluster.cluster_id, config.node_id, cluster.replication_factor
-        )
-    });
-    let next =
-        ["deploy FILE.bpmn", "create instance PROCESS_ID", "worker JOB_TYPE --handler 'cat'"];
-    format!(
-        "skep {} serves after {took_ms} ms\n\
-         \n  data        {data}\
-         \n  partitions  {}{cluster}{}\
-         \n  clock       {clock}{}",
-        env!("CARGO_PKG_VERSION"),
-        config.partitions,
-        announce::ports(addresses),
-        announce::next(config.bind, addresses, &next, "server"),
-    )
+        );
+        rows.push(("cluster", text));
+    }
+    rows.push(("clock", clock.to_owned()));
+    Banner {
+        role: "broker",
+        rows,
+        next: &[
+            "deploy FILE.bpmn",
+            "create instance PROCESS_ID",
+            "worker JOB_TYPE --handler 'cat'",
+        ],
+        message: "skep is serving",
+        broker: Some((config.node_id, config.partitions)),
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::command::announce::example_addresses;
 
-    fn example() -> (ServerConfig, BoundAddresses) {
-        let config =
-            ServerConfig::resolve(&ServerOptions::default(), &BTreeMap::new(), None).unwrap();
-        let address = |port| std::net::SocketAddr::from(([127, 0, 0, 1], port));
-        let addresses = BoundAddresses {
-            grpc: address(26_500),
-            rest: address(8080),
-            management: address(9600),
-        };
-        (config, addresses)
+    fn defaults() -> ServerConfig {
+        ServerConfig::resolve(&ServerOptions::default(), &BTreeMap::new(), None).unwrap()
     }
 
     #[test]
-    fn the_banner_says_where_everything_is() {
-        let (config, addresses) = example();
-        let text = banner(&config, &addresses, 12);
+    fn the_banner_lists_every_endpoint() {
+        let text = banner(&defaults()).text(&example_addresses("127.0.0.1:26500"), true, 12);
         for part in [
             "skep-data",
             "127.0.0.1:26500",
             "http://127.0.0.1:8080/v2",
+            "http://127.0.0.1:8080/console\n",
             "http://127.0.0.1:9600/health",
             "partitions  1",
-            "the machine's",
+            "clock       system",
             "after 12 ms",
         ] {
             assert!(text.contains(part), "{part}: {text}");
@@ -184,13 +168,11 @@ mod tests {
 
     #[test]
     fn the_banner_warns_of_an_open_port_and_names_another_address() {
-        let (mut config, mut addresses) = example();
-        config.bind = [0, 0, 0, 0].into();
-        config.in_memory = true;
-        config.virtual_time = true;
-        addresses.grpc = std::net::SocketAddr::from(([0, 0, 0, 0], 26_600));
-        let text = banner(&config, &addresses, 12);
-        for part in ["unprotected", "--address 127.0.0.1:26600", "in memory", "virtual"] {
+        let config = ServerConfig { in_memory: true, virtual_time: true, ..defaults() };
+        let text = banner(&config).text(&example_addresses("0.0.0.0:26600"), false, 12);
+        for part in
+            ["unprotected", "--address 127.0.0.1:26600", "in memory", "virtual", "not included"]
+        {
             assert!(text.contains(part), "{part}: {text}");
         }
     }

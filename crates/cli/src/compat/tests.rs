@@ -13,6 +13,7 @@ use super::probe::{Probe, Question, probe};
 use super::run::verdicts;
 use super::table::{Case, TABLES, read};
 use super::verdict::{Answer, Verdict, deserves_patience, judge};
+use skep_config::settings::{DATA_DIR, GRPC_PORT, IN_MEMORY, MANAGEMENT_PORT, REST_PORT};
 use skep_config::{ServerConfig, ServerOptions};
 use skep_server::{self as server, Server, reachable};
 
@@ -207,14 +208,12 @@ unary tests
 > > 1 | {\"?\": 1} | PARSE";
     let cases = read("t", table).expect("a table");
     let folder = tempfile::tempdir().expect("a folder");
-    let options = ServerOptions {
-        in_memory: Some(true),
-        data_dir: Some(folder.path().to_owned()),
-        rest_port: Some(0),
-        grpc_port: Some(0),
-        management_port: Some(0),
-        ..ServerOptions::default()
-    };
+    let options = ServerOptions::default()
+        .or(&IN_MEMORY, "true")
+        .or(&DATA_DIR, folder.path())
+        .or(&REST_PORT, "0")
+        .or(&GRPC_PORT, "0")
+        .or(&MANAGEMENT_PORT, "0");
     let config = ServerConfig::resolve(&options, &BTreeMap::new(), None).expect("a configuration");
     let verdicts = server::runtime().expect("a runtime").block_on(async {
         let logs = LogControl::new(LogLevel::Info, |_| Ok(()));

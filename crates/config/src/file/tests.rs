@@ -7,7 +7,7 @@ fn told(text: &str) -> String {
     match SettingsFile::parse("a.yaml".as_ref(), text) {
         Ok(file) => format!("=> {}", Value::Object(file.values)),
         Err(failure) => {
-            let message = format!("{failure:?}");
+            let message = failure.to_string();
             let (_, behind) = message.split_once("a.yaml:").expect("the place");
             let line: String = behind.chars().take_while(char::is_ascii_digit).collect();
             format!("=> refused in line {line}")
@@ -50,11 +50,11 @@ fn every_setting_has_its_line() {
         ("/zeebe/broker/hosts/0", "a.yaml:5"),
         ("/zeebe/broker/hosts/0/name", "a.yaml:6"),
     ] {
-        assert_eq!(file.place(names).to_string(), place);
+        assert_eq!(Origin::new(file.source(names), "").to_string(), place);
     }
     let text = "# a comment\nserver.port = 8081\nspring.profiles.active:broker\n";
     let file = SettingsFile::parse("a.properties".as_ref(), text).unwrap();
-    assert_eq!(file.place("/spring.profiles.active").to_string(), "a.properties:3");
+    assert_eq!(file.source("/spring.profiles.active"), Source::File("a.properties".into(), 3));
     assert_eq!(
         Value::Object(file.values),
         serde_json::json!({"server.port": "8081", "spring.profiles.active": "broker"})

@@ -24,7 +24,7 @@ struct Written {
 impl Writer {
     /// Begins a file that no earlier life has.
     pub(crate) fn begin(folder: &Path, node: u32) -> Result<Self, Failure> {
-        fs::create_dir_all(folder).map_err(|error| Failure::file("make", folder, error))?;
+        fs::create_dir_all(folder).map_err(|error| Failure::file("create", folder, error))?;
         let mut life = 0;
         loop {
             let path = file(folder, node, life);
@@ -34,7 +34,7 @@ impl Writer {
                     return Ok(Self(Arc::new(Written { file, has_failed })));
                 }
                 Err(error) if error.kind() == std::io::ErrorKind::AlreadyExists => life += 1,
-                Err(error) => return Err(Failure::file("make", &path, error)),
+                Err(error) => return Err(Failure::file("create", &path, error)),
             }
         }
     }
@@ -54,7 +54,7 @@ impl Writer {
         if let Err(error) = self.0.file.lock().write_all(&frame) {
             // This life tells no more: a gap would look like a fault of the cluster.
             self.0.has_failed.store(true, Ordering::Relaxed);
-            tracing::error!(%error, "no more evidence is written");
+            tracing::error!(%error, "cannot write evidence; recording has stopped");
         }
     }
 }

@@ -7,7 +7,6 @@ mod orders;
 mod progress;
 mod showcase;
 
-use std::collections::BTreeMap;
 use std::io::IsTerminal;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -16,9 +15,11 @@ use clap::Args;
 use skep_client::proto::DeployResourceRequest;
 use skep_client::{Client, Options};
 
+use crate::command::serve::environment;
 use crate::failure::Failure;
 use crate::limits::DEMO_FINISH_MAX;
 use crate::signals::StopSignals;
+use skep_config::settings::{DATA_DIR, GRPC_PORT, LOG_LEVEL, MANAGEMENT_PORT, REST_PORT};
 use skep_config::{ServerConfig, ServerOptions};
 use skep_server::logging;
 use skep_server::{self as server, Server, reachable};
@@ -30,18 +31,25 @@ const ORDER_PROCESS: &str = include_str!("../../../../../models/order/order-proc
 const ORDER_DECISIONS: &str = include_str!("../../../../../models/order/order-decisions.dmn");
 const PAYMENT_PROCESS: &str = include_str!("../../../../../models/order/payment.bpmn");
 
+/// Whether this is a debug build.
+const IS_UNOPTIMISED: bool = cfg!(debug_assertions);
+
+/// Orders in flight by default. An order takes at least 500 ms, so 20 cap the rate at 40 a second: an unoptimised build
+/// sustains about twice that on two slow cores.
+const ORDERS_DEFAULT: u32 = if IS_UNOPTIMISED { 20 } else { 1_000 };
+
 #[derive(Debug, Args)]
 #[command(after_help = AFTER_HELP)]
 pub(crate) struct DemoArgs {
-    /// How long new orders come in, seconds
+    /// How long new orders are started, in seconds
     #[arg(long, default_value_t = 8, value_name = "SECONDS", value_parser = clap::value_parser!(u64).range(1..=86_400))]
     seconds: u64,
 
-    /// Orders under way at a time
-    #[arg(long, default_value_t = 1_000, value_name = "NUMBER", value_parser = clap::value_parser!(u32).range(1..=100_000))]
+    /// Orders in flight; the default is lower in an unoptimised build
+    #[arg(long, default_value_t = ORDERS_DEFAULT, value_name = "NUMBER", value_parser = clap::value_parser!(u32).range(1..=100_000))]
     orders: u32,
 
-    /// Leave the server up afterwards, on its usual ports
+    /// Keep the server running afterwards, on its default ports
     #[arg(long)]
     keep: bool,
 
@@ -50,9 +58,9 @@ pub(crate) struct DemoArgs {
 }
 
 const AFTER_HELP: &str = "\
-Without --data-dir the data goes to a new folder that is deleted at the end; without --keep the
-server takes free ports, so that a demo runs beside a server. In a terminal, a program that was built with the
-console shows its address at the end and stays up until Ctrl-C.
+Without --data-dir, the data goes to a temporary folder that is deleted at the end. Without --keep,
+the server picks free ports, so the demo can run beside another server. In a terminal, a binary that
+includes the console keeps running until Ctrl-C.
 
 Examples:
   skep demo
@@ -60,32 +68,19 @@ Examples:
 
 impl DemoArgs {
     /// Runs the demo to its end.
-    pub(crate) fn run(mut self) -> Result<(), Failure> {
-        let environment: BTreeMap<String, String> = std::env::vars_os()
-            .filter_map(|(name, value)| Some((name.into_string().ok()?, value.into_string().ok()?)))
-            .collect();
+    pub(crate) fn run(self) -> Result<(), Failure> {
+        let mut options = self.options.clone().or(&LOG_LEVEL, "warn");
         if !self.keep {
-            self.options.rest_port.get_or_insert(0);
-            self.options.grpc_port.get_or_insert(0);
-            self.options.management_port.get_or_insert(0);
+            options = options.or(&REST_PORT, "0").or(&GRPC_PORT, "0").or(&MANAGEMENT_PORT, "0");
         }
-        let folder = match self.options.data_dir {
-            Some(_) => None,
-            None => {
-                Some(tempfile::Builder::new().prefix("skep-demo-").tempdir().map_err(|error| {
-                    Failure::Local(format!(
-                        "no folder for the demo's data: {error}; name one with --data-dir"
-                    ))
-                })?)
-            }
-        };
+        let temporary = || tempfile::Builder::new().prefix("skep-demo-").tempdir();
+        let folder = (!options.has(&DATA_DIR)).then(temporary).transpose().map_err(|error| {
+            Failure::Local(format!("cannot create a temporary folder: {error}; set --data-dir"))
+        })?;
         if let Some(folder) = &folder {
-            self.options.data_dir = Some(folder.path().to_owned());
+            options = options.or(&DATA_DIR, folder.path());
         }
-        self.options
-            .log_level
-            .get_or_insert(skep_config::Level(skep_gateway::management::LogLevel::Warn));
-        let config = ServerConfig::resolve(&self.options, &environment, None)?;
+        let config = ServerConfig::resolve(&options, &environment(), None)?;
         let outcome = server::runtime()?.block_on(self.demonstrate(&config));
         drop(folder);
         outcome
@@ -93,13 +88,13 @@ impl DemoArgs {
 
     async fn demonstrate(&self, config: &ServerConfig) -> Result<(), Failure> {
         let begin = Instant::now();
-        let logs = logging::start(config.log_format, config.log_level)?;
+        let logs = logging::start(&config.common)?;
         let mut stop = StopSignals::new()?;
         let server = Server::start(config, logs).await?;
-        progress::started(&server.addresses, config, begin.elapsed())?;
+        progress::started(&server, config, begin.elapsed())?;
         let outcome = tokio::select! {
             outcome = self.load(&server) => outcome,
-            () = stop.first() => Err(Failure::Local("stopped before the end".to_owned())),
+            () = stop.first() => Err(Failure::Local("the demo was interrupted".to_owned())),
         };
         let outcome = match outcome {
             Ok(()) => self.stay_up(&server, &mut stop).await,
@@ -109,12 +104,12 @@ impl DemoArgs {
         outcome
     }
 
-    /// Leaves the server up when that is wanted, or when somebody sits there who can look at its console.
+    /// Keeps the server running with `--keep`, or in a terminal if there is a console to look at.
     async fn stay_up(&self, server: &Server, stop: &mut StopSignals) -> Result<(), Failure> {
         let is_watched = std::io::stdin().is_terminal() && std::io::stdout().is_terminal();
         let stays = self.keep || (server.has_console && is_watched);
         if !stays {
-            return Ok(());
+            return progress::build_hint();
         }
         let staff = if server.has_console {
             let address = reachable(server.addresses.grpc).to_string();
@@ -126,6 +121,7 @@ impl DemoArgs {
         if staff.is_some() {
             progress::console(&server.addresses, showcase::counts())?;
         }
+        progress::build_hint()?;
         stop.first().await;
         if let Some(staff) = staff {
             staff.stop().await;

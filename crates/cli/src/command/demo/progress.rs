@@ -10,10 +10,12 @@ use indicatif::{ProgressBar, ProgressStyle};
 use skep_gateway::management::MetricsHandle;
 use skep_gateway::server::BoundAddresses;
 
+use super::IS_UNOPTIMISED;
 use super::orders::Counters;
+use crate::command::announce::console_url;
 use crate::failure::Failure;
 use skep_config::ServerConfig;
-use skep_server::reachable;
+use skep_server::{Server, reachable};
 
 fn print(text: &str) -> Result<(), Failure> {
     let mut out = std::io::stdout().lock();
@@ -24,25 +26,39 @@ fn print(text: &str) -> Result<(), Failure> {
 
 /// The server is up.
 pub(super) fn started(
-    addresses: &BoundAddresses,
+    server: &Server,
     config: &ServerConfig,
     took: Duration,
 ) -> Result<(), Failure> {
+    let addresses = &server.addresses;
     print(&format!(
-        "skep {} is up after {} ms: gRPC {}, REST http://{}/v2, {} partition(s), data in {}",
+        "skep {} started after {} ms: gRPC {}, REST http://{}/v2, {} partition(s), data in {}",
         env!("CARGO_PKG_VERSION"),
         took.as_millis(),
         reachable(addresses.grpc),
         reachable(addresses.rest),
         config.partitions,
         if config.in_memory { "memory".to_owned() } else { config.data_dir.display().to_string() },
-    ))
+    ))?;
+    let missing = if server.has_console { "" } else { " (not included in this build)" };
+    print(&format!("Console: {}{missing}", console_url(addresses)))
+}
+
+/// The last lines of a debug build's demo.
+pub(super) fn build_hint() -> Result<(), Failure> {
+    if !IS_UNOPTIMISED {
+        return Ok(());
+    }
+    print(
+        "\nThis is an unoptimised build, so these figures do not show how fast Skep is.\n\
+         For the fast build, run `cargo build --release`, then `target/release/skep demo`.",
+    )
 }
 
 /// The server stays up.
 pub(super) fn kept(addresses: &BoundAddresses) -> Result<(), Failure> {
     print(&format!(
-        "\nThe server stays up until Ctrl-C. Try, in another terminal:\n  \
+        "\nThe server keeps running until Ctrl-C. Try, in another terminal:\n  \
          skep status --address {grpc}\n  \
          skep create instance order --variables '{{\"orderId\": \"mine\", \"number\": 1, \"total\": 5}}' --address {grpc}\n  \
          skep evaluate decision price --variables '{{\"number\": 20, \"total\": 80}}' --address {grpc}\n  \
@@ -58,9 +74,9 @@ pub(super) fn console(
     (orders, stopped): (u32, u32),
 ) -> Result<(), Failure> {
     print(&format!(
-        "\nThe console: http://{}/console\n  \
-         {orders} more orders stand still there, {stopped} of them with an incident that can be repaired.",
-        reachable(addresses.rest)
+        "\nConsole: {}\n  \
+         {orders} more orders are waiting there, {stopped} of them with an incident to resolve.",
+        console_url(addresses)
     ))
 }
 
@@ -94,7 +110,7 @@ impl Progress {
         let rate = |now: u64, then: u64| now.saturating_sub(then) as f64 / seconds;
         self.last = (elapsed, finished, jobs);
         let line = format!(
-            "{:>3} s  orders {} started, {} finished ({:.0}/s), {} under way; jobs {} ({:.0}/s); timers {}; messages {}",
+            "{:>3} s  orders {} started, {} finished ({:.0}/s), {} in flight; jobs {} ({:.0}/s); timers {}; messages {}",
             elapsed.as_secs(),
             self.counters.started.load(Ordering::Relaxed),
             finished,
@@ -144,7 +160,7 @@ impl Progress {
             "\nAfter {seconds:.1} s\n  \
              orders      {started} started, {finished} finished ({:.0}/s)\n  \
              decisions   {} prices by a graph of 4 decisions, {:.2} in discounts\n  \
-             jobs        {} completed ({:.0}/s), {} failed and tried again, {} threw an error\n  \
+             jobs        {} completed ({:.0}/s), {} failed and retried, {} threw an error\n  \
              timers      {} fired\n  \
              messages    {} published\n  \
              order time  {} (the carrier alone takes 500 ms)\n  \
@@ -163,7 +179,7 @@ impl Progress {
         ))?;
         if count(&counters.refused) > 0 {
             print(&format!(
-                "  refused     {} orders found the server full and came again",
+                "  rejected    {} orders hit backpressure and were retried",
                 count(&counters.refused)
             ))?;
         }

@@ -1,0 +1,210 @@
+//! The configuration of a broker.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use skep_broker::{ClusterSettings, Remembered, SettingsError, Timeouts, keeps_history_by_default};
+use skep_engine::limits::RunawayLimits;
+use skep_env::OsDisk;
+use skep_terminal::failure::Failure;
+
+use crate::common::CommonConfig;
+use crate::contact_points;
+use crate::declaration::{Declaration, Role};
+use crate::exporters::{self, ExporterSettings};
+use crate::flags::ServerOptions;
+use crate::limits::{MEMORY_BYTES_MIN, PARTITIONS_MAX};
+use crate::report::Source;
+use crate::resolver::Resolver;
+use crate::settings::*;
+use crate::values::WhenFull;
+
+/// The configuration of `skep serve`.
+#[derive(Debug, Clone, PartialEq)]
+pub struct ServerConfig {
+    /// Ports, logging and fault injection.
+    pub common: CommonConfig,
+    /// See [`DATA_DIR`].
+    pub data_dir: PathBuf,
+    /// See [`MEMORY`].
+    pub memory_bytes: usize,
+    /// See [`PARTITIONS`].
+    pub partitions: u32,
+    /// See [`NODE_ID`].
+    pub node_id: u32,
+    /// The cluster; `None` for a single broker.
+    pub cluster: Option<ClusterSettings>,
+    /// See [`BACKUP_DIR`].
+    pub backup_dir: Option<PathBuf>,
+    /// See [`VIRTUAL_TIME`].
+    pub virtual_time: bool,
+    /// See [`ALLOW_PURGE`].
+    pub allows_purge: bool,
+    /// See [`IN_MEMORY`].
+    pub in_memory: bool,
+    /// See [`VIEW`].
+    pub has_view: bool,
+    /// See [`HISTORY`].
+    pub history: skep_view::History,
+    /// Whether the retention was set explicitly.
+    pub is_history_set: bool,
+    /// See [`HISTORY_WHEN_FULL`].
+    pub history_when_full: WhenFull,
+    /// Raft timeouts.
+    pub timeouts: Timeouts,
+    /// See [`STATE_CHECK_INTERVAL`].
+    pub state_check_interval: Duration,
+    /// Limits on runaway models.
+    pub runaway: RunawayLimits,
+    /// See [`EVIDENCE`].
+    pub evidence: Option<PathBuf>,
+    /// The exporters, sorted by name.
+    pub exporters: Vec<ExporterSettings>,
+}
+
+impl ServerConfig {
+    /// Resolves the configuration from flags, environment, file, data folder and defaults.
+    ///
+    /// # Errors
+    /// Every invalid setting, with its origin.
+    pub fn resolve(
+        flags: &ServerOptions,
+        environment: &BTreeMap<String, String>,
+        file: Option<&Path>,
+    ) -> Result<Self, Failure> {
+        let mut resolver = Resolver::load(Role::Broker, &flags.0, environment, file);
+        let mut config = Self::read(&mut resolver);
+        let report = resolver.finish();
+        report.result()?;
+        config.common.warnings = report.warnings;
+        Ok(config)
+    }
+
+    pub(crate) fn read(resolver: &mut Resolver) -> Self {
+        read_data_folder(resolver);
+        resolver.fall_back(&ALLOW_PURGE, Source::Default, resolver.get(&VIRTUAL_TIME));
+        let config = Self {
+            common: CommonConfig::read(resolver),
+            data_dir: resolver.get(&DATA_DIR),
+            memory_bytes: resolver.get(&MEMORY).0,
+            partitions: resolver.get(&PARTITIONS),
+            node_id: resolver.get(&NODE_ID),
+            cluster: cluster(resolver),
+            backup_dir: resolver.get(&BACKUP_DIR),
+            virtual_time: resolver.get(&VIRTUAL_TIME),
+            allows_purge: resolver.get(&ALLOW_PURGE),
+            in_memory: resolver.get(&IN_MEMORY),
+            has_view: resolver.get(&VIEW),
+            history: resolver.get(&HISTORY),
+            is_history_set: resolver.origin(&HISTORY).is_some(),
+            history_when_full: resolver.get(&HISTORY_WHEN_FULL),
+            timeouts: timeouts(resolver),
+            state_check_interval: resolver.get(&STATE_CHECK_INTERVAL),
+            runaway: RunawayLimits {
+                instance_tokens: resolver.get(&MAX_INSTANCE_TOKENS).get(),
+                signal_backlog: resolver.get(&MAX_SIGNAL_BACKLOG).get(),
+                call_depth: resolver.get(&MAX_CALL_DEPTH).get(),
+                loop_steps: resolver.get(&MAX_LOOP_STEPS).get(),
+            },
+            evidence: resolver.get(&EVIDENCE),
+            exporters: exporters::read(&mut resolver.properties, &mut resolver.report),
+        };
+        config.validate(resolver);
+        config
+    }
+
+    fn validate(&self, resolver: &mut Resolver) {
+        let Self { partitions, memory_bytes, .. } = self;
+        if !(1..=PARTITIONS_MAX).contains(partitions) {
+            let error = format!("partitions must be 1 to {PARTITIONS_MAX}, but it is {partitions}");
+            resolver.reject(&[&PARTITIONS], error);
+        }
+        if *memory_bytes < MEMORY_BYTES_MIN {
+            let error = format!("memory must be at least 64MB, but it is {memory_bytes} bytes");
+            resolver.reject(&[&MEMORY], error);
+        }
+        if self.in_memory && self.backup_dir.is_some() {
+            let error = "in-memory data cannot be backed up; remove --in-memory or --backup-dir";
+            resolver.reject(&[&BACKUP_DIR, &IN_MEMORY], error);
+        }
+        if self.virtual_time && self.cluster.as_ref().is_some_and(|it| it.peers.len() > 1) {
+            let error =
+                "--virtual-time controls the clock of one process, so it needs a single broker";
+            resolver.reject(&[&VIRTUAL_TIME, &PEERS], error);
+        }
+    }
+}
+
+/// Takes defaults from the data folder. A folder that cannot be read is reported when it is opened.
+fn read_data_folder(resolver: &mut Resolver) {
+    let folder = resolver.get(&DATA_DIR);
+    if !keeps_history_by_default(&OsDisk, &folder) {
+        resolver.fall_back(&HISTORY_WHEN_FULL, Source::DataFolder, "delete");
+    }
+    if resolver.get(&IN_MEMORY) {
+        return;
+    }
+    let Ok(Some(stored)) = Remembered::read(&OsDisk, &folder) else { return };
+    resolver.fall_back(&CLUSTER_ID, Source::DataFolder, stored.cluster_id);
+    resolver.fall_back(&NODE_ID, Source::DataFolder, stored.node_id);
+    resolver.fall_back(&PARTITIONS, Source::DataFolder, stored.partitions);
+    resolver.fall_back(&REPLICATION_FACTOR, Source::DataFolder, stored.replication_factor);
+    if !stored.brokers.is_empty() {
+        let peers: Vec<_> = stored.brokers.iter().map(|(id, at)| format!("{id}={at}")).collect();
+        resolver.fall_back(&PEERS, Source::DataFolder, peers.join(","));
+        // The cluster has not added this broker yet, or has removed it.
+        let is_outside = !stored.brokers.contains_key(&resolver.get(&NODE_ID));
+        resolver.fall_back(&JOIN, Source::DataFolder, is_outside);
+    }
+}
+
+fn cluster(resolver: &mut Resolver) -> Option<ClusterSettings> {
+    let cluster = ClusterSettings {
+        cluster_id: resolver.get(&CLUSTER_ID),
+        peers: resolver.get(&PEERS).unwrap_or_default().0,
+        replication_factor: resolver.get(&REPLICATION_FACTOR),
+        bind: resolver.get(&CLUSTER_BIND).map(|address| address.0),
+        advertise: resolver.get(&CLUSTER_ADVERTISE).map(|address| address.0),
+        join: resolver.get(&JOIN),
+    };
+    if cluster.peers.is_empty() && resolver.are_valid(&[&PEERS]) {
+        resolver.report.errors.extend(contact_points::check(&resolver.properties));
+    }
+    // `check` stops at the first error, so independent parts are checked one by one.
+    let ClusterSettings { cluster_id, peers, bind, advertise, join, .. } = cluster.clone();
+    let (node_id, valid) = (resolver.get(&NODE_ID), ClusterSettings::default);
+    let mut check = |settings: &[&Declaration], part: ClusterSettings| {
+        reject(resolver, settings, part.check(node_id));
+    };
+    check(&[&CLUSTER_ID], ClusterSettings { cluster_id, ..valid() });
+    check(&[&PEERS, &JOIN, &NODE_ID], ClusterSettings { peers, join, ..valid() });
+    check(&[&CLUSTER_BIND], ClusterSettings { bind, ..valid() });
+    check(&[&CLUSTER_ADVERTISE], ClusterSettings { advertise, ..valid() });
+    (cluster != valid()).then_some(cluster)
+}
+
+fn timeouts(resolver: &mut Resolver) -> Timeouts {
+    let heartbeat = resolver.get(&HEARTBEAT_INTERVAL);
+    let election = resolver.get(&ELECTION_TIMEOUT);
+    let flush = resolver.get(&FLUSH_TIMEOUT);
+    let checked = Timeouts { heartbeat, election, ..Timeouts::default() }.check();
+    match checked {
+        Err(SettingsError::Timeout { setting, .. }) if setting == HEARTBEAT_INTERVAL.key => {
+            reject(resolver, &[&HEARTBEAT_INTERVAL], checked);
+        }
+        _ => reject(resolver, &[&ELECTION_TIMEOUT, &HEARTBEAT_INTERVAL], checked),
+    }
+    reject(resolver, &[&FLUSH_TIMEOUT], Timeouts { flush, ..Timeouts::default() }.check());
+    Timeouts { heartbeat, election, flush }
+}
+
+pub(crate) fn reject(
+    resolver: &mut Resolver,
+    settings: &[&Declaration],
+    checked: Result<(), SettingsError>,
+) {
+    if let Err(error) = checked {
+        resolver.reject(settings, error);
+    }
+}

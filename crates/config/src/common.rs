@@ -1,0 +1,75 @@
+//! The configuration that brokers and standalone gateways share.
+
+use std::net::IpAddr;
+
+use skep_gateway::management::LogLevel;
+use skep_gateway::server::TrustedHosts;
+use skep_terminal::variables;
+
+use crate::limits::CHAOS_TOKEN_BYTES_MIN;
+use crate::report::Problem;
+use crate::resolver::Resolver;
+use crate::settings::*;
+use crate::values::{LogFormat, Secret};
+
+/// Ports, logging and fault injection.
+#[derive(Debug, Clone, PartialEq)]
+pub struct CommonConfig {
+    /// See [`BIND`].
+    pub bind: IpAddr,
+    /// See [`REST_PORT`].
+    pub rest_port: u16,
+    /// See [`GRPC_PORT`].
+    pub grpc_port: u16,
+    /// See [`MANAGEMENT_PORT`].
+    pub management_port: u16,
+    /// See [`TRUSTED_HOSTS`].
+    pub trusted_hosts: TrustedHosts,
+    /// The token for fault injection, if that is enabled.
+    pub chaos_token: Option<Secret>,
+    /// See [`LOG_FORMAT`].
+    pub log_format: LogFormat,
+    /// See [`LOG_LEVEL`].
+    pub log_level: LogLevel,
+    /// Warnings to log once logging is set up.
+    pub warnings: Vec<Problem>,
+}
+
+impl CommonConfig {
+    pub(crate) fn read(resolver: &mut Resolver) -> Self {
+        Self {
+            bind: resolver.get(&BIND),
+            rest_port: resolver.get(&REST_PORT),
+            grpc_port: resolver.get(&GRPC_PORT),
+            management_port: resolver.get(&MANAGEMENT_PORT),
+            trusted_hosts: resolver.get(&TRUSTED_HOSTS).unwrap_or_default(),
+            chaos_token: chaos_token(resolver).unwrap_or_else(|error| {
+                resolver.reject(&[&CHAOS_TOKEN_FILE, &CHAOS_TOKEN, &CHAOS], error);
+                None
+            }),
+            log_format: resolver.get(&LOG_FORMAT),
+            log_level: resolver.get(&LOG_LEVEL),
+            warnings: Vec::new(),
+        }
+    }
+}
+
+fn chaos_token(resolver: &Resolver) -> Result<Option<Secret>, String> {
+    if !resolver.get(&CHAOS) {
+        return Ok(None);
+    }
+    let token = match resolver.get(&CHAOS_TOKEN_FILE) {
+        Some(file) => variables::read_text(&file).map_err(|failure| failure.text())?,
+        None => {
+            let missing = "--chaos needs a token: set --chaos-token-file or SKEP_CHAOS_TOKEN";
+            resolver.get(&CHAOS_TOKEN).ok_or(missing)?.0
+        }
+    };
+    let token = token.trim();
+    if token.len() < CHAOS_TOKEN_BYTES_MIN || !token.bytes().all(|byte| byte.is_ascii_graphic()) {
+        return Err(format!(
+            "the chaos token needs at least {CHAOS_TOKEN_BYTES_MIN} characters, all visible ASCII"
+        ));
+    }
+    Ok(Some(Secret(token.to_owned())))
+}

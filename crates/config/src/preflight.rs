@@ -1,0 +1,114 @@
+//! `skep config`: resolves a configuration, and adds the checks that a server makes later, while it opens its ports
+//! and its data folder.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use skep_broker::metadata::{ClusterConfig, Identity, IdentityError};
+use skep_broker::{GatewayConfig, Remembered};
+use skep_env::OsDisk;
+
+use crate::broker::{ServerConfig, reject};
+use crate::declaration::Role;
+use crate::flags::AnyOptions;
+use crate::gateway::GatewaySettings;
+use crate::report::{Problem, Report};
+use crate::resolver::Resolver;
+use crate::settings::*;
+
+/// Resolves and validates the settings of a server. Opens no port and writes no file.
+#[must_use]
+pub fn inspect(
+    role: Role,
+    flags: &AnyOptions,
+    environment: &BTreeMap<String, String>,
+    file: Option<&Path>,
+) -> Report {
+    let mut resolver = Resolver::load(role, &flags.0, environment, file);
+    match role {
+        Role::Broker => {
+            let config = ServerConfig::read(&mut resolver);
+            check_replication(&mut resolver, &config);
+            if !config.in_memory && resolver.are_valid(&[&DATA_DIR, &IN_MEMORY]) {
+                check_data_folder(&mut resolver, &config);
+            }
+        }
+        Role::Gateway => {
+            let GatewaySettings { brokers, cluster_id, .. } = GatewaySettings::read(&mut resolver);
+            check_contact_points(&mut resolver, brokers, &cluster_id);
+        }
+    }
+    check_ports(&mut resolver);
+    resolver.finish()
+}
+
+fn check_ports(resolver: &mut Resolver) {
+    let pairs =
+        [(&REST_PORT, &GRPC_PORT), (&REST_PORT, &MANAGEMENT_PORT), (&GRPC_PORT, &MANAGEMENT_PORT)];
+    for (a, b) in pairs {
+        let port = resolver.get(a);
+        if port != 0 && port == resolver.get(b) {
+            let error = format!("--{} and --{} are both {port}; change one", a.key, b.key);
+            resolver.reject(&[a, b], error);
+        }
+    }
+}
+
+fn check_contact_points(resolver: &mut Resolver, brokers: Vec<String>, cluster_id: &str) {
+    let check = |broker: String, cluster_id: &str| {
+        let (brokers, cluster_id) = (vec![broker], cluster_id.to_owned());
+        GatewayConfig { cluster_id, brokers, client_address: String::new() }.check()
+    };
+    for broker in brokers {
+        reject(resolver, &[&BROKERS], check(broker, skep_broker::CLUSTER_ID_DEFAULT));
+    }
+    reject(resolver, &[&CLUSTER_ID], check("localhost:26502".to_owned(), cluster_id));
+}
+
+fn check_replication(resolver: &mut Resolver, config: &ServerConfig) {
+    let Some(cluster) = config.cluster.as_ref().filter(|cluster| !cluster.join) else { return };
+    let brokers = cluster.founders(config.node_id, "");
+    // The partition count has a check of its own.
+    let initial =
+        ClusterConfig::initial(&cluster.cluster_id, &brokers, 1, cluster.replication_factor);
+    if let Err(refusal) = initial {
+        resolver.reject(&[&REPLICATION_FACTOR, &PEERS, &JOIN], refusal.reason);
+    }
+}
+
+fn check_data_folder(resolver: &mut Resolver, config: &ServerConfig) {
+    let folder = &config.data_dir;
+    let read = Identity::of(&OsDisk, folder)
+        .and_then(|identity| Ok((identity, Remembered::read(&OsDisk, folder)?)));
+    let (identity, stored) = match read {
+        Ok((Some(identity), stored)) => (identity, stored),
+        Ok((None, _)) => return,
+        Err(error) => {
+            return resolver.reject(&[&DATA_DIR], format!("cannot read the data folder: {error}"));
+        }
+    };
+    let (found, asked) = (identity.cluster_id, resolver.get(&CLUSTER_ID));
+    if found != asked {
+        resolver.reject(&[&CLUSTER_ID, &DATA_DIR], IdentityError::OtherCluster { found, asked });
+    }
+    let (found, asked) = (identity.node_id, config.node_id);
+    if found != asked {
+        resolver.reject(&[&NODE_ID, &DATA_DIR], IdentityError::OtherNode { found, asked });
+    }
+    let Some(stored) = stored.filter(|_| !resolver.get(&JOIN)) else { return };
+    for (setting, value) in
+        [(&PARTITIONS, stored.partitions), (&REPLICATION_FACTOR, stored.replication_factor)]
+    {
+        if resolver.get(setting) == value {
+            continue;
+        }
+        let message = format!("the data folder has {} {value}; remove this setting", setting.key);
+        if stored.brokers.is_empty() {
+            resolver.reject(&[setting], message);
+        } else {
+            let message = format!("{message}. The start fails unless the cluster was scaled");
+            let origin = resolver.origin(setting).cloned();
+            resolver.report.warnings.push(Problem { origin, message });
+        }
+    }
+}
