@@ -1,5 +1,4 @@
 //! What the engine does with committed records that do not fit the state, or cannot be read when their turn comes.
-#![allow(clippy::unwrap_used, reason = "a test: what must not fail says so by panicking")]
 
 use std::sync::Arc;
 
@@ -7,7 +6,7 @@ use skep_engine::state::NoBacking;
 use skep_engine::{Engine, Outcome, Settings};
 use skep_protocol::*;
 
-const MODEL: &str = include_str!("../../../models/bench/one_task.bpmn");
+const MODEL: &str = include_str!("../../../../models/bench/one_task.bpmn");
 
 fn engine() -> Engine {
     Engine::new(Settings { partition_id: 1, partitions: 1 }, Arc::new(NoBacking)).unwrap()

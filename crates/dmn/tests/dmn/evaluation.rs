@@ -1,7 +1,5 @@
 //! Evaluation of graphs: order, once only, limits, functions, services, imports, types.
 
-#![allow(clippy::unwrap_used)]
-
 use std::collections::BTreeMap;
 
 use skep_dmn::{DecisionEvaluation, Model, Options, parse};

@@ -1,7 +1,6 @@
 //! Thousands of random files from fixed seeds: whatever is wrong with one, it is refused with places;
 //! else its decisions are evaluated over random variables, and the traces are whole. The fuzz target
 //! `dmn_xml` in `fuzz/` does the same with more time.
-#![allow(clippy::unwrap_used, reason = "a test")]
 
 use skep_random::dmn::checks::{self, Counts};
 use skep_random::feel::choices::{Choices, Random};

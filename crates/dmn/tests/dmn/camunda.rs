@@ -3,8 +3,6 @@
 //! differs on purpose where a file is refused that is broken, and where there only Java failed.
 //! `SKEP_ANSWERS_WRITE=1` writes the answers anew (not the references); review the difference.
 
-#![allow(clippy::unwrap_used)]
-
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};

@@ -9,15 +9,12 @@
 //! `# since 8.7` the version of Camunda that has the following cases first.
 //!
 //! Each case runs with variables in memory and read from MessagePack; both must agree.
-#![allow(clippy::unwrap_used, reason = "a test")]
-
-mod tables;
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
 
+use crate::tables::{evaluate, files, rows, shown, variables};
 use skep_feel::{Dialect, Syntax, Value};
-use tables::{evaluate, files, rows, shown, variables};
 
 /// The variables as a process has them; none if MessagePack cannot hold one.
 fn packed(variables: &BTreeMap<String, Value>) -> Option<BTreeMap<String, Value>> {

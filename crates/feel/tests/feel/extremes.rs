@@ -1,6 +1,5 @@
 //! Arguments at their extremes, in both dialects: huge numbers and exponents, endless ranges, patterns that
 //! explode, long texts, deep nesting. Whatever the answer, it comes within the budget, and the test ends.
-#![allow(clippy::unwrap_used, reason = "a test")]
 
 use std::collections::BTreeMap;
 

@@ -1,7 +1,6 @@
 //! Thousands of random expressions over random variables, from fixed seeds: whatever comes out, it
 //! comes out again, survives being stored, and ends within its budget. The fuzz targets in `fuzz/`
 //! do the same with more time.
-#![allow(clippy::unwrap_used, reason = "a test")]
 
 use skep_random::feel::checks::{self, Counts};
 use skep_random::feel::choices::{Choices, Random};

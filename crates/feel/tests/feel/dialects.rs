@@ -1,16 +1,12 @@
 //! The cases in which the dialects differ, and that the documentation shows them as they are.
 
-#![allow(clippy::unwrap_used)]
-
-mod tables;
-
 use std::fmt::Write;
 
+use crate::tables::{evaluate, names, shown, variables};
 use skep_feel::{Dialect, Syntax};
-use tables::{evaluate, names, shown, variables};
 
-const TABLE: &str = include_str!("dialects.txt");
-const DOCUMENT: &str = include_str!("../../../docs/feel-dialects.md");
+const TABLE: &str = include_str!("../dialects.txt");
+const DOCUMENT: &str = include_str!("../../../../docs/feel-dialects.md");
 
 struct Row<'a> {
     line: usize,

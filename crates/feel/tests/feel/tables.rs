@@ -1,7 +1,7 @@
 //! What the tests that run tables of cases share: one case a line, its fields between ` | `, a line
 //! `unary tests` before cases that are some, `#` before a comment, `⏎` for a line break in an
 //! expression. Variables are a FEEL context, results what `string(value)` shows, texts in JSON quotes.
-#![allow(clippy::unwrap_used, dead_code, unreachable_pub, reason = "shared by tests")]
+#![allow(unreachable_pub, reason = "a module of a test binary")]
 
 use std::collections::BTreeMap;
 

@@ -1,9 +1,6 @@
 //! Nothing that anybody writes may end the process: nesting, recursion, endless ranges, explosive
 //! values, and thousands of mutated expressions. Test threads have 2 MiB of stack, as those of the
 //! runtime have.
-#![allow(clippy::unwrap_used, reason = "a test")]
-
-mod tables;
 
 use std::collections::BTreeMap;
 
@@ -369,7 +366,7 @@ fn parse_errors_point_at_the_place() {
 /// Expressions of the case tables, to be mixed and mutated.
 fn corpus() -> Vec<String> {
     let mut corpus = Vec::new();
-    for (_, table) in tables::files("cases") {
+    for (_, table) in crate::tables::files("cases") {
         for line in table.lines() {
             if let Some(text) = line.split(" | ").next().filter(|text| !text.starts_with('#')) {
                 corpus.push(text.trim().to_string());

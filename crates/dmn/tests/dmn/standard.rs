@@ -4,8 +4,6 @@
 //! business knowledge model, by id or name. The result is what `string(value)` shows, texts in JSON
 //! quotes; `REFUSED` if the model is refused. `#` begins a comment.
 
-#![allow(clippy::unwrap_used)]
-
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};

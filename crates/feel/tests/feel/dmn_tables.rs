@@ -5,14 +5,11 @@
 //! shows, texts in JSON quotes, `PARSE` for an expression that is refused. A line `unary tests` begins
 //! a part of the file whose expressions are unary tests; `⏎` in an expression is a line break; `#`
 //! begins a comment.
-#![allow(clippy::unwrap_used, reason = "a test")]
-
-mod tables;
 
 use std::fmt::Write;
 
+use crate::tables::{Row, evaluate, files, names, rows, shown, variables};
 use skep_feel::{Context, Dialect, Names, Syntax, Value};
-use tables::{Row, evaluate, files, names, rows, shown, variables};
 
 /// Declares the keys inside of a variable, as the type of it would.
 fn declare_keys(value: &Value, names: &mut Names) {

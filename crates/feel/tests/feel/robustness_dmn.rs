@@ -1,7 +1,5 @@
 //! What only the dialect of the standard has must be as bounded as everything else.
 
-#![allow(clippy::unwrap_used)]
-
 use std::collections::BTreeMap;
 
 use skep_feel::{

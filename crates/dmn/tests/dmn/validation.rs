@@ -1,7 +1,5 @@
 //! A broken file is refused whole, with every finding: element id, line, and what to do.
 
-#![allow(clippy::unwrap_used)]
-
 use skep_dmn::{Options, parse};
 use skep_feel::Dialect;
 

@@ -1,5 +1,4 @@
 //! Questions about the state: complete answers, however small the slices are in which they are worked out.
-#![allow(clippy::unwrap_used, reason = "the helpers of a test may fail as it may")]
 
 mod tasks;
 

@@ -4,7 +4,7 @@
 //! `SKEP_TCK_SHRINK=1` takes the cases from it that pass. All failures with what was got instead are in
 //! `target/tmp/tck-failures.txt` after a run.
 
-#![allow(clippy::unwrap_used, unreachable_pub)]
+#![allow(unreachable_pub, reason = "a module of a test binary")]
 
 mod case;
 mod compare;
@@ -111,7 +111,7 @@ fn one_line(text: &str) -> String {
 }
 
 fn check_ratchet(failures: &BTreeMap<String, String>, file: &Path) {
-    let known: BTreeSet<&str> = include_str!("../tck-known-failures.txt")
+    let known: BTreeSet<&str> = include_str!("../../tck-known-failures.txt")
         .lines()
         .map(|line| line.split('#').next().unwrap_or("").trim())
         .filter(|line| !line.is_empty())
@@ -138,7 +138,7 @@ fn check_ratchet(failures: &BTreeMap<String, String>, file: &Path) {
 
 /// Takes cases that pass from the list; never adds one.
 fn shrink(failures: &BTreeMap<String, String>) {
-    let kept: String = include_str!("../tck-known-failures.txt")
+    let kept: String = include_str!("../../tck-known-failures.txt")
         .lines()
         .filter(|line| {
             let id = line.split('#').next().unwrap_or("").trim();

@@ -1,0 +1,10 @@
+//! Integration tests of the engine, in one binary to link only once. The golden scripts (`scripts`)
+//! and the random models (`random`) are separate binaries.
+#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
+
+mod outcome_size;
+mod public_models;
+mod reads;
+mod replay;
+mod smoke;
+mod values;
