@@ -1,13 +1,83 @@
-//! The engine: a pure function from commands to events.
+//! The BPMN engine: a pure function from commands to events.
 //!
-//! [`Engine::process`] takes one command and the time, reads state, decides, and gives back
-//! [`Outcome`]: the records that go to the log, and the effects that leave the partition once those
-//! records are committed. Events change state through the appliers as they are produced, so that
-//! processing and [`Engine::replay`] reach the same state by construction.
+//! [`Engine::process`] takes one command and the current time, reads state and returns an
+//! [`Outcome`]: the records for the log, and the effects that leave the partition once those records
+//! are committed. Appliers change the state as each event is written, so processing and
+//! [`Engine::replay`] reach the same state by construction.
 //!
-//! Absent on purpose: async, clock, threads, randomness, IO, hash order. Time is an input; state
-//! comes from memory, and below it from a [`Backing`] that somebody else fills with
-//! [`Checkpoint`]s.
+//! # Modules
+//!
+//! | module | contents |
+//! |---|---|
+//! | `command` | one handler per command: validate, decide, write records |
+//! | `element` | the lifecycle that all elements share, and one file per element type |
+//! | `trigger` | event triggers, one file each: opening and closing subscriptions, and firing |
+//! | `behavior` | shared logic: variables, mappings, expressions, sequence flows, jobs, incidents |
+//! | `apply` | event appliers, one file per value type: the only writers of state |
+//! | [`state`] | typed in-memory tables over a [`Backing`]; table numbers are part of the checkpoint format |
+//! | [`read`] | state queries (wait states, incidents, variables), run in slices and never logged |
+//! | `definitions`, `decision_graphs` | processes and decision graphs, parsed from the resources in state |
+//! | `parsed` | the bounded cache of both, which is not part of the state |
+//! | `distribute` | command distribution to all partitions: origin, receiver, in-flight and pending commands |
+//! | `schedule` | due work; of a backlog, the oldest entries of each process |
+//! | `resend` | retries of message subscription commands until the other partition acknowledges them |
+//! | `retell` | the state as synthetic events, for log readers that start late |
+//! | `step` | follow-up work inside a command, encoded into a record when a slice is full |
+//!
+//! # Execution
+//!
+//! Follow-up work runs from a queue, never by recursion. A slice ends after
+//! [`SLICE_STEPS_MAX`](limits::SLICE_STEPS_MAX) steps,
+//! [`SLICE_RECORDS_MAX`](limits::SLICE_RECORDS_MAX) records,
+//! [`SLICE_BYTES_MAX`](limits::SLICE_BYTES_MAX) bytes of records or
+//! [`SLICE_WORK_MAX`](limits::SLICE_WORK_MAX) expression steps. The remaining steps are written as a
+//! `PROCESS_INSTANCE_BATCH` record and continue with a later command, so no instance blocks the
+//! partition. A command whose outcome exceeds one log entry is rolled back and rejected. Infinite
+//! loops and unbounded growth raise an incident (ADR 25).
+//!
+//! Decisions are evaluated inline, on the partition that needs them. The `DECISION_EVALUATION`
+//! record contains the whole trace, so replay never evaluates a decision again.
+//!
+//! # Failures
+//!
+//! A failure that a user can cause is a `Problem`. It becomes an incident that stores the step to
+//! retry. An internal failure is caught in [`Engine::process`]: the command's changes are rolled
+//! back, its sender receives `PROCESSING_ERROR`, the instance gets an incident, and the partition
+//! continues.
+//!
+//! Appliers assert their invariants, in release builds too: an updated or removed row exists, a new
+//! row does not, state transitions are valid, and no counter falls below zero. The table methods
+//! check this themselves; `remove_if_there` is for events that may be duplicated or late. During
+//! processing, a failed assertion is an internal failure as above. During replay it stops the
+//! replica: the [`ReplayError`] names the record's position, type and key and the inconsistency, and
+//! the state remains as it was before that log entry.
+//!
+//! # State
+//!
+//! Commands, elements and triggers have read-only access to the state (`Context::state`), which the
+//! compiler enforces. Read caches (`state/job_heads.rs`, the first row of a table) are not state and
+//! may be dropped.
+//!
+//! A table has three layers: changes since the last [`Checkpoint`], changes that a checkpoint is
+//! currently writing, and the backing store. A row that is created and deleted between two
+//! checkpoints never reaches the store (ADR 1).
+//!
+//! # Between partitions
+//!
+//! - Deployments are distributed at least once and in order (ADR 6). Their events are upserts, so
+//!   redelivery is idempotent
+//!   (`tests/scripts/dmn/a_distribution_delivered_twice_leaves_one_version.txt`).
+//! - The partition count is state. `SCALE` raises it, and a new partition receives the deployed
+//!   resources by distribution. Correlation keys do not move: they are hashed over the cluster's
+//!   initial partitions.
+//! - An inter-partition command carries its sender's last `CHECKPOINT`, which the receiver creates
+//!   first. The logs up to their `CHECKPOINT CREATED` records therefore form a consistent cut, which
+//!   backups use.
+//! - It also carries its sender's last `PURGE`. A receiver that is behind purges first, and one that
+//!   is ahead rejects the command (ADR 26).
+//!
+//! The ADRs are in `docs/adr/`. This crate never uses async, a clock, threads, randomness, IO or
+//! hash order (`HashMap`), and never writes state outside `apply`.
 #![forbid(unsafe_code)]
 #![deny(clippy::indexing_slicing)]
 

@@ -1,8 +1,30 @@
 //! FEEL in two [dialects](Dialect): parse once at deployment, evaluate many times under a budget.
 //!
-//! An [`Expression`] is parsed without knowing any variable (so it can be parsed at deployment),
-//! knows which variables it reads, and evaluates to a [`Value`] plus [`Warning`]s. Evaluation has no
-//! clock, no randomness and no IO of its own: time, zone and seed come in by [`Environment`].
+//! An [`Expression`] is parsed without variable values, with its names resolved to slots, and knows
+//! which variables it reads. It evaluates to a [`Value`] plus [`Warning`]s, under a [`Budget`] of
+//! steps, bytes and depth. The clock, the time zone and the random seed are inputs, given by the
+//! [`Environment`].
+//!
+//! The dialect is fixed at parse time; `docs/feel-dialects.md` lists the differences. A [`Session`]
+//! shares one budget among many evaluations (ADR 8 in `docs/adr/`).
+//!
+//! # Modules
+//!
+//! | module | contents |
+//! |---|---|
+//! | `parse` | lexer and parser, which produce the syntax tree of `node` |
+//! | `evaluate` | the tree-walking evaluator |
+//! | `builtin` | built-in functions, one file per category |
+//! | `value` | values, and their decoding from MessagePack |
+//! | `number` | decimal numbers with 34 digits |
+//! | [`temporal`] | dates, times and durations, with a calendar implementation of its own |
+//! | [`msgpack`] | the encoding of variables, also used by the engine and the gateway |
+//! | [`translate`] | FEEL equivalents of expressions in other languages |
+//!
+//! `evaluate/quick.rs` and `evaluate/quick_unary.rs` are fast paths for the most frequent expression
+//! shapes. They apply only where the evaluator would return the same value without warnings.
+//!
+//! This crate never performs IO, reads the wall clock, recurses without a bound or panics.
 #![forbid(unsafe_code)]
 #![deny(clippy::indexing_slicing)]
 #![cfg_attr(test, allow(clippy::indexing_slicing))]

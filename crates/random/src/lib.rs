@@ -1,7 +1,14 @@
-//! Random models, for tests: everything that Skep can run, always able to end, and every decision from one seed.
+//! Seeded generators for property tests, the simulation and fuzzing.
 //!
-//! [`feel`] and [`dmn`] make expressions and DMN files of every kind, broken ones too, and have the checks that must hold
-//! for each, [`mutated`] does so with BPMN files; tests run them from fixed seeds, `fuzz/` from what it mutates.
+//! [`Model`] and [`decisions`] generate processes and decisions from one seed. They cover everything
+//! that Skep can run, and can always terminate. The engine's tests and the simulation run them.
+//!
+//! [`feel`] and [`dmn`] generate expressions and DMN files of every kind, including invalid ones, and
+//! [`mutated`] mutates BPMN files. Each of these modules also checks the invariants for its inputs.
+//! The tests of `skep-feel`, `skep-dmn` and `skep-bpmn` run them from fixed seeds; the targets in
+//! `fuzz/` run them for longer, from the fuzzer's bytes.
+//!
+//! Production code never depends on this crate.
 #![forbid(unsafe_code)]
 
 mod bpmn;

@@ -1,9 +1,10 @@
-//! What a search is: the fields that can be named, conditions, the order of rows and where a page begins.
+//! The search model: fields, filter conditions, sort orders and pagination cursors.
 //!
-//! The state of a partition and its view are searched with the same questions, and the gateway merges the
-//! answers of all partitions by the same comparison.
+//! A partition's state and its view are queried with the same [`Search`], and the gateway merges the
+//! results of all partitions with the same ordering, [`compare`]. A search therefore has one meaning
+//! in all three places. The module `json` evaluates paths into variable values.
 //!
-//! Absent on purpose: what is searched, and how requests are written.
+//! This crate never knows the searched entities, or the JSON of requests and responses.
 #![forbid(unsafe_code)]
 #![deny(clippy::indexing_slicing)]
 
