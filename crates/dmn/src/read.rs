@@ -64,7 +64,7 @@ fn no_model(root: Node<'_>) -> String {
     let found = root.tag_name().name();
     match root.tag_name().namespace() {
         Some(namespace) if namespace.contains("/spec/BPMN/") => {
-            "this is not a DMN file, but a BPMN file; give it the ending .bpmn".to_owned()
+            "this is not a DMN file, but a BPMN file; use the file extension .bpmn".to_owned()
         }
         Some(namespace) if found == "definitions" => format!(
             "this is not a DMN 1.1 - 1.5 file: its namespace is `{}`, that of DMN 1.5 is `{newest}`",

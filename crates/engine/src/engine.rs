@@ -238,8 +238,9 @@ impl Engine {
             }
             Attempt::TooLarge { bytes, records, .. } => {
                 let reason = format!(
-                    "Expected the command to give at most {ENTRY_RECORDS_MAX} records of {OUTCOME_BYTES_MAX} bytes, but it gives {records} of {bytes}. \
-                     Use fewer or smaller variables: store large documents elsewhere and pass a reference."
+                    "Expected the command to produce at most {ENTRY_RECORDS_MAX} records of {OUTCOME_BYTES_MAX} \
+                     bytes, but it produces {records} of {bytes}. Use fewer or smaller variables: store large \
+                     documents elsewhere and pass a reference."
                 );
                 (RejectionType::ExceededBatchRecordSize, ErrorType::MessageSizeExceeded, reason)
             }

@@ -58,7 +58,7 @@ pub enum EvaluationError {
     #[error("the expression built more than {0} bytes of values; make its results smaller")]
     BytesExceeded(u64),
     /// Nested deeper than [`crate::Budget::depth_max`].
-    #[error("the expression nests deeper than {0} levels; does a function call itself endlessly?")]
+    #[error("the expression nests deeper than {0} levels; check for infinite recursion")]
     DepthExceeded(u32),
     /// A value nested deeper than [`crate::limits::VALUE_DEPTH_MAX`].
     #[error("a value nests deeper than {0} levels; flatten it")]
@@ -75,10 +75,10 @@ pub enum EvaluationError {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum MsgpackError {
     /// The bytes end inside a value.
-    #[error("the MessagePack value ends early at byte {0}")]
+    #[error("the MessagePack value is truncated at byte {0}")]
     Truncated(usize),
     /// Bytes are left after the value.
-    #[error("bytes follow the MessagePack value at byte {0}")]
+    #[error("trailing bytes after the MessagePack value at byte {0}")]
     TrailingBytes(usize),
     /// A marker that JSON-like documents do not have (bin, ext) or that is not assigned.
     #[error("marker {1:#04x} at byte {0} is not of a JSON-like value")]

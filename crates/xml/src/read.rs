@@ -31,7 +31,7 @@ pub fn read<'a>(text: &'a str, kind: &FileKind) -> Result<Document<'a>, Violatio
                 format!("the file has more than {XML_NODES_MAX} XML nodes; split it")
             }
             Error::UnclosedRootNode | Error::UnexpectedEndOfStream => {
-                "the file is not well-formed XML: it ends too early, as if it was cut short; get it again".to_owned()
+                "the file is not well-formed XML: it ends unexpectedly and may be truncated; export or download it again".to_owned()
             }
             other => format!("the file is not well-formed XML: {other}"),
         };

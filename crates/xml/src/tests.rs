@@ -64,5 +64,5 @@ fn trees_have_limits() {
         "ERROR: file (line 1): XML elements are nested more than 128 deep; use links instead of nesting"
     );
     assert!(reason("<!DOCTYPE a><a/>").ends_with("remove the DOCTYPE"));
-    assert!(reason("<a><b>").contains("it ends too early"));
+    assert!(reason("<a><b>").contains("it ends unexpectedly"));
 }

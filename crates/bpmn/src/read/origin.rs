@@ -13,7 +13,7 @@ pub(crate) fn no_bpmn(root: Node<'_>) -> String {
     let name = root.tag_name().name();
     let seems = match name {
         "definitions" if namespace.contains("/spec/DMN/") => {
-            ": it is a DMN file; give it the ending .dmn"
+            ": it is a DMN file; use the file extension .dmn"
         }
         "definitions" if namespace.contains("/spec/CMMN/") => {
             ": it is a CMMN file, which is not supported; model the case as a process"

@@ -173,7 +173,8 @@ fn check_conditions(report: &mut Report, draft: &ProcessDraft<'_>, gateway: &Ele
     for flow in others.filter_map(|flow| draft.flow(*flow)) {
         if !flow.has_condition {
             let reason = format!(
-                "leaves the gateway `{}`, which has several ways out, without a condition; add a conditionExpression or make it the default flow",
+                "leaves the gateway `{}`, which has several outgoing sequence flows, without a condition; add a \
+                 conditionExpression or make it the default flow",
                 gateway.id
             );
             report.refuse(flow.node, reason);

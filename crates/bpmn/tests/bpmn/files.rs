@@ -35,7 +35,7 @@ fn what_is_not_xml_is_refused_with_the_line() {
     assert!(violation.reason.contains("not well-formed XML"), "{violation}");
     let whole = doing(&job("it"));
     let (cut, _) = whole.split_once("</process>").expect("a process");
-    assert!(file_refusal(cut).reason.contains("cut short"));
+    assert!(file_refusal(cut).reason.contains("may be truncated"));
     for text in ["", " ", "{}", "<", "<a", "<a b=\"", "<!--", "<?xml", "\u{feff}"] {
         assert!(file_refusal(text).reason.contains("not well-formed XML"), "{text}");
     }
@@ -52,7 +52,7 @@ fn another_kind_of_xml_is_refused() {
     let reason = file_refusal("<definitions/>").reason;
     assert!(reason.contains("not a BPMN 2.0 file"), "{reason}");
     let dmn = r#"<definitions xmlns="https://www.omg.org/spec/DMN/20191111/MODEL/"/>"#;
-    assert!(file_refusal(dmn).reason.contains("it is a DMN file; give it the ending .dmn"));
+    assert!(file_refusal(dmn).reason.contains("it is a DMN file; use the file extension .dmn"));
     let picture = r#"<svg xmlns="http://www.w3.org/2000/svg"/>"#;
     assert!(file_refusal(picture).reason.contains("it is an SVG image"));
 }

@@ -109,7 +109,7 @@ impl Evaluator<'_, '_> {
     ) -> Evaluated {
         let function = self.boxed(&invocation.function, scope)?;
         let Value::Function(function) = function else {
-            return self.no_result(element, "the invoked expression is no function".to_owned());
+            return self.no_result(element, "the invoked expression is not a function".to_owned());
         };
         if self.is_dmn() && function.is_builtin() {
             return self.builtin_invocation(element, &function, invocation, scope);

@@ -96,7 +96,7 @@ pub(super) fn change(
             job.is(JobState::Activatable) || job.is(JobState::Activated)
         }
     };
-    assert!(follows, "job {key} is in state {}, not before {target:?}", job.state);
+    assert!(follows, "job {key} is in state {}, which cannot transition to {target:?}", job.state);
     leave_indexes(state, key, &job);
     change(&mut job.record);
     job.state = target as i32;

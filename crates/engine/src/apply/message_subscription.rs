@@ -32,7 +32,7 @@ pub(crate) fn apply(
             state.message_subscriptions.update(&key, |row| {
                 let message = value.message_key;
                 let is_new = row.correlating.iter().all(|other| other.message_key != message);
-                assert!(is_new, "message {message} is on its way to subscription {key} already");
+                assert!(is_new, "message {message} is already correlating to subscription {key}");
                 row.sequence = row.sequence.max(value.sequence);
                 row.correlating.push(CorrelatingMessage {
                     message_key: value.message_key,

@@ -73,7 +73,7 @@ fn set(state: &mut State, key: Key, next: Lifecycle) {
         };
         assert!(
             follows,
-            "element instance {key} is in state {}, not before {next:?}",
+            "element instance {key} is in state {}, which cannot transition to {next:?}",
             instance.lifecycle
         );
         instance.lifecycle = next as i32;
@@ -83,7 +83,7 @@ fn set(state: &mut State, key: Key, next: Lifecycle) {
 /// Takes from a counter what must be in it.
 fn take_from(counter: &mut u32, taken: u32, what: &str, scope_key: Key) {
     let Some(rest) = counter.checked_sub(taken) else {
-        panic!("the scope {scope_key} has {counter} {what}, of which {taken} go")
+        panic!("the scope {scope_key} has {counter} {what}, of which {taken} are removed")
     };
     *counter = rest;
 }
@@ -100,7 +100,7 @@ fn activating(state: &mut State, key: Key, value: &ProcessInstanceRecord, now_ms
     if value.flow_scope_key != NO_KEY {
         state.element_children.insert_new((value.flow_scope_key, key), ());
         state.element_instances.update(&value.flow_scope_key, |scope| {
-            assert!(scope.runs(), "{key} enters {}, which does not run", value.flow_scope_key);
+            assert!(scope.runs(), "{key} enters {}, which is not active", value.flow_scope_key);
             scope.children_active += 1;
             take_from(&mut scope.flows_active, value.tokens_taken, "tokens", value.flow_scope_key);
         });
@@ -109,7 +109,7 @@ fn activating(state: &mut State, key: Key, value: &ProcessInstanceRecord, now_ms
         }
         return;
     }
-    assert!(value.process_instance_key == key, "{key} has no scope and is no process instance");
+    assert!(value.process_instance_key == key, "{key} has no scope and is not a process instance");
     state.process_instances_by_definition.insert_new((value.process_definition_key, key), ());
     state.adjust_count(Count::Instances(value.process_definition_key), 1, 0);
     if value.parent_element_instance_key != NO_KEY {
@@ -200,7 +200,7 @@ fn ended(state: &mut State, key: Key, value: &ProcessInstanceRecord, last: Lifec
         assert!(instance.is(last), "element instance {key} ends in state {}", instance.lifecycle);
         assert!(
             instance.children_active == 0 && instance.called_instance_key == NO_KEY,
-            "element instance {key} ends before what is in it"
+            "element instance {key} ends before its children"
         );
         instance.flow_tokens()
     });

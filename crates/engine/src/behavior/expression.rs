@@ -240,8 +240,8 @@ impl Context<'_> {
             return Ok(text.to_owned());
         }
         let lead = format!(
-            "Expected result of the expression '{}' to have at most {NAME_BYTES_MAX} bytes, because it names something, but it has {}. \
-             Use a shorter text, for example an id.",
+            "Expected result of the expression '{}' to have at most {NAME_BYTES_MAX} bytes, because it is used as \
+             a name, but it has {}. Use a shorter string, for example an id.",
             evaluated.expression.text(),
             text.len()
         );
@@ -254,7 +254,7 @@ impl Context<'_> {
             ModelValue::Static(text) => text.trim().parse().map_err(|_| {
                 Problem::new(
                     ErrorType::ExtractValueError,
-                    format!("Expected an integer, but '{text}' is none. Change the model."),
+                    format!("Expected an integer, but found '{text}'. Change the model."),
                 )
                 .at_scope(scope_key)
             }),

@@ -58,8 +58,8 @@ impl Context<'_> {
             });
             let Some(found) = found else {
                 let message = format!(
-                    "Expected to find a resource with id '{}'{}, but there is none. \
-                     Deploy it, then resolve this incident.",
+                    "Expected to find a resource with id '{}'{}, but no such resource was found. Deploy it, then \
+                     resolve this incident.",
                     resource.id,
                     which(&resource.binding)
                 );

@@ -108,7 +108,7 @@ pub(crate) fn all(state: &State, scopes: &[Key]) -> Vec<(String, Bytes)> {
 
 /// Takes a document apart, or says why not.
 pub(crate) fn entries(document: &Bytes) -> Outcome<Vec<(String, Bytes)>> {
-    document::entries(document).ok_or_else(|| Problem::internal("a variable document is damaged"))
+    document::entries(document).ok_or_else(|| Problem::internal("a variable document is corrupt"))
 }
 
 /// Refuses a value that an expression made for a variable when no worker could get it.

@@ -26,18 +26,18 @@ pub(super) fn activate(
         return context.reject(command, RejectionType::NotFound, reason);
     };
     if !current.instance.runs() || current.instance.is_done {
-        let reason = format!("{expected}, but it ends already or has not begun");
+        let reason = format!("{expected}, but it is already ending or not yet activated");
         return context.reject(command, RejectionType::InvalidState, reason);
     }
     if value.activate_elements.is_empty() && !value.cancel_remaining_instances {
-        let reason = format!("{expected}, but no element is named");
+        let reason = format!("{expected}, but no element is given");
         return context.reject(command, RejectionType::InvalidArgument, reason);
     }
     let mut ids: Vec<&str> =
         value.activate_elements.iter().map(|element| &*element.element_id).collect();
     ids.sort_unstable();
     if let Some([twice, _]) = ids.array_windows().find(|[one, other]| one == other) {
-        let reason = format!("{expected}, but '{twice}' is named twice");
+        let reason = format!("{expected}, but '{twice}' is listed twice");
         return context.reject(command, RejectionType::InvalidArgument, reason);
     }
     let running =
@@ -48,7 +48,7 @@ pub(super) fn activate(
         value.cancel_remaining_instances,
     ) {
         let reason =
-            format!("{expected}, but '{id}' is no element directly inside that nothing leads to");
+            format!("{expected}, but '{id}' is not a direct child without incoming sequence flows");
         return context.reject(command, RejectionType::NotFound, reason);
     }
     let record = AdHocSubProcessInstructionRecord {

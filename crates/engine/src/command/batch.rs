@@ -8,7 +8,7 @@ use crate::step::Queued;
 pub(super) fn go_on(context: &mut Context<'_>, command: &Command) {
     let Some(mut record) = context.state.batches.get(&command.key) else {
         let reason =
-            format!("Expected to go on with batch '{}', but it is done already", command.key);
+            format!("Expected to continue batch '{}', but it is already completed", command.key);
         context.reject(command, RejectionType::NotFound, reason);
         return;
     };
@@ -16,7 +16,7 @@ pub(super) fn go_on(context: &mut Context<'_>, command: &Command) {
         // Without it the instance would stand still and nobody would know: the failure becomes its incident.
         let queued = Queued::decode(step).unwrap_or_else(|| {
             panic!(
-                "a step of batch {} cannot be read: the state is damaged, or a newer release wrote it",
+                "a step of batch {} cannot be read: the state is corrupt, or a newer release wrote it",
                 command.key
             )
         });

@@ -44,7 +44,9 @@ pub(super) fn create(context: &mut Context<'_>, command: &Command, value: &Batch
 fn refusal(value: &BatchOperationRecord) -> Option<String> {
     let lacks_plan = match value.batch_operation_type() {
         BatchOperationType::Unspecified => {
-            return Some("Expected a kind of operation that is known, but it is not".to_owned());
+            return Some(
+                "Expected a known batch operation type, but the type is unknown".to_owned(),
+            );
         }
         BatchOperationType::MigrateProcessInstance => value.migration.is_none(),
         BatchOperationType::ModifyProcessInstance => value.modification.is_none(),
@@ -56,9 +58,7 @@ fn refusal(value: &BatchOperationRecord) -> Option<String> {
         | BatchOperationType::ResolveIncident => false,
     };
     if lacks_plan {
-        return Some(
-            "Expected the operation to say what is changed, but its plan is missing".to_owned(),
-        );
+        return Some("Expected the batch operation to have a plan, but it is missing".to_owned());
     }
     let items = value.item_keys.len();
     (items > BATCH_OPERATION_ITEMS_MAX).then(|| {
@@ -303,15 +303,16 @@ pub(super) fn change(
         BatchOperationLifecycleIntent::Resume => ("resume", BatchOperationLifecycleIntent::Resumed),
         _ => {
             let reason = format!(
-                "Expected a command, but BATCH_OPERATION_LIFECYCLE_MANAGEMENT {} is none",
+                "Expected a command, but BATCH_OPERATION_LIFECYCLE_MANAGEMENT {} is not one",
                 intent.name()
             );
             return context.reject(command, RejectionType::InvalidArgument, reason);
         }
     };
     if !context.state.batch_operations.contains(&key) {
-        let reason =
-            format!("Expected to {verb} batch operation '{key}', but there is none with this key");
+        let reason = format!(
+            "Expected to {verb} batch operation '{key}', but no such batch operation was found"
+        );
         return context.reject(command, RejectionType::NotFound, reason);
     }
     // Other states may differ between partitions; a cancellation holds for all.

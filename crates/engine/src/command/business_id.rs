@@ -28,13 +28,14 @@ pub(super) fn assign(
     if record.parent_process_instance_key != NO_KEY {
         let root = context.state.root_process_instance_key(key);
         let reason = format!(
-            "{expected}, but another one called it. Assign it to the root process instance '{root}'"
+            "{expected}, but it is a child process instance. Assign it to the root process instance '{root}'"
         );
         return context.reject(command, RejectionType::InvalidState, reason);
     }
     // The same one again may be the retry of a client that got no answer.
     if !record.business_id.is_empty() && record.business_id != *id {
-        let reason = format!("{expected}, but it has '{}' already", record.business_id);
+        let reason =
+            format!("{expected}, but it already has the business id '{}'", record.business_id);
         return context.reject(command, RejectionType::InvalidState, reason);
     }
     let assigned = ProcessInstanceBusinessIdRecord {

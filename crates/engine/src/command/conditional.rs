@@ -25,12 +25,13 @@ pub(super) fn evaluate(
     let wanted = value.process_definition_key;
     if wanted != NO_KEY && !context.is_alive(wanted) {
         let reason = format!(
-            "Expected to evaluate conditional start events of process definition '{wanted}', but there is none with this key"
+            "Expected to evaluate conditional start events of process definition '{wanted}', but no such process \
+             definition was found"
         );
         return context.reject(command, RejectionType::NotFound, reason);
     }
     let Some(seen) = read(&value.variables).map(Document) else {
-        let reason = "Expected the variables to be a document, but they are damaged";
+        let reason = "Expected the variables to be a valid document, but they are corrupt";
         return context.reject(command, RejectionType::InvalidArgument, reason);
     };
     let mut starts = Vec::new();

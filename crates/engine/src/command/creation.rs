@@ -31,7 +31,8 @@ pub(super) fn create(
     let before = before.filter(|_| !crate::mutation::is("creation is made again"));
     if let Some(created) = before {
         let reason = format!(
-            "Expected to create a process instance for operation reference '{}', but it created '{}' already",
+            "Expected to create a process instance for operation reference '{}', but this reference already \
+             created instance '{}'",
             command.operation_reference, created.process_instance_key
         );
         // The result of an instance that ended is not kept: nobody may wait for it.
@@ -111,7 +112,8 @@ fn check(
         let id = (definition.process.id.to_string(), value.business_id.clone());
         if let Some(key) = context.state.business_ids.get(&id) {
             let reason = format!(
-                "Expected to create a process instance with business id '{}', but the active instance '{key}' has it",
+                "Expected to create a process instance with business id '{}', but the active instance '{key}' \
+                 already has it",
                 value.business_id
             );
             return Err(Rejection::new(RejectionType::AlreadyExists, reason));
@@ -133,9 +135,7 @@ fn begins_at(
     };
     for id in &value.terminate_after_element_ids {
         if process.find(id).is_none() {
-            return Err(refused(format!(
-                "it is to end behind '{id}', and the process has no such element"
-            )));
+            return Err(refused(format!("the process has no element '{id}' to terminate after")));
         }
     }
     let mut begins_at = Vec::new();

@@ -29,7 +29,7 @@ pub(super) fn evaluate(
         Err((kind, reason)) => return context.reject(command, kind, reason),
     };
     let Some(variables) = read(&value.variables) else {
-        let reason = "Expected the variables to be a document, but they are damaged";
+        let reason = "Expected the variables to be a valid document, but they are corrupt";
         return context.reject(command, RejectionType::InvalidArgument, reason);
     };
     let record = context

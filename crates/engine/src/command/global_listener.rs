@@ -29,7 +29,7 @@ pub(super) fn change(
         GlobalListenerIntent::Delete => ("delete", GlobalListenerIntent::Deleted, false),
         _ => {
             let reason =
-                format!("Expected a command, but GLOBAL_LISTENER {} is none", intent.name());
+                format!("Expected a command, but GLOBAL_LISTENER {} is not one", intent.name());
             return context.reject(command, RejectionType::InvalidArgument, reason);
         }
     };
@@ -41,9 +41,9 @@ pub(super) fn change(
     let expected = format!("Expected to {verb} global task listener '{}'", value.id);
     if context.state.global_listeners.contains(&value.id) == is_new {
         let (kind, state) = if is_new {
-            (RejectionType::AlreadyExists, "there is one with this id already")
+            (RejectionType::AlreadyExists, "a listener with this id already exists")
         } else {
-            (RejectionType::NotFound, "there is none with this id")
+            (RejectionType::NotFound, "no such listener was found")
         };
         return context.reject(command, kind, format!("{expected}, but {state}"));
     }
@@ -69,15 +69,15 @@ fn refusal(value: &GlobalListenerRecord) -> Option<String> {
         return Some("its id is blank".to_owned());
     }
     if value.job_type.trim().is_empty() {
-        return Some("the type of its jobs is blank".to_owned());
+        return Some("its job type is blank".to_owned());
     }
     if value.retries < 1 {
-        return Some(format!("its jobs have {} retries: give them at least one", value.retries));
+        return Some(format!("it has {} retries: set at least one", value.retries));
     }
     if value.event_types.is_empty() {
-        return Some("it listens to nothing: name its event types".to_owned());
+        return Some("it has no event types: set at least one".to_owned());
     }
     let unknown =
         value.event_types.iter().find(|name| !EVENTS.iter().any(|event| event.name() == **name))?;
-    Some(format!("'{unknown}' is no event of user tasks"))
+    Some(format!("'{unknown}' is not a user task event type"))
 }

@@ -15,7 +15,7 @@ pub(super) fn delete(context: &mut Context<'_>, command: &Command) {
     }
     if counter_of(key) > context.state.meta.key_counter {
         let reason = format!(
-            "Expected to delete process instance '{key}', but there was none with this key"
+            "Expected to delete process instance '{key}', but no such process instance was found"
         );
         return context.reject(command, RejectionType::NotFound, reason);
     }

@@ -39,9 +39,9 @@ pub(super) fn resolve(context: &mut Context<'_>, command: &Command) {
     if step.is_none() && !incident.retry_step.is_empty() {
         // Without the incident nobody would know that the instance stands still.
         let reason = format!(
-            "Expected to resolve incident with key '{key}', but the step to repeat cannot be read: a newer release wrote it, \
-             or the state is damaged. The incident stays. Resolve it with the newer release, or cancel the process \
-             instance with key '{}'.",
+            "Expected to resolve incident with key '{key}', but the step to retry cannot be read: a newer release \
+             wrote it, or the state is corrupt. The incident remains active. Resolve it with the newer release, \
+             or cancel the process instance with key '{}'.",
             incident.process_instance_key
         );
         return context.reject(command, RejectionType::ProcessingError, reason);

@@ -30,7 +30,7 @@ pub(super) fn process(
         JobIntent::RecurAfterBackoff => "recur",
         JobIntent::Yield => "yield",
         _ => {
-            let reason = format!("Expected a job command, but JOB {} is none", intent.name());
+            let reason = format!("Expected a job command, but JOB {} is not one", intent.name());
             return context.reject(command, RejectionType::InvalidArgument, reason);
         }
     };
@@ -59,7 +59,8 @@ pub(super) fn process(
         || !value.lease_token.is_empty() && *token != value.lease_token;
     if is_stale {
         let reason = format!(
-            "Expected to {verb} job with key '{key}', but another worker holds its lease by now, or none was given"
+            "Expected to {verb} job with key '{key}', but the lease token is missing or stale: another worker may \
+             hold the lease"
         );
         return context.reject(command, RejectionType::InvalidState, reason);
     }
@@ -118,8 +119,8 @@ fn complete(context: &mut Context<'_>, command: &Command, job: Job, value: &JobR
             value.result.as_deref().and_then(|result| context.unknown_choice(key, result))
     {
         let reason = format!(
-            "Expected to activate elements of the ad-hoc sub-process without incoming flows, but '{id}' is none. \
-             Choose from adHocSubProcessElements"
+            "Expected to activate elements of the ad-hoc sub-process without incoming flows, but '{id}' is not \
+             one. Choose from adHocSubProcessElements"
         );
         return context.reject(command, RejectionType::NotFound, reason);
     }
@@ -158,8 +159,8 @@ fn check_result(job: &JobRecord, value: &JobRecord) -> Result<(), String> {
     let has_variables = || document::entries(&value.variables).is_some_and(|it| !it.is_empty());
     if kind == JobKind::TaskListener && has_variables() {
         return Err(
-            "Expected the job of a task listener to be completed without variables, but it has some. \
-             Set them when the user task is completed"
+            "Expected a task listener job to be completed without variables, but it has some. Set them when the \
+             user task is completed"
                 .to_owned(),
         );
     }
@@ -188,7 +189,7 @@ fn check_result(job: &JobRecord, value: &JobRecord) -> Result<(), String> {
     let cannot_deny = matches!(event, ListenerEvent::Creating | ListenerEvent::Canceling);
     if result.denied && cannot_deny {
         return Err(format!(
-            "Expected to complete the job of a listener, but {} cannot be denied",
+            "Expected to complete a task listener job, but the event {} cannot be denied",
             event.name()
         ));
     }
@@ -255,7 +256,7 @@ fn fail(context: &mut Context<'_>, command: &Command, job: Job, value: &JobRecor
 fn throw_error(context: &mut Context<'_>, command: &Command, job: Job, value: &JobRecord) {
     if matches!(job.record.kind(), JobKind::ExecutionListener | JobKind::TaskListener) {
         let reason = format!(
-            "Expected to throw an error for job with key '{}', but it is the job of a listener, which cannot. Fail it instead.",
+            "Expected to throw an error for job with key '{}', but listener jobs cannot throw errors. Fail the job instead.",
             command.key
         );
         return context.reject(command, RejectionType::InvalidState, reason);
@@ -337,10 +338,7 @@ fn offer_again(context: &mut Context<'_>, command: &Command, intent: JobIntent, 
         _ => false,
     };
     if too_early {
-        let reason = format!(
-            "Expected the time of job with key '{}' to have come, but it has not",
-            command.key
-        );
+        let reason = format!("Expected job with key '{}' to be due, but it is not", command.key);
         return context.reject(command, RejectionType::InvalidState, reason);
     }
     let done = match intent {

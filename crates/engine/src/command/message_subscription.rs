@@ -22,8 +22,10 @@ pub(super) fn process(
         MessageSubscriptionIntent::Migrate => migrate(context, command, value, found),
         MessageSubscriptionIntent::Delete => delete(context, command, value, found),
         _ => {
-            let reason =
-                format!("Expected a command, but MESSAGE_SUBSCRIPTION {} is none", intent.name());
+            let reason = format!(
+                "Expected a command, but MESSAGE_SUBSCRIPTION {} is not one",
+                intent.name()
+            );
             context.reject(command, RejectionType::InvalidArgument, reason);
         }
     }
@@ -53,14 +55,14 @@ fn create(
     if found.is_some() {
         context.send_to_instance_side(value, ProcessMessageSubscriptionIntent::Create);
         let reason = format!(
-            "Expected to open a subscription for element with key '{}', but it is open already",
+            "Expected to open a subscription for element with key '{}', but it is already open",
             value.element_instance_key
         );
         return context.reject(command, RejectionType::AlreadyExists, reason);
     }
     if context.state.message_subscriptions_closed.contains(&value.subscription_key) {
         let reason = format!(
-            "Expected to open a subscription for element with key '{}', but it is closed already",
+            "Expected to open a subscription for element with key '{}', but it is already closed",
             value.element_instance_key
         );
         return context.reject(command, RejectionType::InvalidState, reason);
@@ -100,7 +102,7 @@ fn migrate(
             .event(key, Payload::MessageSubscription(MessageSubscriptionIntent::Migrated, record));
     } else {
         let reason = format!(
-            "Expected to migrate the subscription of element with key '{element}', but it is migrated already"
+            "Expected to migrate the subscription of element with key '{element}', but it is already migrated"
         );
         context.reject(command, RejectionType::InvalidState, reason);
     }
@@ -138,7 +140,7 @@ fn correlated(
         }
     } else {
         let reason = format!(
-            "Expected to note a correlation of message '{}', but it is noted already",
+            "Expected to record a correlation of message '{}', but it is already recorded",
             value.message_key
         );
         context.reject(command, RejectionType::InvalidState, reason);
@@ -158,7 +160,7 @@ fn rejected(
     // Only once: the message may be on its way to another subscription already.
     let Some((key, row)) = found.filter(|(_, row)| is_correlating(row, value.message_key)) else {
         let reason = format!(
-            "Expected message '{}' to be on its way to the subscription, but it is not",
+            "Expected message '{}' to be correlating to the subscription, but it is not",
             value.message_key
         );
         return context.reject(command, RejectionType::InvalidState, reason);
@@ -223,7 +225,7 @@ fn delete(
             // Whether the instance took the message is not known yet. The answer to that comes with
             // another request to close, so that the message is neither lost nor taken twice.
             let reason = format!(
-                "Expected to close the subscription of element with key '{}', but a message is on its way to it",
+                "Expected to close the subscription of element with key '{}', but a message is being correlated to it",
                 value.element_instance_key
             );
             return context.reject(command, RejectionType::InvalidState, reason);

@@ -51,7 +51,7 @@ pub(crate) fn process(context: &mut Context<'_>, command: &Command) {
     context.begin(command);
     if command.checkpoint_id > context.state.meta.checkpoint_id {
         let reason = format!(
-            "Expected checkpoint '{}' to be there before a command that was sent behind it, but it is not",
+            "Expected checkpoint '{}' to exist before a command that was sent after it, but it does not",
             command.checkpoint_id
         );
         return context.reject(command, RejectionType::InvalidState, reason);
@@ -158,7 +158,7 @@ pub(crate) fn process(context: &mut Context<'_>, command: &Command) {
         }
         other => {
             let reason = format!(
-                "Expected a command that the engine knows, but {} {} is none",
+                "Expected a known command, but {} {} is not one",
                 other.value_type().name(),
                 other.intent_name()
             );

@@ -38,7 +38,7 @@ pub(super) fn process(
         }
         _ => {
             let reason = format!(
-                "Expected a command, but PROCESS_MESSAGE_SUBSCRIPTION {} is none",
+                "Expected a command, but PROCESS_MESSAGE_SUBSCRIPTION {} is not one",
                 intent.name()
             );
             context.reject(command, RejectionType::InvalidArgument, reason);

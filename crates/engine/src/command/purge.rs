@@ -116,7 +116,7 @@ fn purge(context: &mut Context<'_>, key: Key, purge_id: u64) {
     let correlations = correlations.into_values().map(|request| ("CORRELATE", request));
     let user_tasks = user_tasks.into_values().map(|request| ("UPDATE", request));
     for (intent, request) in results.chain(correlations).chain(user_tasks) {
-        let reason = "Expected to finish the request, but the cluster was purged meanwhile";
+        let reason = "Expected to finish the request, but the cluster was purged in the meantime";
         let rejection = Rejection::new(RejectionType::NotFound, reason);
         context.effect(Effect::Respond {
             request,

@@ -9,7 +9,7 @@ pub(super) fn acknowledge(context: &mut Context<'_>, command: &Command, value: &
     let known = context.state.readers.get(&value.name).map_or(0, |reader| reader.next_entry);
     if value.next_entry <= known {
         let reason = format!(
-            "Expected reader '{}' to go on from entry {known}, but it acknowledged entry {}",
+            "Expected reader '{}' to advance from entry {known}, but it acknowledged entry {}",
             value.name, value.next_entry
         );
         return context.reject(command, RejectionType::InvalidState, reason);

@@ -23,7 +23,7 @@ pub(super) fn change(context: &mut Context<'_>, command: &Command, intent: Proce
         return context.reject(command, RejectionType::NotFound, reason);
     };
     if context.state.is_suspended(key) == suspends {
-        let state = if suspends { "is suspended already" } else { "is not suspended" };
+        let state = if suspends { "is already suspended" } else { "is not suspended" };
         return context.reject(
             command,
             RejectionType::InvalidState,
@@ -33,7 +33,7 @@ pub(super) fn change(context: &mut Context<'_>, command: &Command, intent: Proce
     let jobs = context.jobs_inside(key);
     let Some(jobs) = jobs else {
         let reason = format!(
-            "{expected}, but it has more than {SUSPENDED_ELEMENTS_MAX} active elements: let some of them end first"
+            "{expected}, but it has more than {SUSPENDED_ELEMENTS_MAX} active elements: wait until some have ended"
         );
         return context.reject(command, RejectionType::InvalidState, reason);
     };

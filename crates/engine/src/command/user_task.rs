@@ -20,7 +20,7 @@ pub(super) fn process(
         UserTaskIntent::Claim => claim,
         UserTaskIntent::Update => update,
         _ => {
-            let reason = format!("Expected a command, but USER_TASK {} is none", intent.name());
+            let reason = format!("Expected a command, but USER_TASK {} is not one", intent.name());
             return context.reject(command, RejectionType::InvalidArgument, reason);
         }
     };

@@ -38,7 +38,7 @@ pub(crate) fn start(
     context.event(key, event(CommandDistributionIntent::Started, record.clone()));
     for partition_id in receivers {
         let predecessor = context.state.distributions_last.get(partition_id).unwrap_or_default();
-        assert!(predecessor < key, "distribution {key} comes behind {predecessor}");
+        assert!(predecessor < key, "distribution {key} follows {predecessor}");
         let pending = CommandDistributionRecord {
             partition_id: *partition_id,
             predecessor,
@@ -82,7 +82,7 @@ pub(crate) fn acknowledge(
     );
     let Some(last) = keys.last().copied() else {
         let reason = format!(
-            "Expected an acknowledgement of partition '{partition_id}' that is new, but distribution '{}' has it already",
+            "Expected a new acknowledgement from partition '{partition_id}', but it already acknowledged distribution '{}'",
             command.key
         );
         return context.reject(command, RejectionType::NotFound, reason);

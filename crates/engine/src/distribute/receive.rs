@@ -27,14 +27,14 @@ pub(crate) fn receive(
     };
     if known {
         let reason =
-            format!("Expected a distribution that is new, but '{}' is known already", command.key);
+            format!("Expected a new distribution, but '{}' was already received", command.key);
         context.reject(command, RejectionType::AlreadyExists, reason);
         return acknowledge(context, origin, last);
     }
     // Without a predecessor it is the oldest that is not acknowledged: all before it are here.
     if command.predecessor != NO_KEY && command.predecessor != last {
         let reason = format!(
-            "Expected distribution '{}' behind '{}', but the last one here is '{last}'; it will come again",
+            "Expected distribution '{}' to follow '{}', but the last one received is '{last}'; it will be redelivered",
             command.key, command.predecessor
         );
         return context.reject(command, RejectionType::InvalidState, reason);

@@ -26,7 +26,7 @@ fn model(current: &Current) -> Outcome<&AdHocSubProcess> {
     if let ElementKind::AdHocSubProcess(ad_hoc) = &current.element().kind {
         return Ok(ad_hoc);
     }
-    Err(Problem::internal("the element is no ad-hoc sub-process any more"))
+    Err(Problem::internal("the element is no longer an ad-hoc sub-process"))
 }
 
 /// What is collected from a path. The results of event sub-processes are collected only for a worker.
@@ -83,8 +83,8 @@ impl Context<'_> {
         let id = if let Value::String(id) = item { id.to_string() } else { item.to_json() };
         find(current, &id).ok_or_else(|| {
             let message = format!(
-                "Expected activeElementsCollection to name elements of the ad-hoc sub-process without incoming flows, but '{id}' is none. \
-                 Change the variables that it comes from."
+                "Expected activeElementsCollection to name elements of the ad-hoc sub-process without incoming \
+                 flows, but '{id}' is not one. Change the variables that it comes from."
             );
             Problem::new(ErrorType::ExtractValueError, message).at_scope(current.key)
         })
@@ -332,7 +332,10 @@ impl Context<'_> {
             &result.activate_elements,
             result.cancel_remaining_instances,
         ) {
-            self.stop_at(key, Problem::internal(format!("the chosen element '{id}' is gone")));
+            self.stop_at(
+                key,
+                Problem::internal(format!("the selected element '{id}' no longer exists")),
+            );
         }
     }
 

@@ -30,17 +30,17 @@ pub(crate) fn startable(process: &Process, element_id: &str) -> Result<ElementIn
     let Some((index, element)) = process.find(element_id) else {
         let is_flow = process.flows.iter().any(|flow| *flow.id == *element_id);
         return Err(if is_flow {
-            format!("'{element_id}' is a sequence flow: name the element behind it")
+            format!("'{element_id}' is a sequence flow: specify the element that follows it")
         } else {
             format!("the process '{}' has no element '{element_id}'", process.id)
         });
     };
     let what = if index == ElementIndex::PROCESS {
-        "the process itself: name an element in it"
+        "the process itself: specify one of its elements"
     } else if matches!(element.kind, ElementKind::StartEvent(_)) {
-        "a start event: name the element behind it"
+        "a start event: specify the element that follows it"
     } else if matches!(element.kind, ElementKind::BoundaryEvent(_)) {
-        "a boundary event: name the element behind it"
+        "a boundary event: specify the element that follows it"
     } else {
         return match only_with_another(process, index) {
             Some(reason) => Err(format!("'{element_id}' {reason}")),
@@ -58,12 +58,13 @@ fn only_with_another(process: &Process, index: ElementIndex) -> Option<String> {
     });
     if let Some(gateway) = gateway {
         let id = &gateway.id;
-        return Some(format!(
-            "waits together with others behind the event-based gateway '{id}': name the gateway"
-        ));
+        return Some(format!("follows the event-based gateway '{id}': specify the gateway"));
     }
     let undone = process.elements.iter().find(|other| other.compensation_handler == Some(index))?;
-    Some(format!("compensates '{}' and begins only with a compensation", undone.id))
+    Some(format!(
+        "is the compensation handler of '{}' and is activated only by compensation",
+        undone.id
+    ))
 }
 
 /// Why nothing can be made between a scope and an element inside, if so.
@@ -72,13 +73,13 @@ pub(crate) fn closed_between(process: &Process, way: &[ElementIndex]) -> Option<
     around.iter().find_map(|index| { let element = process.element(*index);
         if element.multi_instance.is_some() {
             Some(format!(
-                "it is inside the multi-instance activity '{}': name one of its instances as the ancestor, or the \
-                 activity itself to begin all of it",
+                "it is inside the multi-instance activity '{}': specify one of its instances as the ancestor, or \
+                 the activity itself to activate all instances",
                 element.id
             ))
         } else if matches!(element.kind, ElementKind::AdHocSubProcess(_)) && around.last() != Some(index) {
             Some(format!(
-                "it is nested in the ad-hoc sub-process '{}': name an element directly inside that",
+                "it is nested in the ad-hoc sub-process '{}': specify a direct child of that sub-process",
                 element.id
             ))
         } else {

@@ -71,7 +71,9 @@ impl Context<'_> {
                     "Expected to evaluate decision '{decision_id}', but no decision found for id '{decision_id}'"
                 ),
                 Binding::Deployment => format!(
-                    "Expected to evaluate decision '{decision_id}' with binding type 'deployment', but no such decision found in the deployment '{}' of this process. Deploy both together and migrate or start anew.",
+                    "Expected to evaluate decision '{decision_id}' with binding type 'deployment', but no such \
+                     decision found in the deployment '{}' of this process. Deploy both together and migrate the \
+                     instance or create a new one.",
                     current.definition.deployment_key
                 ),
                 Binding::VersionTag(tag) => format!(

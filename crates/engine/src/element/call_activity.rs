@@ -36,8 +36,8 @@ impl Context<'_> {
         let depth_max = self.limits.call_depth;
         if call_depth > depth_max {
             return Err(called_element_error(format!(
-                "Expected at most {depth_max} process instances to call each other, but this would be one more. \
-                 Check whether the process calls itself without end, or raise --max-call-depth."
+                "Expected a call depth of at most {depth_max} process instances, but this call would exceed it. \
+                 Check the process for infinite recursion, or raise --max-call-depth."
             )));
         }
         let waits = self.evaluate_waits(current, &[])?;

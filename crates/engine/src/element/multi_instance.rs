@@ -26,7 +26,7 @@ const LOOP_COUNTER: &str = "loopCounter";
 
 fn marker(current: &Current) -> Outcome<&MultiInstance> {
     let marker = current.element().multi_instance.as_deref();
-    marker.ok_or_else(|| Problem::internal("the activity has no multi-instance marker any more"))
+    marker.ok_or_else(|| Problem::internal("the activity no longer has a multi-instance marker"))
 }
 
 fn record(body: &Current) -> MultiInstanceRecord {

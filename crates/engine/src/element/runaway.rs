@@ -19,14 +19,14 @@ impl Context<'_> {
         let idle_max = self.limits.loop_steps;
         let changing_max = idle_max.saturating_mul(CHANGING_LOOP_FACTOR);
         let what = if self.path.idle > idle_max {
-            format!("ran {idle_max} steps without waiting for anything or changing a variable")
+            format!("ran {idle_max} steps without reaching a wait state or changing a variable")
         } else if self.path.elements > changing_max {
-            format!("ran {changing_max} steps without waiting for anything")
+            format!("ran {changing_max} steps without reaching a wait state")
         } else {
             return None;
         };
         let message = format!(
-            "The instance {what}. If the loop is intended, resolve this incident to let it go on, or raise \
+            "The instance {what}. If the loop is intended, resolve this incident to continue, or raise \
              --max-loop-steps; otherwise cancel the instance and add a wait state."
         );
         Some(Problem::new(ErrorType::Unknown, message))

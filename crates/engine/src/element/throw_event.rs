@@ -50,7 +50,7 @@ impl Context<'_> {
         let code = self.evaluate_string(code, current.key)?;
         if code.is_empty() {
             let message = format!(
-                "Expected the {what} code to be a text, but it is empty. Set the variable that it comes from."
+                "Expected the {what} code to be a non-empty string, but it is empty. Set the variable that it comes from."
             );
             return Err(Problem::new(ErrorType::ExtractValueError, message).at_scope(current.key));
         }

@@ -31,7 +31,7 @@ fn model(current: &Current) -> Outcome<&Model> {
     if let ElementKind::UserTask(task) = kind {
         return Ok(task);
     }
-    Err(Problem::internal("the element is no user task any more"))
+    Err(Problem::internal("the element is no longer a user task"))
 }
 
 /// A listener that is asked about a change.
@@ -348,7 +348,7 @@ impl Context<'_> {
         let Some(task) = self.state.user_tasks.get(&key).filter(|_| key != NO_KEY) else { return };
         if let Some(request) = self.waiting.user_tasks.remove(&key) {
             let reason = format!(
-                "Expected to change user task with key '{key}', but it was cancelled meanwhile"
+                "Expected to change user task with key '{key}', but it was canceled in the meantime"
             );
             let rejection = Rejection::new(RejectionType::InvalidState, reason);
             let response = Response::Rejected { intent: "UPDATE", rejection };
@@ -410,7 +410,7 @@ pub(crate) fn check_dates(due_date: &str, follow_up_date: &str) -> Result<(), St
         if !text.is_empty()
             && let Err(error) = Date::text_for_clients(text)
         {
-            return Err(format!("Expected a {what} that can be read, but {error}"));
+            return Err(format!("Expected a valid {what}, but {error}"));
         }
     }
     Ok(())

@@ -61,8 +61,8 @@ impl Engine {
             }
             if record.position != last + 1 {
                 return Err(ReplayError(format!(
-                    "the log goes on at position {}, but the state is at {last}: the log has a gap or is not this \
-                     state's; stop this replica and rebuild it from another one or a backup",
+                    "the log continues at position {}, but the state is at {last}: the log has a gap or does not \
+                     belong to this state; stop this replica and rebuild it from another one or a backup",
                     record.position
                 )));
             }
@@ -94,7 +94,7 @@ fn unfit(record: Option<&Record>, message: &str) -> ReplayError {
         format!("record {} ({value_type} {intent} of key {}) ", record.position, record.key)
     });
     ReplayError(format!(
-        "{record}does not fit the state: {message}; stop this replica and rebuild it from another one or a \
-         backup, and report this to the developers of Skep"
+        "{record}is inconsistent with the state: {message}; stop this replica and rebuild it from another one or \
+         a backup, and report this to the developers of Skep"
     ))
 }

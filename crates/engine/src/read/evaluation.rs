@@ -97,8 +97,8 @@ pub(super) fn run(state: &State, evaluation: &Evaluation) -> Evaluated {
             if bytes > DOCUMENT_BYTES_MAX {
                 evaluated.value = Bytes::new();
                 evaluated.failure = format!(
-                    "Expected a value of at most {DOCUMENT_BYTES_MAX} bytes, as variables have, but the expression \
-                     gives {bytes}; ask for a part of it"
+                    "Expected a value of at most {DOCUMENT_BYTES_MAX} bytes, the limit for variables, but the \
+                     result has {bytes}; select a part of it"
                 );
             }
             evaluated.warnings = given.warnings.iter().map(ToString::to_string).collect();

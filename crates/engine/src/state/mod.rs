@@ -73,7 +73,7 @@ macro_rules! tables {
             pub(crate) fn new(backing: &Arc<dyn Backing>) -> Result<Self, BackingError> {
                 let meta = match backing.meta()? {
                     Some(bytes) => Meta::decode(bytes.as_slice())
-                        .map_err(|error| BackingError(format!("its meta bytes are damaged: {error}")))?,
+                        .map_err(|error| BackingError(format!("its metadata is corrupt: {error}")))?,
                     None => Meta::default(),
                 };
                 Ok(Self {

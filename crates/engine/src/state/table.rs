@@ -152,7 +152,7 @@ impl<K: TableKey, V: TableValue> Table<K, V> {
             Ok(value) => Some(value),
             Err(error) => {
                 self.fail(BackingError(format!(
-                    "table {} holds bytes that are no value: {error}",
+                    "table {} contains a value that cannot be decoded: {error}",
                     self.id
                 )));
                 None
@@ -174,7 +174,7 @@ impl<K: TableKey, V: TableValue> Table<K, V> {
         if self.put(key, Slot { value: Some(value), fresh: true })
             && let Some((key, _)) = self.undo.last()
         {
-            self.doubt("has had a row before for the new key", key);
+            self.doubt("already has a row for the new key", key);
         }
     }
 
@@ -399,7 +399,10 @@ impl<K: TableKey, V: TableValue> Table<K, V> {
         let result = self.backing.scan(self.id, &from, to_bytes.as_deref(), &mut |key, value| {
             let mut rest = key;
             let Some(key) = K::decode(&mut rest) else {
-                self.fail(BackingError(format!("table {} holds a key that is none", self.id)));
+                self.fail(BackingError(format!(
+                    "table {} contains a key that cannot be decoded",
+                    self.id
+                )));
                 return ControlFlow::Break(());
             };
             seen += 1;

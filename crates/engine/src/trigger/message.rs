@@ -55,8 +55,8 @@ impl Context<'_> {
             return Err(Problem::new(
                 ErrorType::ExtractValueError,
                 format!(
-                    "Expected the messages of one element to have different names, but '{other}' and '{element_id}' both wait \
-                     for '{name}'. Change the variables of their names."
+                    "Expected the messages of one element to have different names, but '{other}' and \
+                     '{element_id}' both wait for '{name}'. Change the variables that the names come from."
                 ),
             )
             .at_scope(scope_key));

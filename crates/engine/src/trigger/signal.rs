@@ -33,7 +33,7 @@ impl Context<'_> {
     pub(crate) fn signal_name(&self, signal: &SignalEvent, scope_key: Key) -> Outcome<String> {
         let name = self.evaluate_string(&signal.name, scope_key)?;
         if name.trim().is_empty() {
-            let message = "Expected the name of the signal to be a text, but it is blank. Set the variable that it comes from.";
+            let message = "Expected the signal name to be a non-blank string, but it is blank. Set the variable that it comes from.";
             let problem = Problem::new(ErrorType::ExtractValueError, message);
             return Err(problem.at_scope(scope_key));
         }

@@ -52,9 +52,13 @@ fn a_record_that_does_not_fit_is_named_and_nothing_is_changed() {
     let task_event = |intent| (task.key, Payload::ProcessInstance(intent, instance.clone()));
     let timer = TimerRecord { element_instance_key: task.key, ..Default::default() };
     let wrong = [
-        (job_event(job.key, JobIntent::Created), "JOB CREATED", "has had a row before"),
+        (job_event(job.key, JobIntent::Created), "JOB CREATED", "already has a row"),
         (job_event(77, JobIntent::Completed), "JOB COMPLETED", "the table jobs has no row"),
-        (task_event(activated), "PROCESS_INSTANCE ELEMENT_ACTIVATED", "not before Activated"),
+        (
+            task_event(activated),
+            "PROCESS_INSTANCE ELEMENT_ACTIVATED",
+            "cannot transition to Activated",
+        ),
         (
             task_event(ProcessInstanceIntent::ElementCompleted),
             "PROCESS_INSTANCE ELEMENT_COMPLETED",
@@ -72,7 +76,8 @@ fn a_record_that_does_not_fit_is_named_and_nothing_is_changed() {
         let fits = Record { position: last + 1, payload: fits, ..job.clone() };
         let record = Record { position: last + 2, key, payload, ..job.clone() };
         let error = engine.replay(&[fits, record]).unwrap_err().to_string();
-        let named = format!("record {} ({kind} of key {key}) does not fit the state: ", last + 2);
+        let named =
+            format!("record {} ({kind} of key {key}) is inconsistent with the state: ", last + 2);
         assert!(error.starts_with(&named) && error.contains(reason), "{error}");
         assert_eq!(engine.dump(), before);
         assert_eq!(engine.last_position(), last);
@@ -85,7 +90,7 @@ fn a_gap_in_the_log_is_named() {
     let mut engine = engine();
     engine.replay(&log[..3]).unwrap();
     let error = engine.replay(&log[4..]).unwrap_err().to_string();
-    assert!(error.starts_with("the log goes on at position 5, but the state is at 3"), "{error}");
+    assert!(error.starts_with("the log continues at position 5, but the state is at 3"), "{error}");
 }
 
 /// Work that was put off and cannot be read stops its instance with an incident, once, and nothing else.

@@ -33,7 +33,7 @@ fn number(call: &mut Call<'_, '_>) -> Outcome {
     let text = call.scanned_text(0)?;
     let mut digits = text.to_string();
     let same = !call.argument(1).is_null() && call.argument(1) == call.argument(2);
-    call.in_domain(!same, "A decimal separator that is the grouping separator")?;
+    call.in_domain(!same, "A decimal separator equal to the grouping separator")?;
     if let Some(grouping) = separator(call, 1, &[" ", ",", "."])? {
         digits = digits.replace(grouping, "");
     }
@@ -80,7 +80,7 @@ fn context(call: &mut Call<'_, '_>) -> Outcome {
     let count = entries.len();
     let context = Context::from(entries);
     if call.dialect().is_dmn() && context.len() < count {
-        return null("A key is there twice");
+        return null("Duplicate context key");
     }
     call.context_value(context)
 }

@@ -183,7 +183,7 @@ fn list_replace(call: &mut Call<'_, '_>) -> Outcome {
         match call.evaluator.call_function(decides, arguments)? {
             Value::Boolean(true) => *item = new_item.clone(),
             Value::Boolean(false) => {}
-            _ => return null("expected a function that gives a boolean"),
+            _ => return null("expected a function that returns a boolean"),
         }
     }
     call.list_value(values)

@@ -121,6 +121,6 @@ fn to_base64(call: &mut Call<'_, '_>) -> Outcome {
 fn from_base64(call: &mut Call<'_, '_>) -> Outcome {
     match base64::decode_text(call.scanned_text(0)?) {
         Some(text) => call.text_value(text),
-        None => null("The value is not the Base64 of a text"),
+        None => null("The value is not a Base64-encoded string"),
     }
 }

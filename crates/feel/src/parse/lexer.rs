@@ -171,7 +171,7 @@ impl<'a> Lexer<'a> {
             ('.', _) => (Kind::Dot, 1),
             _ if self.is_dmn => (Kind::Symbol, first.len_utf8()),
             _ => {
-                let message = format!("'{first}' has no meaning in an expression");
+                let message = format!("unexpected character '{first}'");
                 return Err(self.error(&message, self.at, self.at + first.len_utf8()));
             }
         };

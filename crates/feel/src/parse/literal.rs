@@ -39,7 +39,7 @@ impl Parser<'_> {
     pub(super) fn at_literal(&mut self) -> Parsed {
         let start = self.advance().start;
         if self.peek() != TokenKind::Text {
-            return Err(self.expected("a string behind '@'"));
+            return Err(self.expected("a string after '@'"));
         }
         let text = self.text_of_literal();
         let value = temporal::at_literal(&text, self.syntax.dialect).unwrap_or(Value::Null);
@@ -103,7 +103,7 @@ impl Parser<'_> {
         }
         self.scope.release(mark);
         if self.is_dmn() && has_key_twice(&entries) {
-            let kind = Kind::Invalid("A key of the context is there twice".into());
+            let kind = Kind::Invalid("Duplicate context key".into());
             return Ok(Node { kind, span: self.span_from(start) });
         }
         let literals: Option<Vec<(Arc<str>, Value)>> = entries
@@ -223,7 +223,7 @@ impl Parser<'_> {
             self.advance();
         } else if is_external {
             return Err(
-                self.expected("the body of the function in FEEL (external functions are off)")
+                self.expected("the body of the function in FEEL (external functions are disabled)")
             );
         }
         let filters_allowed = std::mem::replace(&mut self.filters_allowed, true);

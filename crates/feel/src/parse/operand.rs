@@ -62,7 +62,7 @@ impl Parser<'_> {
             self.at += 2;
             "time offset".into()
         } else {
-            self.name("a name behind '.'")?
+            self.name("a name after '.'")?
         };
         let kind = Kind::Path(Box::new(Path { target, key }));
         Ok(Node { kind, span: self.span_from(start) })

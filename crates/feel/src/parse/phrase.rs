@@ -85,7 +85,7 @@ impl Parser<'_> {
             words += 1;
         }
         match words {
-            1 => self.name("a name behind '.'"),
+            1 => self.name("a name after '.'"),
             _ => {
                 let name = self.words(words);
                 self.at += words;

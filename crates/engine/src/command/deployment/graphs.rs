@@ -39,7 +39,8 @@ pub(super) fn read(files: Vec<&ResourceRecord>) -> Vec<Result<Graph<'_>, Reason<
         }
         if graphs.len() == before {
             for at in 0..files.len() {
-                let reason = "the file imports itself, through others or not; break the circle";
+                let reason =
+                    "the file imports itself, directly or indirectly; remove the import cycle";
                 graphs.entry(at).or_insert_with(|| Err(Reason::File(reason.to_owned())));
             }
         }

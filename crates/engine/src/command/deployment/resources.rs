@@ -162,12 +162,16 @@ fn named<'a>(
 fn read_form(resource: &ResourceRecord) -> Result<Named<'_>, Reason<'_>> {
     let reason = match described(resource) {
         Some((Some(id), version_tag)) => return named(resource, id, version_tag),
-        Some((None, _)) => "the form has no id; set `id`, which user tasks name".to_owned(),
+        Some((None, _)) => {
+            "the form has no id; set `id`, by which user tasks reference it".to_owned()
+        }
         None => match json_error(resource) {
             Some((line, column)) => format!(
                 "the form is not valid JSON at line {line}, column {column}; correct it, or export it from the form editor again"
             ),
-            None => "the form is no JSON object; export it from the form editor again".to_owned(),
+            None => {
+                "the form is not a JSON object; export it from the form editor again".to_owned()
+            }
         },
     };
     Err(Reason::File(reason))
@@ -202,8 +206,8 @@ fn too_large<'a>(resources: &Resources<'a>) -> Option<Refusal<'a>> {
         return None;
     }
     let reason = format!(
-        "the {} processes with their files take {bytes} bytes, at most {OUTCOME_BYTES_MAX} are allowed; \
-         put fewer processes into a file, because each keeps all of it",
+        "the {} processes with their files take {bytes} bytes, at most {OUTCOME_BYTES_MAX} are allowed; put fewer \
+         processes into a file, because each stores a copy of the whole file",
         resources.processes.len()
     );
     let alone = by_file.iter().find(|file| bytes_of(file) > OUTCOME_BYTES_MAX);

@@ -126,7 +126,7 @@ impl Planner<'_, '_> {
                 .position(|element| element.compensation_handler == Some(handler.index));
             if undone.is_none() {
                 self.block(format!(
-                    "'{}' is undoing '{}', but '{}' undoes nothing: map it to a compensation handler",
+                    "'{}' is compensating '{}', but '{}' compensates no activity: map it to a compensation handler",
                     record.compensation_handler_id,
                     record.compensable_activity_id,
                     handler.element().id
@@ -141,7 +141,7 @@ impl Planner<'_, '_> {
         let place = target.find(to).and_then(|(_, element)| compensates(element));
         if place.is_none() {
             self.block(format!(
-                "'{}' is mapped to '{to}', which is no compensation boundary event",
+                "'{}' is mapped to '{to}', which is not a compensation boundary event",
                 event.id
             ));
         }
@@ -175,8 +175,8 @@ impl Planner<'_, '_> {
                 let around = places.entry(*key).or_insert(Place { activity, has_handler: false });
                 if around.activity != activity {
                     self.block(format!(
-                        "what was done in '{}' would be undone in different scopes: map its compensation boundary events to \
-                         those of one scope",
+                        "the completed activities in '{}' would be compensated in different scopes: map its \
+                         compensation boundary events to those of one scope",
                         activity_of(record)
                     ));
                 }

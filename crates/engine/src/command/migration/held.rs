@@ -39,10 +39,11 @@ impl Planner<'_, '_> {
         });
         if works && is_parked {
             self.block(
-                "it has steps that wait behind an incident: resolve the incident first".to_owned(),
+                "it has steps that are blocked by an incident: resolve the incident first"
+                    .to_owned(),
             );
         } else if works {
-            self.block("it is still at work: try again when it waits for something".to_owned());
+            self.block("it is still executing: retry when it has reached a wait state".to_owned());
         }
     }
 
@@ -59,7 +60,7 @@ impl Planner<'_, '_> {
         for step in steps {
             let Some(step) = step else {
                 return self.block(
-                    "it holds a step that a newer release wrote: migrate it with that release"
+                    "it has a pending step that a newer release wrote: migrate it with that release"
                         .to_owned(),
                 );
             };
@@ -82,8 +83,8 @@ impl Planner<'_, '_> {
                 if !is_kept(element_id) =>
             {
                 self.block(format!(
-                    "'{element_id}' occurred during the suspension: map it to an event with the same id that \
-                     interrupts in the same way, or resume the instance first"
+                    "'{element_id}' occurred during the suspension: map it to an event with the same id and the \
+                     same interrupting behavior, or resume the instance first"
                 ));
             }
             Step::Enter { element_id, .. } => self.block(format!(

@@ -34,7 +34,9 @@ impl Planner<'_, '_> {
         });
         if waiting.iter().map(|(_, _, count)| count).sum::<u32>() != current.instance.flows_active {
             let id = &current.element().id;
-            self.block(format!("a token is between two elements of '{id}': try again in a moment"));
+            self.block(format!(
+                "a token is in transit between two elements of '{id}': retry shortly"
+            ));
         }
         let process = &current.definition.process;
         let mut taken = BTreeMap::new();
@@ -44,7 +46,7 @@ impl Planner<'_, '_> {
             if let Some(other) = taken.insert(to.id.clone(), flow.clone()) {
                 let id = &to.id;
                 self.block(format!(
-                    "'{other}' and '{flow}' have tokens and are both mapped to '{id}': map each to a sequence flow of its own"
+                    "'{other}' and '{flow}' have tokens and are both mapped to '{id}': map them to different sequence flows"
                 ));
             }
             let Some(from) = flow_of(process, &flow) else { continue };
@@ -65,7 +67,7 @@ impl Planner<'_, '_> {
         flow_id: &str,
     ) -> Option<SequenceFlow> {
         let (_, gateway) = process.find(gateway_id)?;
-        let index = self.mapped(process, gateway, "has tokens that wait before it and is")?;
+        let index = self.mapped(process, gateway, "has waiting tokens and is")?;
         let target = self.target;
         let new_gateway = target.process.element(index);
         if new_gateway.incoming.len() < gateway.incoming.len() {

@@ -41,7 +41,8 @@ pub(super) fn migrate(
     let target = if context.is_alive(target_key) { context.definition(target_key) } else { None };
     let Some(target) = target else {
         let reason = format!(
-            "Expected to migrate process instance '{key}' to process definition '{target_key}', but there is none with this key"
+            "Expected to migrate process instance '{key}' to process definition '{target_key}', but no such \
+             process definition was found"
         );
         return context.reject(command, RejectionType::NotFound, reason);
     };

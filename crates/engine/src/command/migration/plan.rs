@@ -62,7 +62,7 @@ pub(super) fn plan(
     while let Some(key) = open.pop() {
         if moved.len() >= MIGRATED_ELEMENTS_MAX {
             planner.blockers.push(format!(
-                "it has more than {MIGRATED_ELEMENTS_MAX} active elements: let some of them end first"
+                "it has more than {MIGRATED_ELEMENTS_MAX} active elements: wait until some have ended"
             ));
             break;
         }
@@ -116,7 +116,8 @@ impl<'a> Planner<'a, '_> {
             }
             if old.is_some() && new.is_some() && old != new {
                 self.block(format!(
-                    "'{from}' and '{to}' are a sequence flow and an element: map one to its like"
+                    "'{from}' and '{to}' are a sequence flow and an element: map sequence flows to sequence flows \
+                     and elements to elements"
                 ));
             }
             if self.mapping.insert(from, to).is_some() {
@@ -127,8 +128,8 @@ impl<'a> Planner<'a, '_> {
             // Clients may name them, but they have no place of their own.
             if self.mapping.get(from) != Some(&to) {
                 self.block(format!(
-                    "'{from}{AD_HOC_PATH}' is mapped, but '{from}' is not mapped to '{to}': what runs in an ad-hoc sub-process \
-                     goes where that goes"
+                    "'{from}{AD_HOC_PATH}' is mapped, but '{from}' is not mapped to '{to}': inner instances are \
+                     migrated with their ad-hoc sub-process"
                 ));
             }
         }
@@ -156,10 +157,10 @@ impl<'a> Planner<'a, '_> {
             let Some(target) = target else { continue };
             match new.get(&target) {
                 Some(other) if other != event => self.block(format!(
-                    "'{id}' is mapped to '{target}', which waits for another kind of event"
+                    "'{id}' is mapped to '{target}', which has a different event type"
                 )),
                 Some(_) if events.values().any(|there| *there == target) => self.block(format!(
-                    "'{id}' is mapped to '{target}', and so is another event of '{}': map each to one of its own",
+                    "'{id}' is mapped to '{target}', and so is another event of '{}': map them to different events",
                     current.element().id
                 )),
                 Some(_) => drop(events.insert(id.clone(), target)),
@@ -182,14 +183,17 @@ impl<'a> Planner<'a, '_> {
                 Ok(all) => {
                     if let Some((old, new)) = self.context.same_message(current.key, &all) {
                         self.block(format!(
-                            "'{old}' and '{new}' wait for the same message: map the one to the other"
+                            "'{old}' and '{new}' wait for the same message: map the first to the second"
                         ));
                     }
                     waits = Some(all);
                 }
                 Err(problem) => {
                     let id = &next.element().id;
-                    self.block(format!("what '{id}' will wait for fails: {}", problem.message));
+                    self.block(format!(
+                        "the event subscriptions of '{id}' cannot be created: {}",
+                        problem.message
+                    ));
                 }
             }
         }
@@ -226,7 +230,7 @@ impl<'a> Planner<'a, '_> {
         let mode = |element: &Element| element.multi_instance.as_ref().map(|it| it.sequential);
         if mode(element) != mode(&target) {
             self.block(format!(
-                "'{id}' and '{target_id}' are not both multi-instance in the same way"
+                "'{id}' and '{target_id}' have different multi-instance loop characteristics"
             ));
             return None;
         }
@@ -239,8 +243,8 @@ impl<'a> Planner<'a, '_> {
             || expected.is_some() && expected != new_around.map(|id| &**id)
         {
             self.block(format!(
-                "'{id}' and '{target_id}' are not in the same scope: the scope around an element has to be mapped to the \
-                 scope around its target"
+                "'{id}' and '{target_id}' are not in the same scope: map the element's flow scope to the flow \
+                 scope of its target"
             ));
             return None;
         }
@@ -264,7 +268,8 @@ impl<'a> Planner<'a, '_> {
         };
         if variables::local(state, current.key).iter().any(|(name, _)| !is_input(name)) {
             self.block(format!(
-                "the result of '{}' waits for an output mapping, and '{}' has none, so it would be lost: give it one",
+                "the result of '{}' waits for an output mapping, and '{}' has none, so it would be lost: add an \
+                 output mapping",
                 element.id,
                 next.element().id
             ));
@@ -276,12 +281,10 @@ impl<'a> Planner<'a, '_> {
         let id = &*current.element().id;
         let instance = &current.instance;
         if instance.is(Lifecycle::Terminating) || instance.interrupted {
-            self.block(format!("'{id}' is being ended"));
+            self.block(format!("'{id}' is terminating or interrupted"));
         }
         if self.context.opens_messages(current.key) {
-            self.block(format!(
-                "'{id}' has only begun to wait for a message: try again in a moment"
-            ));
+            self.block(format!("'{id}' is still opening a message subscription: retry shortly"));
         }
     }
 }
@@ -310,7 +313,7 @@ fn name_of(element: &Element) -> String {
     let job = match element.kind {
         ElementKind::UserTaskJob(_)
         | ElementKind::ScriptTaskJob(_)
-        | ElementKind::BusinessRuleTaskJob(_) => " that is a job",
+        | ElementKind::BusinessRuleTaskJob(_) => " implemented by a job worker",
         _ => "",
     };
     let name = format!("{name}{}", element_type.name().to_lowercase().replace('_', " "));

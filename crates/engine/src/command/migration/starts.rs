@@ -30,7 +30,7 @@ impl Planner<'_, '_> {
         for (key, from) in happened {
             let Some(target_element_id) = self.start_in_place_of(current, next, &from) else {
                 let id = &current.element().id;
-                self.block(format!("an event of '{id}' has happened and is not dealt with yet"));
+                self.block(format!("an event of '{id}' was triggered and is not yet processed"));
                 continue;
             };
             let process_definition_key = next.definition.key;

@@ -60,7 +60,7 @@ pub(super) fn refusal(expected: &str, blockers: &[String]) -> String {
     match blockers {
         [one] => format!("{expected}, but {one}"),
         several => format!(
-            "{expected}, but {} things stand in the way:\n- {}",
+            "{expected}, but encountered {} errors:\n- {}",
             several.len(),
             several.join("\n- ")
         ),

@@ -150,7 +150,7 @@ impl Planner<'_, '_> {
                 return vec![key];
             }
             let hint = if key == self.root_key {
-                ": cancel the process instance instead, or name a join by its element id"
+                ": cancel the process instance instead, or specify a joining gateway by its element id"
             } else {
                 ""
             };
@@ -200,7 +200,7 @@ impl Planner<'_, '_> {
         let id = &instruction.element_id;
         let found = startable(self.process, id).and_then(|target| {
             let place = self.place(instruction, target, ancestor);
-            place.map_err(|reason| format!("'{id}' cannot begin: {reason}"))
+            place.map_err(|reason| format!("'{id}' cannot be activated: {reason}"))
         });
         match found {
             Ok(begin) => {
@@ -230,12 +230,12 @@ impl Planner<'_, '_> {
             if instance.is_none_or(|instance| instance.record.process_instance_key != self.root_key)
             {
                 return Err(format!(
-                    "its ancestor '{ancestor}' is no active element instance of the process instance"
+                    "its ancestor '{ancestor}' is not an active element instance of the process instance"
                 ));
             }
             let holds = |index: &ElementIndex| !way(self.process, *index, target).is_empty();
             from = self.index_of(ancestor).filter(holds).ok_or_else(|| {
-                format!("its ancestor '{ancestor}' is not around it in the model")
+                format!("its ancestor '{ancestor}' does not contain it in the model")
             })?;
             self.check_ancestor(ancestor)?;
             scope_key = ancestor;
@@ -257,7 +257,7 @@ impl Planner<'_, '_> {
                     let named: Vec<_> =
                         several.iter().take(5).map(|key| format!("'{key}'")).collect();
                     return Err(format!(
-                        "'{id}' around it is active {} times ({}{}): name the one that is meant as its ancestor",
+                        "its enclosing scope '{id}' has {} active instances ({}{}): specify one as the ancestor",
                         several.len(),
                         named.join(", "),
                         if several.len() > named.len() { ", ..." } else { "" }
@@ -271,7 +271,9 @@ impl Planner<'_, '_> {
         let goes_on =
             |instance: &ElementInstance| instance.runs() || instance.is(Lifecycle::Activating);
         if self.context.state.element_instances.read(&scope_key, goes_on) != Some(true) {
-            return Err(format!("what is around it ('{scope_key}') ends already"));
+            return Err(format!(
+                "its enclosing scope '{scope_key}' is already completing or terminating"
+            ));
         }
         let variables = instruction.variable_instructions.clone();
         Ok(Begin { scope_key, target, variables })
@@ -284,13 +286,13 @@ impl Planner<'_, '_> {
             == Some(ElementType::MultiInstanceBody)
         {
             return Err(format!(
-                "its ancestor '{key}' is a multi-instance body: name one of its instances as the ancestor"
+                "its ancestor '{key}' is a multi-instance body: specify one of its instances as the ancestor"
             ));
         }
         let ends = |key: &Key| self.plan.ending.contains(key);
         if ends(&key) || self.context.around(key).iter().any(ends) {
             return Err(format!(
-                "the same modification terminates its ancestor '{key}': name a scope that stays"
+                "the same modification terminates its ancestor '{key}': specify a scope that remains active"
             ));
         }
         Ok(())
@@ -308,14 +310,14 @@ impl Planner<'_, '_> {
                 || way.iter().any(|index| *self.process.element(*index).id == **element_id);
             if !is_around {
                 return Err(format!(
-                    "variables are given for '{element_id}', which is neither the element nor around it"
+                    "variables are given for '{element_id}', which is neither the element nor an enclosing scope"
                 ));
             }
             if let Some(reason) = document::refusal(variables) {
                 return Err(reason);
             }
             if document::entries(variables).is_none() {
-                return Err(format!("its variables for '{element_id}' are no MessagePack map"));
+                return Err(format!("its variables for '{element_id}' are not a MessagePack map"));
             }
         }
         Ok(())
@@ -384,8 +386,8 @@ impl Planner<'_, '_> {
         if parent.is_some_and(|parent| parent != NO_KEY) {
             let root = self.context.state.root_process_instance_key(self.root_key);
             self.blockers.push(format!(
-                "nothing would be left in it, and it was called by another process instance: cancel the root process \
-                 instance '{root}', or begin something in this one"
+                "it is a child process instance and would have no active elements left: cancel the root process \
+                 instance '{root}', or activate an element in this one"
             ));
         }
     }

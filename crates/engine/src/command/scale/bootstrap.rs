@@ -23,9 +23,8 @@ use crate::state::{Table, TableValue};
 pub(super) fn go_on(context: &mut Context<'_>, command: &Command, partition_id: PartitionId) {
     let Some(mut row) = context.state.bootstraps.get(&partition_id).filter(|row| !row.complete)
     else {
-        let reason = format!(
-            "Expected partition '{partition_id}' to lack something that is deployed, but it does not"
-        );
+        let reason =
+            format!("Expected partition '{partition_id}' to be bootstrapping, but it is not");
         return context.reject(command, RejectionType::NotFound, reason);
     };
     let bytes_before = context.bytes;

@@ -37,7 +37,7 @@ pub(super) fn process(
         ScaleIntent::Status => status(context),
         ScaleIntent::Bootstrap => bootstrap::go_on(context, command, value.partition_id),
         _ => {
-            let reason = format!("Expected a command, but SCALE {} is none", intent.name());
+            let reason = format!("Expected a command, but SCALE {} is not one", intent.name());
             context.reject(command, RejectionType::InvalidArgument, reason);
         }
     }
@@ -51,7 +51,8 @@ fn scale_up(context: &mut Context<'_>, command: &Command, value: &ScaleRecord) {
     }
     if desired < current || desired > PARTITIONS_MAX {
         let reason = format!(
-            "Expected from '{current}' to '{PARTITIONS_MAX}' partitions, as none can be taken away, but '{desired}' were asked for"
+            "Expected from '{current}' to '{PARTITIONS_MAX}' partitions, as the partition count cannot decrease, \
+             but '{desired}' were requested"
         );
         return context.reject(command, RejectionType::InvalidArgument, reason);
     }

@@ -117,7 +117,7 @@ fn all(
     mut visit: impl FnMut(&mut Call<'_, '_>, &Groups, (usize, usize)) -> Result<(), Failure>,
 ) -> Result<(), Failure> {
     if matcher.find(call, "", 0)?.is_some() {
-        return null(format!("The pattern '{pattern}' matches the empty text"));
+        return null(format!("The pattern '{pattern}' matches the empty string"));
     }
     // What backtracks counts for itself.
     let cost = matches!(matcher, Matcher::Automaton(_)).then(|| Cost::of(pattern));

@@ -27,7 +27,7 @@ pub(super) enum Intervention {
 }
 
 /// Reasons for which the migration to an identical copy may be rejected.
-const MIGRATION_BLOCKERS: &[&str] = &["is being ended"];
+const MIGRATION_BLOCKERS: &[&str] = &["is terminating or interrupted"];
 
 impl Run<'_> {
     pub(super) fn before_step(&mut self, intervention: Intervention, work: &mut Work) {
