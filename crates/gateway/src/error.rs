@@ -129,7 +129,7 @@ impl GatewayError {
 
     /// The engine answered with something that the command cannot have as an answer.
     #[must_use]
-    pub fn unexpected_answer(command: &str) -> Self {
+    pub fn unexpected_response(command: &str) -> Self {
         Self::new(
             ErrorKind::Internal,
             format!("the engine answered {command} with another record; please report this"),

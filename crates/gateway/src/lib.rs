@@ -1,48 +1,53 @@
-//! gRPC and REST over the broker: shape checks, routing, long polling, job streams.
+//! The public API of a node: REST, gRPC, the console and the management port.
 //!
-//! [`Gateway`] turns requests into commands, finds the partition, and understands the answers;
-//! [`grpc`] and [`rest`] are two spellings of it, [`management`] is the port for operators, and
-//! [`server`] puts all three on sockets. The gateway reaches a broker through [`Backend`] and
-//! keeps nothing durable.
+//! # Layers
 //!
-//! Absent on purpose: business rules (what a command does is the engine's), records in JSON, and
-//! any state that a restart would miss.
+//! Imports point downward only, and transports do not import each other. `layers.rs` tests both.
+//!
+//! | layer | job |
+//! |---|---|
+//! | `server/` | listeners, connection limits, origin checks, graceful shutdown |
+//! | `transport/` | wire formats: `rest`, `grpc`, `console`, `management`, over the shared `http` helpers |
+//! | `service/` | access control, command routing, job activation, queries |
+//! | `backend/` | the [`Backend`] trait, and its implementation by a running node |
+//! | `error`, `json`, `limits`, `transcode`, `version` | types that all layers use |
+//!
+//! # Access
+//!
+//! Every command and every read of state or view is a method of `Scope`. A transport gets a
+//! `Scope` only by naming an `Operation` for a `Call`, and a `Call` only from the request that
+//! carries the caller. The backend is private to `service/access`: all other code sees `Node`,
+//! which has topology, health and administration but no process data.
+//!
+//! # Queries
+//!
+//! `skep_view::entity` declares each searchable entity. Request parsing, searches of the engine's
+//! state and the OpenAPI document all take their fields from there. A search goes to every
+//! partition that can hold a match, and `service/query/merge.rs` merges the results into one page.
+//! It sees every command that this gateway has acknowledged (read-your-writes).
+//!
+//! # Not here
+//!
+//! Business rules, which belong to the engine, and durable state.
 
-mod awaited;
 mod backend;
-mod broker;
-mod call;
-mod changes;
-mod check;
-mod clock;
-mod commands;
-mod conditionals;
-pub mod console;
-mod decisions;
-mod delivery;
-mod dry_run;
 mod error;
-mod gateway;
-pub mod grpc;
-mod job_result;
+mod json;
+#[cfg(test)]
+mod layers;
 pub mod limits;
-pub mod management;
-pub mod metrics;
-mod outcome;
-mod poll;
-pub mod rest;
-mod search;
 pub mod server;
-mod task_attributes;
+mod service;
 #[cfg(test)]
 mod testing;
 pub mod transcode;
+mod transport;
 pub mod version;
-mod wait;
 
 pub use backend::{Backend, BoxFuture, ClockControl, Delivery, JobStream, OpenStream, SubmitError};
 pub use error::{ErrorKind, GatewayError};
-pub use gateway::{Accepted, Address, Gateway};
+pub use service::{Accepted, Address, Gateway, metrics};
+pub use transport::{console, grpc, management, rest};
 
 /// The wire contract, generated from `proto/gateway.proto` (server side only).
 #[allow(missing_docs, unreachable_pub, unused_qualifications, clippy::all)]

@@ -59,7 +59,7 @@ pub const NAME_BYTES_MAX: usize = skep_protocol::limits::NAME_BYTES_MAX;
 pub const VARIABLES_MAX: usize = skep_protocol::limits::VARIABLES_MAX;
 
 /// Characters of a refused text that the answer shows: enough to tell which one it was.
-pub const SHOWN_CHARS_MAX: usize = 100;
+pub const EXCERPT_CHARS_MAX: usize = 100;
 
 /// Tags of one process instance.
 pub const TAGS_MAX: usize = 10;
@@ -172,7 +172,7 @@ pub const SERIES_STEPS_WANTED: i64 = 200;
 
 /// How long the answer about an instance that did not end in time is held back to find out why: clients
 /// wait longer than the time that they ask for, and a partition that works answers in milliseconds.
-pub const EXPLANATION_PATIENCE: Duration = Duration::from_secs(1);
+pub const DIAGNOSIS_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Characters of an incident's cause in an error: all of usual ones. The whole text is in the incident.
 pub const CAUSE_CHARS_MAX: usize = 1_000;
@@ -191,7 +191,7 @@ pub const PAGE_ROWS_MANY: usize = 1_000;
 pub const PAGE_ROWS_FEW: usize = 100;
 
 /// How long a page of the console waits for what only some nodes know; then it says that it is missing.
-pub const PAGE_PATIENCE: Duration = Duration::from_secs(2);
+pub const CONSOLE_QUERY_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Minutes that the console shows the rates of: an hour fits a small chart.
 pub const RATES_MINUTES: i64 = 60;
@@ -222,4 +222,4 @@ pub const CSV_PAGE_ROWS: usize = 2_000;
 
 /// How many times as long as it took a count of all open jobs is used: so pages that ask for it keep a twentieth of a
 /// processor busy, however many jobs there are.
-pub const OPEN_JOBS_REST: u32 = 20;
+pub const OPEN_JOBS_CACHE_FACTOR: u32 = 20;

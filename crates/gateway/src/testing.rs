@@ -32,7 +32,13 @@ use crate::backend::{
     Backend, BoxFuture, ClockControl, Delivery, JobStream, OpenStream, SubmitError,
 };
 use crate::error::{ErrorKind, GatewayError};
-use crate::gateway::{Address, Gateway};
+use crate::service::{Address, Call, Gateway, Operation, Protocol, Scope};
+
+/// The scope of an anonymous caller, for tests that bypass the transports.
+pub(crate) fn scope(gateway: &Gateway) -> Scope {
+    let call = Call::new(gateway, Protocol::Rest, &http::Extensions::new());
+    call.authorize(Operation::Deploy).unwrap()
+}
 
 type Script = Box<dyn Fn(PartitionId, &Command) -> Result<Response, SubmitError> + Send + Sync>;
 

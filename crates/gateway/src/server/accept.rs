@@ -10,17 +10,17 @@ use tokio_util::sync::CancellationToken;
 
 use super::client;
 use super::connections::Connections;
-use super::door::Door;
+use super::endpoint::Endpoint;
 use crate::limits::{ACCEPT_PAUSE, KEEPALIVE_INTERVAL, KEEPALIVE_TIMEOUT};
 
 /// Takes connections until the server stops, then waits for those that are open. Dropped, it cuts them.
 pub(super) async fn accept(
     listener: TcpListener,
-    door: Door,
+    endpoint: Endpoint,
     connections: Connections,
     stop: CancellationToken,
 ) {
-    let door = Arc::new(door);
+    let endpoint = Arc::new(endpoint);
     let mut clients = JoinSet::new();
     let mut is_in_trouble = false;
     loop {
@@ -37,7 +37,7 @@ pub(super) async fn accept(
                 }
                 match connections.admit() {
                     Some(place) => {
-                        clients.spawn(client::serve(stream, door.clone(), place, stop.clone()));
+                        clients.spawn(client::serve(stream, endpoint.clone(), place, stop.clone()));
                     }
                     None => tracing::debug!("a connection was closed, because there are too many"),
                 }

@@ -20,9 +20,9 @@ use tokio::net::TcpStream;
 use tokio_util::sync::CancellationToken;
 
 use super::connections::{Busy, Connection, Place};
-use super::door::Door;
+use super::drain;
+use super::endpoint::Endpoint;
 use super::socket::Socket;
-use super::unread;
 use crate::limits::{
     CONNECTION_WINDOW_BYTES, FIRST_REQUEST_TIMEOUT, HTTP1_IDLE_MAX, HTTP2_IDLE_MAX,
     KEEPALIVE_INTERVAL, KEEPALIVE_TIMEOUT, LAST_WORD_TIME, STREAM_WINDOW_BYTES,
@@ -40,7 +40,7 @@ enum Protocol {
 /// Serves a client until it leaves, was idle for too long, has to make room, or the server stops.
 pub(super) async fn serve(
     stream: TcpStream,
-    door: Arc<Door>,
+    endpoint: Arc<Endpoint>,
     place: Place,
     stop: CancellationToken,
 ) {
@@ -52,10 +52,10 @@ pub(super) async fn serve(
         () = stop.cancelled() => return,
     };
     let socket = Socket::new(stream, connection.clone());
-    let (entered, served) = (door.clone(), connection.clone());
+    let (entered, served) = (endpoint.clone(), connection.clone());
     let service = service_fn(move |request: Request<Incoming>| {
-        let (door, connection) = (entered.clone(), served.clone());
-        async move { Ok::<_, Infallible>(answer(request, door, connection).await) }
+        let (endpoint, connection) = (entered.clone(), served.clone());
+        async move { Ok::<_, Infallible>(answer(request, endpoint, connection).await) }
     });
     match first {
         Ok(Protocol::Http1) => {
@@ -68,8 +68,8 @@ pub(super) async fn serve(
             watch(served, connection, HTTP2_IDLE_MAX, HTTP2_IDLE_MAX, stop).await;
         }
         Ok(Protocol::Tls) => {
-            door.warn_of_tls();
-            refuse_tls(socket, &door.directions()).await;
+            endpoint.warn_of_tls();
+            refuse_tls(socket, &endpoint.directions()).await;
         }
         // It came and went, as probes do.
         Err(_) => {}
@@ -145,12 +145,12 @@ async fn watch(
 
 async fn answer(
     request: Request<Incoming>,
-    door: Arc<Door>,
+    endpoint: Arc<Endpoint>,
     connection: Arc<Connection>,
 ) -> Response<Answered> {
     let busy = connection.begin();
-    let response = unread::answer(request.map(Body::new), &connection, |request| {
-        door.answer(request, &connection)
+    let response = drain::answer(request.map(Body::new), &connection, |request| {
+        endpoint.answer(request, &connection)
     });
     response.await.map(|body| Answered { body, _busy: busy })
 }

@@ -16,9 +16,9 @@ use tonic::transport::{Channel, Endpoint};
 
 use super::*;
 use crate::error::ErrorKind;
-use crate::management::{LogControl, LogLevel, MetricsHandle};
 use crate::proto;
 use crate::testing::{FakeBroker, accepted, job, refused};
+use crate::transport::management::{LogControl, LogLevel, MetricsHandle};
 
 async fn free_port() -> TcpListener {
     TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.unwrap()
@@ -567,7 +567,7 @@ async fn a_job_whose_stream_dies_goes_to_the_next_worker() {
     assert_eq!((job.retries, job.worker.as_str()), (3, "w"));
     // And one that lives gets its job pushed.
     let mut pushed = running.stream::<_, proto::ActivatedJob>(STREAM, request).await.unwrap();
-    while running.gateway.backend().job_streams().is_empty() {
+    while running.gateway.node().job_streams().is_empty() {
         tokio::task::yield_now().await;
     }
     let second: proto::CreateProcessInstanceResponse =

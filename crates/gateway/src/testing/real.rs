@@ -6,7 +6,7 @@ use skep_broker::{BrokerConfig, Environment, RunningNode};
 use skep_env::SystemClock;
 use skep_view::{Place, View};
 
-use crate::gateway::{Address, Gateway};
+use crate::service::{Address, Gateway};
 
 pub(crate) async fn real(partitions: u32) -> (Gateway, RunningNode) {
     real_with(partitions, View::new(Place::Memory)).await

@@ -88,6 +88,12 @@ const TYPES: &[&str] = &[
     "ADD_VARIABLE",
 ];
 
+/// The types that a batch operation can have.
+pub const BATCH_TYPES: &[&str] = TYPES.split_at(1).1;
+
+/// The states that a batch operation can have.
+pub const BATCH_STATES: &[&str] = BatchState::NAMES;
+
 #[cfg(test)]
 mod tests {
     use skep_protocol::BatchOperationType;

@@ -23,7 +23,7 @@ pub const ELEMENT_INSTANCES: Entity = Entity {
 };
 
 /// Types of elements, by the numbers of records.
-pub(super) const TYPES: &[&str] = &[
+pub const ELEMENT_TYPES: &[&str] = &[
     "UNSPECIFIED",
     "PROCESS",
     "SUB_PROCESS",
@@ -66,7 +66,7 @@ const COLUMNS: &[Column] = &[
     time("endDate", "e.ended").end(),
     element_id("e.element_id"),
     text("elementName", "coalesce(n.name, e.element_id)"),
-    choice("type", "e.kind", TYPES),
+    choice("type", "e.kind", ELEMENT_TYPES),
     choice("state", "e.state", ElementState::NAMES).implies(&["ACTIVE"], "e.ended IS NULL"),
     boolean("hasIncident", "(e.key IN (SELECT place FROM trouble))").subset(),
     key("incidentKey", "(SELECT min(incident) FROM trouble WHERE place = e.key)")
@@ -83,15 +83,15 @@ const COLUMNS: &[Column] = &[
 mod tests {
     use skep_protocol::ElementType;
 
-    use super::TYPES;
+    use super::ELEMENT_TYPES;
 
     #[test]
     fn types_have_the_numbers_of_records() {
-        for (name, number) in TYPES.iter().zip(0..) {
+        for (name, number) in ELEMENT_TYPES.iter().zip(0..) {
             if let Ok(kind) = ElementType::try_from(number) {
                 assert_eq!(kind.name(), *name);
             }
         }
-        assert!(ElementType::try_from(i32::try_from(TYPES.len()).expect("few")).is_err());
+        assert!(ElementType::try_from(i32::try_from(ELEMENT_TYPES.len()).expect("few")).is_err());
     }
 }

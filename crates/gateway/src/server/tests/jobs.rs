@@ -51,7 +51,7 @@ async fn a_stream_goes_on_behind_a_job_that_is_too_large() {
         ..proto::StreamActivatedJobsRequest::default()
     };
     let mut pushed = running.stream::<_, proto::ActivatedJob>(STREAM, request).await.unwrap();
-    while running.gateway.backend().job_streams().is_empty() {
+    while running.gateway.node().job_streams().is_empty() {
         tokio::task::yield_now().await;
     }
     create_large(&broker).await;

@@ -1,0 +1,258 @@
+//! The node behind [`Backend`].
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::task::{Context, Poll};
+use std::time::Duration;
+
+use async_trait::async_trait;
+use skep_broker::metadata::{ManageRequest, Managed};
+use skep_broker::read::{Finding, Question};
+use skep_broker::{
+    ActivatedJob, ActivatedJobs, BrokerError, DistributionStatus, JobStreamSpec, Portrait,
+    ReplicaControl, ReplicaReport, Response, RunningNode, StateSummary, Topology,
+};
+use skep_protocol::{Command, JobBatchRecord, PartitionId};
+use skep_view::{Answer, Asked};
+
+use crate::backend::{
+    Backend, BoxFuture, ClockControl, Delivery, JobStream, OpenStream, SubmitError,
+};
+use crate::error::{ErrorKind, GatewayError};
+
+impl From<BrokerError> for GatewayError {
+    fn from(error: BrokerError) -> Self {
+        let kind = match &error {
+            BrokerError::Exhausted { .. } => ErrorKind::ResourceExhausted,
+            BrokerError::Unavailable { .. } => ErrorKind::Unavailable,
+            BrokerError::Timeout { .. } => ErrorKind::DeadlineExceeded,
+            BrokerError::Internal { .. } => ErrorKind::Internal,
+        };
+        Self::new(kind, error.to_string())
+    }
+}
+
+impl From<BrokerError> for SubmitError {
+    fn from(error: BrokerError) -> Self {
+        let (not_accepted, error) = (error.not_accepted(), GatewayError::from(error));
+        Self { not_accepted, error: if not_accepted { error } else { error.possibly_applied() } }
+    }
+}
+
+impl Delivery for ActivatedJobs {
+    fn jobs(&self) -> &[ActivatedJob] {
+        Self::jobs(self)
+    }
+
+    fn truncated(&self) -> bool {
+        Self::truncated(self)
+    }
+
+    fn confirm(self: Box<Self>) {
+        Self::confirm(*self);
+    }
+}
+
+impl JobStream for skep_broker::JobStream {
+    fn poll_next(&mut self, context: &mut Context<'_>) -> Poll<Option<Box<dyn Delivery>>> {
+        self.poll_recv(context).map(|jobs| jobs.map(|jobs| Box::new(jobs) as Box<dyn Delivery>))
+    }
+}
+
+#[async_trait]
+impl Backend for RunningNode {
+    fn partitions(&self) -> u32 {
+        Self::partitions(self)
+    }
+
+    fn message_partitions(&self) -> u32 {
+        Self::message_partitions(self)
+    }
+
+    fn topology(&self) -> Topology {
+        Self::topology(self)
+    }
+
+    async fn submit(
+        &self,
+        partition: PartitionId,
+        command: Command,
+        timeout: Duration,
+    ) -> Result<Response, SubmitError> {
+        Ok(Self::submit(self, partition, command, timeout).await?)
+    }
+
+    async fn offer(
+        &self,
+        partition: PartitionId,
+        command: Command,
+        timeout: Duration,
+    ) -> Result<Response, SubmitError> {
+        Ok(Self::offer(self, partition, command, timeout).await?)
+    }
+
+    async fn read(
+        &self,
+        partition: PartitionId,
+        question: Question,
+        timeout: Duration,
+    ) -> Result<Finding, GatewayError> {
+        Ok(Self::read(self, partition, question, timeout).await?)
+    }
+
+    async fn search(
+        &self,
+        partition: PartitionId,
+        asked: Asked,
+        timeout: Duration,
+    ) -> Result<Answer, GatewayError> {
+        Ok(Self::search(self, partition, asked, timeout).await?)
+    }
+
+    fn next_awaited(&self) -> u64 {
+        Self::next_awaited(self)
+    }
+
+    async fn activate_jobs(
+        &self,
+        partition: PartitionId,
+        request: JobBatchRecord,
+        timeout: Duration,
+    ) -> Result<Box<dyn Delivery>, SubmitError> {
+        match Self::activate_jobs(self, partition, request, timeout).await? {
+            Ok(jobs) => Ok(Box::new(jobs)),
+            Err(Response::Rejected { intent, rejection }) => Err(SubmitError {
+                error: GatewayError::rejected(intent, &rejection),
+                not_accepted: false,
+            }),
+            Err(_) => Err(SubmitError {
+                error: GatewayError::unexpected_response("JOB_BATCH ACTIVATE"),
+                not_accepted: false,
+            }),
+        }
+    }
+
+    fn jobs_available(&self, job_type: &str) -> BoxFuture<'static, ()> {
+        Box::pin(Self::jobs_available(self, job_type))
+    }
+
+    fn open_job_stream(&self, request: JobBatchRecord) -> Result<Box<dyn JobStream>, SubmitError> {
+        let spec = JobStreamSpec {
+            job_type: request.job_type,
+            worker: request.worker,
+            timeout_ms: request.timeout_ms,
+            fetch_variables: request.fetch_variables,
+            with_lease: request.with_lease,
+        };
+        Ok(Box::new(Self::open_job_stream(self, spec)?))
+    }
+
+    fn job_streams(&self) -> Vec<OpenStream> {
+        let streams = Self::job_streams(self).into_iter().map(|stream| OpenStream {
+            id: stream.id,
+            job_type: stream.spec.job_type,
+            worker: stream.spec.worker,
+            timeout_ms: stream.spec.timeout_ms,
+            fetch_variables: stream.spec.fetch_variables,
+            jobs_in_flight: stream.jobs_in_flight,
+            elsewhere: stream.elsewhere,
+        });
+        streams.collect()
+    }
+
+    fn fault_targets(&self) -> skep_env::fault::Targets {
+        Self::fault_targets(self)
+    }
+
+    fn distributions(&self) -> Vec<DistributionStatus> {
+        Self::distributions(self)
+    }
+
+    fn fatal_error(&self) -> Option<String> {
+        Self::fatal_error(self)
+    }
+
+    fn views(&self) -> Vec<skep_view::Report> {
+        Self::views(self)
+    }
+
+    async fn portraits(&self, patience: Duration) -> BTreeMap<u32, Option<Portrait>> {
+        Self::portraits(self, patience).await
+    }
+
+    fn now_ms(&self) -> i64 {
+        self.clock().now_ms()
+    }
+
+    async fn manage(&self, request: ManageRequest) -> Managed {
+        Self::manage(self, request).await
+    }
+
+    fn replicas(&self) -> Vec<ReplicaReport> {
+        Self::replicas(self)
+    }
+
+    fn control_replicas(&self, control: ReplicaControl) {
+        Self::control_replicas(self, control);
+    }
+
+    async fn summarize(&self, partition: PartitionId) -> Option<StateSummary> {
+        Self::summarize(self, partition).await
+    }
+
+    fn clock(&self) -> Option<Arc<dyn ClockControl>> {
+        self.is_time_virtual().then(|| Arc::new(self.clone()) as Arc<dyn ClockControl>)
+    }
+}
+
+fn clock_error(error: BrokerError) -> GatewayError {
+    SubmitError::from(error).error
+}
+
+#[async_trait]
+impl ClockControl for RunningNode {
+    async fn pin(&self, now_ms: i64) -> Result<(), GatewayError> {
+        self.pin_clock(now_ms).await.map_err(clock_error)
+    }
+
+    async fn add(&self, offset_ms: i64) -> Result<(), GatewayError> {
+        self.advance_clock(offset_ms).await.map_err(clock_error)?;
+        Ok(())
+    }
+
+    async fn reset(&self) -> Result<(), GatewayError> {
+        self.reset_clock().await.map_err(clock_error)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn errors_of_the_broker_keep_their_meaning() {
+        for (error, kind, not_accepted) in [
+            (
+                BrokerError::Exhausted { reason: "full".to_owned() },
+                ErrorKind::ResourceExhausted,
+                true,
+            ),
+            (
+                BrokerError::Unavailable { reason: "starting".to_owned(), not_accepted: true },
+                ErrorKind::Unavailable,
+                true,
+            ),
+            (
+                BrokerError::Unavailable { reason: "stopping".to_owned(), not_accepted: false },
+                ErrorKind::Unavailable,
+                false,
+            ),
+            (BrokerError::Timeout { timeout_ms: 5 }, ErrorKind::DeadlineExceeded, false),
+            (BrokerError::Internal { reason: "dead".to_owned() }, ErrorKind::Internal, false),
+        ] {
+            let submitted = SubmitError::from(error);
+            assert_eq!((submitted.error.kind, submitted.not_accepted), (kind, not_accepted));
+            assert_eq!(submitted.error.may_have_been_applied, !not_accepted);
+        }
+    }
+}

@@ -1,0 +1,261 @@
+//! The sockets: gRPC, REST and management.
+//!
+//! `accept` takes connections, `connections` bounds them, `client` serves each. A request passes `unread`, which
+//! cares for what refusals leave unread, and the `endpoint` with its `policy`, and comes to the routes.
+
+mod accept;
+mod client;
+mod connections;
+mod drain;
+mod endpoint;
+mod origin;
+mod socket;
+
+use std::io;
+use std::net::{IpAddr, SocketAddr};
+use std::time::Duration;
+
+use axum::Router;
+use axum::response::Response;
+use http::HeaderValue;
+use skep_env::descriptors::OpenFiles;
+use tokio::net::TcpListener;
+use tokio::task::JoinHandle;
+use tokio_util::sync::CancellationToken;
+use tonic::codec::CompressionEncoding;
+use tonic::service::Routes;
+use tonic_health::pb::health_server::HealthServer;
+use tonic_health::server::HealthReporter;
+use tower::util::MapResponseLayer;
+
+use self::connections::{Connections, Shares};
+use self::endpoint::{Endpoint, Purpose};
+use self::origin::OriginPolicy;
+pub use self::origin::TrustedHosts;
+use crate::limits::{DRAIN_TIMEOUT, REQUEST_BYTES_MAX};
+use crate::proto::gateway_server::GatewayServer;
+use crate::search_proto::search_server::SearchServer;
+use crate::service::Gateway;
+use crate::transport::console::{self, Console};
+use crate::transport::grpc::{GrpcService, Health, SearchService};
+use crate::transport::management::{self, Management};
+use crate::transport::rest;
+
+/// Where to listen. Port 0 takes a free one.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ListenAddresses {
+    /// Address of all three.
+    pub bind: IpAddr,
+    /// Port of the REST API.
+    pub rest_port: u16,
+    /// Port of the gRPC service.
+    pub grpc_port: u16,
+    /// Port for operators.
+    pub management_port: u16,
+}
+
+/// A port that cannot be opened.
+#[derive(Debug, thiserror::Error)]
+#[error("{purpose} cannot listen on {address}: {source}; {advice}")]
+pub struct BindError {
+    purpose: &'static str,
+    address: SocketAddr,
+    advice: String,
+    source: io::Error,
+}
+
+/// Open ports that nobody answers yet.
+pub struct Listeners {
+    grpc: TcpListener,
+    rest: TcpListener,
+    management: TcpListener,
+    addresses: BoundAddresses,
+    trusted: TrustedHosts,
+    console: Console,
+}
+
+/// The addresses that are listened on.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct BoundAddresses {
+    /// gRPC.
+    pub grpc: SocketAddr,
+    /// REST.
+    pub rest: SocketAddr,
+    /// Management.
+    pub management: SocketAddr,
+}
+
+impl Listeners {
+    /// Opens the three ports.
+    ///
+    /// # Errors
+    /// When one of them is taken or not allowed; the error names the option that changes it.
+    pub async fn bind(addresses: &ListenAddresses) -> Result<Self, BindError> {
+        let bind = addresses.bind;
+        let open = |purpose, port, flag| open(purpose, SocketAddr::new(bind, port), flag);
+        let (grpc, grpc_address) = open("gRPC", addresses.grpc_port, "--grpc-port").await?;
+        let (rest, rest_address) = open("REST", addresses.rest_port, "--rest-port").await?;
+        let (management, management_address) =
+            open("management", addresses.management_port, "--management-port").await?;
+        let addresses = BoundAddresses {
+            grpc: grpc_address,
+            rest: rest_address,
+            management: management_address,
+        };
+        let (trusted, console) = Default::default();
+        Ok(Self { grpc, rest, management, addresses, trusted, console })
+    }
+
+    /// Takes requests for and from these hosts too.
+    #[must_use]
+    pub fn trusting(self, trusted: TrustedHosts) -> Self {
+        Self { trusted, ..self }
+    }
+
+    /// Shows this console.
+    #[must_use]
+    pub fn showing(self, console: Console) -> Self {
+        Self { console, ..self }
+    }
+
+    /// The addresses, with the ports that the system chose.
+    ///
+    /// # Errors
+    /// When the system does not tell.
+    pub fn addresses(&self) -> io::Result<BoundAddresses> {
+        Ok(self.addresses)
+    }
+
+    /// Answers on all three.
+    #[must_use]
+    pub fn serve(self, gateway: &Gateway, management: Management) -> RunningServers {
+        let shares = Shares::of(OpenFiles::now());
+        let (addresses, trusted) = (self.addresses, self.trusted);
+        // Elsewhere a server has names that it cannot know.
+        let knows_its_names = addresses.rest.ip().is_loopback() || !trusted.is_empty();
+        let endpoint = move |purpose, router| {
+            // Browsers do not speak to the gRPC port, and its clients call a server by any name.
+            let knows_its_names = knows_its_names && purpose != Purpose::Grpc;
+            let policy = OriginPolicy { trusted: trusted.clone(), knows_its_names };
+            Endpoint::new(purpose, addresses, policy, router)
+        };
+        let stop = CancellationToken::new();
+        // The management port stays open until the others are drained: probes watch a shutdown.
+        let stop_management = CancellationToken::new();
+        let api = rest::router(gateway.clone());
+        let console = console::router(gateway.clone(), self.console, api.clone());
+        let rest = tokio::spawn(accept::accept(
+            self.rest,
+            endpoint(Purpose::Rest, api.merge(console)),
+            Connections::new(shares.clients),
+            stop.clone(),
+        ));
+        let operators = tokio::spawn(accept::accept(
+            self.management,
+            endpoint(Purpose::Management, management::router(management.clone())),
+            Connections::new(shares.management),
+            stop_management.clone(),
+        ));
+        let (listener, served, stopped) = (self.grpc, gateway.clone(), stop.clone());
+        let grpc = tokio::spawn(async move {
+            let endpoint = endpoint(Purpose::Grpc, grpc_router(served).await);
+            accept::accept(listener, endpoint, Connections::new(shares.clients), stopped).await;
+        });
+        management.set_started();
+        RunningServers { gateway: gateway.clone(), stop, stop_management, grpc, rest, operators }
+    }
+}
+
+async fn open(
+    purpose: &'static str,
+    address: SocketAddr,
+    flag: &'static str,
+) -> Result<(TcpListener, SocketAddr), BindError> {
+    let opened = TcpListener::bind(address).await;
+    let opened = opened.and_then(|it| it.local_addr().map(|address| (it, address)));
+    opened.map_err(|source| {
+        let advice = match source.kind() {
+            io::ErrorKind::AddrInUse => {
+                format!("another process has this port: stop it, or choose another one with {flag}")
+            }
+            io::ErrorKind::PermissionDenied => {
+                format!("ports below 1024 need privileges: choose another one with {flag}")
+            }
+            io::ErrorKind::AddrNotAvailable => {
+                "this machine does not have that address: choose another one with --bind".to_owned()
+            }
+            _ => format!("choose another address with --bind or another port with {flag}"),
+        };
+        BindError { purpose, address, advice, source }
+    })
+}
+
+/// Servers that answer.
+pub struct RunningServers {
+    gateway: Gateway,
+    stop: CancellationToken,
+    stop_management: CancellationToken,
+    grpc: JoinHandle<()>,
+    rest: JoinHandle<()>,
+    operators: JoinHandle<()>,
+}
+
+impl RunningServers {
+    /// Takes no more requests, ends polls and streams, and lets the requests under way finish,
+    /// for at most [`DRAIN_TIMEOUT`].
+    pub async fn shutdown(mut self) {
+        self.gateway.stop();
+        self.stop.cancel();
+        let drained = async {
+            let _ = tokio::join!(&mut self.grpc, &mut self.rest);
+        };
+        if tokio::time::timeout(DRAIN_TIMEOUT, drained).await.is_err() {
+            tracing::warn!("some requests did not finish within {DRAIN_TIMEOUT:?} and are cut off");
+            self.grpc.abort();
+            self.rest.abort();
+        }
+        self.stop_management.cancel();
+        // Scrapers keep connections open; they need no farewell.
+        if tokio::time::timeout(Duration::from_millis(200), &mut self.operators).await.is_err() {
+            self.operators.abort();
+        }
+    }
+}
+
+/// The gRPC services.
+async fn grpc_router(gateway: Gateway) -> Router {
+    let reporter = HealthReporter::new();
+    reporter.set_serving::<GatewayServer<GrpcService>>().await;
+    let health = HealthServer::new(Health::new(&reporter, gateway.clone()));
+    let search = SearchServer::new(SearchService::new(gateway.clone()));
+    // Some clients compress what they send, without asking; answers go out as they are.
+    let service = GatewayServer::new(GrpcService::new(gateway))
+        .accept_compressed(CompressionEncoding::Gzip)
+        .max_decoding_message_size(REQUEST_BYTES_MAX);
+    Routes::new(service)
+        .add_service(health)
+        .add_service(search)
+        .prepare()
+        .into_axum_router()
+        .layer(MapResponseLayer::new(clear_size_error as fn(_) -> _))
+}
+
+/// A message that is too large is answered as the other gateways of this contract answer it, with
+/// advice; the transport below says OUT_OF_RANGE.
+fn clear_size_error(mut response: Response) -> Response {
+    let out_of_range = HeaderValue::from_static("11");
+    if response.headers().get("grpc-status") == Some(&out_of_range) {
+        let headers = response.headers_mut();
+        headers.insert("grpc-status", HeaderValue::from_static("8"));
+        headers.insert(
+            "grpc-message",
+            HeaderValue::from_static(
+                "Expected a message of at most 4194304 bytes; store large documents elsewhere and pass a reference",
+            ),
+        );
+    }
+    response
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,263 @@
+//! Requests that a web page of somebody else makes a browser send.
+//!
+//! Skep asks for no credentials, so whoever reaches a port may use it, and a browser reaches the ports of its own
+//! machine for every page that it shows. Two tricks are refused. A page may post a form anywhere; but the
+//! browser says in `Origin` and `Sec-Fetch-Site` from where. And a page may give its own name the address
+//! 127.0.0.1, so that it seems to be the server's; but then `Host` has that name. Clients other than browsers
+//! send neither of the first two headers, and the right host.
+
+use std::net::IpAddr;
+
+use http::uri::Authority;
+use http::{HeaderMap, Method, Uri, header};
+
+/// Ends of names that only this machine or its network has: the last two are services of Kubernetes.
+const PRIVATE_ENDS: [&str; 4] = [".localhost", ".internal", ".svc", ".cluster.local"];
+
+/// Names under which a server is reached, besides those of its machine. Pages of theirs may use it.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct TrustedHosts(Vec<String>);
+
+impl TrustedHosts {
+    /// Reads host names: `console.example.com`, `*.example.com` for all below it, or `*` for any. What
+    /// stands around a name in an address, as in `https://console.example.com:8443`, means nothing.
+    ///
+    /// # Errors
+    /// The text that is no host name.
+    pub fn new(names: impl IntoIterator<Item = impl AsRef<str>>) -> Result<Self, String> {
+        let read = |name: &str| {
+            let name = name.trim();
+            let name = name.split_once("://").map_or(name, |(_, rest)| rest).trim_end_matches('/');
+            host(name).ok_or_else(|| format!("'{name}' is no host name"))
+        };
+        names.into_iter().map(|name| read(name.as_ref())).collect::<Result<_, _>>().map(Self)
+    }
+
+    /// Whether there are none.
+    #[must_use]
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// These and those.
+    #[must_use]
+    pub fn and(mut self, others: Self) -> Self {
+        self.0.extend(others.0);
+        self
+    }
+
+    fn have(&self, host: &str) -> bool {
+        self.0.iter().any(|trusted| match trusted.strip_prefix('*') {
+            Some(end) => host.ends_with(end),
+            None => host == trusted,
+        })
+    }
+}
+
+/// What a port asks of the headers of a request.
+#[derive(Clone, Debug)]
+pub(super) struct OriginPolicy {
+    pub(super) trusted: TrustedHosts,
+    /// `Host` has to be a name that is known.
+    pub(super) knows_its_names: bool,
+}
+
+impl OriginPolicy {
+    /// Why a request is refused, if it is.
+    pub(super) fn refusal(
+        &self,
+        method: &Method,
+        uri: &Uri,
+        headers: &HeaderMap,
+    ) -> Option<String> {
+        let mut hosts = headers.get_all(header::HOST).iter().map(|value| value.to_str().ok());
+        let named =
+            uri.authority().map(|authority| Some(authority.as_str())).or_else(|| hosts.next());
+        let own = named.flatten().and_then(host);
+        if self.knows_its_names && named.is_some() {
+            let all = [named].into_iter().flatten().chain(hosts);
+            for name in all {
+                let host = name.and_then(host);
+                if !host
+                    .as_deref()
+                    .is_some_and(|host| is_of_the_machine(host) || self.trusted.have(host))
+                {
+                    return Some(unknown_host(host.as_deref().or(name).unwrap_or_default()));
+                }
+            }
+        }
+        if method.is_safe() {
+            return None;
+        }
+        let mut origins = headers.get_all(header::ORIGIN).iter().peekable();
+        if origins.peek().is_none() {
+            let is_cross_site = |value: &http::HeaderValue| value == "cross-site";
+            let from_elsewhere = headers.get_all("sec-fetch-site").iter().any(is_cross_site);
+            return from_elsewhere.then(|| foreign("another site"));
+        }
+        origins.find_map(|origin| {
+            let origin = String::from_utf8_lossy(origin.as_bytes());
+            let from = origin.split_once("://").and_then(|(_, rest)| host(rest));
+            let is_ours = from.is_some_and(|from| {
+                let is_same = own
+                    .as_ref()
+                    .is_some_and(|own| *own == from || (is_loopback(own) && is_loopback(&from)));
+                is_same || self.trusted.have(&from)
+            });
+            (!is_ours).then(|| foreign(&origin))
+        })
+    }
+}
+
+fn unknown_host(host: &str) -> String {
+    format!(
+        "This server does not know the host name '{host}'. If it is reached under this name, start it with \
+         --trusted-hosts {host}"
+    )
+}
+
+fn foreign(origin: &str) -> String {
+    format!(
+        "This request comes from a web page of {origin}, which this server does not trust. If the page is \
+         yours, start the server with --trusted-hosts and the host name of the page"
+    )
+}
+
+/// The name or address in `host:port`, in lower case.
+fn host(text: &str) -> Option<String> {
+    let authority: Authority = text.parse().ok()?;
+    let host = authority.host().trim_end_matches('.').to_ascii_lowercase();
+    (!host.is_empty()).then_some(host)
+}
+
+fn address(host: &str) -> Option<IpAddr> {
+    host.trim_start_matches('[').trim_end_matches(']').parse().ok()
+}
+
+/// Nobody can give such a name an address but who runs the machine or its network: it is an address
+/// itself, or one that the public internet does not have.
+fn is_of_the_machine(host: &str) -> bool {
+    address(host).is_some()
+        || !host.contains('.')
+        || PRIVATE_ENDS.iter().any(|end| host.ends_with(end))
+}
+
+fn is_loopback(host: &str) -> bool {
+    host == "localhost"
+        || host.ends_with(".localhost")
+        || address(host).is_some_and(|address| address.is_loopback())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn refusal(policy: &OriginPolicy, method: Method, headers: &[(&str, &str)]) -> Option<String> {
+        let mut map = HeaderMap::new();
+        for (name, value) in headers {
+            map.append(http::HeaderName::try_from(*name).unwrap(), value.parse().unwrap());
+        }
+        policy.refusal(&method, &Uri::from_static("/v2/deployments"), &map)
+    }
+
+    fn policy(trusted: &[&str]) -> OriginPolicy {
+        OriginPolicy { trusted: TrustedHosts::new(trusted).unwrap(), knows_its_names: true }
+    }
+
+    #[test]
+    fn hosts_of_the_machine_are_known_with_any_port() {
+        for host in [
+            "localhost",
+            "localhost:8080",
+            "LOCALHOST.:1",
+            "127.0.0.1:8080",
+            "127.0.0.2",
+            "[::1]",
+            "[::1]:9",
+            "skep:8080",
+            "app.localhost:3000",
+            "host.docker.internal:8080",
+            "skep.default.svc:8080",
+            "skep.default.svc.cluster.local:8080",
+            "10.1.2.3:8080",
+        ] {
+            assert_eq!(refusal(&policy(&[]), Method::POST, &[("host", host)]), None, "{host}");
+        }
+        assert_eq!(refusal(&policy(&[]), Method::POST, &[]), None);
+    }
+
+    #[test]
+    fn other_hosts_are_refused_whatever_the_method_unless_trusted() {
+        for host in [
+            "evil.example",
+            "evil.example:8080",
+            "localhost.evil.example",
+            "127.0.0.1.evil.example",
+            "a b",
+        ] {
+            for method in [Method::GET, Method::POST] {
+                assert!(refusal(&policy(&[]), method, &[("host", host)]).is_some(), "{host}");
+            }
+        }
+        let trusted = policy(&["https://Console.example.com:8443/", "*.skep.example"]);
+        for host in ["console.example.com", "a.skep.example:1", "a.b.skep.example"] {
+            assert_eq!(refusal(&trusted, Method::GET, &[("host", host)]), None, "{host}");
+        }
+        assert!(refusal(&trusted, Method::GET, &[("host", "skep.example")]).is_some());
+        assert_eq!(refusal(&policy(&["*"]), Method::GET, &[("host", "any.example")]), None);
+        let free = OriginPolicy { knows_its_names: false, ..policy(&[]) };
+        assert_eq!(refusal(&free, Method::GET, &[("host", "any.example")]), None);
+    }
+
+    #[test]
+    fn pages_of_other_sites_may_read_only() {
+        let local = ("host", "localhost:8080");
+        for foreign in [
+            ("origin", "https://evil.example"),
+            ("origin", "http://localhost.evil.example:8080"),
+            ("origin", "null"),
+            ("origin", "file://"),
+            ("sec-fetch-site", "cross-site"),
+        ] {
+            assert!(
+                refusal(&policy(&[]), Method::POST, &[local, foreign]).is_some(),
+                "{foreign:?}"
+            );
+            assert!(
+                refusal(&policy(&[]), Method::DELETE, &[local, foreign]).is_some(),
+                "{foreign:?}"
+            );
+            assert_eq!(refusal(&policy(&[]), Method::GET, &[local, foreign]), None, "{foreign:?}");
+        }
+        for own in [
+            ("origin", "http://localhost:8080"),
+            ("origin", "http://127.0.0.1:5173"),
+            ("origin", "http://[::1]:8080"),
+            ("sec-fetch-site", "same-origin"),
+            ("sec-fetch-site", "none"),
+        ] {
+            assert_eq!(refusal(&policy(&[]), Method::POST, &[local, own]), None, "{own:?}");
+        }
+    }
+
+    #[test]
+    fn behind_another_name_its_own_pages_and_trusted_ones_may_write() {
+        let free = OriginPolicy { knows_its_names: false, ..policy(&["console.example.com"]) };
+        let host = ("host", "skep.example.com");
+        for (origin, is_allowed) in [
+            ("https://skep.example.com", true),
+            ("https://console.example.com", true),
+            ("https://other.example.com", false),
+            ("http://localhost:3000", false),
+        ] {
+            let refused = refusal(&free, Method::POST, &[host, ("origin", origin)]);
+            assert_eq!(refused.is_none(), is_allowed, "{origin}");
+        }
+    }
+
+    #[test]
+    fn what_is_no_name_cannot_be_trusted() {
+        assert!(TrustedHosts::new(["a b"]).is_err());
+        assert!(TrustedHosts::new([""]).is_err());
+    }
+}

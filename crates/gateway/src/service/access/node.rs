@@ -1,0 +1,154 @@
+//! The only code that calls the [`Backend`]: process data through [`Scope`], the rest through [`Node`].
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use skep_broker::metadata::{ManageRequest, Managed};
+use skep_broker::read::{Finding as StateResult, Question as StateQuery};
+use skep_broker::{
+    DistributionStatus, Portrait, ReplicaControl, ReplicaReport, Response, StateSummary, Topology,
+};
+use skep_env::fault::Targets;
+use skep_protocol::{Command, JobBatchRecord, PartitionId};
+use skep_view::{Answer as ViewResult, Asked, Changed, ProblemKind, Question as ViewQuery};
+
+use super::Scope;
+use crate::backend::{
+    Backend, BoxFuture, ClockControl, Delivery, JobStream, OpenStream, SubmitError,
+};
+use crate::error::{ErrorKind, GatewayError};
+use crate::limits::{CONSOLE_QUERY_TIMEOUT, REQUEST_TIMEOUT_DEFAULT};
+
+/// The part of the backend that needs no scope: topology, health and administration.
+pub(crate) struct Node(Arc<dyn Backend>);
+
+/// Forwards methods to those of the same name in [`Backend`].
+macro_rules! forward {
+    ($(fn $name:ident($($argument:ident: $kind:ty),*) $(-> $result:ty)?;)*) => {$(
+        pub(crate) fn $name(&self, $($argument: $kind),*) $(-> $result)? {
+            self.0.$name($($argument),*)
+        }
+    )*};
+}
+
+impl Node {
+    pub(in crate::service) fn new(backend: Arc<dyn Backend>) -> Self {
+        Self(backend)
+    }
+
+    forward! {
+        fn partitions() -> u32;
+        fn message_partitions() -> u32;
+        fn topology() -> Topology;
+        fn next_awaited() -> u64;
+        fn now_ms() -> i64;
+        fn clock() -> Option<Arc<dyn ClockControl>>;
+        fn jobs_available(job_type: &str) -> BoxFuture<'static, ()>;
+        fn job_streams() -> Vec<OpenStream>;
+        fn distributions() -> Vec<DistributionStatus>;
+        fn fatal_error() -> Option<String>;
+        fn views() -> Vec<skep_view::Report>;
+        fn fault_targets() -> Targets;
+        fn replicas() -> Vec<ReplicaReport>;
+        fn control_replicas(control: ReplicaControl);
+        fn summarize(partition: PartitionId) -> BoxFuture<'_, Option<StateSummary>>;
+        fn manage(request: ManageRequest) -> BoxFuture<'_, Managed>;
+        fn portraits(timeout: Duration) -> BoxFuture<'_, BTreeMap<u32, Option<Portrait>>>;
+    }
+
+    /// The keys that changed after a position, and the view's current position.
+    ///
+    /// One poller serves all subscribers, so this read has no scope. Each subscription has one.
+    pub(in crate::service) async fn changes(
+        &self,
+        partition: PartitionId,
+        after: u64,
+    ) -> Option<(Changed, u64)> {
+        // Position 0: do not wait for the view to catch up.
+        let query = Asked { position: 0, question: Some(ViewQuery::Changes(after)) };
+        let result = self.0.search(partition, query, CONSOLE_QUERY_TIMEOUT);
+        let result = tokio::time::timeout(CONSOLE_QUERY_TIMEOUT, result).await.ok()?.ok()?;
+        Some((result.changed?, result.position))
+    }
+}
+
+impl Scope {
+    fn backend(&self) -> &dyn Backend {
+        &*self.gateway.node().0
+    }
+
+    /// Submits a command in the caller's name.
+    pub(in crate::service) fn submit(
+        &self,
+        partition: PartitionId,
+        command: Command,
+        timeout: Duration,
+    ) -> BoxFuture<'_, Result<Response, SubmitError>> {
+        self.backend().submit(
+            partition,
+            Command { caller: self.caller.clone(), ..command },
+            timeout,
+        )
+    }
+
+    /// Like [`Scope::submit`], but fails at once if the partition has no known leader.
+    pub(in crate::service) fn offer(
+        &self,
+        partition: PartitionId,
+        command: Command,
+        timeout: Duration,
+    ) -> BoxFuture<'_, Result<Response, SubmitError>> {
+        self.backend().offer(partition, Command { caller: self.caller.clone(), ..command }, timeout)
+    }
+
+    pub(in crate::service) fn activate_jobs(
+        &self,
+        partition: PartitionId,
+        request: JobBatchRecord,
+    ) -> BoxFuture<'_, Result<Box<dyn Delivery>, SubmitError>> {
+        self.backend().activate_jobs(partition, request, REQUEST_TIMEOUT_DEFAULT)
+    }
+
+    pub(in crate::service) fn open_job_stream(
+        &self,
+        request: JobBatchRecord,
+    ) -> Result<Box<dyn JobStream>, GatewayError> {
+        self.backend().open_job_stream(request).map_err(|refused| refused.error)
+    }
+
+    /// Queries the engine state of a partition.
+    pub(in crate::service) async fn read_state(
+        &self,
+        partition: PartitionId,
+        query: StateQuery,
+        timeout: Duration,
+    ) -> Result<StateResult, GatewayError> {
+        self.trace(partition, "state");
+        self.backend().read(partition, query, timeout).await
+    }
+
+    /// Queries the view of a partition. The result includes all that this gateway has acknowledged.
+    pub(in crate::service) async fn read_view(
+        &self,
+        partition: PartitionId,
+        query: ViewQuery,
+    ) -> Result<ViewResult, GatewayError> {
+        self.trace(partition, "view");
+        let query = Asked { position: self.gateway.acknowledged(partition), question: Some(query) };
+        let result = self.backend().search(partition, query, REQUEST_TIMEOUT_DEFAULT).await?;
+        let Some(problem) = result.problem else { return Ok(result) };
+        let kind = match problem.kind() {
+            ProblemKind::Broken => ErrorKind::Internal,
+            ProblemKind::Unavailable | ProblemKind::Off => ErrorKind::Unavailable,
+            ProblemKind::Invalid => ErrorKind::InvalidArgument,
+            ProblemKind::TooWide => ErrorKind::DeadlineExceeded,
+        };
+        Err(GatewayError::new(kind, problem.reason))
+    }
+
+    fn trace(&self, partition: PartitionId, source: &str) {
+        let (operation, caller) = (self.operation.label(), self.caller.name());
+        tracing::trace!(operation, caller, partition, source, "query");
+    }
+}

@@ -1,0 +1,171 @@
+//! Long polling for jobs.
+//!
+//! A round queries every partition once, starting round-robin, and yields one delivery per partition
+//! with jobs. After an empty round the poll waits for a job notification, the next probe or its
+//! deadline. It subscribes to notifications before the round, so none is lost. A partition without a
+//! leader does not fail the poll while another one responds: a new leader sends a notification, too.
+
+use std::time::Duration;
+
+use skep_protocol::{JobBatchRecord, PartitionId};
+use tokio::time::Instant;
+
+use super::{ActivationRequest, GaugeGuard};
+use crate::backend::{BoxFuture, Delivery};
+use crate::error::{ErrorKind, GatewayError};
+use crate::limits::{JOBS_MAX, POLL_PROBE, POLL_TIMEOUT_DEFAULT, REQUEST_TIMEOUT_MAX};
+use crate::service::{Gateway, Scope};
+
+/// A long poll in progress.
+pub(crate) struct Poll {
+    scope: Scope,
+    record: JobBatchRecord,
+    remaining: u32,
+    found: bool,
+    /// When to stop waiting; `None`: do not wait.
+    deadline: Option<Instant>,
+    round: Option<Round>,
+}
+
+/// One pass over the partitions.
+struct Round {
+    first: PartitionId,
+    visited: u32,
+    notified: BoxFuture<'static, ()>,
+    /// At least one partition has responded.
+    responded: bool,
+    refused: Option<GatewayError>,
+}
+
+impl Round {
+    /// The error that ends the poll, if any.
+    fn failure(&mut self) -> Option<GatewayError> {
+        let is_unavailable = |refused: &GatewayError| refused.kind == ErrorKind::Unavailable;
+        self.refused.take_if(|refused| !(self.responded && is_unavailable(refused)))
+    }
+}
+
+impl Scope {
+    /// Validates the request and starts a long poll.
+    pub(crate) fn poll_jobs(self, request: ActivationRequest) -> Result<Poll, GatewayError> {
+        let (requested, timeout_ms) = (request.jobs_max, request.request_timeout_ms);
+        let record = request.record()?;
+        // Clients do request zero jobs.
+        let Ok(jobs_max) = u32::try_from(requested) else {
+            return Err(GatewayError::invalid(format!(
+                "Expected maxJobsToActivate to be at least 0, but it was {requested}"
+            )));
+        };
+        let wait = match u64::try_from(timeout_ms) {
+            Ok(0) => Some(POLL_TIMEOUT_DEFAULT),
+            Ok(milliseconds) => Some(Duration::from_millis(milliseconds).min(REQUEST_TIMEOUT_MAX)),
+            Err(_) => None,
+        };
+        let remaining = jobs_max.min(JOBS_MAX);
+        let deadline = wait.map(|wait| Instant::now() + wait);
+        Ok(Poll { scope: self, record, remaining, found: false, deadline, round: None })
+    }
+}
+
+impl Poll {
+    /// The next jobs; `None` at the end.
+    pub(crate) async fn next(&mut self) -> Result<Option<Box<dyn Delivery>>, GatewayError> {
+        loop {
+            let mut round = match self.round.take() {
+                Some(round) => round,
+                None => self.begin_round(),
+            };
+            if let Some(delivery) = self.visit(&mut round).await? {
+                self.round = Some(round);
+                return Ok(Some(delivery));
+            }
+            if self.found || self.remaining == 0 {
+                return Ok(None);
+            }
+            if let Some(refused) = round.failure() {
+                return Err(refused);
+            }
+            let Some(deadline) = self.deadline else { return Ok(None) };
+            if Instant::now() >= deadline
+                || !wait(self.scope.gateway(), round.notified, deadline).await?
+            {
+                return Ok(None);
+            }
+        }
+    }
+
+    /// Limits the next deliveries to the space that is left in the response.
+    pub(crate) fn fit(&mut self, bytes_left: usize) {
+        self.record.response_bytes_left = bytes_left as u64;
+    }
+
+    fn begin_round(&self) -> Round {
+        Round {
+            notified: self.scope.gateway().node().jobs_available(&self.record.job_type),
+            first: self.scope.gateway().next_partition(),
+            visited: 0,
+            responded: false,
+            refused: None,
+        }
+    }
+
+    /// Queries the remaining partitions until one has jobs.
+    async fn visit(
+        &mut self,
+        round: &mut Round,
+    ) -> Result<Option<Box<dyn Delivery>>, GatewayError> {
+        let partitions = self.scope.gateway().node().partitions().max(1);
+        while round.visited < partitions && self.remaining > 0 {
+            let partition = (round.first - 1 + round.visited) % partitions + 1;
+            round.visited += 1;
+            self.record.jobs_max = self.remaining;
+            let response = self.scope.activate_jobs(partition, self.record.clone());
+            match self.scope.gateway().response(response).await {
+                // Oversized jobs were skipped: query the same partition again.
+                Ok(delivery)
+                    if delivery.jobs().is_empty() && delivery.truncated() && !self.found =>
+                {
+                    round.visited -= 1;
+                }
+                Ok(delivery) if delivery.jobs().is_empty() => round.responded = true,
+                Ok(delivery) => {
+                    let count = u32::try_from(delivery.jobs().len()).unwrap_or(u32::MAX);
+                    self.remaining = self.remaining.saturating_sub(count);
+                    self.scope.gateway().metrics().jobs_polled.increment(u64::from(count));
+                    self.found = true;
+                    return Ok(Some(delivery));
+                }
+                Err(refused)
+                    if matches!(
+                        refused.error.kind,
+                        ErrorKind::ResourceExhausted | ErrorKind::Unavailable
+                    ) =>
+                {
+                    // Backpressure takes precedence, because it makes clients slow down.
+                    if round.refused.is_none() || refused.error.kind == ErrorKind::ResourceExhausted
+                    {
+                        round.refused = Some(refused.error);
+                    }
+                }
+                Err(refused) => return Err(refused.error),
+            }
+        }
+        Ok(None)
+    }
+}
+
+/// Waits until the next round is due; false at the deadline.
+async fn wait(
+    gateway: &Gateway,
+    notified: BoxFuture<'static, ()>,
+    deadline: Instant,
+) -> Result<bool, GatewayError> {
+    let _waiting = GaugeGuard::new(&gateway.metrics().polls_waiting);
+    let probe = (Instant::now() + POLL_PROBE).min(deadline);
+    tokio::select! {
+        biased;
+        () = notified => Ok(true),
+        () = tokio::time::sleep_until(probe) => Ok(probe < deadline),
+        () = gateway.stopping() => Err(GatewayError::stopping("Poll again after a pause")),
+    }
+}

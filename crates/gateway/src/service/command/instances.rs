@@ -1,0 +1,209 @@
+//! Commands on process instances, their variables and their incidents.
+
+use std::time::Duration;
+
+use bytes::Bytes;
+use skep_protocol::{
+    AdHocSubProcessInstructionIntent, AdHocSubProcessInstructionRecord, Command,
+    HistoryDeletionIntent, HistoryDeletionRecord, IncidentIntent, IncidentRecord, Key, NO_KEY,
+    PartitionId, Payload, ProcessInstanceBusinessIdIntent, ProcessInstanceBusinessIdRecord,
+    ProcessInstanceCreationIntent, ProcessInstanceCreationRecord, ProcessInstanceIntent,
+    ProcessInstanceRecord, ProcessInstanceResultRecord, UpdateSemantics, VariableDocumentIntent,
+    VariableDocumentRecord, key,
+};
+
+use super::Accepted;
+use crate::error::{ErrorKind, GatewayError};
+use crate::limits::{REQUEST_TIMEOUT_DEFAULT, REQUEST_TIMEOUT_MAX};
+use crate::service::{Scope, validate};
+
+impl Scope {
+    /// Creates a process instance.
+    pub(crate) async fn create_instance(
+        &self,
+        operation_reference: u64,
+        record: ProcessInstanceCreationRecord,
+    ) -> Result<ProcessInstanceCreationRecord, GatewayError> {
+        let intent = ProcessInstanceCreationIntent::Create;
+        let accepted =
+            self.create(operation_reference, intent, record, REQUEST_TIMEOUT_DEFAULT).await?;
+        match accepted.payload {
+            Payload::ProcessInstanceCreation(_, created) => Ok(created),
+            _ => Err(GatewayError::unexpected_response("CREATE")),
+        }
+    }
+
+    /// Creates a process instance and waits until it has completed.
+    pub(crate) async fn create_instance_with_result(
+        &self,
+        operation_reference: u64,
+        record: ProcessInstanceCreationRecord,
+        timeout_ms: i64,
+    ) -> Result<ProcessInstanceResultRecord, GatewayError> {
+        let timeout = match u64::try_from(timeout_ms) {
+            Ok(0) | Err(_) => REQUEST_TIMEOUT_DEFAULT,
+            Ok(milliseconds) => Duration::from_millis(milliseconds).min(REQUEST_TIMEOUT_MAX),
+        };
+        let intent = ProcessInstanceCreationIntent::CreateWithAwaitingResult;
+        let awaited_as = self.gateway().node().next_awaited();
+        let record = ProcessInstanceCreationRecord { awaited_as, ..record };
+        let result = self.create(operation_reference, intent, record, timeout);
+        let response = self.gateway().unless_stopping(Duration::ZERO, result).await.unwrap_or_else(|| {
+            Err(GatewayError::stopping(
+                "The process instance may have been created; then it goes on, and only its result is \
+                 missing here. Look for it before creating another one; a request with an \
+                 operationReference can be sent again as it is",
+            ))
+        });
+        let accepted = match response {
+            Err(error) if error.kind == ErrorKind::DeadlineExceeded => {
+                return Err(self.diagnose_timeout(awaited_as, timeout).await.unwrap_or(error));
+            }
+            response => response?,
+        };
+        match accepted.payload {
+            Payload::ProcessInstanceResult(_, result) => Ok(result),
+            _ => Err(GatewayError::unexpected_response("CREATE_WITH_AWAITING_RESULT")),
+        }
+    }
+
+    async fn create(
+        &self,
+        operation_reference: u64,
+        intent: ProcessInstanceCreationIntent,
+        mut record: ProcessInstanceCreationRecord,
+        timeout: Duration,
+    ) -> Result<Accepted, GatewayError> {
+        record.tags = validate::tags(&record.tags)?;
+        validate::text("a process id", &record.bpmn_process_id)?;
+        validate::texts("the name of a variable", &record.fetch_variables)?;
+        validate::texts("the id of a start element", &record.start_element_ids)?;
+        validate::texts("the id of an element to end after", &record.terminate_after_element_ids)?;
+        let partition = partition_of_creation(
+            operation_reference,
+            &record.business_id,
+            self.gateway().hash_partitions()?,
+        );
+        let payload = Payload::ProcessInstanceCreation(intent, record);
+        let command = Command { operation_reference, ..Command::new(NO_KEY, payload) };
+        match partition {
+            Some(partition) => self.execute_on(partition, command, timeout).await,
+            None => self.execute_anywhere(command, timeout).await,
+        }
+    }
+
+    /// Cancels, suspends or resumes a process instance.
+    pub(crate) async fn change_instance(
+        &self,
+        key: i64,
+        operation_reference: u64,
+        intent: ProcessInstanceIntent,
+    ) -> Result<(), GatewayError> {
+        let payload = |process_instance_key| {
+            let record = ProcessInstanceRecord { process_instance_key, ..Default::default() };
+            Payload::ProcessInstance(intent, record)
+        };
+        self.execute_by_key(key, operation_reference, payload).await.map(drop)
+    }
+
+    /// Deletes the history of an instance that has ended.
+    pub(crate) async fn delete_instance(
+        &self,
+        key: i64,
+        operation_reference: u64,
+    ) -> Result<(), GatewayError> {
+        let record = HistoryDeletionRecord::default();
+        let payload = |_| Payload::HistoryDeletion(HistoryDeletionIntent::Delete, record);
+        self.execute_by_key(key, operation_reference, payload).await.map(drop)
+    }
+
+    /// Assigns a business id to an instance that has none.
+    pub(crate) async fn assign_business_id(
+        &self,
+        key: i64,
+        business_id: String,
+    ) -> Result<(), GatewayError> {
+        validate::business_id(Some(&business_id))?;
+        let record = ProcessInstanceBusinessIdRecord { business_id, ..Default::default() };
+        let intent = ProcessInstanceBusinessIdIntent::Assign;
+        let payload = |_| Payload::ProcessInstanceBusinessId(intent, record);
+        self.execute_by_key(key, 0, payload).await.map(drop)
+    }
+
+    /// Activates elements of an ad-hoc sub-process.
+    pub(crate) async fn activate_ad_hoc_elements(
+        &self,
+        key: i64,
+        mut record: AdHocSubProcessInstructionRecord,
+    ) -> Result<(), GatewayError> {
+        let payload = |key| {
+            record.ad_hoc_sub_process_instance_key = key;
+            Payload::AdHocSubProcessInstruction(AdHocSubProcessInstructionIntent::Activate, record)
+        };
+        self.execute_by_key(key, 0, payload).await.map(drop)
+    }
+
+    /// Sets variables locally, or in the scopes that define them. Returns the key of the event.
+    pub(crate) async fn set_variables(
+        &self,
+        element_instance_key: i64,
+        local: bool,
+        operation_reference: u64,
+        variables: Bytes,
+    ) -> Result<Key, GatewayError> {
+        let update_semantics =
+            if local { UpdateSemantics::Local } else { UpdateSemantics::Propagate } as i32;
+        let payload = |scope_key| {
+            let record = VariableDocumentRecord { scope_key, update_semantics, variables };
+            Payload::VariableDocument(VariableDocumentIntent::Update, record)
+        };
+        Ok(self.execute_by_key(element_instance_key, operation_reference, payload).await?.key)
+    }
+
+    pub(crate) async fn resolve_incident(
+        &self,
+        key: i64,
+        operation_reference: u64,
+    ) -> Result<(), GatewayError> {
+        let payload = |_| Payload::Incident(IncidentIntent::Resolve, IncidentRecord::default());
+        self.execute_by_key(key, operation_reference, payload).await.map(drop)
+    }
+}
+
+/// The partition for an idempotent creation, so that a retry reaches the partition of the first
+/// attempt: by business id, else by operation reference. `None`: any partition.
+fn partition_of_creation(
+    operation_reference: u64,
+    business_id: &str,
+    partitions: u32,
+) -> Option<PartitionId> {
+    if !business_id.is_empty() {
+        return Some(key::partition_of_correlation_key(business_id, partitions));
+    }
+    if operation_reference == 0 {
+        return None;
+    }
+    // References are often consecutive or share their low bits; multiplying by an odd constant
+    // and taking the high half spreads both.
+    let mixed = operation_reference.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 32;
+    u32::try_from(mixed % u64::from(partitions.max(1)) + 1).ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn idempotent_creations_have_a_fixed_partition() {
+        assert_eq!(partition_of_creation(0, "", 3), None);
+        for reference in 1..200 {
+            let chosen = partition_of_creation(reference, "", 3);
+            assert_eq!(chosen, partition_of_creation(reference, "", 3));
+            assert!(chosen.is_some_and(|partition| (1..=3).contains(&partition)));
+        }
+        let partitions: std::collections::BTreeSet<_> =
+            (1..50).map(|reference| partition_of_creation(reference * 1_000, "", 3)).collect();
+        assert_eq!(partitions.len(), 3);
+        assert_eq!(partition_of_creation(5, "order-1", 3), partition_of_creation(0, "order-1", 3));
+    }
+}

@@ -1,0 +1,55 @@
+//! Messages and signals.
+
+use skep_protocol::{
+    Command, Key, MessageCorrelationIntent, MessageCorrelationRecord, MessageIntent, MessageRecord,
+    NO_KEY, PartitionId, Payload, SignalIntent, SignalRecord, key,
+};
+
+use crate::error::GatewayError;
+use crate::limits::REQUEST_TIMEOUT_DEFAULT;
+use crate::service::{Scope, validate};
+
+impl Scope {
+    /// Publishes a message and returns its key.
+    pub(crate) async fn publish_message(&self, record: MessageRecord) -> Result<Key, GatewayError> {
+        validate::name("the name of a message", &record.name)?;
+        validate::text("a correlation key", &record.correlation_key)?;
+        validate::text("the id of a message", &record.message_id)?;
+        let partition = self.partition_of_message(&record.correlation_key)?;
+        let payload = Payload::Message(MessageIntent::Publish, record);
+        Ok(self.execute(partition, 0, payload).await?.key)
+    }
+
+    /// Publishes a message and waits until it has correlated.
+    pub(crate) async fn correlate_message(
+        &self,
+        record: MessageCorrelationRecord,
+    ) -> Result<MessageCorrelationRecord, GatewayError> {
+        validate::name("the name of a message", &record.name)?;
+        validate::text("a correlation key", &record.correlation_key)?;
+        let partition = self.partition_of_message(&record.correlation_key)?;
+        let payload = Payload::MessageCorrelation(MessageCorrelationIntent::Correlate, record);
+        let accepted = self.execute(partition, 0, payload).await?;
+        match accepted.payload {
+            Payload::MessageCorrelation(_, mut correlated) => {
+                if correlated.message_key == NO_KEY {
+                    correlated.message_key = accepted.key;
+                }
+                Ok(correlated)
+            }
+            _ => Err(GatewayError::unexpected_response("MESSAGE_CORRELATION CORRELATE")),
+        }
+    }
+
+    fn partition_of_message(&self, correlation_key: &str) -> Result<PartitionId, GatewayError> {
+        Ok(key::partition_of_correlation_key(correlation_key, self.gateway().hash_partitions()?))
+    }
+
+    /// Broadcasts a signal and returns its key.
+    pub(crate) async fn broadcast_signal(&self, record: SignalRecord) -> Result<Key, GatewayError> {
+        validate::name("the name of a signal", &record.signal_name)?;
+        let payload = Payload::Signal(SignalIntent::Broadcast, record);
+        let command = Command::new(NO_KEY, payload);
+        Ok(self.execute_anywhere(command, REQUEST_TIMEOUT_DEFAULT).await?.key)
+    }
+}

@@ -1,0 +1,193 @@
+//! Commands: validation, routing to a partition, and the engine's response.
+//!
+//! The gateway checks only the shape of a command. The engine decides the rest, and its rejections
+//! reach the client verbatim.
+
+mod batch_operations;
+mod evaluation;
+mod global_listeners;
+mod instances;
+mod jobs;
+mod messages;
+mod modification;
+pub(super) mod outcome;
+mod resources;
+mod result_timeout;
+mod user_tasks;
+
+use std::time::Duration;
+
+use skep_broker::Response;
+use skep_protocol::{Command, Key, NO_KEY, PartitionId, Payload};
+
+pub(crate) use self::evaluation::{Evaluated, value_out};
+pub(crate) use self::jobs::JobResult;
+pub(crate) use self::modification::{mapping, source};
+pub(crate) use self::resources::{WAIT_FOR, WaitFor};
+pub(crate) use self::user_tasks::TaskAttributes;
+use super::{Gateway, Scope};
+use crate::backend::SubmitError;
+use crate::error::{ErrorKind, GatewayError};
+use crate::limits::{REQUEST_TIMEOUT_DEFAULT, STOP_GRACE};
+
+/// The partition that takes cluster-wide commands and distributes them to the others.
+pub(super) const FIRST_PARTITION: PartitionId = 1;
+
+/// The event that resulted from a command.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Accepted {
+    /// Key of the event.
+    pub key: Key,
+    /// The partition whose log has it.
+    pub partition: PartitionId,
+    /// Its log position.
+    pub position: u64,
+    /// Value type, intent and value of the event.
+    pub payload: Payload,
+}
+
+impl Scope {
+    /// Executes a command that has no key on one partition.
+    async fn execute(
+        &self,
+        partition: PartitionId,
+        operation_reference: u64,
+        payload: Payload,
+    ) -> Result<Accepted, GatewayError> {
+        let command = Command { operation_reference, ..Command::new(NO_KEY, payload) };
+        self.execute_on(partition, command, REQUEST_TIMEOUT_DEFAULT).await
+    }
+
+    /// Executes a command on the partition that generated `key`.
+    async fn execute_by_key(
+        &self,
+        key: i64,
+        operation_reference: u64,
+        payload: impl FnOnce(Key) -> Payload,
+    ) -> Result<Accepted, GatewayError> {
+        let (partition, key) = self.gateway().locate(key)?;
+        let command = Command { operation_reference, ..Command::new(key, payload(key)) };
+        self.execute_on(partition, command, REQUEST_TIMEOUT_DEFAULT).await
+    }
+
+    async fn execute_on(
+        &self,
+        partition: PartitionId,
+        command: Command,
+        timeout: Duration,
+    ) -> Result<Accepted, GatewayError> {
+        let response = self.gateway().response(self.submit(partition, command, timeout)).await;
+        self.accepted(partition, response.map_err(|refused| refused.error)?)
+    }
+
+    /// Executes a command on any partition, round-robin. It fails over to the next partition only
+    /// if the previous one certainly did not accept the command.
+    async fn execute_anywhere(
+        &self,
+        command: Command,
+        timeout: Duration,
+    ) -> Result<Accepted, GatewayError> {
+        let gateway = self.gateway();
+        let partitions = gateway.node().partitions().max(1);
+        let first = gateway.next_partition();
+        let mut causes: Vec<(PartitionId, GatewayError)> = Vec::new();
+        // A single partition needs no failover, and no clone of the command.
+        for offset in 0..if partitions > 1 { partitions } else { 0 } {
+            let partition = (first - 1 + offset) % partitions + 1;
+            let offer = self.offer(partition, command.clone(), timeout);
+            match gateway.response(offer).await {
+                Ok(response) => return self.accepted(partition, response),
+                Err(SubmitError { error, not_accepted: true }) => causes.push((partition, error)),
+                Err(refused) => return Err(refused.error),
+            }
+        }
+        if causes.iter().any(|(_, cause)| cause.kind == ErrorKind::ResourceExhausted) {
+            return Err(refused_everywhere(causes));
+        }
+        // No partition has a leader: wait for one.
+        match gateway.response(self.submit(first, command, timeout)).await {
+            Ok(response) => self.accepted(first, response),
+            Err(SubmitError { error, not_accepted: true }) if causes.is_empty() => Err(error),
+            Err(SubmitError { not_accepted: true, .. }) => Err(refused_everywhere(causes)),
+            Err(refused) => Err(refused.error),
+        }
+    }
+
+    fn accepted(
+        &self,
+        partition: PartitionId,
+        response: Response,
+    ) -> Result<Accepted, GatewayError> {
+        match response {
+            Response::Accepted { key, position, payload } => {
+                self.gateway().acknowledge(partition, position);
+                Ok(Accepted { key, partition, position, payload: *payload })
+            }
+            Response::Rejected { intent, rejection } => {
+                outcome::not_applied();
+                Err(GatewayError::rejected(intent, &rejection))
+            }
+            Response::Jobs { .. } => Err(GatewayError::unexpected_response("a command")),
+        }
+    }
+}
+
+impl Gateway {
+    /// Awaits `response`, for at most `grace` after the shutdown has begun.
+    async fn unless_stopping<T>(
+        &self,
+        grace: Duration,
+        response: impl Future<Output = T>,
+    ) -> Option<T> {
+        let stopped = async {
+            self.stopping().await;
+            tokio::time::sleep(grace).await;
+        };
+        tokio::select! {
+            biased;
+            response = response => Some(response),
+            () = stopped => None,
+        }
+    }
+
+    /// Awaits the broker's response. A command that waits for a leader does not delay a shutdown.
+    pub(super) async fn response<T>(
+        &self,
+        response: impl Future<Output = Result<T, SubmitError>>,
+    ) -> Result<T, SubmitError> {
+        outcome::submitting();
+        let response = self.unless_stopping(STOP_GRACE, response).await.unwrap_or_else(|| {
+            let advice = "The request may or may not have been done: look before sending it again";
+            Err(SubmitError {
+                error: GatewayError::stopping(advice).possibly_applied(),
+                not_accepted: false,
+            })
+        });
+        if response.as_ref().is_err_and(|refused| refused.not_accepted) {
+            outcome::not_applied();
+        }
+        response
+    }
+}
+
+fn refused_everywhere(mut causes: Vec<(PartitionId, GatewayError)>) -> GatewayError {
+    if causes.len() == 1
+        && let Some((_, only)) = causes.pop()
+    {
+        return only;
+    }
+    let exhausted = causes.iter().any(|(_, cause)| cause.kind == ErrorKind::ResourceExhausted);
+    let kind = if exhausted { ErrorKind::ResourceExhausted } else { ErrorKind::Unavailable };
+    let mut error = GatewayError::new(
+        kind,
+        "Expected one of the partitions to take the request, but all of them refused; \
+         nothing was done, retry after a pause",
+    );
+    error.causes = causes
+        .into_iter()
+        .map(|(partition, cause)| {
+            GatewayError::new(cause.kind, format!("partition {partition}: {}", cause.message))
+        })
+        .collect();
+    error
+}

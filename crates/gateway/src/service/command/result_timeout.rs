@@ -1,0 +1,68 @@
+//! Explains why a process instance did not complete before its awaited result timed out.
+
+use std::time::Duration;
+
+use futures::StreamExt;
+use futures::stream::FuturesUnordered;
+use skep_broker::read::{Awaited, Finding, Question};
+use skep_protocol::NO_KEY;
+
+use crate::error::{ErrorKind, GatewayError};
+use crate::limits::{CAUSE_CHARS_MAX, DIAGNOSIS_TIMEOUT};
+use crate::service::Scope;
+
+impl Scope {
+    /// The timeout error with its cause; `None` if no partition knows the request.
+    pub(super) async fn diagnose_timeout(
+        &self,
+        awaited_as: u64,
+        timeout: Duration,
+    ) -> Option<GatewayError> {
+        if awaited_as == 0 {
+            return None;
+        }
+        // Any partition may have accepted the command.
+        let mut results: FuturesUnordered<_> = (1..=self.gateway().partitions().ok()?)
+            .map(|partition| {
+                self.read_state(partition, Question::Awaited(awaited_as), DIAGNOSIS_TIMEOUT)
+            })
+            .collect();
+        while let Some(result) = results.next().await {
+            if let Ok(Finding::Awaited(awaited)) = result
+                && awaited.process_instance_key != NO_KEY
+            {
+                return Some(GatewayError::new(
+                    ErrorKind::DeadlineExceeded,
+                    text(&awaited, timeout),
+                ));
+            }
+        }
+        None
+    }
+}
+
+fn text(awaited: &Awaited, timeout: Duration) -> String {
+    let instance = awaited.process_instance_key;
+    let expected = format!(
+        "Expected process instance '{instance}' to complete within {} ms, but",
+        timeout.as_millis()
+    );
+    let Some(incident) = &awaited.incident else {
+        return format!("{expected} it is still active. It has no incident and goes on");
+    };
+    let (key, record) = (incident.key, &incident.record);
+    let cause = match record.error_message.char_indices().nth(CAUSE_CHARS_MAX) {
+        Some((end, _)) => format!("{}...", &record.error_message[..end]),
+        None => record.error_message.clone(),
+    };
+    format!(
+        "{expected} an incident stops it at element '{}' ({}) of process '{}': {}: {cause}\n\
+         What to do about it: skep list incidents --instance {}\n\
+         When its cause is repaired: skep resolve incident {key}",
+        record.element_id,
+        incident.element_name,
+        record.bpmn_process_id,
+        record.error_type().name(),
+        record.process_instance_key,
+    )
+}

@@ -1,0 +1,162 @@
+//! The service layer: everything that does not depend on the wire format.
+
+mod access;
+pub(crate) mod activation;
+mod clock;
+pub(crate) mod command;
+pub mod metrics;
+pub(crate) mod query;
+pub(crate) mod validate;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, Ordering};
+
+use parking_lot::Mutex;
+use skep_broker::BrokerStatus;
+use skep_env::Clock;
+use skep_protocol::{Key, PartitionId, key};
+use tokio_util::sync::CancellationToken;
+
+use self::access::Node;
+pub(crate) use self::access::{Call, Operation, Protocol, Scope};
+pub use self::command::Accepted;
+use self::metrics::Metrics;
+use crate::backend::Backend;
+use crate::error::{ErrorKind, GatewayError};
+
+/// The state that all transports of a node share; cheap to clone.
+#[derive(Clone)]
+pub struct Gateway {
+    inner: Arc<Inner>,
+}
+
+struct Inner {
+    node: Node,
+    clock: Arc<dyn Clock>,
+    metrics: Metrics,
+    next_partition: AtomicU32,
+    /// Per partition, the highest log position that a client of this gateway has seen.
+    acknowledged: Mutex<BTreeMap<PartitionId, u64>>,
+    stop: CancellationToken,
+    address: Address,
+}
+
+/// The address that a node advertises to clients.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Address {
+    /// Host name or IP address.
+    pub host: String,
+    /// Port of the gRPC service.
+    pub port: u16,
+}
+
+impl Address {
+    /// The advertised address of a broker, or `fallback` if it advertises none.
+    pub(crate) fn of_broker(broker: &BrokerStatus, fallback: &Self) -> Self {
+        let parsed = broker.client_address.rsplit_once(':').and_then(|(host, port)| {
+            Some(Self { host: host.to_owned(), port: port.parse().ok()? })
+        });
+        parsed.unwrap_or_else(|| fallback.clone())
+    }
+}
+
+impl Gateway {
+    /// A gateway in front of `backend`. `clock` measures request latency.
+    #[must_use]
+    pub fn new(backend: Arc<dyn Backend>, clock: Arc<dyn Clock>, address: Address) -> Self {
+        let inner = Inner {
+            node: Node::new(backend),
+            clock,
+            metrics: Metrics::new(),
+            next_partition: AtomicU32::new(0),
+            acknowledged: Mutex::default(),
+            stop: CancellationToken::new(),
+            address,
+        };
+        Self { inner: Arc::new(inner) }
+    }
+
+    /// Begins the shutdown: ends long polls and open streams.
+    pub fn stop(&self) {
+        self.inner.stop.cancel();
+    }
+
+    /// Resolves once [`Gateway::stop`] was called.
+    pub fn stopping(&self) -> impl Future<Output = ()> + Send + use<> {
+        self.inner.stop.clone().cancelled_owned()
+    }
+
+    pub(crate) fn is_stopping(&self) -> bool {
+        self.inner.stop.is_cancelled()
+    }
+
+    /// The advertised address of this node.
+    #[must_use]
+    pub fn address(&self) -> &Address {
+        &self.inner.address
+    }
+
+    pub(crate) fn node(&self) -> &Node {
+        &self.inner.node
+    }
+
+    fn metrics(&self) -> &Metrics {
+        &self.inner.metrics
+    }
+
+    /// The next partition in round-robin order.
+    fn next_partition(&self) -> PartitionId {
+        let partitions = self.node().partitions().max(1);
+        self.inner.next_partition.fetch_add(1, Ordering::Relaxed) % partitions + 1
+    }
+
+    /// The partition that generated `key`; NOT_FOUND if the cluster has no such partition.
+    fn locate(&self, key: i64) -> Result<(PartitionId, Key), GatewayError> {
+        let partitions = self.partitions()?;
+        let unsigned = Key::try_from(key).unwrap_or(0);
+        let partition = key::partition_of(unsigned);
+        if partition == 0 || partition > partitions {
+            return Err(GatewayError::new(
+                ErrorKind::NotFound,
+                format!(
+                    "Expected a key made by this cluster, but no entity with key '{key}' can exist: \
+                     its partition would be {partition}, and the partitions are 1 to {partitions}"
+                ),
+            ));
+        }
+        Ok((partition, unsigned))
+    }
+
+    /// Records a position that a client has seen, so that later searches include it.
+    fn acknowledge(&self, partition: PartitionId, position: u64) {
+        let mut acknowledged = self.inner.acknowledged.lock();
+        let last = acknowledged.entry(partition).or_default();
+        *last = (*last).max(position);
+    }
+
+    fn acknowledged(&self, partition: PartitionId) -> u64 {
+        self.inner.acknowledged.lock().get(&partition).copied().unwrap_or_default()
+    }
+
+    fn partitions(&self) -> Result<u32, GatewayError> {
+        known(self.node().partitions())
+    }
+
+    /// The number of partitions that correlation keys and business ids are hashed over.
+    fn hash_partitions(&self) -> Result<u32, GatewayError> {
+        known(self.node().message_partitions())
+    }
+}
+
+/// A partition count, which is 0 until the gateway has reached a broker.
+fn known(partitions: u32) -> Result<u32, GatewayError> {
+    if partitions == 0 {
+        return Err(GatewayError::new(
+            ErrorKind::Unavailable,
+            "Expected to know the partitions of the cluster, but no broker has been reached yet; nothing was done, \
+             retry after a pause",
+        ));
+    }
+    Ok(partitions)
+}

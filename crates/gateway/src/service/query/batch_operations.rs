@@ -1,0 +1,173 @@
+//! Batch operations. Each partition tracks its own items, and the gateway adds up the parts.
+
+use std::collections::BTreeMap;
+
+use serde::Deserialize;
+use skep_broker::read::{BatchOperation, BatchOperationField};
+use skep_env::rfc3339;
+use skep_protocol::Key;
+use skep_search::{Cell, Condition, Field, FieldKind as Kind, Test, Value};
+use skep_view::entity::{BATCH_OPERATIONS, BATCH_STATES, BATCH_TYPES};
+
+use super::request::Query;
+use super::state::fold_constants;
+use super::{DELETED_WITH_HISTORY, Page, not_found};
+use crate::error::{ErrorKind, GatewayError};
+use crate::json::Json;
+use crate::service::Scope;
+
+/// The creator of an operation is not recorded.
+const CONSTANTS: &[(&str, Cell<'_>)] = &[("actorType", Cell::Missing), ("actorId", Cell::Missing)];
+
+const ACTORS: &[&str] = &["ANONYMOUS", "CLIENT", "UNKNOWN", "USER"];
+
+const fn field(name: &'static str, field: BatchOperationField, kind: Kind) -> Field {
+    Field::new(name, field as i32, kind)
+}
+
+/// The fields that requests can name.
+pub(crate) const FIELDS: &[Field] = &[
+    field("batchOperationKey", BatchOperationField::BatchOperationKey, Kind::OpaqueKey),
+    field("operationType", BatchOperationField::OperationType, Kind::Choice(BATCH_TYPES)),
+    field("state", BatchOperationField::State, Kind::Choice(BATCH_STATES)),
+    field("startDate", BatchOperationField::StartDate, Kind::Time).only_sorts(),
+    field("endDate", BatchOperationField::EndDate, Kind::Time).only_sorts(),
+    Field::new("actorType", -1, Kind::Choice(ACTORS)),
+    Field::new("actorId", -2, Kind::Text),
+];
+
+fn json(operation: &BatchOperation) -> Json {
+    let mut json = Json::object();
+    json.key("batchOperationKey", operation.key);
+    json.string("state", &operation.state);
+    json.string("batchOperationType", operation.operation_type().name());
+    json.string("startDate", &rfc3339(operation.started_ms));
+    match operation.ended_ms {
+        0 => json.null("endDate"),
+        ended_ms => json.string("endDate", &rfc3339(ended_ms)),
+    }
+    json.null("actorType");
+    json.null("actorId");
+    let count = |count: u64| i64::try_from(count).unwrap_or(i64::MAX);
+    json.integer("operationsTotalCount", count(operation.total));
+    json.integer("operationsFailedCount", count(operation.failed));
+    json.integer("operationsCompletedCount", count(operation.completed));
+    json.list("errors", []);
+    json
+}
+
+impl Scope {
+    /// One page of operations. There are few, so all are fetched unless the filter names keys.
+    pub(crate) async fn search_batches(
+        &self,
+        body: &serde_json::Value,
+    ) -> Result<Page, GatewayError> {
+        let mut query = Query::read(body, FIELDS, 1)?;
+        let by_key = query.conditions.iter().find(|it| {
+            it.field == BatchOperationField::BatchOperationKey as i32 && it.test() == Test::In
+        });
+        let keys = by_key.map(|it| it.operands.clone());
+        let mut operations = self.operations_with(keys).await?;
+        let can_match = fold_constants(&mut query, CONSTANTS);
+        let filter = query.filter();
+        operations.retain(|operation| can_match && filter.matches(operation));
+        Ok(Page::of_rows(&query, operations, json))
+    }
+
+    pub(crate) async fn batch(&self, key: i64) -> Result<Json, GatewayError> {
+        let found = self.operations_with(Some(vec![key.into()])).await?;
+        let missing = || not_found("a batch operation", key.max(0), DELETED_WITH_HISTORY);
+        found.last().map(json).ok_or_else(missing)
+    }
+
+    /// The operations with these keys, or all.
+    async fn operations_with(
+        &self,
+        keys: Option<Vec<Value>>,
+    ) -> Result<Vec<BatchOperation>, GatewayError> {
+        let by_key = keys.map(|operands| Condition {
+            test: Test::In as i32,
+            operands,
+            ..Condition::default()
+        });
+        let mut operations: BTreeMap<Key, BatchOperation> = BTreeMap::new();
+        for part in self.all_in_view(&BATCH_OPERATIONS, by_key.into_iter().collect()).await? {
+            let part = read_part(&part)?;
+            match operations.get_mut(&part.key) {
+                Some(operation) => add(operation, &part),
+                None => drop(operations.insert(part.key, part)),
+            }
+        }
+        Ok(operations.into_values().collect())
+    }
+}
+
+/// One partition's share of an operation.
+#[derive(Deserialize)]
+struct Part {
+    key: Key,
+    operation_type: i32,
+    state: String,
+    started_ms: i64,
+    ended_ms: i64,
+    total: u64,
+    failed: u64,
+    waiting: u64,
+}
+
+fn read_part(json: &str) -> Result<BatchOperation, GatewayError> {
+    let part: Part = serde_json::from_str(json)
+        .map_err(|error| GatewayError::new(ErrorKind::Internal, error.to_string()))?;
+    Ok(BatchOperation {
+        key: part.key,
+        operation_type: part.operation_type,
+        state: part.state,
+        started_ms: part.started_ms,
+        ended_ms: part.ended_ms,
+        total: part.total,
+        completed: part.total.saturating_sub(part.failed + part.waiting),
+        failed: part.failed,
+    })
+}
+
+/// Adds another partition's share. An operation ends when its last share does.
+fn add(operation: &mut BatchOperation, part: &BatchOperation) {
+    let rank = |state: &str| ["ACTIVE", "SUSPENDED", "CANCELED"].iter().position(|it| *it == state);
+    let rank = |state: &str| rank(state).unwrap_or(usize::MAX);
+    if rank(&part.state) < rank(&operation.state) {
+        operation.state.clone_from(&part.state);
+    }
+    operation.started_ms = operation.started_ms.min(part.started_ms);
+    operation.ended_ms = match (operation.ended_ms, part.ended_ms) {
+        (0, _) | (_, 0) => 0,
+        (one, other) => one.max(other),
+    };
+    operation.total += part.total;
+    operation.completed += part.completed;
+    operation.failed += part.failed;
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_operation_ends_when_its_last_part_does() {
+        let part = |state: &str, ended_ms, total, failed| BatchOperation {
+            key: 7,
+            state: state.to_owned(),
+            started_ms: 5,
+            ended_ms,
+            total,
+            completed: total - failed,
+            failed,
+            ..BatchOperation::default()
+        };
+        let mut operation = part("COMPLETED", 9, 3, 1);
+        add(&mut operation, &part("ACTIVE", 0, 4, 2));
+        assert_eq!(operation, BatchOperation { completed: 4, ..part("ACTIVE", 0, 7, 3) });
+        let mut operation = part("CANCELED", 9, 3, 1);
+        add(&mut operation, &part("COMPLETED", 12, 1, 0));
+        assert_eq!(operation, BatchOperation { completed: 3, ..part("CANCELED", 12, 4, 1) });
+    }
+}

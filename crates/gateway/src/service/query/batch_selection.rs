@@ -1,0 +1,108 @@
+//! Resolves the filter of a new batch operation to the keys of its items.
+
+use serde_json::{Value, json};
+use skep_protocol::{BatchOperationType, Key, NO_KEY};
+use skep_view::{Entity, Values, entity};
+
+use super::ViewSearch;
+use crate::error::GatewayError;
+use crate::limits::OPERATION_ITEMS_MAX;
+use crate::service::{Scope, validate};
+
+impl Scope {
+    /// The items that a filter selects. Explicit keys are not checked here, so each fails with its own
+    /// reason; a search selects only eligible items.
+    pub(crate) async fn batch_items(
+        &self,
+        kind: BatchOperationType,
+        filter: &Value,
+    ) -> Result<Vec<Key>, GatewayError> {
+        let (entity, key, eligible) = eligible(kind);
+        let Value::Object(fields) = filter else {
+            return Err(GatewayError::invalid("Expected the filter to be an object"));
+        };
+        let given: Vec<_> = fields.iter().filter(|(_, value)| is_set(value)).collect();
+        match given.as_slice() {
+            [] => Err(GatewayError::invalid(format!(
+                "Expected a filter that says which {} are meant, but it is empty; all of them are \
+             {{\"{key}\": {{\"$exists\": true}}}}",
+                entity.name
+            ))),
+            [(name, condition)]
+                if *name == key
+                    && let Some(keys) = explicit_keys(condition) =>
+            {
+                keys.into_iter().map(key_of).collect()
+            }
+            _ => {
+                let search = |filter: &Value| {
+                    ViewSearch::read(entity, &json!({"filter": filter}), Values::Cut)
+                };
+                let search = search(filter)?.and(search(&eligible)?);
+                self.keys_in_view(&search, OPERATION_ITEMS_MAX).await
+            }
+        }
+    }
+}
+
+/// The entity that an operation applies to, its key field, and the filter for eligible items.
+fn eligible(kind: BatchOperationType) -> (&'static Entity, &'static str, Value) {
+    let eligible = match kind {
+        // Child instances end with their parents.
+        BatchOperationType::CancelProcessInstance => json!({
+            "state": {"$in": ["ACTIVE", "SUSPENDED"]}, "parentProcessInstanceKey": {"$exists": false},
+        }),
+        BatchOperationType::DeleteProcessInstance => {
+            json!({"state": {"$in": ["COMPLETED", "TERMINATED"]}})
+        }
+        BatchOperationType::ResumeProcessInstance => json!({"state": "SUSPENDED"}),
+        BatchOperationType::ResolveIncident => json!({"state": "ACTIVE", "hasIncident": true}),
+        BatchOperationType::UpdateJob => {
+            return (&entity::JOBS, "jobKey", json!({"endTime": {"$exists": false}}));
+        }
+        BatchOperationType::MigrateProcessInstance
+        | BatchOperationType::ModifyProcessInstance
+        | BatchOperationType::SuspendProcessInstance
+        | BatchOperationType::Unspecified => json!({"state": "ACTIVE"}),
+    };
+    (&entity::PROCESS_INSTANCES, "processInstanceKey", eligible)
+}
+
+/// The keys of a condition that only lists keys.
+fn explicit_keys(condition: &Value) -> Option<Vec<&Value>> {
+    let Value::Object(operators) = condition else { return Some(vec![condition]) };
+    let given: Vec<_> = operators.iter().filter(|(_, value)| is_set(value)).collect();
+    match given.as_slice() {
+        [(operator, key)] if *operator == "$eq" => Some(vec![key]),
+        [(operator, Value::Array(keys))] if *operator == "$in" => Some(keys.iter().collect()),
+        _ => None,
+    }
+}
+
+/// Clients send every field that they know, most of them empty.
+fn is_set(value: &Value) -> bool {
+    !value.is_null() && value.as_array().is_none_or(|items| !items.is_empty())
+}
+
+fn key_of(value: &Value) -> Result<Key, GatewayError> {
+    let key = match value {
+        Value::String(text) => text.parse().ok(),
+        // What clients before 8.8 send.
+        Value::Number(number) => number.as_u64(),
+        _ => None,
+    };
+    key.filter(|key| *key != NO_KEY).ok_or_else(|| {
+        let found = validate::excerpt(&value.to_string());
+        GatewayError::invalid(format!("Expected a key in decimal digits, but found {found}"))
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::OPERATION_ITEMS_MAX;
+
+    #[test]
+    fn the_engine_takes_as_many_items() {
+        assert_eq!(OPERATION_ITEMS_MAX, skep_engine::limits::BATCH_OPERATION_ITEMS_MAX);
+    }
+}

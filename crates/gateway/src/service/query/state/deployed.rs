@@ -1,0 +1,114 @@
+//! Forms and other deployed resources, which every partition has.
+
+use serde::Deserialize;
+use skep_broker::read::{Finding, Question};
+use skep_protocol::{DeployedResourceRecord, FormRecord, Key, key::partition_of};
+use skep_view::entity::USER_TASKS;
+
+use crate::error::{ErrorKind, GatewayError};
+use crate::json::Json;
+use crate::limits::REQUEST_TIMEOUT_DEFAULT;
+use crate::service::Scope;
+use crate::service::query::not_found;
+
+const GONE: &str = "it may be deleted";
+
+impl Scope {
+    /// The form with this key.
+    pub(crate) async fn form(&self, key: i64) -> Result<FormRecord, GatewayError> {
+        let (_, key) = self.gateway().locate(key)?;
+        self.form_of(key, key).await
+    }
+
+    /// The form of a user task, if it has a deployed one.
+    pub(crate) async fn user_task_form(
+        &self,
+        user_task_key: i64,
+    ) -> Result<Option<FormRecord>, GatewayError> {
+        #[derive(Deserialize)]
+        #[serde(rename_all = "camelCase")]
+        struct Task {
+            form_key: Option<String>,
+        }
+        let (_, near) = self.gateway().locate(user_task_key)?;
+        let task = self.get(&USER_TASKS, user_task_key).await?;
+        let task: Task = serde_json::from_str(&task)
+            .map_err(|error| GatewayError::new(ErrorKind::Internal, error.to_string()))?;
+        let form_key = task.form_key.and_then(|key| key.parse().ok());
+        match form_key {
+            None => Ok(None),
+            Some(form_key) => Ok(Some(self.form_of(near, form_key).await?)),
+        }
+    }
+
+    /// Reads a form from the partition of the key `near`.
+    async fn form_of(&self, near: Key, key: Key) -> Result<FormRecord, GatewayError> {
+        let query = Question::Form(key);
+        match self.read_state(partition_of(near), query, REQUEST_TIMEOUT_DEFAULT).await? {
+            Finding::Form(form) if form.form_key == key => Ok(form),
+            Finding::Form(_) => Err(not_found("a form", key, GONE)),
+            _ => Err(GatewayError::unexpected_response("a query for a form")),
+        }
+    }
+
+    /// The form of the start event of a process, if it has one.
+    pub(crate) async fn start_form(&self, key: i64) -> Result<Option<FormRecord>, GatewayError> {
+        let (partition, key) = self.gateway().locate(key)?;
+        let query = Question::StartForm(key);
+        let result = self.read_state(partition, query, REQUEST_TIMEOUT_DEFAULT).await?;
+        let Finding::StartForm(found) = result else {
+            return Err(GatewayError::unexpected_response("a query for a start form"));
+        };
+        if found.process_definition_key != key {
+            return Err(not_found("a process definition", key, GONE));
+        }
+        if found.form.is_none() && !found.form_id.is_empty() {
+            return Err(GatewayError::new(
+                ErrorKind::NotFound,
+                format!(
+                    "Expected the form '{}' of the start event of process definition '{key}', but it is not \
+                     deployed; deploy it",
+                    found.form_id
+                ),
+            ));
+        }
+        Ok(found.form)
+    }
+
+    /// The file with this key that is neither process, decision nor form.
+    pub(crate) async fn resource(&self, key: i64) -> Result<DeployedResourceRecord, GatewayError> {
+        let (partition, key) = self.gateway().locate(key)?;
+        let query = Question::Resource(key);
+        match self.read_state(partition, query, REQUEST_TIMEOUT_DEFAULT).await? {
+            Finding::Resource(resource) if resource.resource_key == key => Ok(resource),
+            Finding::Resource(_) => {
+                let gone = "it may be deleted, or be a process, a decision or a form, which have paths of their own";
+                Err(not_found("a resource", key, gone))
+            }
+            _ => Err(GatewayError::unexpected_response("a query for a resource")),
+        }
+    }
+}
+
+/// A form in a response.
+pub(crate) fn form_json(form: &FormRecord) -> Json {
+    let mut json = Json::object();
+    json.tenant(&form.tenant_id);
+    json.string("formId", &form.form_id);
+    json.string("schema", &String::from_utf8_lossy(&form.resource));
+    json.integer("version", form.version.into());
+    json.key("formKey", form.form_key);
+    json
+}
+
+/// A resource in a response.
+pub(crate) fn resource_json(resource: &DeployedResourceRecord) -> Json {
+    let mut json = Json::object();
+    json.string("resourceName", &resource.resource_name);
+    json.integer("version", resource.version.into());
+    json.string_or_null("versionTag", &resource.version_tag);
+    json.string("resourceId", &resource.resource_id);
+    json.tenant(&resource.tenant_id);
+    json.key("resourceKey", resource.resource_key);
+    json
+}

@@ -1,0 +1,105 @@
+//! Global task listeners. Only the engine's state has them.
+
+use serde_json::{Value, json};
+use skep_broker::read::{
+    self, Cell, Finding, GlobalListener, GlobalListenerField, Question, Search,
+};
+use skep_search::{Field, FieldKind as Kind};
+
+use super::StateEntity;
+use crate::error::{ErrorKind, GatewayError};
+use crate::json::Json;
+use crate::service::Scope;
+use crate::service::query::Page;
+use crate::service::validate::excerpt;
+
+/// The event types, as records name them.
+pub(crate) const LISTENER_EVENTS: &[&str] =
+    &["CREATING", "ASSIGNING", "UPDATING", "COMPLETING", "CANCELING"];
+
+/// Shorthand for all event types.
+pub(crate) const ALL_EVENTS: &str = "all";
+
+/// The number of the first constant field.
+const SOURCE: i32 = -1;
+
+const API: &str = "API";
+
+const fn field(name: &'static str, field: GlobalListenerField, kind: Kind) -> Field {
+    Field::new(name, field as i32, kind)
+}
+
+const FIELDS: &[Field] = &[
+    field("id", GlobalListenerField::Id, Kind::Text),
+    field("type", GlobalListenerField::JobType, Kind::Text),
+    field("afterNonGlobal", GlobalListenerField::AfterNonGlobal, Kind::Boolean),
+    field("priority", GlobalListenerField::Priority, Kind::Integer),
+    Field::new("source", SOURCE, Kind::Choice(&[API, "CONFIGURATION"])),
+    field("retries", GlobalListenerField::Retries, Kind::Integer).only_filters(),
+    field("eventTypes", GlobalListenerField::EventType, Kind::Each(LISTENER_EVENTS)).only_filters(),
+];
+
+impl StateEntity for GlobalListener {
+    const CONSTANTS: &'static [(&'static str, Cell<'static>)] = &[("source", Cell::Text(API))];
+    const IS_REPLICATED: bool = true;
+
+    fn fields() -> Vec<Field> {
+        FIELDS.to_vec()
+    }
+
+    fn partition_local() -> &'static [&'static str] {
+        &[]
+    }
+
+    fn query(search: Search) -> Question {
+        Question::GlobalListeners(search)
+    }
+
+    fn rows(result: Finding) -> Option<read::Page<Self>> {
+        match result {
+            Finding::GlobalListeners(page) => Some(page),
+            _ => None,
+        }
+    }
+
+    fn json(&self) -> Json {
+        let mut json = Json::object();
+        json.string("id", &self.record.id);
+        json.string("type", &self.record.job_type);
+        let events: Vec<String> =
+            self.record.event_types.iter().map(|it| it.to_lowercase()).collect();
+        json.strings("eventTypes", &events);
+        json.integer("retries", self.record.retries.into());
+        json.boolean("afterNonGlobal", self.record.after_non_global);
+        json.integer("priority", self.record.priority.into());
+        json.string("source", API);
+        json
+    }
+}
+
+impl Scope {
+    /// Searches listeners. The event type `all` matches those that listen to every event.
+    pub(crate) async fn search_global_listeners(
+        &self,
+        request: &Value,
+    ) -> Result<Page, GatewayError> {
+        let mut request = request.clone();
+        if let Some(Value::Array(events)) = request.pointer_mut("/filter/eventTypes")
+            && events.iter().any(|event| event == ALL_EVENTS)
+        {
+            *events = LISTENER_EVENTS.iter().map(|event| json!(event)).collect();
+        }
+        self.search_state::<GlobalListener>(&request).await?.complete()
+    }
+
+    /// The JSON of the listener with this id.
+    pub(crate) async fn global_listener(&self, id: &str) -> Result<String, GatewayError> {
+        let request = json!({"filter": {"id": {"$eq": id}}});
+        let found = self.search_global_listeners(&request).await?.rows.pop().map(|row| row.json);
+        found.ok_or_else(|| {
+            let reason =
+                format!("Expected a global task listener '{}', but found none", excerpt(id));
+            GatewayError::new(ErrorKind::NotFound, reason)
+        })
+    }
+}

@@ -1,0 +1,186 @@
+//! Statistics: each partition aggregates its rows, and the gateway merges and pages the groups.
+
+pub(crate) mod reports;
+
+use serde_json::Value;
+use skep_env::rfc3339;
+use skep_search::{Field, FieldKind, Kind, Test};
+use skep_view::{Counted, Group, Question, Statistic};
+
+use super::merge::{Page, gather};
+use super::request::Query;
+use super::view::key_condition;
+use crate::error::GatewayError;
+use crate::json::Json;
+use crate::service::Scope;
+
+/// A statistic of the view, as the API presents it.
+pub(crate) struct Report {
+    statistic: &'static Statistic,
+    /// Filters that a request must set, each to one value.
+    pub(crate) required: &'static [&'static str],
+    pub(crate) columns: &'static [Column],
+}
+
+/// A field of a report's items.
+pub(crate) struct Column {
+    pub(crate) name: &'static str,
+    /// The index of its value in a [`Group`].
+    index: u8,
+    pub(crate) format: Format,
+    sorts: bool,
+}
+
+/// How a column is written.
+#[derive(Clone, Copy)]
+pub(crate) enum Format {
+    Text,
+    OptionalText,
+    Key,
+    Integer,
+    Boolean,
+    Time,
+    /// The size of a set.
+    Distinct,
+    /// A count, and in the next value the time of the last event.
+    Activity,
+    /// Always the default tenant.
+    Tenant,
+}
+
+impl Report {
+    /// The fields that requests can name. The first one identifies a group.
+    pub(crate) fn fields(&self) -> Vec<Field> {
+        let mut sorts: Vec<&Column> = self.columns.iter().filter(|column| column.sorts).collect();
+        sorts.sort_by_key(|column| column.index);
+        let sorts = sorts.iter().map(|column| {
+            // A constant does not affect the order.
+            let is_constant = matches!(column.format, Format::Tenant);
+            let number = if is_constant { -1 } else { column.index.into() };
+            Field::new(column.name, number, FieldKind::Text).only_sorts()
+        });
+        let mut fields: Vec<Field> = sorts.collect();
+        if fields.is_empty() {
+            fields.push(Field::new("", 0, FieldKind::Text).only_sorts());
+        }
+        fields.extend(self.statistic.over.fields().into_iter().map(Field::only_filters));
+        fields
+    }
+
+    /// A group as an item of the response.
+    pub(crate) fn json(&self, group: &Group) -> Json {
+        let mut json = Json::object();
+        for &Column { name, index, format, .. } in self.columns {
+            let index = usize::from(index);
+            match format {
+                Format::Text => json.string(name, group.text(index)),
+                Format::OptionalText => json.string_or_null(name, group.text(index)),
+                Format::Key => json.key(name, group.number(index).cast_unsigned()),
+                Format::Integer => json.integer(name, group.number(index)),
+                Format::Boolean => json.boolean(name, group.number(index) != 0),
+                Format::Time => json.string(name, &rfc3339(group.number(index))),
+                Format::Distinct => json.integer(name, group.members(index)),
+                Format::Tenant => json.tenant(""),
+                Format::Activity => {
+                    let last = group.time(index + 1).map(rfc3339).unwrap_or_default();
+                    let mut activity = Json::object();
+                    activity.integer("count", group.number(index));
+                    activity.string_or_null("lastUpdatedAt", &last);
+                    json.raw(name, &activity.end());
+                }
+            }
+        }
+        json
+    }
+}
+
+/// A parsed request for a report.
+pub(crate) struct Aggregation {
+    report: &'static Report,
+    query: Query,
+    step_ms: i64,
+}
+
+impl Aggregation {
+    /// Parses a request body.
+    pub(crate) fn read(report: &'static Report, body: &Value) -> Result<Self, GatewayError> {
+        let query = Query::read(body, &report.fields(), 1)?;
+        let aggregation = Self { report, query, step_ms: 0 };
+        let lacks = |name: &&&str| aggregation.single_value(name).is_none();
+        let missing: Vec<&str> = report.required.iter().filter(lacks).copied().collect();
+        if !missing.is_empty() {
+            return Err(GatewayError::invalid(format!(
+                "Expected one value for each of these filters: {}",
+                missing.join(", ")
+            )));
+        }
+        Ok(aggregation)
+    }
+
+    /// Adds the condition that a field or relation matches `key`.
+    pub(crate) fn with_key(mut self, name: &str, key: i64) -> Self {
+        self.query.conditions.extend(key_condition(self.report.statistic.over, name, key));
+        self
+    }
+
+    /// Sets the bucket width of a time series.
+    pub(crate) fn in_steps(self, step_ms: i64) -> Self {
+        Self { step_ms, ..self }
+    }
+
+    /// The value of a filter that has exactly one.
+    fn single_value(&self, name: &str) -> Option<&Kind> {
+        let fields = self.report.statistic.over.fields();
+        let number = fields.iter().find(|field| field.name == name)?.number;
+        let mut conditions = self.query.conditions.iter().filter(|it| it.field == number);
+        match (conditions.next(), conditions.next()) {
+            (Some(it), None) if it.test() == Test::In && it.operands.len() == 1 => {
+                it.operands.first()?.kind.as_ref()
+            }
+            _ => None,
+        }
+    }
+
+    /// The numeric value of a filter; a time is in epoch milliseconds.
+    pub(crate) fn number(&self, name: &str) -> Option<i64> {
+        match self.single_value(name)? {
+            Kind::Number(number) => Some(*number),
+            Kind::Text(_) => None,
+        }
+    }
+}
+
+impl Scope {
+    /// All groups of a report, merged over the partitions.
+    pub(crate) async fn aggregate(
+        &self,
+        request: &Aggregation,
+    ) -> Result<Vec<Group>, GatewayError> {
+        let statistic = request.report.statistic;
+        let partitions = self.view_partitions(statistic.over, &request.query)?;
+        let query = Question::Count(Counted {
+            statistic: statistic.name.to_owned(),
+            search: request.query.filter(),
+            step_ms: request.step_ms,
+        });
+        let parts =
+            gather(partitions, |partition| self.read_view(partition, query.clone())).await?;
+        Ok(statistic.merge(parts.into_iter().flat_map(|part| part.groups)))
+    }
+
+    /// The requested page of a report.
+    pub(crate) async fn report(&self, request: &Aggregation) -> Result<Page, GatewayError> {
+        let groups = self.aggregate(request).await?;
+        Ok(Page::of_rows(&request.query, groups, |group| request.report.json(group)))
+    }
+
+    /// All groups of a report about one process instance.
+    pub(crate) async fn aggregate_instance(
+        &self,
+        report: &'static Report,
+        key: i64,
+    ) -> Result<Vec<Group>, GatewayError> {
+        let request = Aggregation::read(report, &Value::Null)?.with_key("processInstanceKey", key);
+        self.aggregate(&request).await
+    }
+}

@@ -1,0 +1,214 @@
+//! Searches and lookups in the view, which has both active and ended entities.
+
+use bytes::Bytes;
+use serde_json::Value as Json;
+use skep_protocol::{Key, PartitionId};
+use skep_search::{Condition, Order, Search, Test, Value};
+use skep_view::entity::DECISION_INSTANCES;
+use skep_view::{Entity, Filed, Question, Searched, Values};
+
+use super::merge::{Chunk, Page, candidates, gather, scan};
+use super::request::Query;
+use super::{DELETED_WITH_HISTORY, not_found};
+use crate::error::{ErrorKind, GatewayError};
+use crate::service::Scope;
+use crate::service::command::FIRST_PARTITION;
+use crate::service::validate::excerpt;
+
+/// A parsed search of one entity in the view.
+pub(crate) struct ViewSearch {
+    entity: &'static Entity,
+    query: Query,
+    values: Values,
+}
+
+/// A row, and the log position of the view that returned it.
+pub(crate) struct Snapshot {
+    pub(crate) json: String,
+    pub(crate) partition: PartitionId,
+    pub(crate) position: u64,
+}
+
+impl ViewSearch {
+    /// Parses a request body.
+    pub(crate) fn read(
+        entity: &'static Entity,
+        body: &Json,
+        values: Values,
+    ) -> Result<Self, GatewayError> {
+        let query = Query::read(body, &entity.fields(), entity.keys())?;
+        Ok(Self { entity, query, values })
+    }
+
+    /// Adds the condition that a field or relation matches `key`.
+    pub(crate) fn with_key(mut self, name: &str, key: i64) -> Self {
+        self.query.conditions.extend(key_condition(self.entity, name, key));
+        self
+    }
+
+    /// Adds the conditions of another search.
+    pub(super) fn and(mut self, other: Self) -> Self {
+        self.query.conditions.extend(other.query.conditions);
+        self
+    }
+
+    fn request(&self, search: Search) -> Searched {
+        Searched { entity: self.entity.name.to_owned(), search, values: self.values.into() }
+    }
+}
+
+/// The condition that a field or relation matches `key`.
+pub(super) fn key_condition(entity: &Entity, name: &str, key: i64) -> Option<Condition> {
+    let field = entity.fields().iter().find(|field| field.name == name)?.number;
+    let operands = vec![Value::from(key)];
+    Some(Condition { field, test: Test::In as i32, operands, ..Condition::default() })
+}
+
+impl Scope {
+    /// The partitions whose views can hold matches.
+    pub(super) fn view_partitions(
+        &self,
+        entity: &Entity,
+        query: &Query,
+    ) -> Result<Vec<PartitionId>, GatewayError> {
+        let partitions = self.gateway().partitions()?;
+        if entity.is_everywhere {
+            return Ok(vec![FIRST_PARTITION]);
+        }
+        // -1 matches rows without such a key, which any partition may have.
+        let is_local = |it: &Condition| {
+            entity.is_partition_local(it.field) && !it.operands.contains(&Value::from(-1))
+        };
+        Ok(candidates(partitions, &query.conditions, is_local))
+    }
+
+    /// One page of matches. Partitions that fail are listed in [`Page::missing`].
+    pub(crate) async fn search_view(&self, search: &ViewSearch) -> Result<Page, GatewayError> {
+        let partitions = self.view_partitions(search.entity, &search.query)?;
+        let fetch = |partition, next| self.view_chunk(partition, search.request(next));
+        Page::merged(&search.query, partitions, fetch).await
+    }
+
+    /// The JSON of all matches, without paging: for entities with few rows.
+    pub(super) async fn all_in_view(
+        &self,
+        entity: &'static Entity,
+        conditions: Vec<Condition>,
+    ) -> Result<Vec<String>, GatewayError> {
+        let mut search = ViewSearch::read(entity, &Json::Null, Values::Cut)?;
+        search.query.conditions = conditions;
+        let search = &search;
+        let chunks = gather(self.view_partitions(entity, &search.query)?, |partition| {
+            let first = Search { order: search.query.order.clone(), ..search.query.filter() };
+            let fetch = move |next| self.view_chunk(partition, search.request(next));
+            scan(first, usize::MAX, usize::MAX, fetch)
+        })
+        .await?;
+        Ok(chunks.into_iter().flat_map(|chunk| chunk.rows).map(|row| row.json).collect())
+    }
+
+    /// The keys of all matches; an error if there are more than `max`.
+    pub(super) async fn keys_in_view(
+        &self,
+        search: &ViewSearch,
+        max: usize,
+    ) -> Result<Vec<Key>, GatewayError> {
+        let limit = u32::try_from(max + 1).unwrap_or(u32::MAX);
+        let query = Question::Keys(search.request(Search { limit, ..search.query.filter() }));
+        let partitions = self.view_partitions(search.entity, &search.query)?;
+        let parts =
+            gather(partitions, |partition| self.read_view(partition, query.clone())).await?;
+        let keys: Vec<Key> = parts.into_iter().flat_map(|part| part.keys).collect();
+        if keys.len() > max {
+            return Err(GatewayError::invalid(format!(
+                "Expected a filter that finds at most {max} {}, but it finds more: narrow it, for example by \
+                 startDate, and send several requests",
+                search.entity.name
+            )));
+        }
+        Ok(keys)
+    }
+
+    async fn view_chunk(
+        &self,
+        partition: PartitionId,
+        request: Searched,
+    ) -> Result<Chunk, GatewayError> {
+        let result = self.read_view(partition, Question::Search(request)).await?;
+        let bytes = result.rows.iter().map(|row| row.json.len()).sum();
+        Ok(Chunk { rows: result.rows, total: result.total, bytes, truncated: result.is_cut })
+    }
+
+    /// The JSON of the row with this key.
+    pub(crate) async fn get(&self, entity: &Entity, key: i64) -> Result<String, GatewayError> {
+        let (partition, _) = self.gateway().locate(key)?;
+        Ok(self.lookup(partition, entity, Value::from(key), &key.to_string()).await?.json)
+    }
+
+    /// The row with this key. Later reads of its partition are at least as recent.
+    pub(crate) async fn snapshot(
+        &self,
+        entity: &Entity,
+        key: i64,
+    ) -> Result<Snapshot, GatewayError> {
+        let (partition, _) = self.gateway().locate(key)?;
+        let snapshot = self.lookup(partition, entity, Value::from(key), &key.to_string()).await?;
+        self.gateway().acknowledge(partition, snapshot.position);
+        Ok(snapshot)
+    }
+
+    /// The JSON of a decision instance, whose key is `EVALUATION_KEY-NUMBER`.
+    pub(crate) async fn decision_instance(&self, key: &str) -> Result<String, GatewayError> {
+        let parts = key.split_once('-');
+        let evaluation = parts.filter(|(_, number)| number.parse::<u32>().is_ok());
+        let evaluation = evaluation.and_then(|(evaluation, _)| evaluation.parse().ok());
+        let evaluation = evaluation.ok_or_else(|| {
+            GatewayError::invalid(format!(
+                "Expected the key of a decision instance, as in 2251799813685249-1, but found '{}'",
+                excerpt(key)
+            ))
+        })?;
+        let (partition, _) = self.gateway().locate(evaluation)?;
+        let found = self.lookup(partition, &DECISION_INSTANCES, Value::from(key), key).await;
+        Ok(found?.json)
+    }
+
+    /// The row whose first field equals `value`.
+    async fn lookup(
+        &self,
+        partition: PartitionId,
+        entity: &Entity,
+        value: Value,
+        key: &str,
+    ) -> Result<Snapshot, GatewayError> {
+        let first = Order { field: 0, descending: false };
+        let condition =
+            Condition { test: Test::In as i32, operands: vec![value], ..Condition::default() };
+        let search = Search {
+            conditions: vec![condition],
+            order: vec![first],
+            limit: 1,
+            ..Search::default()
+        };
+        let entity_name = entity.name.to_owned();
+        let searched = Searched { entity: entity_name, search, values: Values::Alone.into() };
+        let result = self.read_view(partition, Question::Search(searched)).await?;
+        let row = result.rows.into_iter().next();
+        row.map(|row| Snapshot { json: row.json, partition, position: result.position })
+            .ok_or_else(|| not_found(entity.one, key, DELETED_WITH_HISTORY))
+    }
+
+    /// The XML of a definition.
+    pub(crate) async fn definition_file(
+        &self,
+        entity: &Entity,
+        key: i64,
+    ) -> Result<Bytes, GatewayError> {
+        let (partition, key) = self.gateway().locate(key)?;
+        let filed = Filed { entity: entity.name.to_owned(), key };
+        self.read_view(partition, Question::File(filed)).await?.file.ok_or_else(|| {
+            let reason = format!("Expected {} with key '{key}', but there is none", entity.one);
+            GatewayError::new(ErrorKind::NotFound, reason)
+        })
+    }
+}

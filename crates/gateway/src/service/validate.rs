@@ -1,0 +1,163 @@
+//! Shape checks that both protocols share.
+
+use bytes::Bytes;
+
+use crate::error::{ErrorKind, GatewayError};
+use crate::limits::{
+    BUSINESS_ID_CHARS_MAX, EXCERPT_CHARS_MAX, NAME_BYTES_MAX, TAG_CHARS_MAX, TAGS_MAX,
+    VARIABLES_MAX,
+};
+use crate::transcode;
+
+/// The beginning of a text that is refused.
+pub(crate) fn excerpt(text: &str) -> String {
+    match text.char_indices().nth(EXCERPT_CHARS_MAX) {
+        Some((end, _)) => format!("{}...", text.get(..end).unwrap_or_default()),
+        None => text.to_owned(),
+    }
+}
+
+/// A name that must be there.
+pub(crate) fn name(what: &str, value: &str) -> Result<(), GatewayError> {
+    if value.trim().is_empty() {
+        return Err(GatewayError::invalid(format!("Expected {what}, but it was blank")));
+    }
+    text(what, value)
+}
+
+/// A text that may be empty.
+pub(crate) fn text(what: &str, value: &str) -> Result<(), GatewayError> {
+    if value.len() > NAME_BYTES_MAX {
+        return Err(GatewayError::invalid(format!(
+            "Expected {what} of at most {NAME_BYTES_MAX} bytes, but it has {}",
+            value.len()
+        )));
+    }
+    Ok(())
+}
+
+/// Names, any of which may be missing.
+pub(crate) fn texts(what: &str, values: &[String]) -> Result<(), GatewayError> {
+    if values.len() > VARIABLES_MAX {
+        return Err(GatewayError::invalid(format!(
+            "Expected at most {VARIABLES_MAX} times {what}, but found {}",
+            values.len()
+        )));
+    }
+    values.iter().try_for_each(|value| text(what, value))
+}
+
+/// A number that must be greater than zero.
+pub(crate) fn positive(what: &str, value: i64) -> Result<(), GatewayError> {
+    if value < 1 {
+        return Err(GatewayError::invalid(format!(
+            "Expected {what} to be greater than zero, but it was {value}"
+        )));
+    }
+    Ok(())
+}
+
+/// JSON text of an object, as a document. The empty text stands for an empty object.
+pub(crate) fn document(what: &str, json: &str) -> Result<Bytes, GatewayError> {
+    match transcode::document_to_msgpack_or_empty(json) {
+        Ok(bytes) => Ok(Bytes::from(bytes)),
+        Err(error) => {
+            Err(GatewayError::invalid(format!("Expected {what} as a JSON object: {error}")))
+        }
+    }
+}
+
+/// The tags of a process instance without duplicates: few, and of the documented form.
+pub(crate) fn tags(given: &[String]) -> Result<Vec<String>, GatewayError> {
+    let mut seen = std::collections::BTreeSet::new();
+    let tags: Vec<String> = given.iter().filter(|tag| seen.insert(*tag)).cloned().collect();
+    if tags.len() > TAGS_MAX {
+        return Err(GatewayError::invalid(format!(
+            "Expected at most {TAGS_MAX} tags, but found {}",
+            tags.len()
+        )));
+    }
+    for tag in &tags {
+        let mut symbols = tag.chars();
+        let starts = symbols.next().is_some_and(|first| first.is_ascii_alphabetic());
+        let goes_on =
+            symbols.all(|symbol| symbol.is_ascii_alphanumeric() || "_-:.".contains(symbol));
+        if !starts || !goes_on || tag.chars().count() > TAG_CHARS_MAX {
+            return Err(GatewayError::invalid(format!(
+                "Expected a tag of a letter and up to 99 letters, digits or _-:. after it, but found '{}'",
+                excerpt(tag)
+            )));
+        }
+    }
+    Ok(tags)
+}
+
+/// A business id, when there is one.
+pub(crate) fn business_id(business_id: Option<&str>) -> Result<(), GatewayError> {
+    let Some(business_id) = business_id else { return Ok(()) };
+    let length = business_id.chars().count();
+    if length == 0 || length > BUSINESS_ID_CHARS_MAX {
+        return Err(GatewayError::invalid(format!(
+            "Expected a business id of 1 to {BUSINESS_ID_CHARS_MAX} characters, but it has {length}"
+        )));
+    }
+    Ok(())
+}
+
+/// A part of the contract whose feature comes later: refused, never ignored.
+pub(crate) fn unsupported(used: bool, what: &str) -> Result<(), GatewayError> {
+    if used { Err(unimplemented(what)) } else { Ok(()) }
+}
+
+/// The refusal of something whose feature comes later.
+pub(crate) fn unimplemented(what: &str) -> GatewayError {
+    GatewayError::new(
+        ErrorKind::Unimplemented,
+        format!("{what} is not supported by this version of Skep; see COMPAT.md for what is"),
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn names_and_numbers_are_checked() {
+        assert!(name("a job type", "pay").is_ok());
+        for blank in ["", " ", "\t\n"] {
+            assert!(name("a job type", blank).is_err());
+        }
+        assert!(text("a worker", &"x".repeat(NAME_BYTES_MAX)).is_ok());
+        let refused = text("a worker", &"x".repeat(NAME_BYTES_MAX + 1)).unwrap_err();
+        assert_eq!(refused.message, "Expected a worker of at most 32768 bytes, but it has 32769");
+        assert!(texts("a name", &vec![String::new(); VARIABLES_MAX]).is_ok());
+        assert!(texts("a name", &vec![String::new(); VARIABLES_MAX + 1]).is_err());
+        assert!(positive("timeout", 1).is_ok());
+        assert!(positive("timeout", 0).is_err());
+        assert!(positive("timeout", -1).is_err());
+    }
+
+    #[test]
+    fn tags_follow_the_documented_pattern() {
+        let check =
+            |list: &[&str]| tags(&list.iter().map(|tag| (*tag).to_owned()).collect::<Vec<_>>());
+        assert!(check(&[]).is_ok());
+        assert!(check(&["a", "B:c.d_e-9"]).is_ok());
+        for wrong in ["", "9a", "_a", "a b", "ä", &"a".repeat(101)] {
+            assert!(check(&[wrong]).is_err(), "{wrong}");
+        }
+        assert_eq!(check(&["a"; 11]).unwrap(), ["a"]);
+        assert_eq!(check(&["b", "a", "b", "A"]).unwrap(), ["b", "a", "A"]);
+        let many: Vec<String> = (0..11).map(|n| format!("t{n}")).collect();
+        assert!(tags(&many).is_err());
+    }
+
+    #[test]
+    fn business_ids_have_a_length() {
+        assert!(business_id(None).is_ok());
+        assert!(business_id(Some("x")).is_ok());
+        assert!(business_id(Some("")).is_err());
+        assert!(business_id(Some(&"ä".repeat(256))).is_ok());
+        assert!(business_id(Some(&"ä".repeat(257))).is_err());
+    }
+}

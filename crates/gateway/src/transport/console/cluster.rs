@@ -1,0 +1,172 @@
+//! The cluster as people look at it: brokers with their partitions and disks, exporters, and who works on what.
+
+use std::collections::BTreeMap;
+
+use axum::Extension;
+use serde_json::{Value, json};
+use skep_broker::metadata::ManageRequest;
+use skep_broker::{
+    BrokerStatus, PartitionHealth, PartitionRole, PartitionStatus, Portrait, Topology,
+};
+
+use crate::error::GatewayError;
+use crate::json::Json;
+use crate::limits::CONSOLE_QUERY_TIMEOUT;
+use crate::service::query::workers::{self, OpenJobsCache, Workload, Workloads};
+use crate::service::{Call, Operation, Scope};
+use crate::version::SKEP_VERSION;
+
+pub(super) async fn cluster(
+    call: Call,
+    Extension(cache): Extension<OpenJobsCache>,
+) -> Result<Json, GatewayError> {
+    call.run(Operation::ReadCluster, async |scope| read(&scope, &cache).await).await
+}
+
+/// What cannot be learned in time is left out and said to be missing: people open this page when something is wrong.
+async fn read(scope: &Scope, cache: &OpenJobsCache) -> Result<Json, GatewayError> {
+    let node = scope.gateway().node();
+    let exporters =
+        tokio::time::timeout(CONSOLE_QUERY_TIMEOUT, node.manage(ManageRequest::Exporters));
+    let open_jobs = tokio::time::timeout(CONSOLE_QUERY_TIMEOUT, scope.all_open_jobs(cache));
+    let (portraits, exporters, open_jobs) =
+        tokio::join!(node.portraits(CONSOLE_QUERY_TIMEOUT), exporters, open_jobs);
+    let topology = node.topology();
+    let mut json = Json::object();
+    json.string("version", SKEP_VERSION);
+    json.integer("clusterSize", topology.cluster_size.into());
+    json.integer("partitionsCount", topology.partition_count.into());
+    json.list("brokers", brokers(&topology, &portraits).iter().map(Value::to_string));
+    let mut missing = Vec::new();
+    let exporters = exporters.ok().and_then(Result::ok).unwrap_or_else(|| {
+        missing.push("exporters".to_owned());
+        Value::Null
+    });
+    json.raw("exporters", &shown(&exporters).to_string());
+    let work = open_jobs.ok().and_then(Result::ok).unwrap_or_else(|| {
+        missing.push("jobs".to_owned());
+        BTreeMap::new()
+    });
+    json.raw("workers", &all(work, &portraits).to_string());
+    json.strings("missing", &missing);
+    Ok(json)
+}
+
+/// All of them, those that are away too.
+fn brokers(topology: &Topology, portraits: &BTreeMap<u32, Option<Portrait>>) -> Vec<Value> {
+    let known = topology.brokers.iter().map(|broker| (broker.node_id, Some(broker)));
+    let mut brokers: BTreeMap<u32, Option<&BrokerStatus>> =
+        portraits.keys().map(|node| (*node, None)).collect();
+    brokers.extend(known);
+    let shown = brokers.into_iter().map(|(node, status)| {
+        let portrait = portraits.get(&node).and_then(Option::as_ref);
+        let disk = portrait.and_then(|portrait| portrait.disk);
+        let partitions = status.map_or(&[][..], |status| &status.partitions);
+        json!({
+            "nodeId": node,
+            "version": status.map(|status| &status.version),
+            "isReachable": status.is_some() && portrait.is_some(),
+            "disk": disk.map(|disk| json!({"freeBytes": disk.free, "totalBytes": disk.total})),
+            "faults": portrait.map_or(&[][..], |portrait| &portrait.faults),
+            "partitions": partitions.iter().map(|it| replica(it, portrait)).collect::<Value>(),
+        })
+    });
+    shown.collect()
+}
+
+fn replica(status: &PartitionStatus, portrait: Option<&Portrait>) -> Value {
+    let view = portrait.and_then(|it| it.views.iter().find(|view| view.partition == status.id));
+    json!({
+        "partitionId": status.id,
+        "role": match status.role {
+            PartitionRole::Leader => "leader",
+            PartitionRole::Follower => "follower",
+            PartitionRole::Inactive => "inactive",
+        },
+        "isHealthy": status.health == PartitionHealth::Healthy,
+        "view": view.map(|view| json!({
+            "state": view.state, "lagRecords": view.lag_records, "lagMs": view.lag_ms,
+        })),
+    })
+}
+
+/// Exporters as brokers tell of them.
+fn shown(told: &Value) -> Value {
+    let told = told.as_array().into_iter().flatten();
+    told.map(|exporter| {
+        let partitions = exporter["partitions"].as_array().map_or(&[][..], Vec::as_slice);
+        let shown = |it: &Value| {
+            json!({
+                "partitionId": it["partitionId"],
+                "position": it["position"],
+                "lagRecords": it["lagRecords"],
+                "lagMs": it["lagMs"],
+                "error": if it["phase"] == "RETRYING" { it["lastError"].clone() } else { Value::Null },
+            })
+        };
+        json!({
+            "name": exporter["exporterId"],
+            "phase": phase(exporter, partitions),
+            "partitions": partitions.iter().map(shown).collect::<Value>(),
+        })
+    })
+    .collect()
+}
+
+/// What operators want of it, or the worst that it does somewhere.
+fn phase(exporter: &Value, partitions: &[Value]) -> &'static str {
+    let is = |phase: &str| partitions.iter().any(|partition| partition["phase"] == phase);
+    if exporter["status"] == "DISABLED" {
+        "disabled"
+    } else if exporter["paused"] == true || is("PAUSED") {
+        "paused"
+    } else if is("RETRYING") {
+        "retrying"
+    } else {
+        "exporting"
+    }
+}
+
+/// Job types that have open jobs or workers.
+fn all(mut work: Workloads, portraits: &BTreeMap<u32, Option<Portrait>>) -> Value {
+    for (job_type, connected) in workers::connected(portraits.values().flatten()) {
+        work.entry(job_type.to_owned()).or_default().connected = connected;
+    }
+    let shown = work.into_iter().map(|(job_type, work)| {
+        let Workload { connected, waiting, taken, failed } = work;
+        json!({
+            "jobType": job_type, "connected": connected, "waiting": waiting, "taken": taken, "failed": failed,
+        })
+    });
+    shown.collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_exporter_is_as_bad_as_its_worst_partition() {
+        let partition = |phase: &str| json!({"partitionId": 1, "phase": phase, "position": 4, "lagRecords": 2, "lagMs": 7, "lastError": "503"});
+        let exporter = json!({
+            "exporterId": "search", "status": "ENABLED", "paused": false,
+            "partitions": [partition("EXPORTING"), partition("RETRYING")],
+        });
+        let shown = shown(&json!([exporter]));
+        assert_eq!((&shown[0]["name"], &shown[0]["phase"]), (&json!("search"), &json!("retrying")));
+        let errors = [0, 1].map(|index| shown[0]["partitions"][index]["error"].clone());
+        assert_eq!(errors, [Value::Null, json!("503")]);
+    }
+
+    #[test]
+    fn a_broker_that_is_away_is_shown_as_such() {
+        let topology = Topology::unknown(None);
+        let shown = brokers(&topology, &[(2, None)].into());
+        assert_eq!(
+            shown,
+            [json!({
+                "nodeId": 2, "version": null, "isReachable": false, "disk": null, "faults": [], "partitions": [],
+            })]
+        );
+    }
+}

@@ -1,0 +1,39 @@
+//! Lists as CSV behind a link: what a browser downloads, it asks for with GET.
+
+use axum::Router;
+use axum::body::Body;
+use axum::extract::{Path, State};
+use axum::response::{IntoResponse, Response};
+use http::{Extensions, Request, header};
+use serde::Deserialize;
+use skep_protocol::Caller;
+use tower::ServiceExt;
+
+use crate::transport::http::{Problem, Query, problem};
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Search {
+    /// The body of the search.
+    #[serde(default)]
+    search: String,
+}
+
+/// Asks the search of the API, which does all the rest.
+pub(super) async fn csv(
+    State(api): State<Router>,
+    Path(list): Path<String>,
+    Query(Search { search }): Query<Search>,
+    extensions: Extensions,
+) -> Result<Response, Problem> {
+    let request = Request::post(format!("/v2/{list}/search"))
+        .header(header::CONTENT_TYPE, "application/json")
+        .header(header::ACCEPT, "text/csv")
+        .extension(extensions.get::<Caller>().cloned().unwrap_or_default())
+        .body(Body::from(search));
+    match request {
+        Ok(request) => Ok(api.oneshot(request).await.into_response()),
+        // No list has a name that is no part of an address.
+        Err(_) => Err(problem::not_found().await),
+    }
+}

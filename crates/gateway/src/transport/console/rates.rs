@@ -1,0 +1,44 @@
+//! How many process instances start and end: those that nobody called, by the minute.
+
+use std::collections::BTreeMap;
+
+use serde_json::json;
+use skep_env::rfc3339;
+
+use crate::error::GatewayError;
+use crate::json::Json;
+use crate::limits::RATES_MINUTES;
+use crate::service::query::statistics::Aggregation;
+use crate::service::query::statistics::reports::RATES;
+use crate::service::{Call, Operation, Scope};
+
+const MINUTE_MS: i64 = 60_000;
+
+/// The last minutes, the one that is not over among them.
+pub(super) async fn rates(call: Call) -> Result<Json, GatewayError> {
+    call.run(Operation::ReadUsageMetrics, async |scope| read(&scope).await).await
+}
+
+async fn read(scope: &Scope) -> Result<Json, GatewayError> {
+    let last = scope.gateway().node().now_ms().div_euclid(MINUTE_MS);
+    let first = last - RATES_MINUTES + 1;
+    let [start, end] = [first, last].map(|minute| rfc3339(minute * MINUTE_MS));
+    let body = json!({"filter": {"startTime": start, "endTime": end}});
+    let groups = scope.aggregate(&Aggregation::read(&RATES, &body)?).await?;
+    let counted: BTreeMap<i64, (i64, i64)> =
+        groups.iter().map(|it| (it.number(0), (it.number(1), it.number(2)))).collect();
+    let mut json = Json::object();
+    json.list(
+        "minutes",
+        (first..=last).map(|minute| {
+            let at = minute * MINUTE_MS;
+            let (started, ended) = counted.get(&at).copied().unwrap_or_default();
+            let mut minute = Json::object();
+            minute.string("at", &rfc3339(at));
+            minute.integer("started", started);
+            minute.integer("ended", ended);
+            minute.end()
+        }),
+    );
+    Ok(json)
+}

@@ -1,0 +1,98 @@
+//! Addresses that people have from Operate and Tasklist: they lead to the same thing in the console.
+
+use axum::response::{IntoResponse, Redirect, Response};
+use http::{HeaderMap, Uri, header};
+
+use super::files::PLACE;
+use crate::transport::http::problem;
+
+/// What else can be asked of it.
+const NAMES: [(&str, &str); 3] =
+    [("process", "process"), ("version", "version"), ("flowNodeId", "element")];
+
+/// The way from the port itself: browsers get the console, and everybody else hears that there is nothing.
+pub(super) async fn root(headers: HeaderMap) -> Response {
+    let accepted = headers.get(header::ACCEPT).and_then(|accept| accept.to_str().ok());
+    if accepted.is_some_and(|accepted| accepted.contains("text/html")) {
+        return Redirect::to(PLACE).into_response();
+    }
+    problem::not_found().await.into_response()
+}
+
+/// The way from an old address.
+pub(super) async fn follow(uri: Uri) -> Redirect {
+    Redirect::to(&today(&uri))
+}
+
+/// The texts in it stay as they are written, so that they mean the same.
+fn today(uri: &Uri) -> String {
+    let mut parts = uri.path().trim_matches('/').splitn(3, '/');
+    match (parts.next(), parts.next(), parts.next()) {
+        (Some("operate"), Some("processes"), Some(key)) => format!("{PLACE}/instances/{key}"),
+        (Some("operate"), Some("processes"), None) => {
+            format!("{PLACE}/instances{}", list(uri.query().unwrap_or_default()))
+        }
+        (Some("operate"), Some("decisions"), Some(id)) => format!("{PLACE}/decisions/{id}"),
+        (Some("operate"), Some("decisions"), None) => format!("{PLACE}/decisions"),
+        (Some("tasklist"), Some(key), _) => format!("{PLACE}/tasks/{key}"),
+        (Some("tasklist"), None, _) => format!("{PLACE}/tasks"),
+        _ => PLACE.to_owned(),
+    }
+}
+
+/// What a list of instances is asked for.
+fn list(query: &str) -> String {
+    let asked = || query.split('&').filter_map(|pair| pair.split_once('='));
+    let named = |(name, value): (&str, &str)| {
+        let (_, today) = NAMES.iter().find(|(old, _)| *old == name)?;
+        Some(format!("{today}={value}")).filter(|_| !value.is_empty() && value != "all")
+    };
+    let mut wanted: Vec<String> = asked().filter_map(named).collect();
+    let is_wanted = |state: &str| asked().any(|pair| pair == (state, "true"));
+    wanted.extend(state(is_wanted).map(|state| format!("state={state}")));
+    if wanted.is_empty() { String::new() } else { format!("?{}", wanted.join("&")) }
+}
+
+/// There, any number of states can be asked for; here, one or all. Those that run are what everybody sees.
+fn state(is_wanted: impl Fn(&str) -> bool) -> Option<&'static str> {
+    match ["active", "incidents", "completed", "canceled"].map(is_wanted) {
+        [false, true, false, false] => Some("incident"),
+        [_, _, false, false] => None,
+        [false, false, true, false] => Some("completed"),
+        [false, false, false, true] => Some("canceled"),
+        [_, _, _, _] => Some("all"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn old_addresses_lead_to_the_same_thing() {
+        for (old, expected) in [
+            ("/operate", "/console"),
+            ("/operate/", "/console"),
+            ("/operate/dashboard", "/console"),
+            ("/operate/processes", "/console/instances"),
+            ("/operate/processes/2251799813685249", "/console/instances/2251799813685249"),
+            (
+                "/operate/processes?process=order%20%26&version=3&incidents=true&flowNodeId=pay&x=1",
+                "/console/instances?process=order%20%26&version=3&element=pay&state=incident",
+            ),
+            (
+                "/operate/processes?active=true&incidents=true&completed=false&version=all",
+                "/console/instances",
+            ),
+            ("/operate/processes?canceled=true", "/console/instances?state=canceled"),
+            ("/operate/processes?completed=true", "/console/instances?state=completed"),
+            ("/operate/processes?completed=true&incidents=true", "/console/instances?state=all"),
+            ("/operate/decisions/2251799813685249-1", "/console/decisions/2251799813685249-1"),
+            ("/operate/decisions", "/console/decisions"),
+            ("/tasklist", "/console/tasks"),
+            ("/tasklist/2251799813685249", "/console/tasks/2251799813685249"),
+        ] {
+            assert_eq!(today(&Uri::from_static(old)), expected, "{old}");
+        }
+    }
+}

@@ -1,0 +1,202 @@
+//! Jobs, and what workers answer, between messages of the contract and records.
+
+use std::collections::VecDeque;
+
+use prost::Message;
+use skep_broker::ActivatedJob;
+use skep_protocol::{
+    ActivateElement, JobKind, JobRecord, JobResultRecord, Key, ListenerEvent, NO_KEY,
+    UserTaskRecord,
+};
+
+use super::convert::{document_out, key_out, tenant_out, version_out};
+use crate::backend::Delivery;
+use crate::error::GatewayError;
+use crate::limits::ANSWER_BYTES_MAX;
+use crate::proto;
+use crate::proto::activated_job as contract;
+use crate::service::command::{JobResult, TaskAttributes};
+use crate::service::validate;
+use crate::transcode;
+
+/// A text, or nothing when it is empty.
+fn some(text: &str) -> Option<String> {
+    (!text.is_empty()).then(|| text.to_owned())
+}
+
+pub(super) fn activated_job(activated: &ActivatedJob) -> Result<proto::ActivatedJob, GatewayError> {
+    let job = &activated.job;
+    let headers = job.headers.iter().map(|header| (header.key.as_str(), header.value.as_str()));
+    Ok(proto::ActivatedJob {
+        key: key_out(activated.key),
+        r#type: job.job_type.clone(),
+        process_instance_key: key_out(job.process_instance_key),
+        bpmn_process_id: job.bpmn_process_id.clone(),
+        process_definition_version: version_out(job.process_definition_version),
+        process_definition_key: key_out(job.process_definition_key),
+        element_id: job.element_id.clone(),
+        element_instance_key: key_out(job.element_instance_key),
+        custom_headers: transcode::headers_to_json(headers),
+        worker: job.worker.clone(),
+        retries: job.retries,
+        deadline: job.deadline_ms,
+        variables: document_out(&activated.variables)?,
+        tenant_id: tenant_out(job.tenant_id.clone()),
+        user_task: activated.user_task.as_deref().map(user_task),
+        kind: kind(job.kind()) as i32,
+        listener_event_type: listener_event(job.listener_event()) as i32,
+        tags: job.tags.clone(),
+        priority: job.priority,
+        job_lease_token: some(&job.lease_token),
+    })
+}
+
+fn kind(kind: JobKind) -> contract::JobKind {
+    match kind {
+        JobKind::BpmnElement => contract::JobKind::BpmnElement,
+        JobKind::ExecutionListener => contract::JobKind::ExecutionListener,
+        JobKind::TaskListener => contract::JobKind::TaskListener,
+        JobKind::AdHocSubProcess => contract::JobKind::AdHocSubProcess,
+    }
+}
+
+/// The contract counts them in another order; none of them is 0 by chance.
+fn listener_event(event: ListenerEvent) -> contract::ListenerEventType {
+    match event {
+        ListenerEvent::Unspecified => contract::ListenerEventType::Unspecified,
+        ListenerEvent::Start => contract::ListenerEventType::Start,
+        ListenerEvent::End => contract::ListenerEventType::End,
+        ListenerEvent::Creating => contract::ListenerEventType::Creating,
+        ListenerEvent::Assigning => contract::ListenerEventType::Assigning,
+        ListenerEvent::Updating => contract::ListenerEventType::Updating,
+        ListenerEvent::Completing => contract::ListenerEventType::Completing,
+        ListenerEvent::Canceling => contract::ListenerEventType::Canceling,
+        ListenerEvent::BeforeAll => contract::ListenerEventType::BeforeAll,
+    }
+}
+
+fn user_task(task: &UserTaskRecord) -> proto::UserTaskProperties {
+    let key = |key: Key| (key != NO_KEY).then(|| key_out(key));
+    proto::UserTaskProperties {
+        action: some(&task.action),
+        assignee: some(&task.assignee),
+        candidate_groups: task.candidate_groups.clone(),
+        candidate_users: task.candidate_users.clone(),
+        changed_attributes: task.changed_attributes.clone(),
+        due_date: some(&task.due_date),
+        follow_up_date: some(&task.follow_up_date),
+        form_key: key(task.form_key),
+        priority: Some(task.priority),
+        user_task_key: key(task.user_task_key),
+    }
+}
+
+/// The jobs of a delivery as one message, or as several when JSON made them larger than a client
+/// takes.
+pub(super) fn poll_answer(
+    delivery: &dyn Delivery,
+    ready: &mut VecDeque<proto::ActivateJobsResponse>,
+) -> Result<(), GatewayError> {
+    /// Bytes around a job in a message.
+    const AROUND_BYTES: usize = 8;
+    let mut answer = proto::ActivateJobsResponse::default();
+    let mut answer_bytes = 0;
+    for job in delivery.jobs() {
+        let job = activated_job(job)?;
+        let job_bytes = AROUND_BYTES + job.encoded_len();
+        if answer_bytes + job_bytes > ANSWER_BYTES_MAX && !answer.jobs.is_empty() {
+            ready.push_back(std::mem::take(&mut answer));
+            answer_bytes = 0;
+        }
+        answer_bytes += job_bytes;
+        answer.jobs.push(job);
+    }
+    ready.push_back(answer);
+    Ok(())
+}
+
+pub(super) fn pushed_jobs(
+    delivery: &dyn Delivery,
+    ready: &mut VecDeque<proto::ActivatedJob>,
+) -> Result<(), GatewayError> {
+    for job in delivery.jobs() {
+        ready.push_back(activated_job(job)?);
+    }
+    Ok(())
+}
+
+pub(super) fn completion(request: proto::CompleteJobRequest) -> Result<JobRecord, GatewayError> {
+    validate::unsupported(request.business_id.is_some(), "assigning a business id")?;
+    Ok(JobRecord {
+        result: request.result.map(result).transpose()?.flatten(),
+        variables: validate::document("variables", &request.variables)?,
+        lease_token: request.job_lease_token.unwrap_or_default(),
+        ..JobRecord::default()
+    })
+}
+
+fn result(result: proto::JobResult) -> Result<Option<Box<JobResultRecord>>, GatewayError> {
+    let corrections = result.corrections.unwrap_or_default();
+    let activate = |element: proto::JobResultActivateElement| {
+        let variables = validate::document("the variables of an element", &element.variables)?;
+        Ok(ActivateElement { element_id: element.element_id, variables })
+    };
+    JobResult {
+        kind: result.r#type.unwrap_or_default(),
+        denied: result.denied.unwrap_or_default(),
+        denied_reason: result.denied_reason.unwrap_or_default(),
+        corrections: TaskAttributes {
+            assignee: corrections.assignee,
+            due_date: corrections.due_date,
+            follow_up_date: corrections.follow_up_date,
+            candidate_groups: corrections.candidate_groups.map(|list| list.values),
+            candidate_users: corrections.candidate_users.map(|list| list.values),
+            priority: corrections.priority,
+        },
+        activate_elements: result
+            .activate_elements
+            .into_iter()
+            .map(activate)
+            .collect::<Result<_, GatewayError>>()?,
+        completion_condition_fulfilled: result
+            .is_completion_condition_fulfilled
+            .unwrap_or_default(),
+        cancel_remaining_instances: result.is_cancel_remaining_instances.unwrap_or_default(),
+    }
+    .record()
+}
+
+pub(super) fn failure(request: proto::FailJobRequest) -> Result<JobRecord, GatewayError> {
+    Ok(JobRecord {
+        variables: validate::document("variables", &request.variables)?,
+        retries: request.retries,
+        error_message: request.error_message,
+        retry_back_off_ms: request.retry_back_off,
+        lease_token: request.job_lease_token.unwrap_or_default(),
+        ..JobRecord::default()
+    })
+}
+
+pub(super) fn thrown_error(request: proto::ThrowErrorRequest) -> Result<JobRecord, GatewayError> {
+    Ok(JobRecord {
+        variables: validate::document("variables", &request.variables)?,
+        error_code: request.error_code,
+        error_message: request.error_message,
+        lease_token: request.job_lease_token.unwrap_or_default(),
+        ..JobRecord::default()
+    })
+}
+
+pub(super) fn changed_priority(
+    request: proto::UpdateJobPriorityRequest,
+) -> Result<JobRecord, GatewayError> {
+    let Some(priority) = request.priority else {
+        return Err(GatewayError::invalid("Expected a priority, but found none"));
+    };
+    Ok(JobRecord {
+        priority,
+        changes_priority: true,
+        lease_token: request.job_lease_token.unwrap_or_default(),
+        ..JobRecord::default()
+    })
+}

@@ -1,0 +1,20 @@
+//! The gRPC service: one short method per RPC of the contract.
+
+mod convert;
+mod decisions;
+mod health;
+mod jobs;
+mod modification;
+mod search;
+mod service;
+mod status;
+
+pub(crate) use health::Health;
+pub use search::SearchService;
+pub use service::GrpcService;
+
+/// Length of a job as a message.
+#[cfg(test)]
+pub(crate) fn activated_job_length(job: &skep_broker::ActivatedJob) -> usize {
+    prost::Message::encoded_len(&jobs::activated_job(job).expect("a job with a document"))
+}

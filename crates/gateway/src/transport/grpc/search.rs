@@ -1,0 +1,113 @@
+//! The gRPC search service: the searches of the REST API, plus searches of the engine's state.
+
+use serde_json::Value;
+use skep_broker::read::{Element, Incident, UserTask, WaitState};
+use skep_view::{Entity, Values};
+use tonic::{Request, Response, Status, async_trait};
+
+use crate::error::GatewayError;
+use crate::search_proto::search_server::Search;
+use crate::search_proto::{MissingPartition, SearchRequest, SearchResponse};
+use crate::service::query::{Page, ViewSearch};
+use crate::service::{Call, Gateway, Operation, Protocol, Scope};
+
+/// The service over a gateway.
+#[derive(Clone)]
+pub struct SearchService {
+    gateway: Gateway,
+}
+
+impl SearchService {
+    /// The service over this gateway.
+    #[must_use]
+    pub fn new(gateway: Gateway) -> Self {
+        Self { gateway }
+    }
+}
+
+/// The operation that searches an entity. An unknown entity is rejected later, under any operation.
+fn operation(entity: &str) -> Operation {
+    match entity {
+        "wait-states" => Operation::SearchWaitStates,
+        "process-instances" => Operation::SearchProcessInstances,
+        "element-instances" => Operation::SearchElementInstances,
+        "variables" => Operation::SearchVariables,
+        "jobs" => Operation::SearchJobs,
+        "user-tasks" => Operation::SearchUserTasks,
+        "incidents" => Operation::SearchIncidents,
+        "user-task-variables" => Operation::SearchUserTaskVariables,
+        "decision-definitions" => Operation::SearchDecisionDefinitions,
+        "decision-requirements" => Operation::SearchDecisionRequirements,
+        "decision-instances" => Operation::SearchDecisionInstances,
+        "message-subscriptions" | "correlated-message-subscriptions" => {
+            Operation::SearchMessageSubscriptions
+        }
+        "resources" => Operation::SearchResources,
+        "batch-operation-parts" => Operation::SearchBatches,
+        "batch-operation-items" => Operation::SearchBatchItems,
+        _ => Operation::SearchProcessDefinitions,
+    }
+}
+
+async fn search_view(scope: &Scope, request: &SearchRequest) -> Result<Page, GatewayError> {
+    let entity = Entity::named(&request.entity).ok_or_else(|| {
+        let known: Vec<_> = skep_view::entity::ALL.iter().map(|it| it.name).collect();
+        GatewayError::invalid(format!(
+            "Expected one of {} to search for, but found '{}'",
+            known.join(", "),
+            request.entity
+        ))
+    })?;
+    let search = ViewSearch::read(entity, &body(&request.query)?, Values::Cut)?;
+    scope.search_view(&search).await
+}
+
+async fn search_state(scope: &Scope, request: &SearchRequest) -> Result<Page, GatewayError> {
+    let query = body(&request.query);
+    match request.entity.as_str() {
+        "element-instances" => scope.search_state::<Element>(&query?).await,
+        "user-tasks" => scope.search_state::<UserTask>(&query?).await,
+        "incidents" => scope.search_state::<Incident>(&query?).await,
+        "wait-states" => scope.search_state::<WaitState>(&query?).await,
+        entity => Err(GatewayError::invalid(format!(
+            "Expected an entity that can be searched, which is 'incidents', 'element-instances', 'user-tasks' or \
+             'wait-states', but found '{entity}'"
+        ))),
+    }
+}
+
+fn body(query: &str) -> Result<Value, GatewayError> {
+    match query.trim() {
+        "" => Ok(Value::Null),
+        query => serde_json::from_str(query)
+            .map_err(|error| GatewayError::invalid(format!("Expected the query as JSON: {error}"))),
+    }
+}
+
+fn response(page: Page) -> SearchResponse {
+    let missing = page.missing.iter().map(|(partition, error)| MissingPartition {
+        partition_id: i32::try_from(*partition).unwrap_or(i32::MAX),
+        reason: error.message.clone(),
+    });
+    SearchResponse { missing: missing.collect(), answer: page.json().end() }
+}
+
+#[async_trait]
+impl Search for SearchService {
+    async fn search(
+        &self,
+        request: Request<SearchRequest>,
+    ) -> Result<Response<SearchResponse>, Status> {
+        let call = Call::new(&self.gateway, Protocol::Grpc, request.extensions());
+        let request = request.into_inner();
+        let page = call.run(operation(&request.entity), async |scope| {
+            let page = if request.history {
+                search_view(&scope, &request).await?
+            } else {
+                search_state(&scope, &request).await?
+            };
+            if request.partial { Ok(page) } else { page.complete() }
+        });
+        Ok(Response::new(response(page.await?)))
+    }
+}

@@ -1,0 +1,236 @@
+//! Reading requests strictly: known fields only, keys as decimal text, problems instead of guesses.
+
+use std::fmt;
+
+use axum::extract::{FromRequest, FromRequestParts, Path, Request};
+use axum::response::IntoResponse;
+use bytes::Bytes;
+use http::request::Parts;
+use http::{StatusCode, header};
+use serde::Deserialize;
+use serde::de::{DeserializeOwned, Deserializer, Error as _, Visitor};
+use serde_json::value::RawValue;
+
+use super::Problem;
+use super::strict::Strict;
+use crate::error::GatewayError;
+use crate::limits::REQUEST_BYTES_MAX;
+use crate::transcode::{self, EMPTY_DOCUMENT};
+
+/// A JSON body that must be there.
+pub(crate) struct Body<T>(pub(crate) T);
+
+/// A JSON body that may be missing; then every field has its default.
+pub(crate) struct OptionalBody<T>(pub(crate) T);
+
+impl<S: Sync, T: DeserializeOwned> FromRequest<S> for Body<T> {
+    type Rejection = Problem;
+
+    async fn from_request(request: Request, _: &S) -> Result<Self, Problem> {
+        let bytes = read(request).await?;
+        if bytes.is_empty() {
+            return Err(Problem::bad_request("Required request body is missing"));
+        }
+        parse(&bytes).map(Self)
+    }
+}
+
+impl<S: Sync, T: DeserializeOwned + Default> FromRequest<S> for OptionalBody<T> {
+    type Rejection = Problem;
+
+    async fn from_request(request: Request, _: &S) -> Result<Self, Problem> {
+        let bytes = read(request).await?;
+        if bytes.is_empty() {
+            return Ok(Self(T::default()));
+        }
+        parse(&bytes).map(Self)
+    }
+}
+
+fn is_json(request: &Request) -> bool {
+    let Some(value) = request.headers().get(header::CONTENT_TYPE) else { return false };
+    let Ok(value) = value.to_str() else { return false };
+    let kind = value.split(';').next().unwrap_or_default().trim();
+    kind.eq_ignore_ascii_case("application/json") || kind.ends_with("+json")
+}
+
+fn unsupported_media_type() -> Problem {
+    Problem::new(
+        StatusCode::UNSUPPORTED_MEDIA_TYPE,
+        "Unsupported Media Type",
+        "Expected Content-Type application/json",
+    )
+}
+
+pub(crate) fn too_large() -> Problem {
+    Problem::new(
+        StatusCode::PAYLOAD_TOO_LARGE,
+        "Payload Too Large",
+        format!(
+            "Expected a request of at most {REQUEST_BYTES_MAX} bytes; store large documents elsewhere and pass a reference"
+        ),
+    )
+}
+
+/// The bytes of a JSON body; none when there is no body. What its head already rules out is refused
+/// without reading it, so that a client that asks first need not send it.
+async fn read(request: Request) -> Result<Bytes, Problem> {
+    let is_json = is_json(&request);
+    let length = hyper::body::Body::size_hint(request.body()).lower();
+    if length > 0 && !is_json {
+        return Err(unsupported_media_type());
+    }
+    if length > REQUEST_BYTES_MAX as u64 {
+        return Err(too_large());
+    }
+    let bytes = Bytes::from_request(request, &()).await.map_err(|rejection| {
+        if rejection.into_response().status() == StatusCode::PAYLOAD_TOO_LARGE {
+            too_large()
+        } else {
+            Problem::bad_request("The request body could not be read")
+        }
+    })?;
+    if is_json || bytes.is_empty() { Ok(bytes) } else { Err(unsupported_media_type()) }
+}
+
+pub(crate) fn parse<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, Problem> {
+    let wrong = |error: &dyn fmt::Display| {
+        Problem::bad_request(format!("Request body cannot be parsed: {error}"))
+    };
+    let text = skep_text::plain(bytes).map_err(|error| wrong(&error))?;
+    let mut deserializer = serde_json::Deserializer::from_str(&text);
+    let read = T::deserialize(Strict(&mut deserializer));
+    read.and_then(|value| deserializer.end().map(|()| value)).map_err(|error| wrong(&error))
+}
+
+/// What comes after the question mark; unknown names are refused.
+pub(crate) struct Query<T>(pub(crate) T);
+
+impl<S: Send + Sync, T: DeserializeOwned> FromRequestParts<S> for Query<T> {
+    type Rejection = Problem;
+
+    async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Self, Problem> {
+        let query = axum::extract::Query::<T>::try_from_uri(&parts.uri);
+        query.map(|axum::extract::Query(query)| Self(query)).map_err(|error| {
+            Problem::bad_request(format!("The query of the path cannot be read: {error}"))
+        })
+    }
+}
+
+async fn key_text<S: Send + Sync>(parts: &mut Parts, state: &S) -> Result<String, Problem> {
+    let path = Path::<String>::from_request_parts(parts, state).await;
+    path.map(|Path(text)| text).map_err(|_| Problem::bad_request("Expected one key in the path"))
+}
+
+/// A key in a path.
+pub(crate) struct PathKey(pub(crate) i64);
+
+impl<S: Send + Sync> FromRequestParts<S> for PathKey {
+    type Rejection = Problem;
+
+    async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<Self, Problem> {
+        let text = key_text(parts, state).await?;
+        parse_key(&text).map(Self).ok_or_else(|| {
+            Problem::bad_request(format!(
+                "Expected a key of 64 bits in decimal digits in the path, but found '{text}'"
+            ))
+        })
+    }
+}
+
+/// The key of a batch operation in a path. The contract allows any string, so one that is no number is not found.
+pub(crate) struct BatchKey(pub(crate) i64);
+
+impl<S: Send + Sync> FromRequestParts<S> for BatchKey {
+    type Rejection = Problem;
+
+    async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<Self, Problem> {
+        let text = key_text(parts, state).await?;
+        parse_key(&text).map(Self).ok_or_else(|| {
+            let key = crate::service::validate::excerpt(&text);
+            let reason = format!("Expected a batch operation with key '{key}', but there is none");
+            GatewayError::new(crate::error::ErrorKind::NotFound, reason).into()
+        })
+    }
+}
+
+/// Longest key, in characters.
+const KEY_CHARS_MAX: usize = 25;
+
+fn parse_key(text: &str) -> Option<i64> {
+    // A sign in front of a positive number is no part of a key.
+    let is_key = !text.starts_with('+') && text.len() <= KEY_CHARS_MAX;
+    text.parse().ok().filter(|_| is_key)
+}
+
+/// A key in a body: decimal text, or the number that clients before 8.8 send.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct KeyText(pub(crate) i64);
+
+impl<'de> Deserialize<'de> for KeyText {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        struct KeyVisitor;
+
+        impl Visitor<'_> for KeyVisitor {
+            type Value = KeyText;
+
+            fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+                f.write_str("a key of 64 bits in decimal digits")
+            }
+
+            fn visit_str<E: serde::de::Error>(self, text: &str) -> Result<KeyText, E> {
+                parse_key(text)
+                    .map(KeyText)
+                    .ok_or_else(|| E::custom(format!("'{text}' is not a key of 64 bits")))
+            }
+
+            fn visit_i64<E: serde::de::Error>(self, key: i64) -> Result<KeyText, E> {
+                Ok(KeyText(key))
+            }
+
+            fn visit_u64<E: serde::de::Error>(self, key: u64) -> Result<KeyText, E> {
+                i64::try_from(key).map(KeyText).map_err(|_| E::custom("the key is too large"))
+            }
+        }
+
+        deserializer.deserialize_any(KeyVisitor)
+    }
+}
+
+/// An operation reference: at least 1.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct OperationReference(pub(crate) u64);
+
+impl<'de> Deserialize<'de> for OperationReference {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        match Option::<i64>::deserialize(deserializer)? {
+            None => Ok(Self(0)),
+            Some(number) => match u64::try_from(number) {
+                Ok(number) if number > 0 => Ok(Self(number)),
+                _ => Err(D::Error::custom(format!(
+                    "operationReference must be at least 1, but it is {number}"
+                ))),
+            },
+        }
+    }
+}
+
+/// A body that has nothing but an operation reference.
+#[derive(Debug, Default, Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+pub(crate) struct OnlyReference {
+    #[serde(default)]
+    pub(crate) operation_reference: OperationReference,
+}
+
+/// Variables as they were written; none stands for an empty object.
+pub(crate) fn document(what: &str, json: Option<&RawValue>) -> Result<Bytes, GatewayError> {
+    match json {
+        None => Ok(Bytes::from_static(EMPTY_DOCUMENT)),
+        Some(json) => {
+            transcode::document_to_msgpack(json.get()).map(Bytes::from).map_err(|error| {
+                GatewayError::invalid(format!("Expected {what} as a JSON object: {error}"))
+            })
+        }
+    }
+}

@@ -1,0 +1,39 @@
+//! What the HTTP transports share: strict extractors, JSON responses and problem details.
+
+mod extract;
+pub(crate) mod problem;
+mod strict;
+
+use std::convert::Infallible;
+
+use axum::extract::FromRequestParts;
+use axum::response::{IntoResponse, Response};
+use http::request::Parts;
+use http::{HeaderValue, header};
+
+pub(crate) use self::extract::{
+    BatchKey, Body, KeyText, OnlyReference, OperationReference, OptionalBody, PathKey, Query,
+    document, parse, too_large,
+};
+pub(crate) use self::problem::Problem;
+use crate::json::Json;
+use crate::service::{Call, Gateway, Protocol};
+
+impl FromRequestParts<Gateway> for Call {
+    type Rejection = Infallible;
+
+    async fn from_request_parts(parts: &mut Parts, gateway: &Gateway) -> Result<Self, Infallible> {
+        Ok(Self::new(gateway, Protocol::Rest, &parts.extensions))
+    }
+}
+
+impl IntoResponse for Json {
+    fn into_response(self) -> Response {
+        json_response(self.end())
+    }
+}
+
+/// A response whose body is JSON text.
+pub(crate) fn json_response(json: impl IntoResponse) -> Response {
+    ([(header::CONTENT_TYPE, HeaderValue::from_static("application/json"))], json).into_response()
+}

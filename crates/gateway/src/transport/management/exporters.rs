@@ -1,0 +1,127 @@
+//! Exporters: how they stand, and what they shall do. Every node answers for the whole cluster.
+
+mod dead_letters;
+
+use std::collections::BTreeMap;
+
+use axum::Router;
+use axum::extract::{Path, State};
+use axum::response::{IntoResponse, Response};
+use axum::routing::{get, post};
+use http::{StatusCode, header};
+use serde::Deserialize;
+use skep_broker::metadata::{ExporterChange, ManageRequest};
+use skep_protocol::PartitionId;
+
+use super::Management;
+use crate::transport::http::{Problem, Query};
+
+type Answer = Result<Response, Problem>;
+
+async fn ask(management: &Management, status: StatusCode, request: ManageRequest) -> Answer {
+    let answer = management.gateway().node().manage(request).await?;
+    let text = answer.to_string();
+    Ok((status, [(header::CONTENT_TYPE, "application/json")], text).into_response())
+}
+
+async fn all(State(management): State<Management>) -> Answer {
+    ask(&management, StatusCode::OK, ManageRequest::Exporters).await
+}
+
+/// What some changes need to know.
+#[derive(Debug, Default, Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+struct Details {
+    /// How long a pause is, in milliseconds.
+    for_ms: Option<u64>,
+    /// Records up to here are skipped,
+    position: Option<u64>,
+    /// of this partition.
+    partition: Option<PartitionId>,
+}
+
+async fn change(
+    State(management): State<Management>,
+    Path((exporter, action)): Path<(String, String)>,
+    Query(details): Query<Details>,
+) -> Answer {
+    let now_ms = management.gateway().node().now_ms();
+    let change = wanted(&action, &details, now_ms)?;
+    let request = ManageRequest::Exporter { name: exporter, change };
+    ask(&management, StatusCode::ACCEPTED, request).await
+}
+
+fn wanted(action: &str, details: &Details, now_ms: i64) -> Result<ExporterChange, Problem> {
+    let Details { for_ms, position, partition } = *details;
+    if for_ms.is_some() && action != "pause" {
+        return Err(Problem::bad_request("forMs says how long a pause is; nothing else takes it"));
+    }
+    if (position.is_some() || partition.is_some()) && action != "skip" {
+        return Err(Problem::bad_request(
+            "position and partition say what to skip; nothing else takes them",
+        ));
+    }
+    Ok(match action {
+        "enable" => ExporterChange::Enable,
+        "disable" => ExporterChange::Disable,
+        "pause" => {
+            let length = |ms| now_ms.saturating_add_unsigned(ms);
+            ExporterChange::Pause { until_ms: for_ms.map(length) }
+        }
+        "resume" => ExporterChange::Resume,
+        "reset" => ExporterChange::Reset,
+        "skip" => ExporterChange::Skip {
+            to: match (partition, position) {
+                (Some(partition), Some(position)) => [(partition, position)].into(),
+                (None, None) => BTreeMap::new(),
+                _ => {
+                    return Err(Problem::bad_request(
+                        "Expected a partition and a position, or neither: then the records are skipped that \
+                         cannot be sent",
+                    ));
+                }
+            },
+        },
+        other => {
+            return Err(Problem::new(
+                StatusCode::NOT_FOUND,
+                "NOT_FOUND",
+                format!(
+                    "Expected enable, disable, pause, resume, skip or reset, but found '{other}'"
+                ),
+            ));
+        }
+    })
+}
+
+/// The routes.
+pub(super) fn routes() -> Router<Management> {
+    Router::new()
+        .route("/actuator/exporters", get(all))
+        .route("/actuator/exporters/{exporter}/{action}", post(change))
+        .merge(dead_letters::routes())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn changes_take_what_belongs_to_them() {
+        let details = |for_ms, position, partition| Details { for_ms, position, partition };
+        let none = details(None, None, None);
+        let pause = ExporterChange::Pause { until_ms: Some(1_050) };
+        assert_eq!(wanted("pause", &details(Some(50), None, None), 1_000).ok(), Some(pause));
+        let skip = ExporterChange::Skip { to: [(2, 7)].into() };
+        assert_eq!(wanted("skip", &details(None, Some(7), Some(2)), 0).ok(), Some(skip));
+        assert_eq!(wanted("reset", &none, 0).ok(), Some(ExporterChange::Reset));
+        for (action, details) in [
+            ("skip", details(None, Some(7), None)),
+            ("enable", details(Some(5), None, None)),
+            ("resume", details(None, Some(7), Some(2))),
+            ("explode", none),
+        ] {
+            assert!(wanted(action, &details, 0).is_err(), "{action}");
+        }
+    }
+}

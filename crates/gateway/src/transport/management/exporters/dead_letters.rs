@@ -1,0 +1,91 @@
+//! Routes that list, retry and discard the records that an exporter's sink rejected.
+
+use axum::Router;
+use axum::extract::{Path, State};
+use axum::routing::{get, post};
+use http::StatusCode;
+use serde::Deserialize;
+use skep_broker::metadata::{DeadLetterAction, DeadLetterRequest, ManageRequest};
+use skep_protocol::PartitionId;
+
+use super::{Answer, Management, ask};
+use crate::limits::{DEAD_LETTERS_LISTED, DEAD_LETTERS_LISTED_MAX};
+use crate::transport::http::{Problem, Query};
+
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Selection {
+    partition: Option<PartitionId>,
+    position: Option<u64>,
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Page {
+    partition: Option<PartitionId>,
+    position: Option<u64>,
+    after: Option<u64>,
+    limit: Option<usize>,
+}
+
+async fn list(
+    State(management): State<Management>,
+    Path(exporter): Path<String>,
+    Query(Page { partition, position, after, limit }): Query<Page>,
+) -> Answer {
+    let limit = limit.unwrap_or(DEAD_LETTERS_LISTED);
+    if limit > DEAD_LETTERS_LISTED_MAX {
+        return Err(Problem::bad_request(format!(
+            "Expected a limit of at most {DEAD_LETTERS_LISTED_MAX}; partition and after select the next page"
+        )));
+    }
+    if after.is_some() && partition.is_none() {
+        return Err(needs_partition("after"));
+    }
+    let action = DeadLetterAction::List { after: after.unwrap_or(0), limit };
+    ask(&management, StatusCode::OK, request(exporter, &Selection { partition, position }, action)?)
+        .await
+}
+
+async fn retry(
+    State(management): State<Management>,
+    Path(exporter): Path<String>,
+    Query(selection): Query<Selection>,
+) -> Answer {
+    let request = request(exporter, &selection, DeadLetterAction::Retry)?;
+    ask(&management, StatusCode::ACCEPTED, request).await
+}
+
+async fn discard(
+    State(management): State<Management>,
+    Path(exporter): Path<String>,
+    Query(selection): Query<Selection>,
+) -> Answer {
+    let request = request(exporter, &selection, DeadLetterAction::Discard)?;
+    ask(&management, StatusCode::ACCEPTED, request).await
+}
+
+fn request(
+    exporter: String,
+    selection: &Selection,
+    action: DeadLetterAction,
+) -> Result<ManageRequest, Problem> {
+    let Selection { partition, position } = *selection;
+    if position.is_some() && partition.is_none() {
+        return Err(needs_partition("position"));
+    }
+    Ok(ManageRequest::DeadLetters(DeadLetterRequest { exporter, partition, position, action }))
+}
+
+fn needs_partition(parameter: &str) -> Problem {
+    Problem::bad_request(format!(
+        "Expected partition together with {parameter}: each partition has its own positions"
+    ))
+}
+
+pub(super) fn routes() -> Router<Management> {
+    Router::new()
+        .route("/actuator/exporters/{exporter}/dead-letters", get(list))
+        .route("/actuator/exporters/{exporter}/dead-letters/retry", post(retry))
+        .route("/actuator/exporters/{exporter}/dead-letters/discard", post(discard))
+}

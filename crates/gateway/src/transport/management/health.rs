@@ -1,0 +1,109 @@
+//! Probes.
+//!
+//! *Startup* is up when every port is open. *Liveness* is up while no replica of this node is dead: a
+//! restart can only help a dead one. *Readiness* is up while the replicas that this node is to have work, those of
+//! partitions that are being added, too, and their partitions have leaders, wherever those are; of a gateway, which has no replicas, while some partition
+//! has a leader. The overall status is all of them, with the reason of each replica; it is also down while
+//! replicas differ without a majority, which does not take them out of service.
+
+use axum::extract::State;
+use axum::response::{IntoResponse, Response};
+use http::StatusCode;
+use skep_broker::{PartitionHealth, PartitionStatus, Topology};
+
+use super::{Management, distributions};
+use crate::json::Json;
+
+fn answer(up: bool, details: Option<String>) -> Response {
+    let mut json = Json::object();
+    json.string("status", if up { "UP" } else { "DOWN" });
+    if let Some(details) = details {
+        json.raw("components", &details);
+    }
+    let status = if up { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE };
+    (status, json.into_response()).into_response()
+}
+
+fn topology(management: &Management) -> Topology {
+    management.gateway().node().topology()
+}
+
+/// Whether a replica of this node does its part, and its partition can be used.
+fn works(topology: &Topology, replica: &PartitionStatus) -> bool {
+    replica.health == PartitionHealth::Healthy && topology.leader(replica.id).is_some()
+}
+
+fn is_ready(topology: &Topology) -> bool {
+    if topology.node_id.is_none() {
+        return (1..=topology.partition_count).any(|id| topology.leader(id).is_some());
+    }
+    topology.missing().next().is_none()
+        && topology.local().iter().all(|replica| works(topology, replica))
+}
+
+pub(super) async fn startup(State(management): State<Management>) -> Response {
+    answer(management.started(), None)
+}
+
+pub(super) async fn liveness(State(management): State<Management>) -> Response {
+    let dead =
+        |partition: &PartitionStatus| matches!(partition.health, PartitionHealth::Dead { .. });
+    let is_intact = management.gateway().node().fatal_error().is_none();
+    answer(is_intact && !topology(&management).local().iter().any(dead), None)
+}
+
+pub(super) async fn readiness(State(management): State<Management>) -> Response {
+    answer(management.started() && is_ready(&topology(&management)), None)
+}
+
+pub(super) async fn overall(State(management): State<Management>) -> Response {
+    let topology = topology(&management);
+    let mut up = management.started() && is_ready(&topology);
+    let mut components = Json::object();
+    for partition in topology.local() {
+        let mut component = Json::object();
+        let works = works(&topology, partition);
+        component.string("status", if works { "UP" } else { "DOWN" });
+        match &partition.health {
+            PartitionHealth::Unhealthy { reason } | PartitionHealth::Dead { reason } => {
+                component.string("reason", reason);
+            }
+            PartitionHealth::Healthy if !works => {
+                component.string("reason", "no broker is known to lead the partition");
+            }
+            PartitionHealth::Healthy => {}
+        }
+        components.raw(&format!("partition-{}", partition.id), &component.end());
+    }
+    for partition in topology.missing() {
+        let mut component = Json::object();
+        component.string("status", "DOWN");
+        component
+            .string("reason", "the partition is being added, and its replica has not started yet");
+        components.raw(&format!("partition-{partition}"), &component.end());
+    }
+    for replica in management.gateway().node().replicas() {
+        let Some(divergence) = replica.divergence else { continue };
+        up &= divergence.is_repaired;
+        let mut component = Json::object();
+        component.string("status", if divergence.is_repaired { "UP" } else { "DOWN" });
+        component.string("reason", &divergence.reason);
+        components.raw(&format!("divergence-{}", replica.status.id), &component.end());
+    }
+    if let Some(failure) = management.gateway().node().fatal_error() {
+        up = false;
+        let mut component = Json::object();
+        component.string("status", "DOWN");
+        let reason = format!("{failure}; check the disk, and restart this broker");
+        component.string("reason", &reason);
+        components.raw("broker", &component.end());
+    }
+    // It works, but not everywhere with what is deployed.
+    if let Some(late) = distributions::late(&management) {
+        let mut component = Json::object();
+        component.string("status", "UP");
+        component.string("reason", &late);
+        components.raw("distribution", &component.end());
+    }
+    answer(up, Some(components.end()))
+}

@@ -1,0 +1,99 @@
+//! Committed records for programs that ask for them.
+
+use std::time::Duration;
+
+use async_trait::async_trait;
+use axum::extract::State;
+use axum::response::{IntoResponse, Response};
+use bytes::Bytes;
+use http::{StatusCode, header};
+use serde::Deserialize;
+use skep_broker::PartitionRole;
+use skep_protocol::PartitionId;
+
+use super::Management;
+use crate::transport::http::{Problem, Query};
+
+/// Longest wait for records, in milliseconds: what is between may close connections that are silent for a minute.
+const WAIT_MS_MAX: u64 = 55_000;
+
+/// What came of a question for records.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Pulled {
+    /// Lines of JSON, none when nothing came in time.
+    Lines(Bytes),
+    /// The position is beyond this one, the export position of the last record.
+    BeyondEnd(u64),
+    /// Another node leads the partition.
+    LedElsewhere,
+    /// Nothing is exported for such questions; why, and what to do.
+    NoExporter(String),
+}
+
+/// Who has records for programs that ask.
+#[async_trait]
+pub trait PullRecords: Send + Sync {
+    /// What comes after a position. The log up to there is not needed any more.
+    async fn after(
+        &self,
+        exporter: Option<&str>,
+        partition: PartitionId,
+        position: u64,
+        log_end: u64,
+        wait: Duration,
+    ) -> Pulled;
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+pub(super) struct Asked {
+    partition: PartitionId,
+    #[serde(default)]
+    after: u64,
+    exporter: Option<String>,
+    #[serde(default)]
+    wait_ms: u64,
+}
+
+/// `GET /actuator/records?partition=1&after=4711`.
+pub(super) async fn after(
+    State(management): State<Management>,
+    Query(asked): Query<Asked>,
+) -> Result<Response, Problem> {
+    let Asked { partition, after, exporter, wait_ms } = asked;
+    let backend = management.gateway().node();
+    let replicas = backend.replicas();
+    let last = replicas.iter().find(|replica| replica.status.id == partition);
+    let last = last.map_or(0, |replica| replica.status.last_position);
+    let Some(records) = management.records() else { return Err(elsewhere(&management, partition)) };
+    let wait = Duration::from_millis(wait_ms.min(WAIT_MS_MAX));
+    match records.after(exporter.as_deref(), partition, after, last, wait).await {
+        Pulled::BeyondEnd(last) => Err(Problem::bad_request(format!(
+            "Expected a position of partition {partition}, which ends at {last}, but found after={after}; \
+             everything up to there would count as received"
+        ))),
+        Pulled::Lines(lines) => {
+            Ok(([(header::CONTENT_TYPE, "application/x-ndjson")], lines).into_response())
+        }
+        Pulled::LedElsewhere => Err(elsewhere(&management, partition)),
+        Pulled::NoExporter(reason) => Err(Problem::new(StatusCode::NOT_FOUND, "NOT_FOUND", reason)),
+    }
+}
+
+fn elsewhere(management: &Management, partition: PartitionId) -> Problem {
+    let topology = management.gateway().node().topology();
+    let leader = topology.brokers.iter().find(|broker| {
+        let leads = |it: &skep_broker::PartitionStatus| {
+            it.id == partition && it.role == PartitionRole::Leader
+        };
+        broker.partitions.iter().any(leads)
+    });
+    let reason = match leader {
+        Some(broker) => format!(
+            "Partition {partition} is led by broker {} ({}): ask its management port",
+            broker.node_id, broker.client_address
+        ),
+        None => format!("Partition {partition} has no known leader; ask again in a moment"),
+    };
+    Problem::new(StatusCode::SERVICE_UNAVAILABLE, "UNAVAILABLE", reason)
+}

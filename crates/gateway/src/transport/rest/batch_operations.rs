@@ -1,0 +1,239 @@
+//! The same command for many process instances, and what can be done with such an operation.
+
+use http::StatusCode;
+use serde::Deserialize;
+use serde_json::Value;
+use skep_protocol::{
+    ActivateInstruction, BatchOperationLifecycleIntent, BatchOperationRecord, BatchOperationType,
+    MoveInstruction, ProcessInstanceModificationRecord,
+};
+use skep_view::entity::PROCESS_INSTANCES;
+
+use super::jobs::Changeset;
+use super::modification::MigrationPlan;
+use crate::error::{ErrorKind, GatewayError};
+use crate::json::Json;
+use crate::service::command::source;
+use crate::service::{Call, Operation, Scope, validate};
+use crate::transport::http::{
+    BatchKey, Body, OnlyReference, OperationReference, OptionalBody, PathKey, Query,
+};
+
+/// How fast the operation goes: Skep's own.
+#[derive(Default, Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+pub(super) struct Rate {
+    #[serde(default)]
+    items_per_second: u32,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+pub(super) struct Selection {
+    filter: Value,
+    #[serde(default)]
+    operation_reference: OperationReference,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+pub(super) struct Migration {
+    filter: Value,
+    migration_plan: MigrationPlan,
+    #[serde(default)]
+    operation_reference: OperationReference,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+pub(super) struct Modification {
+    filter: Value,
+    move_instructions: Vec<Move>,
+    #[serde(default)]
+    operation_reference: OperationReference,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+struct Move {
+    source_element_id: String,
+    target_element_id: String,
+}
+
+impl Move {
+    fn record(self) -> Result<MoveInstruction, GatewayError> {
+        validate::name("the id of an element to activate", &self.target_element_id)?;
+        let target =
+            ActivateInstruction { element_id: self.target_element_id, ..Default::default() };
+        Ok(MoveInstruction {
+            source: Some(source("the source of a move", None, self.source_element_id)?),
+            target: Some(target),
+            infers_ancestor: true,
+        })
+    }
+}
+
+/// Creates an operation from `plan`, with the items that `filter` selects.
+async fn create(
+    call: Call,
+    kind: BatchOperationType,
+    (filter, rate): (Value, Rate),
+    reference: OperationReference,
+    plan: Result<BatchOperationRecord, GatewayError>,
+) -> Result<Json, GatewayError> {
+    call.run(Operation::CreateBatch, async |scope| {
+        let mut record = plan?;
+        record.item_keys = scope.batch_items(kind, &filter).await?;
+        record.items_per_second = rate.items_per_second;
+        submit(&scope, kind, reference, record).await
+    })
+    .await
+}
+
+async fn submit(
+    scope: &Scope,
+    kind: BatchOperationType,
+    reference: OperationReference,
+    record: BatchOperationRecord,
+) -> Result<Json, GatewayError> {
+    let record = BatchOperationRecord { batch_operation_type: kind as i32, ..record };
+    let key = scope.create_batch(reference.0, record).await?;
+    let mut json = Json::object();
+    json.key("batchOperationKey", key);
+    json.string("batchOperationType", kind.name());
+    Ok(json)
+}
+
+macro_rules! of_selection {
+    ($($(#[$doc:meta])* $name:ident $kind:ident,)*) => {$(
+        $(#[$doc])*
+        pub(super) async fn $name(
+            call: Call,
+            Query(rate): Query<Rate>,
+            Body(request): Body<Selection>,
+        ) -> Result<Json, GatewayError> {
+            let (kind, plan) = (BatchOperationType::$kind, Ok(BatchOperationRecord::default()));
+            create(call, kind, (request.filter, rate), request.operation_reference, plan).await
+        }
+    )*};
+}
+
+of_selection! {
+    cancel_instances CancelProcessInstance,
+    delete_instances DeleteProcessInstance,
+    suspend_instances SuspendProcessInstance,
+    resume_instances ResumeProcessInstance,
+    /// All incidents that the process instances have.
+    resolve_incidents ResolveIncident,
+}
+
+/// All incidents of one process instance.
+pub(super) async fn resolve_incidents_of(
+    call: Call,
+    PathKey(key): PathKey,
+    OptionalBody(request): OptionalBody<OnlyReference>,
+) -> Result<Json, GatewayError> {
+    call.run(Operation::CreateBatch, async |scope| {
+        // Without a view, the operation itself reports a missing instance.
+        if let Err(error) = scope.get(&PROCESS_INSTANCES, key).await
+            && error.kind == ErrorKind::NotFound
+        {
+            return Err(error);
+        }
+        let record =
+            BatchOperationRecord { item_keys: vec![key.cast_unsigned()], ..Default::default() };
+        submit(&scope, BatchOperationType::ResolveIncident, request.operation_reference, record)
+            .await
+    })
+    .await
+}
+
+pub(super) async fn migrate_instances(
+    call: Call,
+    Query(rate): Query<Rate>,
+    Body(request): Body<Migration>,
+) -> Result<Json, GatewayError> {
+    let plan = request
+        .migration_plan
+        .record()
+        .map(|plan| BatchOperationRecord { migration: Some(Box::new(plan)), ..Default::default() });
+    create(
+        call,
+        BatchOperationType::MigrateProcessInstance,
+        (request.filter, rate),
+        request.operation_reference,
+        plan,
+    )
+    .await
+}
+
+pub(super) async fn modify_instances(
+    call: Call,
+    Query(rate): Query<Rate>,
+    Body(request): Body<Modification>,
+) -> Result<Json, GatewayError> {
+    let moves: Result<_, _> = request.move_instructions.into_iter().map(Move::record).collect();
+    let plan = moves.map(|move_instructions| {
+        let plan = ProcessInstanceModificationRecord { move_instructions, ..Default::default() };
+        BatchOperationRecord { modification: Some(Box::new(plan)), ..Default::default() }
+    });
+    create(
+        call,
+        BatchOperationType::ModifyProcessInstance,
+        (request.filter, rate),
+        request.operation_reference,
+        plan,
+    )
+    .await
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+pub(super) struct JobUpdate {
+    filter: Value,
+    changeset: Changeset,
+    #[serde(default)]
+    operation_reference: OperationReference,
+}
+
+pub(super) async fn update_jobs(
+    call: Call,
+    Query(rate): Query<Rate>,
+    Body(request): Body<JobUpdate>,
+) -> Result<Json, GatewayError> {
+    let plan = request
+        .changeset
+        .record()
+        .map(|job| BatchOperationRecord { job: Some(Box::new(job)), ..Default::default() });
+    create(
+        call,
+        BatchOperationType::UpdateJob,
+        (request.filter, rate),
+        request.operation_reference,
+        plan,
+    )
+    .await
+}
+
+macro_rules! changes {
+    ($($name:ident $intent:ident,)*) => {$(
+        pub(super) async fn $name(
+            call: Call,
+            BatchKey(key): BatchKey,
+            OptionalBody(request): OptionalBody<OnlyReference>,
+        ) -> Result<StatusCode, GatewayError> {
+            let intent = BatchOperationLifecycleIntent::$intent;
+            call.run(Operation::ChangeBatch, async |scope| {
+                scope.change_batch(key, request.operation_reference.0, intent).await
+            })
+            .await?;
+            Ok(StatusCode::NO_CONTENT)
+        }
+    )*};
+}
+
+changes! {
+    cancel Cancel,
+    suspend Suspend,
+    resume Resume,
+}

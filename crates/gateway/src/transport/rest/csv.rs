@@ -1,0 +1,236 @@
+//! Searches as CSV (RFC 4180), for those who accept `text/csv`: all that a filter finds, not one page of it.
+//!
+//! The answer is asked for page by page and only as fast as its reader takes it. What breaks off is an answer without
+//! its end, which clients notice.
+
+use std::borrow::Cow;
+use std::io;
+
+use axum::body::{Body, to_bytes};
+use axum::extract::Request;
+use axum::middleware::Next;
+use axum::response::{IntoResponse, Response};
+use futures::{StreamExt, stream};
+use http::request::Parts;
+use http::{HeaderValue, Method, StatusCode, header};
+use serde::Deserialize;
+use serde_json::{Map, Value, json};
+
+use crate::limits::{CSV_PAGE_ROWS, CSV_ROWS_MAX, REQUEST_BYTES_MAX, SEARCH_WINDOW_MAX};
+use crate::transport::http::{Problem, parse, problem, too_large};
+
+/// What comes first, so that Excel reads the rest as UTF-8.
+const BYTE_ORDER_MARK: &str = "\u{feff}";
+
+/// Answers searches as CSV, where that is wanted.
+pub(super) async fn answer(request: Request, next: Next) -> Response {
+    let path = request.uri().path().to_owned();
+    let is_search = request.method() == Method::POST && path.ends_with("/search");
+    if !is_search || !accepts_csv(&request) {
+        return next.run(request).await;
+    }
+    match Download::begin(request, next).await {
+        Ok(Ok(download)) => download.answer(&path),
+        Ok(Err(refused)) => refused,
+        Err(problem) => problem::write(problem.into_response(), &path),
+    }
+}
+
+fn accepts_csv(request: &Request) -> bool {
+    let accepted = request.headers().get(header::ACCEPT).and_then(|it| it.to_str().ok());
+    let mut ranges = accepted.unwrap_or_default().split(',');
+    ranges.any(|range| range.split(';').next().is_some_and(|it| it.trim() == "text/csv"))
+}
+
+/// A search on its way to a client.
+struct Download {
+    head: Parts,
+    next: Next,
+    request: Value,
+    rows_left: usize,
+    /// Fields of the first row, which are those of all.
+    columns: Vec<String>,
+    page: Page,
+}
+
+/// The answer to a search.
+#[derive(Deserialize)]
+struct Page {
+    items: Vec<Map<String, Value>>,
+    page: Place,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct Place {
+    end_cursor: Option<String>,
+}
+
+impl Download {
+    /// Asks for the first page. A refusal is the answer that everybody gets.
+    async fn begin(request: Request, next: Next) -> Result<Result<Self, Response>, Problem> {
+        let (mut head, body) = request.into_parts();
+        let bytes = to_bytes(body, REQUEST_BYTES_MAX).await.map_err(|_| too_large())?;
+        head.headers.insert(header::ACCEPT, HeaderValue::from_static("application/json"));
+        head.headers.remove(header::CONTENT_LENGTH);
+        let mut request = json!({});
+        if bytes.is_empty() {
+            let json = HeaderValue::from_static("application/json");
+            head.headers.insert(header::CONTENT_TYPE, json);
+        } else {
+            request = parse(&bytes)?;
+        }
+        if !request["page"]["before"].is_null() {
+            return Err(Problem::bad_request(
+                "Expected page.from or page.after: a list as CSV goes on to its end",
+            ));
+        }
+        let asked = request["page"]["limit"].as_u64().and_then(|it| usize::try_from(it).ok());
+        let rows_left = asked.map_or(CSV_ROWS_MAX, |asked| asked.min(CSV_ROWS_MAX));
+        let page = Page { items: Vec::new(), page: Place { end_cursor: None } };
+        let mut download = Self { head, next, request, rows_left, columns: Vec::new(), page };
+        if let Err(refused) = download.turn().await {
+            return Ok(Err(refused));
+        }
+        let first = download.page.items.first();
+        download.columns = first.into_iter().flat_map(Map::keys).cloned().collect();
+        Ok(Ok(download))
+    }
+
+    /// Asks for the next page.
+    async fn turn(&mut self) -> Result<(), Response> {
+        let limit = &self.request["page"]["limit"];
+        if limit.is_null() || limit.is_u64() {
+            let from = self.request["page"]["from"].as_u64().map_or(0, |from| from as usize);
+            let room = SEARCH_WINDOW_MAX.saturating_sub(from).max(1);
+            let limit = self.rows_left.min(CSV_PAGE_ROWS).min(room);
+            if let Some(request) = self.request.as_object_mut() {
+                let page = request.entry("page").or_insert_with(|| json!({}));
+                if let Some(page) = page.as_object_mut() {
+                    page.insert("limit".to_owned(), json!(limit));
+                }
+            }
+        }
+        let body = Body::from(self.request.to_string());
+        let answer = self.next.clone().run(Request::from_parts(self.head.clone(), body)).await;
+        if answer.status() != StatusCode::OK {
+            return Err(answer);
+        }
+        let broken = |error: &dyn std::fmt::Display| {
+            let reason = format!("the answer to the search cannot be read: {error}");
+            Problem::new(StatusCode::INTERNAL_SERVER_ERROR, "INTERNAL", reason).into_response()
+        };
+        let bytes = to_bytes(answer.into_body(), usize::MAX).await.map_err(|it| broken(&it))?;
+        self.page = serde_json::from_slice(&bytes).map_err(|error| broken(&error))?;
+        Ok(())
+    }
+
+    fn answer(self, path: &str) -> Response {
+        let name = path.trim_end_matches("/search").rsplit('/').next().unwrap_or("list");
+        let disposition = format!("attachment; filename=\"{name}.csv\"");
+        let begin = format!("{BYTE_ORDER_MARK}{}", line(self.columns.iter().map(Cow::from)));
+        let rows = stream::unfold(self, async |mut download| {
+            let rows = download.rows().await?;
+            Some((rows, download))
+        });
+        let begin = stream::once(std::future::ready(Ok(begin)));
+        let body = Body::from_stream(begin.chain(rows));
+        let mut response = body.into_response();
+        let headers = response.headers_mut();
+        headers.insert(header::CONTENT_TYPE, HeaderValue::from_static("text/csv; charset=utf-8"));
+        if let Ok(disposition) = disposition.try_into() {
+            headers.insert(header::CONTENT_DISPOSITION, disposition);
+        }
+        response
+    }
+
+    /// The next rows; none at the end.
+    async fn rows(&mut self) -> Option<io::Result<String>> {
+        if self.page.items.is_empty() {
+            let after = self.page.page.end_cursor.take().filter(|_| self.rows_left > 0)?;
+            self.request["page"] = json!({"after": after});
+            if let Err(refused) = self.turn().await {
+                let status = refused.status();
+                tracing::warn!(%status, "a list that somebody downloads as CSV breaks off: its next page was refused");
+                return Some(Err(io::Error::other("the next page was refused")));
+            }
+        }
+        let items = std::mem::take(&mut self.page.items);
+        self.rows_left = self.rows_left.saturating_sub(items.len());
+        let row = |item: &Map<String, Value>| {
+            line(self.columns.iter().map(|column| item.get(column).map_or(Cow::from(""), text)))
+        };
+        let rows: String = items.iter().map(row).collect();
+        (!rows.is_empty()).then_some(Ok(rows))
+    }
+}
+
+fn line<'a>(cells: impl Iterator<Item = Cow<'a, str>>) -> String {
+    let mut line = String::new();
+    for (index, text) in cells.enumerate() {
+        if index > 0 {
+            line.push(',');
+        }
+        cell(&text, &mut line);
+    }
+    line.push_str("\r\n");
+    line
+}
+
+fn text(value: &Value) -> Cow<'_, str> {
+    match value {
+        Value::Null => Cow::from(""),
+        Value::String(text) => Cow::from(text),
+        Value::Bool(_) | Value::Number(_) | Value::Array(_) | Value::Object(_) => {
+            Cow::from(value.to_string())
+        }
+    }
+}
+
+/// Writes a text so that it stays one: spreadsheets take what begins like a formula for one, and run it.
+fn cell(text: &str, line: &mut String) {
+    let is_formula = match text.chars().next() {
+        Some('=' | '+' | '@' | '\t' | '\r') => true,
+        Some('-') => serde_json::from_str::<serde_json::Number>(text).is_err(),
+        _ => false,
+    };
+    let mark = if is_formula { "'" } else { "" };
+    if text.contains([',', '"', '\n', '\r']) {
+        line.push('"');
+        line.push_str(mark);
+        line.push_str(&text.replace('"', "\"\""));
+        line.push('"');
+    } else {
+        line.push_str(mark);
+        line.push_str(text);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn texts_stay_texts() {
+        let cells = [
+            "plain",
+            "a,b",
+            "say \"hi\"",
+            "two\nlines",
+            "=cmd|' /C calc'!A0",
+            "+1",
+            "-1.5e3",
+            "-2+3",
+            "@SUM(A1)",
+            "\tx",
+            "\r=1",
+            "",
+            "שלום",
+        ];
+        assert_eq!(
+            line(cells.into_iter().map(Cow::from)),
+            "plain,\"a,b\",\"say \"\"hi\"\"\",\"two\nlines\",'=cmd|' /C calc'!A0,'+1,-1.5e3,'-2+3,'@SUM(A1),'\tx,\
+             \"'\r=1\",,שלום\r\n"
+        );
+    }
+}

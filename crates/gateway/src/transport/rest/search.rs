@@ -1,0 +1,236 @@
+//! What can be searched and read from the state of the partitions.
+
+use axum::extract::Path;
+use axum::response::{IntoResponse, Response};
+use http::header;
+use serde::Deserialize;
+use serde_json::Value;
+use skep_broker::read::WaitState;
+use skep_view::{Values, entity};
+
+use crate::error::{ErrorKind, GatewayError};
+use crate::json::Json;
+use crate::service::query::ViewSearch;
+use crate::service::{Call, Operation, Scope};
+use crate::transport::http::{BatchKey, OptionalBody, PathKey, Query, json_response};
+
+pub(super) async fn wait_states(
+    call: Call,
+    OptionalBody(request): OptionalBody<Value>,
+) -> Result<Json, GatewayError> {
+    call.run(Operation::SearchWaitStates, async |scope| {
+        Ok(scope.search_state::<WaitState>(&request).await?.complete()?.json())
+    })
+    .await
+}
+
+async fn page(scope: &Scope, search: ViewSearch) -> Result<Json, GatewayError> {
+    Ok(scope.search_view(&search).await?.complete()?.json())
+}
+
+macro_rules! view_searches {
+    ($($search:ident $operation:ident: $entity:ident,)*) => {$(
+        pub(super) async fn $search(
+            call: Call,
+            OptionalBody(request): OptionalBody<Value>,
+        ) -> Result<Json, GatewayError> {
+            let search = ViewSearch::read(&entity::$entity, &request, Values::Cut);
+            call.run(Operation::$operation, async |scope| page(&scope, search?).await).await
+        }
+    )*};
+}
+
+view_searches! {
+    process_definitions SearchProcessDefinitions: PROCESS_DEFINITIONS,
+    process_instances SearchProcessInstances: PROCESS_INSTANCES,
+    element_instances SearchElementInstances: ELEMENT_INSTANCES,
+    incidents SearchIncidents: INCIDENTS,
+    jobs SearchJobs: JOBS,
+    user_tasks SearchUserTasks: USER_TASKS,
+    decision_definitions SearchDecisionDefinitions: DECISION_DEFINITIONS,
+    decision_requirements SearchDecisionRequirements: DECISION_REQUIREMENTS,
+    decision_instances SearchDecisionInstances: DECISION_INSTANCES,
+    message_subscriptions SearchMessageSubscriptions: MESSAGE_SUBSCRIPTIONS,
+    message_correlations SearchMessageSubscriptions: MESSAGE_CORRELATIONS,
+    resources SearchResources: RESOURCES,
+    batch_operation_items SearchBatchItems: BATCH_ITEMS,
+}
+
+macro_rules! view_gets {
+    ($($get:ident $operation:ident: $entity:ident,)*) => {$(
+        pub(super) async fn $get(
+            call: Call,
+            PathKey(key): PathKey,
+        ) -> Result<Response, GatewayError> {
+            call.run(Operation::$operation, async |scope| {
+                Ok(json_response(scope.get(&entity::$entity, key).await?))
+            }).await
+        }
+    )*};
+}
+
+view_gets! {
+    process_definition GetProcessDefinition: PROCESS_DEFINITIONS,
+    process_instance GetProcessInstance: PROCESS_INSTANCES,
+    element_instance GetElementInstance: ELEMENT_INSTANCES,
+    variable GetVariable: VARIABLES,
+    incident GetIncident: INCIDENTS,
+    user_task GetUserTask: USER_TASKS,
+    decision_definition GetDecisionDefinition: DECISION_DEFINITIONS,
+    decision_requirements_of_key GetDecisionRequirements: DECISION_REQUIREMENTS,
+}
+
+pub(super) async fn decision_instance(
+    call: Call,
+    Path(key): Path<String>,
+) -> Result<Response, GatewayError> {
+    call.run(Operation::GetDecisionInstance, async |scope| {
+        Ok(json_response(scope.decision_instance(&key).await?))
+    })
+    .await
+}
+
+pub(super) async fn all_variables(
+    call: Call,
+    Query(values): Query<Truncation>,
+    OptionalBody(request): OptionalBody<Value>,
+) -> Result<Json, GatewayError> {
+    let search = ViewSearch::read(&entity::VARIABLES, &request, values.values());
+    call.run(Operation::SearchVariables, async |scope| page(&scope, search?).await).await
+}
+
+/// Incidents of one process instance, in it and in those that it called.
+pub(super) async fn incidents_of_instance(
+    call: Call,
+    PathKey(key): PathKey,
+    OptionalBody(request): OptionalBody<Value>,
+) -> Result<Json, GatewayError> {
+    call.run(Operation::SearchIncidents, async |scope| {
+        let search = ViewSearch::read(&entity::INCIDENTS, &request, Values::Cut)?;
+        scope.get(&entity::PROCESS_INSTANCES, key).await?;
+        page(&scope, search.with_key(entity::OF_PROCESS_INSTANCE, key)).await
+    })
+    .await
+}
+
+/// Incidents of one element instance and its descendants.
+pub(super) async fn incidents_of_element(
+    call: Call,
+    PathKey(key): PathKey,
+    OptionalBody(request): OptionalBody<Value>,
+) -> Result<Json, GatewayError> {
+    call.run(Operation::SearchIncidents, async |scope| {
+        let search = ViewSearch::read(&entity::INCIDENTS, &request, Values::Cut)?;
+        match scope.get(&entity::ELEMENT_INSTANCES, key).await {
+            // A process instance is the element instance of its process.
+            Err(error) if error.kind == ErrorKind::NotFound => scope
+                .get(&entity::PROCESS_INSTANCES, key)
+                .await
+                .map_err(|other| if other.kind == ErrorKind::NotFound { error } else { other }),
+            found => found,
+        }?;
+        page(&scope, search.with_key(entity::OF_ELEMENT_INSTANCE, key)).await
+    })
+    .await
+}
+
+macro_rules! view_files {
+    ($($get:ident $operation:ident: $entity:ident,)*) => {$(
+        pub(super) async fn $get(
+            call: Call,
+            PathKey(key): PathKey,
+        ) -> Result<Response, GatewayError> {
+            call.run(Operation::$operation, async |scope| {
+                let file = scope.definition_file(&entity::$entity, key).await?;
+                Ok(([(header::CONTENT_TYPE, "text/xml")], file).into_response())
+            }).await
+        }
+    )*};
+}
+
+view_files! {
+    process_definition_xml GetProcessDefinition: PROCESS_DEFINITIONS,
+    decision_definition_xml GetDecisionDefinition: DECISION_DEFINITIONS,
+    decision_requirements_xml GetDecisionRequirements: DECISION_REQUIREMENTS,
+}
+
+/// How many instances of each element of a process instance wait.
+pub(super) async fn wait_counts(call: Call, PathKey(key): PathKey) -> Result<Json, GatewayError> {
+    call.run(Operation::CountWaitStates, async |scope| {
+        let counts = scope.wait_counts(key).await?;
+        let items = counts.elements.iter().map(|element| {
+            let mut json = Json::object();
+            json.string("elementId", &element.element_id);
+            json.integer("waitingCount", i64::try_from(element.instances).unwrap_or(i64::MAX));
+            json.end()
+        });
+        let mut json = Json::object();
+        json.list("items", items);
+        Ok(json)
+    })
+    .await
+}
+
+pub(super) async fn batch_operations(
+    call: Call,
+    OptionalBody(request): OptionalBody<Value>,
+) -> Result<Json, GatewayError> {
+    call.run(Operation::SearchBatches, async |scope| {
+        Ok(scope.search_batches(&request).await?.json())
+    })
+    .await
+}
+
+pub(super) async fn batch_operation(
+    call: Call,
+    BatchKey(key): BatchKey,
+) -> Result<Json, GatewayError> {
+    call.run(Operation::GetBatch, async |scope| scope.batch(key).await).await
+}
+
+/// How values are shown.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+pub(super) struct Truncation {
+    truncate_values: Option<bool>,
+}
+
+impl Truncation {
+    fn values(&self) -> Values {
+        if self.truncate_values == Some(false) { Values::Whole } else { Values::Cut }
+    }
+}
+
+pub(super) async fn user_task_variables(
+    call: Call,
+    PathKey(key): PathKey,
+    Query(values): Query<Truncation>,
+    OptionalBody(request): OptionalBody<Value>,
+) -> Result<Json, GatewayError> {
+    variables_of_task(call, key, &values, entity::VISIBLE_TO_TASK, &request).await
+}
+
+pub(super) async fn user_task_effective_variables(
+    call: Call,
+    PathKey(key): PathKey,
+    Query(values): Query<Truncation>,
+    OptionalBody(request): OptionalBody<Value>,
+) -> Result<Json, GatewayError> {
+    variables_of_task(call, key, &values, entity::EFFECTIVE_FOR_TASK, &request).await
+}
+
+async fn variables_of_task(
+    call: Call,
+    key: i64,
+    values: &Truncation,
+    relation: &str,
+    request: &Value,
+) -> Result<Json, GatewayError> {
+    call.run(Operation::SearchUserTaskVariables, async |scope| {
+        let search = ViewSearch::read(&entity::TASK_VARIABLES, request, values.values())?;
+        // A task that is not there has no variables, but nobody should take that for an answer.
+        scope.get(&entity::USER_TASKS, key).await?;
+        page(&scope, search.with_key(relation, key)).await
+    })
+    .await
+}

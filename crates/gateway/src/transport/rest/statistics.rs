@@ -1,0 +1,229 @@
+//! Statistics on process instances, incidents, jobs and usage.
+
+use axum::Router;
+use axum::response::Response;
+use axum::routing::{get, post};
+use serde::Deserialize;
+use serde_json::{Value, json};
+use skep_protocol::DEFAULT_TENANT;
+use skep_view::{Group, statistic};
+
+use crate::error::GatewayError;
+use crate::json::Json;
+use crate::limits::{SERIES_STEP_MIN_MS, SERIES_STEPS_WANTED};
+use crate::service::query::statistics::{Aggregation, reports};
+use crate::service::{Call, Gateway, Operation};
+use crate::transport::http::{OptionalBody, PathKey, Query, json_response};
+
+/// Adds the endpoints.
+pub(super) fn routes(router: Router<Gateway>) -> Router<Gateway> {
+    router
+        .route("/v2/process-instances/{processInstanceKey}/call-hierarchy", get(call_hierarchy))
+        .route("/v2/process-instances/{processInstanceKey}/sequence-flows", get(sequence_flows))
+        .route(
+            "/v2/process-instances/{processInstanceKey}/statistics/element-instances",
+            get(elements_of_instance),
+        )
+        .route(
+            "/v2/process-definitions/{processDefinitionKey}/statistics/element-instances",
+            post(elements_of_definition),
+        )
+        .route(
+            "/v2/process-definitions/{processDefinitionKey}/variable-names/search",
+            post(variable_names),
+        )
+        .route("/v2/process-definitions/statistics/process-instances", post(by_process))
+        .route("/v2/process-definitions/statistics/process-instances-by-version", post(by_version))
+        .route("/v2/process-definitions/statistics/message-subscriptions", post(subscriptions))
+        .route("/v2/incidents/statistics/process-instances-by-error", post(by_error))
+        .route("/v2/incidents/statistics/process-instances-by-definition", post(by_definition))
+        .route("/v2/jobs/statistics/by-types", post(by_types))
+        .route("/v2/jobs/statistics/by-workers", post(by_workers))
+        .route("/v2/jobs/statistics/errors", post(errors))
+        .route("/v2/jobs/statistics/time-series", post(time_series))
+        .route("/v2/jobs/statistics/global", get(job_totals))
+        .route("/v2/system/usage-metrics", get(usage))
+}
+
+macro_rules! pages {
+    ($($name:ident $operation:ident: $report:ident,)*) => {$(
+        async fn $name(call: Call, OptionalBody(request): OptionalBody<Value>) -> Result<Json, GatewayError> {
+            call.run(Operation::$operation, async |scope| {
+                Ok(scope.report(&Aggregation::read(&reports::$report, &request)?).await?.json())
+            })
+            .await
+        }
+    )*};
+}
+
+pages! {
+    by_process ReadStatistics: INSTANCES_BY_PROCESS,
+    by_version ReadStatistics: INSTANCES_BY_VERSION,
+    subscriptions ReadStatistics: SUBSCRIPTIONS,
+    by_error ReadStatistics: INCIDENTS_BY_ERROR,
+    by_definition ReadStatistics: INCIDENTS_BY_DEFINITION,
+    by_types ReadJobMetrics: JOB_TYPES,
+    by_workers ReadJobMetrics: JOB_WORKERS,
+    errors ReadStatistics: JOB_ERRORS,
+}
+
+/// The response of a report without paging.
+fn items(items: impl IntoIterator<Item = String>) -> Json {
+    let mut json = Json::object();
+    json.list("items", items);
+    json
+}
+
+fn elements(groups: Vec<Group>) -> Json {
+    items(groups.iter().map(|group| reports::ELEMENTS.json(group).end()))
+}
+
+pub(super) async fn elements_of_instance(
+    call: Call,
+    PathKey(key): PathKey,
+) -> Result<Json, GatewayError> {
+    call.run(Operation::ReadStatistics, async |scope| {
+        scope.aggregate_instance(&reports::ELEMENTS, key).await.map(elements)
+    })
+    .await
+}
+
+pub(super) async fn elements_of_definition(
+    call: Call,
+    PathKey(key): PathKey,
+    OptionalBody(request): OptionalBody<Value>,
+) -> Result<Json, GatewayError> {
+    call.run(Operation::ReadStatistics, async |scope| {
+        let request = Aggregation::read(&reports::ELEMENTS, &request)?;
+        scope.aggregate(&request.with_key("processDefinitionKey", key)).await.map(elements)
+    })
+    .await
+}
+
+pub(super) async fn sequence_flows(
+    call: Call,
+    PathKey(key): PathKey,
+) -> Result<Json, GatewayError> {
+    call.run(Operation::GetProcessInstance, async |scope| {
+        scope.sequence_flows(key).await.map(items)
+    })
+    .await
+}
+
+pub(super) async fn call_hierarchy(
+    call: Call,
+    PathKey(key): PathKey,
+) -> Result<Response, GatewayError> {
+    let instances = call
+        .run(Operation::GetProcessInstance, async |scope| scope.call_hierarchy(key).await)
+        .await?;
+    Ok(json_response(format!("[{}]", instances.join(","))))
+}
+
+pub(super) async fn variable_names(
+    call: Call,
+    PathKey(key): PathKey,
+    OptionalBody(request): OptionalBody<Value>,
+) -> Result<Json, GatewayError> {
+    call.run(Operation::GetProcessDefinition, async |scope| {
+        let request = Aggregation::read(&reports::VARIABLE_NAMES, &request)?;
+        Ok(scope.report(&request.with_key(statistic::OF_DEFINITION, key)).await?.json())
+    })
+    .await
+}
+
+pub(super) async fn time_series(
+    call: Call,
+    OptionalBody(mut request): OptionalBody<Value>,
+) -> Result<Json, GatewayError> {
+    let resolution = request.get_mut("filter").and_then(Value::as_object_mut);
+    let resolution = resolution.and_then(|filter| filter.remove("resolution"));
+    call.run(Operation::ReadJobMetrics, async |scope| {
+        let aggregation = Aggregation::read(&reports::JOB_SERIES, &request)?;
+        let step_ms = match resolution {
+            None | Some(Value::Null) => default_step(&aggregation),
+            Some(resolution) => step(&resolution)?,
+        };
+        Ok(scope.report(&aggregation.in_steps(step_ms)).await?.json())
+    })
+    .await
+}
+
+/// The smallest round bucket width that keeps the series short.
+fn default_step(aggregation: &Aggregation) -> i64 {
+    const MINUTE: i64 = 60_000;
+    const HOUR: i64 = 60 * MINUTE;
+    let end = |name| aggregation.number(name).unwrap_or_default();
+    let time = end("to").saturating_sub(end("from"));
+    let steps = [MINUTE, 5 * MINUTE, HOUR, 6 * HOUR];
+    steps.into_iter().find(|step| time / step <= SERIES_STEPS_WANTED).unwrap_or(24 * HOUR)
+}
+
+/// An ISO 8601 duration in milliseconds.
+fn step(resolution: &Value) -> Result<i64, GatewayError> {
+    let span = resolution.as_str().and_then(|text| text.parse::<jiff::Span>().ok());
+    let span =
+        span.and_then(|span| span.to_duration(jiff::SpanRelativeTo::days_are_24_hours()).ok());
+    let step = span.and_then(|span| i64::try_from(span.as_millis()).ok());
+    step.filter(|step| *step >= SERIES_STEP_MIN_MS).ok_or_else(|| {
+        GatewayError::invalid(format!(
+            "Expected a resolution of a minute or more, like PT1M, PT1H or P1D, but found {resolution}"
+        ))
+    })
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+pub(super) struct JobWindow {
+    from: Option<String>,
+    to: Option<String>,
+    job_type: Option<String>,
+}
+
+pub(super) async fn job_totals(
+    call: Call,
+    Query(JobWindow { from, to, job_type }): Query<JobWindow>,
+) -> Result<Json, GatewayError> {
+    let request = json!({"filter": {"from": from, "to": to, "jobType": job_type}});
+    call.run(Operation::ReadJobMetrics, async |scope| {
+        let groups = scope.aggregate(&Aggregation::read(&reports::JOB_TOTALS, &request)?).await?;
+        let all = groups.into_iter().next().unwrap_or_default();
+        let mut json = reports::JOB_TOTALS.json(&all);
+        json.boolean("isIncomplete", false);
+        Ok(json)
+    })
+    .await
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+pub(super) struct UsageWindow {
+    start_time: Option<String>,
+    end_time: Option<String>,
+    tenant_id: Option<String>,
+    #[serde(default)]
+    with_tenants: bool,
+}
+
+pub(super) async fn usage(
+    call: Call,
+    Query(window): Query<UsageWindow>,
+) -> Result<Json, GatewayError> {
+    let request = json!({"filter": {"startTime": window.start_time, "endTime": window.end_time}});
+    let tenant_id = window.tenant_id;
+    call.for_tenants(tenant_id)
+        .run(Operation::ReadUsageMetrics, async |scope| {
+            let groups = scope.aggregate(&Aggregation::read(&reports::USAGE, &request)?).await?;
+            let all = groups.into_iter().next().unwrap_or_default();
+            let is_used = all.number(1) + all.number(2) + all.members(3) > 0;
+            let mut json = reports::USAGE.json(&all);
+            json.integer("activeTenants", is_used.into());
+            let mut tenants = Json::object();
+            if window.with_tenants && is_used {
+                tenants.raw(DEFAULT_TENANT, &reports::USAGE.json(&all).end());
+            }
+            json.raw("tenants", &tenants.end());
+            Ok(json)
+        })
+        .await
+}

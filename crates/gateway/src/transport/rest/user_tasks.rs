@@ -1,0 +1,114 @@
+//! What people do with user tasks. An answer waits until the listeners of the task have had their say.
+
+use http::StatusCode;
+use serde::Deserialize;
+use serde_json::value::RawValue;
+use skep_protocol::{UserTaskIntent, UserTaskRecord};
+
+use crate::error::GatewayError;
+use crate::service::command::TaskAttributes;
+use crate::service::{Call, Operation, validate};
+use crate::transport::http::{OptionalBody, PathKey, document};
+
+async fn command(
+    call: Call,
+    operation: Operation,
+    key: i64,
+    record: Result<(UserTaskIntent, UserTaskRecord), GatewayError>,
+) -> Result<StatusCode, GatewayError> {
+    call.run(operation, async |scope| {
+        let (intent, record) = record?;
+        scope.change_user_task(key, intent, record).await
+    })
+    .await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+#[derive(Default, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Completion {
+    variables: Option<Box<RawValue>>,
+    action: Option<String>,
+}
+
+pub(super) async fn complete(
+    call: Call,
+    PathKey(user_task_key): PathKey,
+    OptionalBody(request): OptionalBody<Completion>,
+) -> Result<StatusCode, GatewayError> {
+    let record = || {
+        let record = UserTaskRecord {
+            variables: document("variables", request.variables.as_deref())?,
+            action: request.action.unwrap_or_default(),
+            ..UserTaskRecord::default()
+        };
+        Ok((UserTaskIntent::Complete, record))
+    };
+    command(call, Operation::CompleteUserTask, user_task_key, record()).await
+}
+
+#[derive(Default, Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+pub(super) struct Assignment {
+    assignee: Option<String>,
+    allow_override: Option<bool>,
+    action: Option<String>,
+}
+
+pub(super) async fn assign(
+    call: Call,
+    PathKey(user_task_key): PathKey,
+    OptionalBody(request): OptionalBody<Assignment>,
+) -> Result<StatusCode, GatewayError> {
+    let record = || {
+        let assignee = request.assignee.unwrap_or_default();
+        validate::name("an assignee", &assignee)?;
+        let action = request.action.unwrap_or_default();
+        // Who takes nothing away from anybody claims.
+        let intent = match request.allow_override {
+            Some(false) => UserTaskIntent::Claim,
+            _ => UserTaskIntent::Assign,
+        };
+        Ok((intent, UserTaskRecord { assignee, action, ..UserTaskRecord::default() }))
+    };
+    command(call, Operation::AssignUserTask, user_task_key, record()).await
+}
+
+pub(super) async fn unassign(
+    call: Call,
+    PathKey(user_task_key): PathKey,
+) -> Result<StatusCode, GatewayError> {
+    let record = || Ok((UserTaskIntent::Assign, UserTaskRecord::default()));
+    command(call, Operation::AssignUserTask, user_task_key, record()).await
+}
+
+#[derive(Default, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Update {
+    changeset: Option<TaskAttributes>,
+    action: Option<String>,
+}
+
+pub(super) async fn update(
+    call: Call,
+    PathKey(user_task_key): PathKey,
+    OptionalBody(request): OptionalBody<Update>,
+) -> Result<StatusCode, GatewayError> {
+    let record = || {
+        let changeset = request.changeset.unwrap_or_default();
+        if changeset.assignee.is_some() {
+            return Err(GatewayError::invalid(
+                "Expected a changeset without an assignee, but it has one; assign the task instead",
+            ));
+        }
+        if changeset == TaskAttributes::default() && request.action.is_none() {
+            return Err(GatewayError::invalid(
+                "Expected an action, or at least one of [candidateGroups, candidateUsers, dueDate, followUpDate, \
+                 priority] in the changeset, but found none",
+            ));
+        }
+        let action = request.action.unwrap_or_default();
+        Ok((UserTaskIntent::Update, UserTaskRecord { action, ..changeset.record()? }))
+    };
+    command(call, Operation::UpdateUserTask, user_task_key, record()).await
+}
