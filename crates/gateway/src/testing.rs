@@ -24,8 +24,10 @@ use skep_protocol::{
 use skep_view::{Answer, Asked};
 use tokio::sync::Notify;
 
+mod conformance;
 mod real;
 
+pub(crate) use conformance::conforming;
 pub(crate) use real::{real, real_with};
 
 use crate::backend::{

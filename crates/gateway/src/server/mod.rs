@@ -9,6 +9,7 @@ mod connections;
 mod drain;
 mod endpoint;
 mod origin;
+mod rest_port;
 mod socket;
 
 use std::io;
@@ -32,14 +33,14 @@ use self::connections::{Connections, Shares};
 use self::endpoint::{Endpoint, Purpose};
 use self::origin::OriginPolicy;
 pub use self::origin::TrustedHosts;
+pub use self::rest_port::openapi_document;
 use crate::limits::{DRAIN_TIMEOUT, REQUEST_BYTES_MAX};
 use crate::proto::gateway_server::GatewayServer;
 use crate::search_proto::search_server::SearchServer;
 use crate::service::Gateway;
-use crate::transport::console::{self, Console};
+use crate::transport::console::Console;
 use crate::transport::grpc::{GrpcService, Health, SearchService};
 use crate::transport::management::{self, Management};
-use crate::transport::rest;
 
 /// Where to listen. Port 0 takes a free one.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -142,11 +143,9 @@ impl Listeners {
         let stop = CancellationToken::new();
         // The management port stays open until the others are drained: probes watch a shutdown.
         let stop_management = CancellationToken::new();
-        let api = rest::router(gateway.clone());
-        let console = console::router(gateway.clone(), self.console, api.clone());
         let rest = tokio::spawn(accept::accept(
             self.rest,
-            endpoint(Purpose::Rest, api.merge(console)),
+            endpoint(Purpose::Rest, rest_port::router(gateway, self.console)),
             Connections::new(shares.clients),
             stop.clone(),
         ));

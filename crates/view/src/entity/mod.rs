@@ -133,7 +133,8 @@ impl Entity {
         let mut fields = Vec::new();
         for column in self.columns.iter().filter(|column| column.is_shown(values)) {
             let format = match column.shown {
-                Shown::Json(_) if !column.is_list => Format::Json,
+                Shown::Json("[]") if !column.is_list => Format::Objects,
+                Shown::Json(_) if !column.is_list => Format::Object,
                 _ => Format::Value(column.kind),
             };
             let nullable = column.shown == Shown::OrNull;
@@ -167,8 +168,10 @@ pub struct ResultField {
 pub enum Format {
     /// A value of this kind.
     Value(FieldKind),
-    /// Nested JSON, which the view stores as text.
-    Json,
+    /// An object, which the view stores as JSON text.
+    Object,
+    /// An array of such objects.
+    Objects,
 }
 
 /// A field of an entity.

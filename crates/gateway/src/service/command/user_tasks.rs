@@ -1,5 +1,6 @@
 //! Commands on user tasks, and the attributes that a client or a task listener can change.
 
+use schemars::JsonSchema;
 use serde::Deserialize;
 use skep_protocol::{Payload, UserTaskIntent, UserTaskRecord};
 
@@ -20,7 +21,7 @@ impl Scope {
 }
 
 /// An absent attribute is unchanged; an empty string or list clears it.
-#[derive(Clone, Debug, Default, PartialEq, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub(crate) struct TaskAttributes {
     pub(crate) assignee: Option<String>,

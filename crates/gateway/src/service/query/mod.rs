@@ -14,6 +14,7 @@ pub(crate) mod workers;
 use std::fmt::Display;
 
 pub(crate) use self::merge::Page;
+pub(crate) use self::request::supported_operators;
 pub(crate) use self::view::ViewSearch;
 use crate::error::{ErrorKind, GatewayError};
 

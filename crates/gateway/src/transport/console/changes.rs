@@ -8,6 +8,7 @@ use axum::body::Body;
 use axum::response::{IntoResponse, Response};
 use futures::stream;
 use http::header;
+use schemars::JsonSchema;
 use serde::Deserialize;
 use skep_protocol::Key;
 
@@ -17,7 +18,7 @@ use crate::service::query::changes::{ChangeFeed, Event, Subscription};
 use crate::service::{Call, Operation, Scope};
 use crate::transport::http::{Problem, Query};
 
-#[derive(Debug, Default, Deserialize)]
+#[derive(Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Watched {
     /// Comma-separated keys of process instances to watch.

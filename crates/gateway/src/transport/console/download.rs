@@ -1,17 +1,18 @@
 //! Lists as CSV behind a link: what a browser downloads, it asks for with GET.
 
-use axum::Router;
 use axum::body::Body;
-use axum::extract::{Path, State};
+use axum::extract::Path;
 use axum::response::{IntoResponse, Response};
+use axum::{Extension, Router};
 use http::{Extensions, Request, header};
+use schemars::JsonSchema;
 use serde::Deserialize;
 use skep_protocol::Caller;
 use tower::ServiceExt;
 
 use crate::transport::http::{Problem, Query, problem};
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Search {
     /// The body of the search.
@@ -21,7 +22,7 @@ pub(super) struct Search {
 
 /// Asks the search of the API, which does all the rest.
 pub(super) async fn csv(
-    State(api): State<Router>,
+    Extension(api): Extension<Router>,
     Path(list): Path<String>,
     Query(Search { search }): Query<Search>,
     extensions: Extensions,

@@ -1,6 +1,6 @@
 //! Files of the console and the headers that protect its pages.
 
-use axum::extract::State;
+use axum::Extension;
 use axum::response::{IntoResponse, Response};
 use http::{HeaderMap, HeaderValue, Uri, header};
 
@@ -25,7 +25,7 @@ const NO_CONSOLE: &str = include_str!("no_console.html");
 
 /// Gives a file, or the page of an address that has none.
 pub(super) async fn file(
-    State(console): State<Console>,
+    Extension(console): Extension<Console>,
     uri: Uri,
     headers: HeaderMap,
 ) -> Result<Response, Problem> {

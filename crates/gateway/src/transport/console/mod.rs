@@ -10,20 +10,21 @@ mod instance;
 mod pack;
 mod rates;
 mod redirects;
+mod routes;
 
 use std::sync::Arc;
 
 use axum::middleware::{from_fn, map_response};
-use axum::routing::{any, get};
+use axum::routing::{MethodRouter, any};
 use axum::{Extension, Router};
 use bytes::Bytes;
 
+use self::pack::Pack;
+pub(crate) use self::routes::routes;
 use crate::service::Gateway;
 use crate::service::query::changes::ChangeFeed;
 use crate::service::query::workers::OpenJobsCache;
-use crate::transport::http::problem;
-use files::PLACE;
-use pack::Pack;
+use crate::transport::http::{problem, route};
 
 /// The files of the console; by default there are none, and a page says how to get them.
 #[derive(Clone, Debug, Default)]
@@ -49,37 +50,19 @@ impl Console {
 
 /// The routes of the console. What it has beside the API stands under `/console/api`.
 pub(crate) fn router(gateway: Gateway, console: Console, api: Router) -> Router {
-    let own = Router::new()
-        .route("/console/api/instances/{processInstanceKey}", get(instance::page))
-        .route("/console/api/rates", get(rates::rates))
-        .route(
-            "/console/api/cluster",
-            get(cluster::cluster).layer(Extension(OpenJobsCache::default())),
-        )
-        .route("/console/api/changes", get(changes::changes).layer(Extension(ChangeFeed::new())))
-        .route("/console/api/csv/{*list}", get(download::csv).with_state(api))
-        .with_state(gateway);
-    pages(console)
-        .merge(own)
+    route::router(routes())
+        .route("/", MethodRouter::new().fallback(problem::not_found))
         .route("/console/api/{*path}", any(problem::not_found))
         .method_not_allowed_fallback(problem::method_not_allowed)
+        .layer((
+            Extension(console),
+            Extension(api),
+            Extension(OpenJobsCache::default()),
+            Extension(ChangeFeed::new()),
+        ))
         .layer(map_response(files::protect))
         .layer(from_fn(problem::complete_any))
-}
-
-fn pages(console: Console) -> Router {
-    let mut router = Router::new()
-        .route("/", get(redirects::root).fallback(problem::not_found))
-        .route(PLACE, get(files::file))
-        .route(&format!("{PLACE}/"), get(files::file))
-        .route(&format!("{PLACE}/{{*path}}"), get(files::file));
-    for old in ["/operate", "/tasklist"] {
-        router = router
-            .route(old, get(redirects::follow))
-            .route(&format!("{old}/"), get(redirects::follow))
-            .route(&format!("{old}/{{*path}}"), get(redirects::follow));
-    }
-    router.with_state(console)
+        .with_state(gateway)
 }
 
 #[cfg(test)]

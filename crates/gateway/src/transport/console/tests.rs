@@ -11,13 +11,13 @@ use serde_json::json;
 use tower::ServiceExt;
 
 use super::*;
-use crate::testing::FakeBroker;
+use crate::testing::{FakeBroker, conforming};
 
 /// All routes of the REST port, with a console that has a page and a script.
 fn port(console: Console) -> Router {
     let gateway = Arc::new(FakeBroker::echo(1)).gateway();
     let api = crate::transport::rest::router(gateway.clone());
-    api.clone().merge(router(gateway, console, api))
+    conforming(api.clone().merge(router(gateway, console, api)))
 }
 
 fn packed() -> Console {

@@ -1,5 +1,6 @@
 //! Reading requests strictly: known fields only, keys as decimal text, problems instead of guesses.
 
+use std::borrow::Cow;
 use std::fmt;
 
 use axum::extract::{FromRequest, FromRequestParts, Path, Request};
@@ -7,6 +8,7 @@ use axum::response::IntoResponse;
 use bytes::Bytes;
 use http::request::Parts;
 use http::{StatusCode, header};
+use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::Deserialize;
 use serde::de::{DeserializeOwned, Deserializer, Error as _, Visitor};
 use serde_json::value::RawValue;
@@ -197,6 +199,19 @@ impl<'de> Deserialize<'de> for KeyText {
     }
 }
 
+impl JsonSchema for KeyText {
+    fn schema_name() -> Cow<'static, str> {
+        "Key".into()
+    }
+
+    fn json_schema(_: &mut SchemaGenerator) -> Schema {
+        json_schema!({"type": "string", "pattern": "^-?[0-9]+$"})
+    }
+}
+
+/// The schema of a field that is read as raw JSON and must be an object.
+pub(crate) type Object = serde_json::Map<String, serde_json::Value>;
+
 /// An operation reference: at least 1.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct OperationReference(pub(crate) u64);
@@ -215,8 +230,18 @@ impl<'de> Deserialize<'de> for OperationReference {
     }
 }
 
-/// A body that has nothing but an operation reference.
-#[derive(Debug, Default, Deserialize)]
+impl JsonSchema for OperationReference {
+    fn schema_name() -> Cow<'static, str> {
+        "OperationReference".into()
+    }
+
+    fn json_schema(_: &mut SchemaGenerator) -> Schema {
+        let description = "A number of the client's choice, which is stored with the command.";
+        json_schema!({"description": description, "type": "integer", "format": "int64", "minimum": 1})
+    }
+}
+
+#[derive(Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub(crate) struct OnlyReference {
     #[serde(default)]

@@ -1,7 +1,9 @@
-//! What the HTTP transports share: strict extractors, JSON responses and problem details.
+//! What the HTTP transports share: routes, strict extractors, problem details and OpenAPI.
 
 mod extract;
+pub(crate) mod openapi;
 pub(crate) mod problem;
+pub(crate) mod route;
 mod strict;
 
 use std::convert::Infallible;
@@ -12,8 +14,8 @@ use http::request::Parts;
 use http::{HeaderValue, header};
 
 pub(crate) use self::extract::{
-    BatchKey, Body, KeyText, OnlyReference, OperationReference, OptionalBody, PathKey, Query,
-    document, parse, too_large,
+    BatchKey, Body, KeyText, Object, OnlyReference, OperationReference, OptionalBody, PathKey,
+    Query, document, parse, too_large,
 };
 pub(crate) use self::problem::Problem;
 use crate::json::Json;

@@ -1,6 +1,7 @@
 //! Activating elements of an ad-hoc sub-process.
 
 use http::StatusCode;
+use schemars::JsonSchema;
 use serde::Deserialize;
 use skep_protocol::AdHocSubProcessInstructionRecord;
 
@@ -9,7 +10,7 @@ use crate::error::GatewayError;
 use crate::service::{Call, Operation};
 use crate::transport::http::{Body, PathKey};
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub(super) struct Activation {
     elements: Vec<ElementToActivate>,

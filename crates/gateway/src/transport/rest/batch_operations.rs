@@ -1,6 +1,7 @@
 //! The same command for many process instances, and what can be done with such an operation.
 
 use http::StatusCode;
+use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::Value;
 use skep_protocol::{
@@ -20,14 +21,15 @@ use crate::transport::http::{
 };
 
 /// How fast the operation goes: Skep's own.
-#[derive(Default, Deserialize)]
+#[derive(Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub(super) struct Rate {
+    /// Throttles the operation; 0 means no limit. A Skep extension.
     #[serde(default)]
     items_per_second: u32,
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub(super) struct Selection {
     filter: Value,
@@ -35,7 +37,7 @@ pub(super) struct Selection {
     operation_reference: OperationReference,
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub(super) struct Migration {
     filter: Value,
@@ -44,7 +46,7 @@ pub(super) struct Migration {
     operation_reference: OperationReference,
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub(super) struct Modification {
     filter: Value,
@@ -53,7 +55,7 @@ pub(super) struct Modification {
     operation_reference: OperationReference,
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 struct Move {
     source_element_id: String,
@@ -187,7 +189,7 @@ pub(super) async fn modify_instances(
     .await
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub(super) struct JobUpdate {
     filter: Value,

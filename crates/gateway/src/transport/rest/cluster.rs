@@ -2,6 +2,7 @@
 
 use axum::extract::State;
 use http::StatusCode;
+use schemars::JsonSchema;
 use serde::Deserialize;
 use skep_broker::{BrokerStatus, PartitionHealth, PartitionRole};
 use skep_protocol::DEFAULT_TENANT;
@@ -132,9 +133,10 @@ pub(super) async fn configuration() -> Json {
     json
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct ClockPin {
+    /// Epoch milliseconds.
     timestamp: i64,
 }
 

@@ -1,5 +1,6 @@
 //! The evaluation of conditional start events.
 
+use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::value::RawValue;
 use skep_protocol::{DEFAULT_TENANT, Key, NO_KEY, StartedInstance};
@@ -7,11 +8,12 @@ use skep_protocol::{DEFAULT_TENANT, Key, NO_KEY, StartedInstance};
 use crate::error::GatewayError;
 use crate::json::Json;
 use crate::service::{Call, Operation};
-use crate::transport::http::{Body, KeyText, document};
+use crate::transport::http::{Body, KeyText, Object, document};
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub(super) struct Evaluation {
+    #[schemars(with = "Object")]
     variables: Box<RawValue>,
     process_definition_key: Option<KeyText>,
     tenant_id: Option<String>,

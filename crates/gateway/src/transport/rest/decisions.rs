@@ -1,5 +1,6 @@
 //! The evaluation of decisions.
 
+use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::value::RawValue;
 use skep_feel::MsgpackError;
@@ -11,13 +12,14 @@ use crate::error::{ErrorKind, GatewayError};
 use crate::json::Json;
 use crate::service::command::{Evaluated, value_out};
 use crate::service::{Call, Operation};
-use crate::transport::http::{Body, KeyText, document};
+use crate::transport::http::{Body, KeyText, Object, document};
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub(super) struct Evaluation {
     decision_definition_id: Option<String>,
     decision_definition_key: Option<KeyText>,
+    #[schemars(with = "Option<Object>")]
     variables: Option<Box<RawValue>>,
     tenant_id: Option<String>,
 }

@@ -1,19 +1,22 @@
 //! Expressions that somebody wants to try.
 
+use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::value::RawValue;
 
 use crate::error::GatewayError;
 use crate::json::Json;
 use crate::service::{Call, Operation};
-use crate::transport::http::{Body, KeyText, document};
+use crate::transport::http::{Body, KeyText, Object, document};
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub(super) struct Evaluation {
     expression: String,
     tenant_id: Option<String>,
+    /// A process instance or element instance whose variables are visible.
     scope_key: Option<KeyText>,
+    #[schemars(with = "Option<Object>")]
     variables: Option<Box<RawValue>>,
 }
 

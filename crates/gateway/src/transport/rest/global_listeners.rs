@@ -3,6 +3,7 @@
 use axum::extract::Path;
 use axum::response::Response;
 use http::StatusCode;
+use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::Value;
 use skep_protocol::{GlobalListenerIntent, GlobalListenerRecord};
@@ -18,25 +19,29 @@ use crate::transport::http::{Body, OptionalBody, json_response};
 /// Retries of a job when nobody says how many.
 const RETRIES_DEFAULT: i32 = 3;
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub(super) struct Creation {
     id: String,
     #[serde(rename = "type")]
     job_type: String,
+    /// `creating`, `assigning`, `updating`, `completing`, `canceling`, or `all`.
     event_types: Vec<String>,
     retries: Option<i32>,
+    /// Run after the listeners of the model.
     after_non_global: Option<bool>,
     priority: Option<i32>,
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub(super) struct Update {
     #[serde(rename = "type")]
     job_type: String,
+    /// `creating`, `assigning`, `updating`, `completing`, `canceling`, or `all`.
     event_types: Vec<String>,
     retries: Option<i32>,
+    /// Run after the listeners of the model.
     after_non_global: Option<bool>,
     priority: Option<i32>,
 }

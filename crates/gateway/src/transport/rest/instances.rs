@@ -1,6 +1,7 @@
 //! Process instances and their variables.
 
 use http::StatusCode;
+use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::value::RawValue;
 use skep_protocol::{
@@ -11,35 +12,40 @@ use crate::error::GatewayError;
 use crate::json::Json;
 use crate::service::{Call, Operation, validate};
 use crate::transport::http::{
-    Body, KeyText, OnlyReference, OperationReference, OptionalBody, PathKey, document,
+    Body, KeyText, Object, OnlyReference, OperationReference, OptionalBody, PathKey, document,
 };
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub(super) struct Creation {
     process_definition_id: Option<String>,
     process_definition_key: Option<KeyText>,
+    /// With `processDefinitionId`. The default is the latest version.
     process_definition_version: Option<i32>,
+    #[schemars(with = "Option<Object>")]
     variables: Option<Box<RawValue>>,
     tenant_id: Option<String>,
     #[serde(default)]
     operation_reference: OperationReference,
     start_instructions: Option<Vec<StartInstruction>>,
     runtime_instructions: Option<Vec<RuntimeInstruction>>,
+    /// Respond only when the instance has completed.
     await_completion: Option<bool>,
+    /// The variables to return with the result; empty means all.
     fetch_variables: Option<Vec<String>>,
+    /// How long the gateway waits, in milliseconds. 0 selects its default.
     request_timeout: Option<i64>,
     tags: Option<Vec<String>>,
     business_id: Option<String>,
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 struct StartInstruction {
     element_id: String,
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 struct RuntimeInstruction {
     r#type: Option<String>,
@@ -205,10 +211,12 @@ lifecycle! {
     resume ResumeInstance Resume,
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub(super) struct SetVariables {
+    #[schemars(with = "Object")]
     variables: Box<RawValue>,
+    /// Set the variables in this scope, instead of where they are defined.
     #[serde(default)]
     local: Option<bool>,
     #[serde(default)]
@@ -227,7 +235,7 @@ pub(super) async fn delete(
     Ok(StatusCode::NO_CONTENT)
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub(super) struct BusinessId {
     business_id: String,

@@ -1,5 +1,6 @@
 //! What the worker of a listener or of an ad-hoc sub-process decides, in JSON.
 
+use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::value::RawValue;
 use skep_protocol::{ActivateElement, JobResultRecord};
@@ -7,9 +8,9 @@ use skep_protocol::{ActivateElement, JobResultRecord};
 use crate::error::GatewayError;
 use crate::service::command::TaskAttributes;
 use crate::service::validate;
-use crate::transport::http::document;
+use crate::transport::http::{Object, document};
 
-#[derive(Default, Deserialize)]
+#[derive(Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub(super) struct JobResult {
     r#type: Option<String>,
@@ -40,10 +41,11 @@ impl JobResult {
 }
 
 /// An element of an ad-hoc sub-process.
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub(super) struct ElementToActivate {
     element_id: String,
+    #[schemars(with = "Option<Object>")]
     variables: Option<Box<RawValue>>,
 }
 

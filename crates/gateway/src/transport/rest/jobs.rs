@@ -8,6 +8,7 @@ use bytes::Bytes;
 use http::StatusCode;
 use http_body_util::BodyExt;
 use hyper::body::Frame;
+use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::value::RawValue;
 use skep_broker::ActivatedJob;
@@ -22,21 +23,26 @@ use crate::service::activation::ActivationRequest;
 use crate::service::{Call, Operation, validate};
 use crate::transcode::headers_to_json;
 use crate::transport::http::{
-    Body, OnlyReference, OperationReference, OptionalBody, PathKey, Problem, document,
+    Body, Object, OnlyReference, OperationReference, OptionalBody, PathKey, Problem, document,
     json_response,
 };
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub(super) struct Activation {
     r#type: String,
     worker: Option<String>,
+    /// How long the job stays activated, in milliseconds.
     timeout: i64,
     max_jobs_to_activate: i32,
+    /// The variables to return; empty means all.
     fetch_variable: Option<Vec<String>>,
+    /// How long the gateway waits, in milliseconds. 0 selects its default.
     request_timeout: Option<i64>,
     tenant_ids: Option<Vec<String>>,
+    /// `PROVIDED` or `ASSIGNED`.
     tenant_filter: Option<String>,
+    /// Return a token that later commands on the job must present.
     with_lease: Option<bool>,
 }
 
@@ -167,11 +173,13 @@ fn user_task_json(task: &UserTaskRecord) -> String {
     json.end()
 }
 
-#[derive(Default, Deserialize)]
+#[derive(Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub(super) struct Completion {
+    #[schemars(with = "Option<Object>")]
     variables: Option<Box<RawValue>>,
     result: Option<JobResult>,
+    /// The token of an activation with `withLease`.
     job_lease_token: Option<String>,
     business_id: Option<String>,
 }
@@ -208,13 +216,16 @@ pub(super) async fn complete(
     command(call, Operation::CompleteJob, job_key, 0, JobIntent::Complete, record()).await
 }
 
-#[derive(Default, Deserialize)]
+#[derive(Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub(super) struct Failure {
     retries: Option<i32>,
     error_message: Option<String>,
+    /// The delay before the next attempt, in milliseconds.
     retry_back_off: Option<i64>,
+    #[schemars(with = "Option<Object>")]
     variables: Option<Box<RawValue>>,
+    /// The token of an activation with `withLease`.
     job_lease_token: Option<String>,
 }
 
@@ -236,12 +247,14 @@ pub(super) async fn fail(
     command(call, Operation::FailJob, job_key, 0, JobIntent::Fail, record()).await
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub(super) struct ThrownError {
     error_code: String,
     error_message: Option<String>,
+    #[schemars(with = "Option<Object>")]
     variables: Option<Box<RawValue>>,
+    /// The token of an activation with `withLease`.
     job_lease_token: Option<String>,
 }
 
@@ -263,19 +276,21 @@ pub(super) async fn throw_error(
     command(call, Operation::ThrowError, job_key, 0, JobIntent::ThrowError, record()).await
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub(super) struct Update {
     changeset: Changeset,
     #[serde(default)]
     operation_reference: OperationReference,
+    /// The token of an activation with `withLease`.
     job_lease_token: Option<String>,
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Changeset {
     retries: Option<i32>,
+    /// How long the job stays activated, in milliseconds.
     timeout: Option<i64>,
     priority: Option<i32>,
 }

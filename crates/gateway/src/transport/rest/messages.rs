@@ -1,5 +1,6 @@
 //! Messages and signals.
 
+use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::value::RawValue;
 use skep_protocol::{DEFAULT_TENANT, MessageCorrelationRecord, MessageRecord, SignalRecord};
@@ -7,15 +8,18 @@ use skep_protocol::{DEFAULT_TENANT, MessageCorrelationRecord, MessageRecord, Sig
 use crate::error::GatewayError;
 use crate::json::Json;
 use crate::service::{Call, Operation, validate};
-use crate::transport::http::{Body, document};
+use crate::transport::http::{Body, Object, document};
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub(super) struct Publication {
     name: String,
     correlation_key: Option<String>,
+    /// How long the message is buffered, in milliseconds.
     time_to_live: Option<i64>,
+    /// Rejects a second message with this id while the first is buffered.
     message_id: Option<String>,
+    #[schemars(with = "Option<Object>")]
     variables: Option<Box<RawValue>>,
     tenant_id: Option<String>,
     business_id: Option<String>,
@@ -46,11 +50,12 @@ pub(super) async fn publish(
         .await
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub(super) struct Correlation {
     name: String,
     correlation_key: Option<String>,
+    #[schemars(with = "Option<Object>")]
     variables: Option<Box<RawValue>>,
     tenant_id: Option<String>,
     business_id: Option<String>,
@@ -80,10 +85,11 @@ pub(super) async fn correlate(
         .await
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub(super) struct Broadcast {
     signal_name: String,
+    #[schemars(with = "Option<Object>")]
     variables: Option<Box<RawValue>>,
     tenant_id: Option<String>,
 }

@@ -1,6 +1,7 @@
 //! Modification and migration of a process instance.
 
 use http::StatusCode;
+use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::value::RawValue;
 use skep_protocol::{
@@ -12,9 +13,9 @@ use skep_protocol::{
 use crate::error::GatewayError;
 use crate::service::command::{mapping, source};
 use crate::service::{Call, Operation, validate};
-use crate::transport::http::{Body, KeyText, OperationReference, PathKey, Query, document};
+use crate::transport::http::{Body, KeyText, Object, OperationReference, PathKey, Query, document};
 
-#[derive(Debug, Default, Deserialize)]
+#[derive(Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub(super) struct DryRun {
     /// Only check whether the change would be accepted. A Skep extension.
@@ -22,7 +23,7 @@ pub(super) struct DryRun {
     dry_run: bool,
 }
 
-#[derive(Default, Deserialize)]
+#[derive(Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub(super) struct Modification {
     #[serde(default)]
@@ -32,7 +33,7 @@ pub(super) struct Modification {
     terminate_instructions: Option<Vec<Terminate>>,
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 struct Activate {
     element_id: String,
@@ -40,21 +41,22 @@ struct Activate {
     variable_instructions: Option<Vec<Variables>>,
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 struct Variables {
+    #[schemars(with = "Object")]
     variables: Box<RawValue>,
     scope_id: Option<String>,
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 struct Terminate {
     element_id: Option<String>,
     element_instance_key: Option<KeyText>,
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 struct Move {
     source_element_instruction: Source,
@@ -63,18 +65,20 @@ struct Move {
     variable_instructions: Option<Vec<Variables>>,
 }
 
-/// By its `sourceType`, `byId` or `byKey`; which of them it has says the same.
-#[derive(Deserialize)]
+/// One element instance by key, or all instances of an element by id.
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 struct Source {
+    /// `byId` or `byKey`. It can be omitted.
     source_type: Option<String>,
     source_element_id: Option<String>,
     source_element_instance_key: Option<KeyText>,
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 struct Ancestor {
+    /// `direct`, `inferred` or `sourceParent`.
     ancestor_scope_type: String,
     ancestor_element_instance_key: Option<KeyText>,
 }
@@ -185,15 +189,15 @@ pub(super) async fn modify(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// How instances get to another definition.
-#[derive(Deserialize)]
+/// The target definition and the element mappings of a migration.
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub(super) struct MigrationPlan {
     target_process_definition_key: KeyText,
     mapping_instructions: Vec<Mapping>,
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 struct Mapping {
     source_element_id: String,
@@ -213,7 +217,7 @@ impl MigrationPlan {
     }
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub(super) struct Migration {
     target_process_definition_key: KeyText,

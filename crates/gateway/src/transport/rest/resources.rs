@@ -3,6 +3,7 @@
 use axum::extract::multipart::{Multipart, MultipartError, MultipartRejection};
 use axum::extract::{FromRequest, Request};
 use http::StatusCode;
+use schemars::JsonSchema;
 use serde::Deserialize;
 use skep_protocol::{
     DEFAULT_TENANT, DecisionMetadata, DecisionRequirementsMetadata, DeploymentRecord, FormMetadata,
@@ -170,11 +171,12 @@ fn process_json(process: &ProcessMetadata, tenant_id: &str) -> String {
     json.end()
 }
 
-#[derive(Default, Deserialize)]
+#[derive(Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub(super) struct Deletion {
     #[serde(default)]
     operation_reference: OperationReference,
+    /// Not implemented: true is rejected.
     delete_history: Option<bool>,
 }
 

@@ -1,17 +1,20 @@
 //! What can be searched and read from the state of the partitions.
 
 use axum::extract::Path;
-use axum::response::{IntoResponse, Response};
+use axum::response::Response;
 use http::header;
+use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::Value;
 use skep_broker::read::WaitState;
-use skep_view::{Values, entity};
+use skep_view::{Entity, Values, entity};
 
 use crate::error::{ErrorKind, GatewayError};
 use crate::json::Json;
 use crate::service::query::ViewSearch;
 use crate::service::{Call, Operation, Scope};
+use crate::transport::http::openapi::{Schema, Searchable};
+use crate::transport::http::route::{Route, route};
 use crate::transport::http::{BatchKey, OptionalBody, PathKey, Query, json_response};
 
 pub(super) async fn wait_states(
@@ -28,56 +31,51 @@ async fn page(scope: &Scope, search: ViewSearch) -> Result<Json, GatewayError> {
     Ok(scope.search_view(&search).await?.complete()?.json())
 }
 
-macro_rules! view_searches {
-    ($($search:ident $operation:ident: $entity:ident,)*) => {$(
-        pub(super) async fn $search(
-            call: Call,
-            OptionalBody(request): OptionalBody<Value>,
-        ) -> Result<Json, GatewayError> {
-            let search = ViewSearch::read(&entity::$entity, &request, Values::Cut);
-            call.run(Operation::$operation, async |scope| page(&scope, search?).await).await
-        }
-    )*};
+/// A route that searches an entity in the view.
+pub(super) fn search(
+    endpoint: &'static str,
+    summary: &'static str,
+    operation: Operation,
+    entity: &'static Entity,
+) -> Route {
+    let handler = move |call: Call, OptionalBody(request): OptionalBody<Value>| async move {
+        let search = ViewSearch::read(entity, &request, Values::Cut);
+        call.run(operation, async |scope| page(&scope, search?).await).await
+    };
+    listing(entity, route(endpoint, summary, handler))
 }
 
-view_searches! {
-    process_definitions SearchProcessDefinitions: PROCESS_DEFINITIONS,
-    process_instances SearchProcessInstances: PROCESS_INSTANCES,
-    element_instances SearchElementInstances: ELEMENT_INSTANCES,
-    incidents SearchIncidents: INCIDENTS,
-    jobs SearchJobs: JOBS,
-    user_tasks SearchUserTasks: USER_TASKS,
-    decision_definitions SearchDecisionDefinitions: DECISION_DEFINITIONS,
-    decision_requirements SearchDecisionRequirements: DECISION_REQUIREMENTS,
-    decision_instances SearchDecisionInstances: DECISION_INSTANCES,
-    message_subscriptions SearchMessageSubscriptions: MESSAGE_SUBSCRIPTIONS,
-    message_correlations SearchMessageSubscriptions: MESSAGE_CORRELATIONS,
-    resources SearchResources: RESOURCES,
-    batch_operation_items SearchBatchItems: BATCH_ITEMS,
+/// Documents a route as a search of this entity.
+pub(super) fn listing(entity: &'static Entity, route: Route) -> Route {
+    route.searches(Searchable::Entity(entity), Schema::Row(entity, Values::Cut))
 }
 
-macro_rules! view_gets {
-    ($($get:ident $operation:ident: $entity:ident,)*) => {$(
-        pub(super) async fn $get(
-            call: Call,
-            PathKey(key): PathKey,
-        ) -> Result<Response, GatewayError> {
-            call.run(Operation::$operation, async |scope| {
-                Ok(json_response(scope.get(&entity::$entity, key).await?))
-            }).await
-        }
-    )*};
+/// A route that gets a row of the view by its key.
+pub(super) fn lookup(
+    endpoint: &'static str,
+    summary: &'static str,
+    operation: Operation,
+    entity: &'static Entity,
+) -> Route {
+    let handler = move |call: Call, PathKey(key): PathKey| async move {
+        call.run(operation, async |scope| scope.get(entity, key).await).await.map(json_response)
+    };
+    route(endpoint, summary, handler).returns(Schema::Row(entity, Values::Alone))
 }
 
-view_gets! {
-    process_definition GetProcessDefinition: PROCESS_DEFINITIONS,
-    process_instance GetProcessInstance: PROCESS_INSTANCES,
-    element_instance GetElementInstance: ELEMENT_INSTANCES,
-    variable GetVariable: VARIABLES,
-    incident GetIncident: INCIDENTS,
-    user_task GetUserTask: USER_TASKS,
-    decision_definition GetDecisionDefinition: DECISION_DEFINITIONS,
-    decision_requirements_of_key GetDecisionRequirements: DECISION_REQUIREMENTS,
+/// A route that gets the XML of a definition.
+pub(super) fn xml(
+    endpoint: &'static str,
+    summary: &'static str,
+    operation: Operation,
+    entity: &'static Entity,
+) -> Route {
+    let handler = move |call: Call, PathKey(key): PathKey| async move {
+        let file =
+            call.run(operation, async |scope| scope.definition_file(entity, key).await).await;
+        file.map(|file| ([(header::CONTENT_TYPE, "text/xml")], file))
+    };
+    route(endpoint, summary, handler).serves("text/xml")
 }
 
 pub(super) async fn decision_instance(
@@ -134,26 +132,6 @@ pub(super) async fn incidents_of_element(
     .await
 }
 
-macro_rules! view_files {
-    ($($get:ident $operation:ident: $entity:ident,)*) => {$(
-        pub(super) async fn $get(
-            call: Call,
-            PathKey(key): PathKey,
-        ) -> Result<Response, GatewayError> {
-            call.run(Operation::$operation, async |scope| {
-                let file = scope.definition_file(&entity::$entity, key).await?;
-                Ok(([(header::CONTENT_TYPE, "text/xml")], file).into_response())
-            }).await
-        }
-    )*};
-}
-
-view_files! {
-    process_definition_xml GetProcessDefinition: PROCESS_DEFINITIONS,
-    decision_definition_xml GetDecisionDefinition: DECISION_DEFINITIONS,
-    decision_requirements_xml GetDecisionRequirements: DECISION_REQUIREMENTS,
-}
-
 /// How many instances of each element of a process instance wait.
 pub(super) async fn wait_counts(call: Call, PathKey(key): PathKey) -> Result<Json, GatewayError> {
     call.run(Operation::CountWaitStates, async |scope| {
@@ -188,10 +166,10 @@ pub(super) async fn batch_operation(
     call.run(Operation::GetBatch, async |scope| scope.batch(key).await).await
 }
 
-/// How values are shown.
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub(super) struct Truncation {
+    /// If false, long values are returned in full.
     truncate_values: Option<bool>,
 }
 

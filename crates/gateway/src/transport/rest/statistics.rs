@@ -1,8 +1,7 @@
 //! Statistics on process instances, incidents, jobs and usage.
 
-use axum::Router;
 use axum::response::Response;
-use axum::routing::{get, post};
+use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use skep_protocol::DEFAULT_TENANT;
@@ -11,60 +10,27 @@ use skep_view::{Group, statistic};
 use crate::error::GatewayError;
 use crate::json::Json;
 use crate::limits::{SERIES_STEP_MIN_MS, SERIES_STEPS_WANTED};
-use crate::service::query::statistics::{Aggregation, reports};
-use crate::service::{Call, Gateway, Operation};
+use crate::service::query::statistics::{Aggregation, Report, reports};
+use crate::service::{Call, Operation};
+use crate::transport::http::openapi::{Schema, Searchable};
+use crate::transport::http::route::{Route, route};
 use crate::transport::http::{OptionalBody, PathKey, Query, json_response};
 
-/// Adds the endpoints.
-pub(super) fn routes(router: Router<Gateway>) -> Router<Gateway> {
-    router
-        .route("/v2/process-instances/{processInstanceKey}/call-hierarchy", get(call_hierarchy))
-        .route("/v2/process-instances/{processInstanceKey}/sequence-flows", get(sequence_flows))
-        .route(
-            "/v2/process-instances/{processInstanceKey}/statistics/element-instances",
-            get(elements_of_instance),
-        )
-        .route(
-            "/v2/process-definitions/{processDefinitionKey}/statistics/element-instances",
-            post(elements_of_definition),
-        )
-        .route(
-            "/v2/process-definitions/{processDefinitionKey}/variable-names/search",
-            post(variable_names),
-        )
-        .route("/v2/process-definitions/statistics/process-instances", post(by_process))
-        .route("/v2/process-definitions/statistics/process-instances-by-version", post(by_version))
-        .route("/v2/process-definitions/statistics/message-subscriptions", post(subscriptions))
-        .route("/v2/incidents/statistics/process-instances-by-error", post(by_error))
-        .route("/v2/incidents/statistics/process-instances-by-definition", post(by_definition))
-        .route("/v2/jobs/statistics/by-types", post(by_types))
-        .route("/v2/jobs/statistics/by-workers", post(by_workers))
-        .route("/v2/jobs/statistics/errors", post(errors))
-        .route("/v2/jobs/statistics/time-series", post(time_series))
-        .route("/v2/jobs/statistics/global", get(job_totals))
-        .route("/v2/system/usage-metrics", get(usage))
-}
-
-macro_rules! pages {
-    ($($name:ident $operation:ident: $report:ident,)*) => {$(
-        async fn $name(call: Call, OptionalBody(request): OptionalBody<Value>) -> Result<Json, GatewayError> {
-            call.run(Operation::$operation, async |scope| {
-                Ok(scope.report(&Aggregation::read(&reports::$report, &request)?).await?.json())
-            })
-            .await
-        }
-    )*};
-}
-
-pages! {
-    by_process ReadStatistics: INSTANCES_BY_PROCESS,
-    by_version ReadStatistics: INSTANCES_BY_VERSION,
-    subscriptions ReadStatistics: SUBSCRIPTIONS,
-    by_error ReadStatistics: INCIDENTS_BY_ERROR,
-    by_definition ReadStatistics: INCIDENTS_BY_DEFINITION,
-    by_types ReadJobMetrics: JOB_TYPES,
-    by_workers ReadJobMetrics: JOB_WORKERS,
-    errors ReadStatistics: JOB_ERRORS,
+/// A route that returns a page of a report.
+pub(super) fn report(
+    endpoint: &'static str,
+    summary: &'static str,
+    operation: Operation,
+    report: &'static Report,
+) -> Route {
+    let handler = move |call: Call, OptionalBody(request): OptionalBody<Value>| async move {
+        call.run(operation, async |scope| {
+            Ok(scope.report(&Aggregation::read(report, &request)?).await?.json())
+        })
+        .await
+    };
+    route(endpoint, summary, handler)
+        .searches(Searchable::Report(report, &[]), Schema::Group(report))
 }
 
 /// The response of a report without paging.
@@ -172,10 +138,14 @@ fn step(resolution: &Value) -> Result<i64, GatewayError> {
     })
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub(super) struct JobWindow {
+    /// The start of the period (RFC 3339).
+    #[schemars(required)]
     from: Option<String>,
+    /// The end of the period (RFC 3339).
+    #[schemars(required)]
     to: Option<String>,
     job_type: Option<String>,
 }
@@ -195,12 +165,17 @@ pub(super) async fn job_totals(
     .await
 }
 
-#[derive(Deserialize)]
+#[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub(super) struct UsageWindow {
+    /// The start of the period (RFC 3339).
+    #[schemars(required)]
     start_time: Option<String>,
+    /// The end of the period (RFC 3339).
+    #[schemars(required)]
     end_time: Option<String>,
     tenant_id: Option<String>,
+    /// Also report the usage of each tenant.
     #[serde(default)]
     with_tenants: bool,
 }

@@ -38,7 +38,12 @@ use tower::ServiceExt;
 
 use super::*;
 use crate::error::ErrorKind;
-use crate::testing::{FakeBroker, FakeClock, accepted, job, refused, scope};
+use crate::testing::{FakeBroker, FakeClock, accepted, conforming, job, refused, scope};
+
+/// The API, with every exchange checked against the OpenAPI document.
+fn router(gateway: Gateway) -> Router {
+    conforming(super::router(gateway))
+}
 
 async fn call(
     router: &Router,
@@ -721,7 +726,7 @@ async fn the_clock_moves_only_when_it_may() {
     let mut broker = FakeBroker::echo(1);
     let clock = Arc::new(FakeClock::default());
     broker.clock = Some(clock.clone());
-    let router = super::router(Arc::new(broker).gateway());
+    let router = self::router(Arc::new(broker).gateway());
     assert_eq!(call(&router, "PUT", "/v2/clock", pin).await.0, 204);
     assert_eq!(*clock.now_ms.lock(), 5000);
     for timestamp in [-1, i64::MIN, i64::MAX, 253_370_764_800_001] {

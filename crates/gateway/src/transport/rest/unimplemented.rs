@@ -1,126 +1,116 @@
-//! Endpoints of the contract that this version knows and cannot serve yet: they say so with 501,
-//! so that "not yet" and "mistyped" differ. A row leaves this table when its feature comes.
+//! Endpoints of the v2 API that this version does not implement. They respond with 501, so that a
+//! client can tell them from a mistyped path.
 
-use axum::Router;
-use axum::routing::{MethodFilter, on};
+use axum::extract::MatchedPath;
 
-use crate::service::{Gateway, validate};
-use crate::transport::http::Problem;
+use crate::error::GatewayError;
+use crate::service::validate;
+use crate::transport::http::route::Route;
 
-const GET: MethodFilter = MethodFilter::GET;
-const POST: MethodFilter = MethodFilter::POST;
-const PUT: MethodFilter = MethodFilter::PUT;
-const PATCH: MethodFilter = MethodFilter::PATCH;
-const DELETE: MethodFilter = MethodFilter::DELETE;
-
-/// Path and methods.
 #[rustfmt::skip]
-const ENDPOINTS: &[(&str, &[MethodFilter])] = &[
-    ("/cluster/v2/backups/history", &[GET, POST]),
-    ("/cluster/v2/backups/history/{backupId}", &[DELETE, GET]),
-    ("/cluster/v2/backups/runtime", &[GET, POST]),
-    ("/cluster/v2/backups/runtime/state", &[DELETE, GET]),
-    ("/cluster/v2/backups/runtime/state/sync", &[POST]),
-    ("/cluster/v2/backups/runtime/{backupId}", &[DELETE, GET]),
-    ("/cluster/v2/exporting", &[GET]),
-    ("/cluster/v2/exporting/pause", &[POST]),
-    ("/cluster/v2/exporting/resume", &[POST]),
-    ("/cluster/v2/mode", &[PATCH]),
-    ("/cluster/v2/rebalance", &[DELETE, GET, POST]),
-    ("/cluster/v2/restore", &[POST]),
-    ("/cluster/v2/status", &[GET]),
-    ("/cluster/v2/status/upgrade", &[GET]),
-    ("/cluster/v2/topology", &[GET]),
-    ("/v2/agent-definitions/search", &[POST]),
-    ("/v2/agent-definitions/{agentDefinitionKey}", &[GET]),
-    ("/v2/agent-instances", &[POST]),
-    ("/v2/agent-instances/search", &[POST]),
-    ("/v2/agent-instances/{agentInstanceKey}", &[GET, PATCH]),
-    ("/v2/agent-instances/{agentInstanceKey}/history/search", &[POST]),
-    ("/v2/audit-logs/search", &[POST]),
-    ("/v2/audit-logs/{auditLogKey}", &[GET]),
-    ("/v2/authentication/me/authorizations/search", &[POST]),
-    ("/v2/authorizations", &[POST]),
-    ("/v2/authorizations/search", &[POST]),
-    ("/v2/authorizations/{authorizationKey}", &[DELETE, GET, PUT]),
-    ("/v2/backups/history", &[GET, POST]),
-    ("/v2/backups/history/{backupId}", &[DELETE, GET]),
-    ("/v2/backups/runtime", &[GET, POST]),
-    ("/v2/backups/runtime/state", &[DELETE, GET]),
-    ("/v2/backups/runtime/state/sync", &[POST]),
-    ("/v2/backups/runtime/{backupId}", &[DELETE, GET]),
-    ("/v2/cluster-variables/global", &[POST]),
-    ("/v2/cluster-variables/global/{name}", &[DELETE, GET, PUT]),
-    ("/v2/cluster-variables/search", &[POST]),
-    ("/v2/cluster-variables/tenants/{tenantId}", &[POST]),
-    ("/v2/cluster-variables/tenants/{tenantId}/{name}", &[DELETE, GET, PUT]),
-    ("/v2/decision-instances/deletion", &[POST]),
-    ("/v2/decision-instances/{decisionEvaluationKey}/deletion", &[POST]),
-    ("/v2/documents", &[POST]),
-    ("/v2/documents/batch", &[POST]),
-    ("/v2/documents/{documentId}", &[DELETE, GET]),
-    ("/v2/documents/{documentId}/links", &[POST]),
-    ("/v2/exporting", &[GET]),
-    ("/v2/exporting/pause", &[POST]),
-    ("/v2/exporting/resume", &[POST]),
-    ("/v2/groups", &[POST]),
-    ("/v2/groups/search", &[POST]),
-    ("/v2/groups/{groupId}", &[DELETE, GET, PUT]),
-    ("/v2/groups/{groupId}/clients/search", &[POST]),
-    ("/v2/groups/{groupId}/clients/{clientId}", &[DELETE, PUT]),
-    ("/v2/groups/{groupId}/mapping-rules/search", &[POST]),
-    ("/v2/groups/{groupId}/mapping-rules/{mappingRuleId}", &[DELETE, PUT]),
-    ("/v2/groups/{groupId}/roles/search", &[POST]),
-    ("/v2/groups/{groupId}/users/search", &[POST]),
-    ("/v2/groups/{groupId}/users/{username}", &[DELETE, PUT]),
-    ("/v2/mapping-rules", &[POST]),
-    ("/v2/mapping-rules/search", &[POST]),
-    ("/v2/mapping-rules/{mappingRuleId}", &[DELETE, GET, PUT]),
-    ("/v2/mode", &[PATCH]),
-    ("/v2/restore", &[GET, POST]),
-    ("/v2/roles", &[POST]),
-    ("/v2/roles/search", &[POST]),
-    ("/v2/roles/{roleId}", &[DELETE, GET, PUT]),
-    ("/v2/roles/{roleId}/clients/search", &[POST]),
-    ("/v2/roles/{roleId}/clients/{clientId}", &[DELETE, PUT]),
-    ("/v2/roles/{roleId}/groups/search", &[POST]),
-    ("/v2/roles/{roleId}/groups/{groupId}", &[DELETE, PUT]),
-    ("/v2/roles/{roleId}/mapping-rules/search", &[POST]),
-    ("/v2/roles/{roleId}/mapping-rules/{mappingRuleId}", &[DELETE, PUT]),
-    ("/v2/roles/{roleId}/users/search", &[POST]),
-    ("/v2/roles/{roleId}/users/{username}", &[DELETE, PUT]),
-    ("/v2/secrets/list", &[POST]),
-    ("/v2/secrets/resolve", &[POST]),
-    ("/v2/setup/user", &[POST]),
-    ("/v2/tenants", &[POST]),
-    ("/v2/tenants/search", &[POST]),
-    ("/v2/tenants/{tenantId}", &[DELETE, GET, PUT]),
-    ("/v2/tenants/{tenantId}/clients/search", &[POST]),
-    ("/v2/tenants/{tenantId}/clients/{clientId}", &[DELETE, PUT]),
-    ("/v2/tenants/{tenantId}/groups/search", &[POST]),
-    ("/v2/tenants/{tenantId}/groups/{groupId}", &[DELETE, PUT]),
-    ("/v2/tenants/{tenantId}/mapping-rules/search", &[POST]),
-    ("/v2/tenants/{tenantId}/mapping-rules/{mappingRuleId}", &[DELETE, PUT]),
-    ("/v2/tenants/{tenantId}/roles/search", &[POST]),
-    ("/v2/tenants/{tenantId}/roles/{roleId}", &[DELETE, PUT]),
-    ("/v2/tenants/{tenantId}/users/search", &[POST]),
-    ("/v2/tenants/{tenantId}/users/{username}", &[DELETE, PUT]),
-    ("/v2/user-tasks/{userTaskKey}/audit-logs/search", &[POST]),
-    ("/v2/users", &[POST]),
-    ("/v2/users/search", &[POST]),
-    ("/v2/users/{username}", &[DELETE, GET, PUT]),
+const ENDPOINTS: &[(&str, &[&str])] = &[
+    ("/cluster/v2/backups/history", &["GET", "POST"]),
+    ("/cluster/v2/backups/history/{backupId}", &["DELETE", "GET"]),
+    ("/cluster/v2/backups/runtime", &["GET", "POST"]),
+    ("/cluster/v2/backups/runtime/state", &["DELETE", "GET"]),
+    ("/cluster/v2/backups/runtime/state/sync", &["POST"]),
+    ("/cluster/v2/backups/runtime/{backupId}", &["DELETE", "GET"]),
+    ("/cluster/v2/exporting", &["GET"]),
+    ("/cluster/v2/exporting/pause", &["POST"]),
+    ("/cluster/v2/exporting/resume", &["POST"]),
+    ("/cluster/v2/mode", &["PATCH"]),
+    ("/cluster/v2/rebalance", &["DELETE", "GET", "POST"]),
+    ("/cluster/v2/restore", &["POST"]),
+    ("/cluster/v2/status", &["GET"]),
+    ("/cluster/v2/status/upgrade", &["GET"]),
+    ("/cluster/v2/topology", &["GET"]),
+    ("/v2/agent-definitions/search", &["POST"]),
+    ("/v2/agent-definitions/{agentDefinitionKey}", &["GET"]),
+    ("/v2/agent-instances", &["POST"]),
+    ("/v2/agent-instances/search", &["POST"]),
+    ("/v2/agent-instances/{agentInstanceKey}", &["GET", "PATCH"]),
+    ("/v2/agent-instances/{agentInstanceKey}/history/search", &["POST"]),
+    ("/v2/audit-logs/search", &["POST"]),
+    ("/v2/audit-logs/{auditLogKey}", &["GET"]),
+    ("/v2/authentication/me/authorizations/search", &["POST"]),
+    ("/v2/authorizations", &["POST"]),
+    ("/v2/authorizations/search", &["POST"]),
+    ("/v2/authorizations/{authorizationKey}", &["DELETE", "GET", "PUT"]),
+    ("/v2/backups/history", &["GET", "POST"]),
+    ("/v2/backups/history/{backupId}", &["DELETE", "GET"]),
+    ("/v2/backups/runtime", &["GET", "POST"]),
+    ("/v2/backups/runtime/state", &["DELETE", "GET"]),
+    ("/v2/backups/runtime/state/sync", &["POST"]),
+    ("/v2/backups/runtime/{backupId}", &["DELETE", "GET"]),
+    ("/v2/cluster-variables/global", &["POST"]),
+    ("/v2/cluster-variables/global/{name}", &["DELETE", "GET", "PUT"]),
+    ("/v2/cluster-variables/search", &["POST"]),
+    ("/v2/cluster-variables/tenants/{tenantId}", &["POST"]),
+    ("/v2/cluster-variables/tenants/{tenantId}/{name}", &["DELETE", "GET", "PUT"]),
+    ("/v2/decision-instances/deletion", &["POST"]),
+    ("/v2/decision-instances/{decisionEvaluationKey}/deletion", &["POST"]),
+    ("/v2/documents", &["POST"]),
+    ("/v2/documents/batch", &["POST"]),
+    ("/v2/documents/{documentId}", &["DELETE", "GET"]),
+    ("/v2/documents/{documentId}/links", &["POST"]),
+    ("/v2/exporting", &["GET"]),
+    ("/v2/exporting/pause", &["POST"]),
+    ("/v2/exporting/resume", &["POST"]),
+    ("/v2/groups", &["POST"]),
+    ("/v2/groups/search", &["POST"]),
+    ("/v2/groups/{groupId}", &["DELETE", "GET", "PUT"]),
+    ("/v2/groups/{groupId}/clients/search", &["POST"]),
+    ("/v2/groups/{groupId}/clients/{clientId}", &["DELETE", "PUT"]),
+    ("/v2/groups/{groupId}/mapping-rules/search", &["POST"]),
+    ("/v2/groups/{groupId}/mapping-rules/{mappingRuleId}", &["DELETE", "PUT"]),
+    ("/v2/groups/{groupId}/roles/search", &["POST"]),
+    ("/v2/groups/{groupId}/users/search", &["POST"]),
+    ("/v2/groups/{groupId}/users/{username}", &["DELETE", "PUT"]),
+    ("/v2/mapping-rules", &["POST"]),
+    ("/v2/mapping-rules/search", &["POST"]),
+    ("/v2/mapping-rules/{mappingRuleId}", &["DELETE", "GET", "PUT"]),
+    ("/v2/mode", &["PATCH"]),
+    ("/v2/restore", &["GET", "POST"]),
+    ("/v2/roles", &["POST"]),
+    ("/v2/roles/search", &["POST"]),
+    ("/v2/roles/{roleId}", &["DELETE", "GET", "PUT"]),
+    ("/v2/roles/{roleId}/clients/search", &["POST"]),
+    ("/v2/roles/{roleId}/clients/{clientId}", &["DELETE", "PUT"]),
+    ("/v2/roles/{roleId}/groups/search", &["POST"]),
+    ("/v2/roles/{roleId}/groups/{groupId}", &["DELETE", "PUT"]),
+    ("/v2/roles/{roleId}/mapping-rules/search", &["POST"]),
+    ("/v2/roles/{roleId}/mapping-rules/{mappingRuleId}", &["DELETE", "PUT"]),
+    ("/v2/roles/{roleId}/users/search", &["POST"]),
+    ("/v2/roles/{roleId}/users/{username}", &["DELETE", "PUT"]),
+    ("/v2/secrets/list", &["POST"]),
+    ("/v2/secrets/resolve", &["POST"]),
+    ("/v2/setup/user", &["POST"]),
+    ("/v2/tenants", &["POST"]),
+    ("/v2/tenants/search", &["POST"]),
+    ("/v2/tenants/{tenantId}", &["DELETE", "GET", "PUT"]),
+    ("/v2/tenants/{tenantId}/clients/search", &["POST"]),
+    ("/v2/tenants/{tenantId}/clients/{clientId}", &["DELETE", "PUT"]),
+    ("/v2/tenants/{tenantId}/groups/search", &["POST"]),
+    ("/v2/tenants/{tenantId}/groups/{groupId}", &["DELETE", "PUT"]),
+    ("/v2/tenants/{tenantId}/mapping-rules/search", &["POST"]),
+    ("/v2/tenants/{tenantId}/mapping-rules/{mappingRuleId}", &["DELETE", "PUT"]),
+    ("/v2/tenants/{tenantId}/roles/search", &["POST"]),
+    ("/v2/tenants/{tenantId}/roles/{roleId}", &["DELETE", "PUT"]),
+    ("/v2/tenants/{tenantId}/users/search", &["POST"]),
+    ("/v2/tenants/{tenantId}/users/{username}", &["DELETE", "PUT"]),
+    ("/v2/user-tasks/{userTaskKey}/audit-logs/search", &["POST"]),
+    ("/v2/users", &["POST"]),
+    ("/v2/users/search", &["POST"]),
+    ("/v2/users/{username}", &["DELETE", "GET", "PUT"]),
 ];
 
-/// Adds the endpoints to come.
-pub(super) fn routes(mut router: Router<Gateway>) -> Router<Gateway> {
-    for (path, methods) in ENDPOINTS {
-        for method in *methods {
-            router = router.route(path, on(*method, unimplemented));
-        }
-    }
-    router
+pub(super) fn routes() -> Vec<Route> {
+    let each =
+        ENDPOINTS.iter().flat_map(|(path, methods)| methods.iter().map(move |it| (*it, *path)));
+    let declare = |(method, path)| Route::new(method, path, "Not implemented", unimplemented);
+    each.map(|endpoint| declare(endpoint).errors(&[501])).collect()
 }
 
-async fn unimplemented(path: axum::extract::MatchedPath) -> Problem {
-    validate::unimplemented(&format!("The endpoint {}", path.as_str())).into()
+async fn unimplemented(path: MatchedPath) -> GatewayError {
+    validate::unimplemented(&format!("The endpoint {}", path.as_str()))
 }

@@ -1,6 +1,7 @@
 //! What people do with user tasks. An answer waits until the listeners of the task have had their say.
 
 use http::StatusCode;
+use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::value::RawValue;
 use skep_protocol::{UserTaskIntent, UserTaskRecord};
@@ -8,7 +9,7 @@ use skep_protocol::{UserTaskIntent, UserTaskRecord};
 use crate::error::GatewayError;
 use crate::service::command::TaskAttributes;
 use crate::service::{Call, Operation, validate};
-use crate::transport::http::{OptionalBody, PathKey, document};
+use crate::transport::http::{Object, OptionalBody, PathKey, document};
 
 async fn command(
     call: Call,
@@ -24,9 +25,10 @@ async fn command(
     Ok(StatusCode::NO_CONTENT)
 }
 
-#[derive(Default, Deserialize)]
+#[derive(Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Completion {
+    #[schemars(with = "Option<Object>")]
     variables: Option<Box<RawValue>>,
     action: Option<String>,
 }
@@ -47,10 +49,11 @@ pub(super) async fn complete(
     command(call, Operation::CompleteUserTask, user_task_key, record()).await
 }
 
-#[derive(Default, Deserialize)]
+#[derive(Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub(super) struct Assignment {
     assignee: Option<String>,
+    /// If false, the request fails for a task that has an assignee.
     allow_override: Option<bool>,
     action: Option<String>,
 }
@@ -82,7 +85,7 @@ pub(super) async fn unassign(
     command(call, Operation::AssignUserTask, user_task_key, record()).await
 }
 
-#[derive(Default, Deserialize)]
+#[derive(Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Update {
     changeset: Option<TaskAttributes>,

@@ -76,11 +76,25 @@ fn add(
     }
 }
 
+/// The operators that a field of this kind accepts.
+pub(crate) fn supported_operators(kind: Kind) -> &'static [&'static str] {
+    const ALL: &[&str] =
+        &["$like", "$eq", "$neq", "$in", "$notIn", "$exists", "$gt", "$gte", "$lt", "$lte"];
+    match kind {
+        Kind::Variables => ALL,
+        Kind::Time | Kind::Integer => &ALL[1..],
+        Kind::Text | Kind::Prose | Kind::Key | Kind::OpaqueKey | Kind::Choice(_) => &ALL[..6],
+        Kind::Boolean | Kind::All | Kind::Each(_) | Kind::Or => &ALL[1..6],
+    }
+}
+
 fn condition(field: &Field, operator: &str, operand: &Json) -> Result<Condition, String> {
     let is_prose = matches!(field.kind, Kind::Prose);
-    let is_text = is_prose || matches!(field.kind, Kind::Text | Kind::Variables);
+    let is_text = matches!(field.kind, Kind::Text | Kind::Variables);
     let is_key = matches!(field.kind, Kind::Key | Kind::OpaqueKey);
-    let is_number = matches!(field.kind, Kind::Time | Kind::Integer | Kind::Variables);
+    if !supported_operators(field.kind).contains(&operator) {
+        return Err(format!("{} has no operator '{operator}'", field.name));
+    }
     let has_wildcards = operand.as_str().is_none_or(|it| it.contains(['*', '?', '\\']));
     let test = match operator {
         "$eq" | "$in" if is_prose => Test::Phrase,
@@ -98,15 +112,14 @@ fn condition(field: &Field, operator: &str, operand: &Json) -> Result<Condition,
                 ..Condition::default()
             });
         }
-        "$gt" if is_number => Test::Above,
-        "$gte" if is_number => Test::AtLeast,
-        "$lt" if is_number => Test::Below,
-        "$lte" if is_number => Test::AtMost,
+        "$gt" => Test::Above,
+        "$gte" => Test::AtLeast,
+        "$lt" => Test::Below,
+        "$lte" => Test::AtMost,
         "$like" if is_prose => Test::LikeWord,
         // Equality can use an index.
         "$like" if is_text && !has_wildcards => Test::In,
-        "$like" if is_text || is_key || matches!(field.kind, Kind::Choice(_)) => Test::Like,
-        _ => return Err(format!("{} has no operator '{operator}'", field.name)),
+        _ => Test::Like,
     };
     if let (Kind::Choice(choices), "$like", Json::String(pattern)) = (field.kind, operator, operand)
     {

@@ -13,6 +13,7 @@ mod variables;
 use serde_json::Value;
 use skep_search::{Alternative, Condition, Field, FieldKind as Kind, Order, Search};
 
+pub(crate) use self::filter::supported_operators;
 use self::page::PageRequest;
 pub(super) use self::page::Start;
 use crate::error::GatewayError;

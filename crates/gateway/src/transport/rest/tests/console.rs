@@ -21,11 +21,11 @@ const MODEL: &str = r#"<message id="m" name="paid"><extensionElements>
     <endEvent id="end"/></process>"#;
 
 fn port(engine: &Engine) -> Router {
-    crate::transport::console::router(
+    conforming(crate::transport::console::router(
         engine.gateway.clone(),
         Console::default(),
         engine.router.clone(),
-    )
+    ))
 }
 
 async fn get(port: &Router, path: &str) -> Value {

@@ -170,7 +170,9 @@ async fn an_answer_without_a_partition_is_no_answer() {
 
 #[tokio::test]
 async fn a_page_ends_where_long_causes_leave_no_room() {
-    let (broker, router) = echo(2);
+    // Not checked against the OpenAPI document: the scripted rows have only one field.
+    let broker = Arc::new(FakeBroker::echo(2));
+    let router = crate::transport::rest::router(broker.gateway());
     for (partition, cause) in [(1, "x".repeat(SEARCH_BYTES_MAX)), (2, String::new())] {
         let place = vec![key::compose(partition, 1).cast_signed().into()];
         let rows = vec![Found { place, json: format!("{{\"errorMessage\":\"{cause}\"}}") }];

@@ -58,11 +58,11 @@ struct Read {
 
 /// The API and the console.
 fn routers(engine: &Engine) -> [Router; 2] {
-    let console = crate::transport::console::router(
+    let console = conforming(crate::transport::console::router(
         engine.gateway.clone(),
         Console::default(),
         engine.router.clone(),
-    );
+    ));
     [engine.router.clone(), console]
 }
 

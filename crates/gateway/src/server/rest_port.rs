@@ -1,0 +1,89 @@
+//! Everything on the REST port: the API, the console, and the OpenAPI document that describes both.
+
+use std::sync::LazyLock;
+
+use axum::Router;
+use axum::middleware::from_fn;
+use axum::response::Response;
+
+use crate::service::Gateway;
+use crate::transport::console::{self, Console};
+use crate::transport::http::openapi::{self, Schema};
+use crate::transport::http::route::{self, Route, route, tagged};
+use crate::transport::http::{json_response, problem};
+use crate::transport::rest;
+
+pub(crate) fn router(gateway: &Gateway, console: Console) -> Router {
+    let api = rest::router(gateway.clone());
+    let own = route::router(routes())
+        .method_not_allowed_fallback(problem::method_not_allowed)
+        .layer(from_fn(problem::complete_any))
+        .with_state(gateway.clone());
+    api.clone().merge(console::router(gateway.clone(), console, api)).merge(own)
+}
+
+/// The OpenAPI document of this port, as JSON.
+#[must_use]
+pub fn openapi_document() -> &'static str {
+    static DOCUMENT: LazyLock<String> = LazyLock::new(|| {
+        let all: Vec<Route> =
+            [rest::routes(), routes(), console::routes()].into_iter().flatten().collect();
+        openapi::document(&all).to_string()
+    });
+    &DOCUMENT
+}
+
+fn routes() -> Vec<Route> {
+    let document =
+        route("GET /openapi.json", "Get this document", serve).returns(Schema::Map(&Schema::Any));
+    tagged([("Cluster", vec![document])])
+}
+
+async fn serve() -> Response {
+    json_response(openapi_document())
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+    use std::sync::Arc;
+
+    use axum::body::{Body, to_bytes};
+    use http::Request;
+    use serde_json::Value;
+    use tower::ServiceExt;
+
+    use super::*;
+    use crate::testing::FakeBroker;
+
+    #[tokio::test]
+    async fn the_served_document_has_exactly_the_served_routes() {
+        let router = router(&Arc::new(FakeBroker::echo(1)).gateway(), Console::default());
+        let send = |method: &str, path: &str| {
+            let request = Request::builder().method(method).uri(path).body(Body::empty());
+            router.clone().oneshot(request.unwrap())
+        };
+        let body = send("GET", "/openapi.json").await.unwrap().into_body();
+        let document: Value =
+            serde_json::from_slice(&to_bytes(body, usize::MAX).await.unwrap()).unwrap();
+        let (mut documented, mut ids) = (BTreeSet::new(), BTreeSet::new());
+        for (path, operations) in document["paths"].as_object().unwrap() {
+            for (method, operation) in operations.as_object().unwrap() {
+                documented.insert(format!("{} {path}", method.to_uppercase()));
+                assert!(ids.insert(operation["operationId"].as_str().unwrap()), "{operation}");
+                assert!(operation["summary"] != "" && operation["tags"][0] != "", "{operation}");
+            }
+        }
+
+        // Axum lists its paths only in its debug output, and their methods in the `Allow` header.
+        let mut served = BTreeSet::new();
+        for path in format!("{router:?}").split('"').filter(|text| text.starts_with('/')) {
+            let response = send("TRACE", &path.replace(['{', '}', '*'], "")).await.unwrap();
+            let allowed = response.headers().get("allow").map_or("", |it| it.to_str().unwrap());
+            let methods = allowed.split(',').filter(|it| !["", "HEAD"].contains(it));
+            served.extend(methods.map(|method| format!("{method} {}", path.replace('*', ""))));
+        }
+        assert_eq!(served.symmetric_difference(&documented).collect::<Vec<_>>(), [""; 0]);
+        assert!(served.contains("POST /v2/jobs/{jobKey}/completion"));
+    }
+}

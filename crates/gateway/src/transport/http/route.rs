@@ -1,0 +1,222 @@
+//! Routes of the REST port. One declaration yields both the axum route and its OpenAPI operation.
+
+use axum::extract::{MatchedPath, Path, Request, State};
+use axum::handler::Handler;
+use axum::routing::{MethodFilter, MethodRouter, on};
+use axum::{Extension, Router};
+use http::{Extensions, HeaderMap, Method, Uri};
+use schemars::JsonSchema;
+use schemars::generate::SchemaSettings;
+use serde_json::Value;
+use skep_view::Entity;
+
+use super::openapi::{Schema, Searchable};
+use super::{BatchKey, Body, OptionalBody, PathKey, Query};
+use crate::service::{Call, Gateway};
+
+pub(crate) const JSON: &str = "application/json";
+
+/// A handler with its method, path and documentation.
+pub(crate) struct Route {
+    pub(super) method: &'static str,
+    pub(super) path: &'static str,
+    pub(super) summary: &'static str,
+    pub(super) tag: &'static str,
+    pub(super) description: Option<&'static str>,
+    pub(super) deprecated: bool,
+    pub(super) inputs: fn(&mut Inputs),
+    /// A request header: name, description and schema.
+    pub(super) header: Option<(&'static str, &'static str, Schema)>,
+    pub(super) body: Option<RequestBody>,
+    /// The regular responses: status, and the media type and schema of their body.
+    pub(super) responses: Vec<(u16, Option<(&'static str, Schema)>)>,
+    /// The JSON response is a page of items of its schema.
+    pub(super) paged: bool,
+    /// Error statuses besides those that follow from the inputs.
+    pub(super) errors: &'static [u16],
+    handler: MethodRouter<Gateway>,
+}
+
+/// What the types of a handler's extractors do not say about the request body.
+#[derive(Clone, Copy)]
+pub(super) enum RequestBody {
+    Search(Searchable),
+    /// Its `filter` is that of this entity.
+    Filtered(&'static Entity),
+    Multipart(Schema),
+}
+
+/// Declares a route from `"METHOD /path"`. Parameters and request body follow from the handler's
+/// extractors. It responds with 204 unless it is told otherwise.
+pub(crate) fn route<H: Handler<T, Gateway>, T: Extractor + 'static>(
+    endpoint: &'static str,
+    summary: &'static str,
+    handler: H,
+) -> Route {
+    let (method, path) = endpoint.split_once(' ').expect("an endpoint is `METHOD /path`");
+    Route::new(method, path, summary, handler)
+}
+
+impl Route {
+    pub(crate) fn new<H: Handler<T, Gateway>, T: Extractor + 'static>(
+        method: &'static str,
+        path: &'static str,
+        summary: &'static str,
+        handler: H,
+    ) -> Self {
+        let filter = method.parse::<Method>().ok().and_then(|it| MethodFilter::try_from(it).ok());
+        Self {
+            method,
+            path,
+            summary,
+            tag: "",
+            description: None,
+            deprecated: false,
+            inputs: T::describe,
+            header: None,
+            body: None,
+            responses: Vec::new(),
+            paged: false,
+            errors: &[],
+            handler: on(filter.expect("an HTTP method"), handler),
+        }
+    }
+
+    /// Adds a response.
+    pub(crate) fn responds(mut self, status: u16, body: Option<(&'static str, Schema)>) -> Self {
+        self.responses.push((status, body));
+        self
+    }
+
+    /// Responds with 200 and JSON.
+    pub(crate) fn returns(self, schema: Schema) -> Self {
+        self.responds(200, Some((JSON, schema)))
+    }
+
+    /// Responds with 200 and a body that is not JSON.
+    pub(crate) fn serves(self, media_type: &'static str) -> Self {
+        self.responds(200, Some((media_type, Schema::File)))
+    }
+
+    /// Takes a search request.
+    pub(crate) fn filters(self, searchable: Searchable) -> Self {
+        Self { body: Some(RequestBody::Search(searchable)), ..self }
+    }
+
+    /// Takes a search request and responds with a page of `item`.
+    pub(crate) fn searches(self, searchable: Searchable, item: Schema) -> Self {
+        Self { paged: true, ..self.filters(searchable).returns(item) }
+    }
+
+    /// The body's `filter` selects rows of this entity.
+    pub(crate) fn selects(self, entity: &'static Entity) -> Self {
+        Self { body: Some(RequestBody::Filtered(entity)), ..self }
+    }
+
+    pub(crate) fn multipart(self, parts: Schema) -> Self {
+        Self { body: Some(RequestBody::Multipart(parts)), ..self }
+    }
+
+    pub(crate) fn header(
+        self,
+        name: &'static str,
+        description: &'static str,
+        schema: Schema,
+    ) -> Self {
+        Self { header: Some((name, description, schema)), ..self }
+    }
+
+    pub(crate) fn errors(self, errors: &'static [u16]) -> Self {
+        Self { errors, ..self }
+    }
+
+    pub(crate) fn note(self, description: &'static str) -> Self {
+        Self { description: Some(description), ..self }
+    }
+
+    pub(crate) fn deprecated(self) -> Self {
+        Self { deprecated: true, ..self }
+    }
+}
+
+/// The routes of several groups, each with its tag.
+pub(crate) fn tagged(groups: impl IntoIterator<Item = (&'static str, Vec<Route>)>) -> Vec<Route> {
+    let with_tag =
+        |(tag, routes): (_, Vec<Route>)| routes.into_iter().map(move |it| Route { tag, ..it });
+    groups.into_iter().flat_map(with_tag).collect()
+}
+
+/// The router that serves these routes.
+pub(crate) fn router(routes: Vec<Route>) -> Router<Gateway> {
+    routes.into_iter().fold(Router::new(), |router, route| router.route(route.path, route.handler))
+}
+
+/// What a handler reads from a request.
+#[derive(Default)]
+pub(crate) struct Inputs {
+    /// The JSON Schema of the query parameters, as one object.
+    pub(super) query: Option<Value>,
+    /// The JSON Schema of the body, and whether a body is required.
+    pub(super) body: Option<(Value, bool)>,
+    /// The handler calls the service layer.
+    pub(super) has_call: bool,
+}
+
+/// An axum extractor, or the tuple of a handler's extractors, that can describe itself.
+pub(crate) trait Extractor {
+    fn describe(_: &mut Inputs) {}
+}
+
+fn schema_of<T: JsonSchema>() -> Value {
+    let settings = SchemaSettings::draft2020_12().with(|it| it.inline_subschemas = true);
+    settings.into_generator().subschema_for::<T>().to_value()
+}
+
+impl<T: JsonSchema> Extractor for Query<T> {
+    fn describe(inputs: &mut Inputs) {
+        inputs.query = Some(schema_of::<T>());
+    }
+}
+
+impl<T: JsonSchema> Extractor for Body<T> {
+    fn describe(inputs: &mut Inputs) {
+        inputs.body = Some((schema_of::<T>(), true));
+    }
+}
+
+impl<T: JsonSchema> Extractor for OptionalBody<T> {
+    fn describe(inputs: &mut Inputs) {
+        inputs.body = Some((schema_of::<T>(), false));
+    }
+}
+
+impl Extractor for Call {
+    fn describe(inputs: &mut Inputs) {
+        inputs.has_call = true;
+    }
+}
+
+// Path parameters are taken from the path itself.
+impl Extractor for PathKey {}
+impl Extractor for BatchKey {}
+impl<T> Extractor for Path<T> {}
+impl<T> Extractor for State<T> {}
+impl<T> Extractor for Extension<T> {}
+impl Extractor for Extensions {}
+impl Extractor for HeaderMap {}
+impl Extractor for MatchedPath {}
+impl Extractor for Request {}
+impl Extractor for Uri {}
+
+/// Axum names a handler's extractors as a tuple that begins with a marker type.
+macro_rules! tuples {
+    ($(($($extractor:ident)*))*) => {$(
+        impl<Marker, $($extractor: Extractor),*> Extractor for (Marker, $($extractor),*) {
+            fn describe(_inputs: &mut Inputs) {
+                $($extractor::describe(_inputs);)*
+            }
+        }
+    )*};
+}
+
+tuples! { () (A) (A B) (A B C) (A B C D) }

@@ -1,0 +1,313 @@
+//! Every route of the REST API. The router and the OpenAPI document are both built from this table.
+
+use skep_broker::read::{GlobalListener, WaitState};
+use skep_view::{Values, entity};
+
+use super::search::{listing, lookup, search, xml};
+use super::statistics::report;
+use super::{
+    ad_hoc, batch_operations as batches, cluster, conditionals, decisions, expression, forms,
+    global_listeners as listeners, instances, jobs, messages, modification, resources, responses,
+    search, statistics, unimplemented, user_tasks,
+};
+use crate::service::Operation as Op;
+use crate::service::command::WAIT_FOR;
+use crate::service::query::batch_operations;
+use crate::service::query::state::StateEntity;
+use crate::service::query::statistics::reports;
+use crate::transport::http::openapi::{Schema, Searchable};
+use crate::transport::http::route::{JSON, Route, route, tagged};
+
+pub(crate) fn routes() -> Vec<Route> {
+    tagged([
+        ("Cluster", cluster()),
+        ("Resources", resources()),
+        ("Process definitions", process_definitions()),
+        ("Process instances", process_instances()),
+        ("Element instances and variables", elements()),
+        ("Jobs", jobs()),
+        ("User tasks", user_tasks()),
+        ("Incidents", incidents()),
+        ("Messages and signals", messages()),
+        ("Decisions and expressions", decisions()),
+        ("Batch operations", batches()),
+        ("Global task listeners", listeners()),
+        ("Version 1", version_1()),
+        ("Not implemented", unimplemented::routes()),
+    ])
+}
+
+#[rustfmt::skip]
+fn cluster() -> Vec<Route> {
+    const VIRTUAL_TIME: &str = "Responds with 403 unless the server runs with `--virtual-time`.";
+    vec![
+        route("GET /v2/topology", "Get brokers and partitions", cluster::topology).returns(responses::TOPOLOGY),
+        route("GET /v2/status", "Check that a partition has a healthy leader", cluster::status),
+        route("GET /v2/license", "Get the license", cluster::license).returns(responses::LICENSE),
+        route("GET /v2/authentication/me", "Get the caller's identity", cluster::me).returns(responses::CALLER),
+        route("GET /v2/system/configuration", "Get the settings that concern clients", cluster::configuration)
+            .returns(responses::CONFIGURATION),
+        route("GET /v2/system/usage-metrics", "Count instances and assignees in a period", statistics::usage)
+            .returns(responses::USAGE),
+        route("PUT /v2/clock", "Pin the clock", cluster::pin_clock).errors(&[500, 504]).note(VIRTUAL_TIME),
+        route("POST /v2/clock/reset", "Reset the clock", cluster::reset_clock).errors(&[500, 504]).note(VIRTUAL_TIME),
+    ]
+}
+
+#[rustfmt::skip]
+fn resources() -> Vec<Route> {
+    const PARTS: Schema =
+        Schema::Object(&[("resources", Schema::List(&Schema::File)), ("tenantId", Schema::Optional(&Schema::Text))]);
+    vec![
+        route("POST /v2/deployments", "Deploy BPMN, DMN, forms and other files", resources::deploy)
+            .note("Atomic: if one file is invalid, none is deployed.")
+            .header(WAIT_FOR, "Respond only when every partition has it.", Schema::Choice(&["all-partitions"]))
+            .multipart(PARTS).returns(responses::DEPLOYMENT),
+        route("POST /v2/resources/{resourceKey}/deletion", "Delete a definition or file", resources::delete)
+            .returns(responses::RESOURCE_DELETION).errors(&[501]),
+        search("POST /v2/resources/search", "Search deployed files", Op::SearchResources, &entity::RESOURCES),
+        route("GET /v2/resources/{resourceKey}", "Get a deployed file's metadata", forms::resource)
+            .returns(responses::RESOURCE),
+        route("GET /v2/resources/{resourceKey}/content", "Download a deployed JSON file", forms::content)
+            .returns(Schema::Any),
+        route("GET /v2/resources/{resourceKey}/content/binary", "Download a deployed file", forms::binary)
+            .serves("application/octet-stream"),
+        route("GET /v2/forms/{formKey}", "Get a form", forms::get).returns(responses::FORM),
+    ]
+}
+
+#[rustfmt::skip]
+fn process_definitions() -> Vec<Route> {
+    let definitions = &entity::PROCESS_DEFINITIONS;
+    vec![
+        search("POST /v2/process-definitions/search", "Search process definitions",
+            Op::SearchProcessDefinitions, definitions),
+        lookup("GET /v2/process-definitions/{processDefinitionKey}", "Get a process definition",
+            Op::GetProcessDefinition, definitions),
+        xml("GET /v2/process-definitions/{processDefinitionKey}/xml", "Download the BPMN file",
+            Op::GetProcessDefinition, definitions),
+        route("GET /v2/process-definitions/{processDefinitionKey}/form", "Get the start form, if there is one",
+            forms::of_process).returns(responses::FORM).responds(204, None),
+        route("POST /v2/process-definitions/{processDefinitionKey}/statistics/element-instances",
+            "Count element instances by state", statistics::elements_of_definition)
+            .filters(Searchable::Report(&reports::ELEMENTS, &[])).returns(responses::ELEMENT_COUNTS),
+        route("POST /v2/process-definitions/{processDefinitionKey}/variable-names/search",
+            "List the variable names in use", statistics::variable_names)
+            .searches(Searchable::Report(&reports::VARIABLE_NAMES, &[]), Schema::Group(&reports::VARIABLE_NAMES)),
+        report("POST /v2/process-definitions/statistics/process-instances", "Count active instances by process",
+            Op::ReadStatistics, &reports::INSTANCES_BY_PROCESS),
+        report("POST /v2/process-definitions/statistics/process-instances-by-version",
+            "Count active instances by version", Op::ReadStatistics, &reports::INSTANCES_BY_VERSION),
+        report("POST /v2/process-definitions/statistics/message-subscriptions", "Count open message subscriptions",
+            Op::ReadStatistics, &reports::SUBSCRIPTIONS),
+    ]
+}
+
+#[rustfmt::skip]
+fn process_instances() -> Vec<Route> {
+    vec![
+        route("POST /v2/process-instances", "Start a process instance", instances::create)
+            .note("Set either `processDefinitionId` or `processDefinitionKey`. A retry with the same \
+                   `operationReference` does not start a second instance.")
+            .returns(responses::CREATED_INSTANCE),
+        route("POST /v2/conditionals/evaluation", "Trigger conditional start events", conditionals::evaluate)
+            .returns(responses::CONDITIONAL_EVALUATION),
+        search("POST /v2/process-instances/search", "Search process instances",
+            Op::SearchProcessInstances, &entity::PROCESS_INSTANCES),
+        lookup("GET /v2/process-instances/{processInstanceKey}", "Get a process instance",
+            Op::GetProcessInstance, &entity::PROCESS_INSTANCES),
+        route("POST /v2/process-instances/{processInstanceKey}/cancellation", "Cancel an instance", instances::cancel),
+        route("POST /v2/process-instances/{processInstanceKey}/suspension", "Suspend an instance", instances::suspend),
+        route("POST /v2/process-instances/{processInstanceKey}/resumption", "Resume an instance", instances::resume),
+        route("POST /v2/process-instances/{processInstanceKey}/deletion", "Delete the history of an ended instance",
+            instances::delete),
+        route("POST /v2/process-instances/{processInstanceKey}/business-id-assignment", "Assign a business id",
+            instances::assign_business_id),
+        route("POST /v2/process-instances/{processInstanceKey}/modification", "Activate, move or terminate elements",
+            modification::modify),
+        route("POST /v2/process-instances/{processInstanceKey}/migration", "Migrate to another definition",
+            modification::migrate),
+        route("GET /v2/process-instances/{processInstanceKey}/call-hierarchy", "List an instance and its ancestors",
+            statistics::call_hierarchy).returns(Schema::List(&Schema::Group(&reports::CALL_HIERARCHY))),
+        route("GET /v2/process-instances/{processInstanceKey}/sequence-flows", "List the sequence flows taken",
+            statistics::sequence_flows).returns(responses::SEQUENCE_FLOWS),
+        route("GET /v2/process-instances/{processInstanceKey}/statistics/element-instances",
+            "Count element instances by state", statistics::elements_of_instance).returns(responses::ELEMENT_COUNTS),
+        route("GET /v2/process-instances/{processInstanceKey}/statistics/wait-states",
+            "Count waiting element instances", search::wait_counts).returns(responses::WAIT_COUNTS),
+    ]
+}
+
+#[rustfmt::skip]
+fn elements() -> Vec<Route> {
+    vec![
+        search("POST /v2/element-instances/search", "Search element instances",
+            Op::SearchElementInstances, &entity::ELEMENT_INSTANCES),
+        lookup("GET /v2/element-instances/{elementInstanceKey}", "Get an element instance",
+            Op::GetElementInstance, &entity::ELEMENT_INSTANCES),
+        route("POST /v2/element-instances/wait-states/search", "Search wait states", search::wait_states)
+            .searches(Searchable::Fields(WaitState::fields), responses::WAIT_STATE),
+        route("POST /v2/element-instances/ad-hoc-activities/{adHocSubProcessInstanceKey}/activation",
+            "Activate elements of an ad-hoc sub-process", ad_hoc::activate),
+        route("PUT /v2/element-instances/{elementInstanceKey}/variables", "Set variables", instances::set_variables),
+        listing(&entity::VARIABLES, route("POST /v2/variables/search", "Search variables", search::all_variables)),
+        lookup("GET /v2/variables/{variableKey}", "Get a variable", Op::GetVariable, &entity::VARIABLES),
+    ]
+}
+
+#[rustfmt::skip]
+fn jobs() -> Vec<Route> {
+    const RESOLUTION: &[(&str, Schema)] =
+        &[("resolution", Schema::Described("The bucket width, an ISO 8601 duration such as PT1H.", &Schema::Text))];
+    vec![
+        route("POST /v2/jobs/activation", "Activate jobs for a worker", jobs::activate)
+            .note("A long poll: it waits for jobs until `requestTimeout`, unless that is negative.")
+            .returns(responses::ACTIVATED_JOBS),
+        route("POST /v2/jobs/{jobKey}/completion", "Complete a job", jobs::complete).errors(&[501]),
+        route("POST /v2/jobs/{jobKey}/failure", "Fail a job", jobs::fail)
+            .note("Raises an incident if no retries are left."),
+        route("POST /v2/jobs/{jobKey}/error", "Throw a BPMN error from a job", jobs::throw_error),
+        route("PATCH /v2/jobs/{jobKey}", "Change a job's retries, timeout or priority", jobs::update),
+        search("POST /v2/jobs/search", "Search jobs", Op::SearchJobs, &entity::JOBS),
+        route("GET /v2/jobs/statistics/global", "Count jobs in a period", statistics::job_totals)
+            .returns(responses::JOB_TOTALS),
+        report("POST /v2/jobs/statistics/by-types", "Count jobs by type", Op::ReadJobMetrics, &reports::JOB_TYPES),
+        report("POST /v2/jobs/statistics/by-workers", "Count jobs by worker", Op::ReadJobMetrics, &reports::JOB_WORKERS),
+        report("POST /v2/jobs/statistics/errors", "List job errors", Op::ReadStatistics, &reports::JOB_ERRORS),
+        route("POST /v2/jobs/statistics/time-series", "Count jobs over time", statistics::time_series)
+            .searches(Searchable::Report(&reports::JOB_SERIES, RESOLUTION), Schema::Group(&reports::JOB_SERIES)),
+    ]
+}
+
+#[rustfmt::skip]
+fn user_tasks() -> Vec<Route> {
+    vec![
+        search("POST /v2/user-tasks/search", "Search user tasks", Op::SearchUserTasks, &entity::USER_TASKS),
+        lookup("GET /v2/user-tasks/{userTaskKey}", "Get a user task", Op::GetUserTask, &entity::USER_TASKS),
+        route("PATCH /v2/user-tasks/{userTaskKey}", "Update a user task", user_tasks::update)
+            .note("The changeset must not contain `assignee`."),
+        route("POST /v2/user-tasks/{userTaskKey}/completion", "Complete a user task", user_tasks::complete),
+        route("POST /v2/user-tasks/{userTaskKey}/assignment", "Assign or claim a user task", user_tasks::assign),
+        route("DELETE /v2/user-tasks/{userTaskKey}/assignee", "Unassign a user task", user_tasks::unassign),
+        route("GET /v2/user-tasks/{userTaskKey}/form", "Get a task's form, if it has one", forms::of_user_task)
+            .returns(responses::FORM).responds(204, None),
+        listing(&entity::TASK_VARIABLES, route("POST /v2/user-tasks/{userTaskKey}/variables/search",
+            "Search the variables in a task's scopes", search::user_task_variables)),
+        listing(&entity::TASK_VARIABLES, route("POST /v2/user-tasks/{userTaskKey}/effective-variables/search",
+            "Search a task's variables, without shadowed ones", search::user_task_effective_variables)),
+    ]
+}
+
+#[rustfmt::skip]
+fn incidents() -> Vec<Route> {
+    vec![
+        search("POST /v2/incidents/search", "Search incidents", Op::SearchIncidents, &entity::INCIDENTS),
+        lookup("GET /v2/incidents/{incidentKey}", "Get an incident", Op::GetIncident, &entity::INCIDENTS),
+        route("POST /v2/incidents/{incidentKey}/resolution", "Resolve an incident", jobs::resolve_incident),
+        listing(&entity::INCIDENTS, route("POST /v2/process-instances/{processInstanceKey}/incidents/search",
+            "Search the incidents of an instance and its children", search::incidents_of_instance)),
+        listing(&entity::INCIDENTS, route("POST /v2/element-instances/{elementInstanceKey}/incidents/search",
+            "Search the incidents within an element instance", search::incidents_of_element)),
+        report("POST /v2/incidents/statistics/process-instances-by-error", "Count affected instances by error",
+            Op::ReadStatistics, &reports::INCIDENTS_BY_ERROR),
+        report("POST /v2/incidents/statistics/process-instances-by-definition",
+            "Count the instances with one error by definition", Op::ReadStatistics, &reports::INCIDENTS_BY_DEFINITION),
+    ]
+}
+
+#[rustfmt::skip]
+fn messages() -> Vec<Route> {
+    const NO_BUSINESS_ID: &str = "`businessId` is not implemented.";
+    vec![
+        route("POST /v2/messages/publication", "Publish a message", messages::publish)
+            .returns(responses::PUBLISHED_MESSAGE).errors(&[501]).note(NO_BUSINESS_ID),
+        route("POST /v2/messages/correlation", "Correlate a message without buffering it", messages::correlate)
+            .returns(responses::CORRELATED_MESSAGE).errors(&[501]).note(NO_BUSINESS_ID),
+        route("POST /v2/signals/broadcast", "Broadcast a signal", messages::broadcast).returns(responses::SIGNAL),
+        search("POST /v2/message-subscriptions/search", "Search message subscriptions",
+            Op::SearchMessageSubscriptions, &entity::MESSAGE_SUBSCRIPTIONS),
+        search("POST /v2/correlated-message-subscriptions/search", "Search message correlations",
+            Op::SearchMessageSubscriptions, &entity::MESSAGE_CORRELATIONS),
+    ]
+}
+
+#[rustfmt::skip]
+fn decisions() -> Vec<Route> {
+    let (definitions, requirements) = (&entity::DECISION_DEFINITIONS, &entity::DECISION_REQUIREMENTS);
+    vec![
+        route("POST /v2/decision-definitions/evaluation", "Evaluate a decision", decisions::evaluate)
+            .note("A failed evaluation is a 200 with a `failureMessage`.").returns(responses::DECISION_EVALUATION),
+        route("POST /v2/expression/evaluation", "Evaluate a FEEL expression", expression::evaluate)
+            .returns(responses::EXPRESSION_EVALUATION),
+        search("POST /v2/decision-definitions/search", "Search decisions", Op::SearchDecisionDefinitions, definitions),
+        lookup("GET /v2/decision-definitions/{decisionDefinitionKey}", "Get a decision",
+            Op::GetDecisionDefinition, definitions),
+        xml("GET /v2/decision-definitions/{decisionDefinitionKey}/xml", "Download a decision's DMN file",
+            Op::GetDecisionDefinition, definitions),
+        search("POST /v2/decision-requirements/search", "Search decision requirements graphs",
+            Op::SearchDecisionRequirements, requirements),
+        lookup("GET /v2/decision-requirements/{decisionRequirementsKey}", "Get a decision requirements graph",
+            Op::GetDecisionRequirements, requirements),
+        xml("GET /v2/decision-requirements/{decisionRequirementsKey}/xml", "Download a graph's DMN file",
+            Op::GetDecisionRequirements, requirements),
+        search("POST /v2/decision-instances/search", "Search evaluated decisions",
+            Op::SearchDecisionInstances, &entity::DECISION_INSTANCES),
+        route("GET /v2/decision-instances/{decisionEvaluationInstanceKey}",
+            "Get an evaluated decision with its inputs and rules", search::decision_instance)
+            .returns(Schema::Row(&entity::DECISION_INSTANCES, Values::Alone)),
+    ]
+}
+
+#[rustfmt::skip]
+fn batches() -> Vec<Route> {
+    let on_instances = [
+        route("POST /v2/process-instances/cancellation", "Cancel matching instances", batches::cancel_instances),
+        route("POST /v2/process-instances/suspension", "Suspend matching instances", batches::suspend_instances),
+        route("POST /v2/process-instances/resumption", "Resume matching instances", batches::resume_instances),
+        route("POST /v2/process-instances/deletion", "Delete matching ended instances", batches::delete_instances),
+        route("POST /v2/process-instances/migration", "Migrate matching instances", batches::migrate_instances),
+        route("POST /v2/process-instances/modification", "Modify matching instances", batches::modify_instances),
+        route("POST /v2/process-instances/incident-resolution", "Resolve the incidents of matching instances",
+            batches::resolve_incidents),
+    ];
+    let on_instances = on_instances.map(|it| it.selects(&entity::PROCESS_INSTANCES).returns(responses::CREATED_BATCH));
+    on_instances.into_iter().chain([
+        route("POST /v2/process-instances/{processInstanceKey}/incident-resolution",
+            "Resolve all incidents of an instance", batches::resolve_incidents_of).returns(responses::CREATED_BATCH),
+        route("POST /v2/jobs/batch-update", "Update matching jobs", batches::update_jobs)
+            .selects(&entity::JOBS).returns(responses::CREATED_BATCH),
+        route("POST /v2/batch-operations/search", "Search batch operations", search::batch_operations)
+            .searches(Searchable::Fields(|| batch_operations::FIELDS.to_vec()), responses::BATCH),
+        route("GET /v2/batch-operations/{batchOperationKey}", "Get a batch operation", search::batch_operation)
+            .returns(responses::BATCH),
+        route("POST /v2/batch-operations/{batchOperationKey}/cancellation", "Cancel a batch", batches::cancel),
+        route("POST /v2/batch-operations/{batchOperationKey}/suspension", "Suspend a batch", batches::suspend),
+        route("POST /v2/batch-operations/{batchOperationKey}/resumption", "Resume a batch", batches::resume),
+        search("POST /v2/batch-operation-items/search", "Search batch items", Op::SearchBatchItems, &entity::BATCH_ITEMS),
+    ]).collect()
+}
+
+#[rustfmt::skip]
+fn listeners() -> Vec<Route> {
+    vec![
+        route("POST /v2/global-task-listeners", "Create a listener for all user tasks", listeners::create)
+            .responds(201, Some((JSON, responses::LISTENER))),
+        route("POST /v2/global-task-listeners/search", "Search listeners", listeners::search)
+            .searches(Searchable::Fields(GlobalListener::fields), responses::LISTENER),
+        route("GET /v2/global-task-listeners/{id}", "Get a listener", listeners::get).returns(responses::LISTENER),
+        route("PUT /v2/global-task-listeners/{id}", "Replace a listener", listeners::update).returns(responses::LISTENER),
+        route("DELETE /v2/global-task-listeners/{id}", "Delete a listener", listeners::delete),
+    ]
+}
+
+/// The paths that clients of 8.5 use.
+#[rustfmt::skip]
+fn version_1() -> Vec<Route> {
+    [
+        route("GET /v1/topology", "Get brokers and partitions", cluster::topology).returns(responses::TOPOLOGY),
+        route("PATCH /v1/user-tasks/{userTaskKey}", "Update a user task", user_tasks::update),
+        route("POST /v1/user-tasks/{userTaskKey}/completion", "Complete a user task", user_tasks::complete),
+        route("POST /v1/user-tasks/{userTaskKey}/assignment", "Assign or claim a user task", user_tasks::assign),
+        route("DELETE /v1/user-tasks/{userTaskKey}/assignee", "Unassign a user task", user_tasks::unassign),
+    ].map(Route::deprecated).into()
+}
