@@ -10,6 +10,7 @@ use axum::body::{Body, to_bytes};
 use axum::extract::Request;
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
+use csv::{IntoInnerError, Terminator, WriterBuilder};
 use futures::{StreamExt, stream};
 use http::request::Parts;
 use http::{HeaderValue, Method, StatusCode, header};
@@ -23,14 +24,14 @@ use crate::transport::http::{Problem, parse, problem, too_large};
 const BYTE_ORDER_MARK: &str = "\u{feff}";
 
 /// Answers searches as CSV, where that is wanted.
-pub(super) async fn answer(request: Request, next: Next) -> Response {
+pub(super) async fn export(request: Request, next: Next) -> Response {
     let path = request.uri().path().to_owned();
     let is_search = request.method() == Method::POST && path.ends_with("/search");
     if !is_search || !accepts_csv(&request) {
         return next.run(request).await;
     }
     match Download::begin(request, next).await {
-        Ok(Ok(download)) => download.answer(&path),
+        Ok(Ok(download)) => download.respond(&path),
         Ok(Err(refused)) => refused,
         Err(problem) => problem::write(problem.into_response(), &path),
     }
@@ -57,12 +58,12 @@ struct Download {
 #[derive(Deserialize)]
 struct Page {
     items: Vec<Map<String, Value>>,
-    page: Place,
+    page: PageInfo,
 }
 
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
-struct Place {
+struct PageInfo {
     end_cursor: Option<String>,
 }
 
@@ -87,9 +88,9 @@ impl Download {
         }
         let asked = request["page"]["limit"].as_u64().and_then(|it| usize::try_from(it).ok());
         let rows_left = asked.map_or(CSV_ROWS_MAX, |asked| asked.min(CSV_ROWS_MAX));
-        let page = Page { items: Vec::new(), page: Place { end_cursor: None } };
+        let page = Page { items: Vec::new(), page: PageInfo { end_cursor: None } };
         let mut download = Self { head, next, request, rows_left, columns: Vec::new(), page };
-        if let Err(refused) = download.turn().await {
+        if let Err(refused) = download.fetch_page().await {
             return Ok(Err(refused));
         }
         let first = download.page.items.first();
@@ -98,7 +99,7 @@ impl Download {
     }
 
     /// Asks for the next page.
-    async fn turn(&mut self) -> Result<(), Response> {
+    async fn fetch_page(&mut self) -> Result<(), Response> {
         let limit = &self.request["page"]["limit"];
         if limit.is_null() || limit.is_u64() {
             let from = self.request["page"]["from"].as_u64().map_or(0, |from| from as usize);
@@ -112,28 +113,34 @@ impl Download {
             }
         }
         let body = Body::from(self.request.to_string());
-        let answer = self.next.clone().run(Request::from_parts(self.head.clone(), body)).await;
-        if answer.status() != StatusCode::OK {
-            return Err(answer);
+        let response = self.next.clone().run(Request::from_parts(self.head.clone(), body)).await;
+        if response.status() != StatusCode::OK {
+            return Err(response);
         }
         let broken = |error: &dyn std::fmt::Display| {
             let reason = format!("the answer to the search cannot be read: {error}");
             Problem::new(StatusCode::INTERNAL_SERVER_ERROR, "INTERNAL", reason).into_response()
         };
-        let bytes = to_bytes(answer.into_body(), usize::MAX).await.map_err(|it| broken(&it))?;
+        let bytes = to_bytes(response.into_body(), usize::MAX).await.map_err(|it| broken(&it))?;
         self.page = serde_json::from_slice(&bytes).map_err(|error| broken(&error))?;
         Ok(())
     }
 
-    fn answer(self, path: &str) -> Response {
+    fn respond(self, path: &str) -> Response {
         let name = path.trim_end_matches("/search").rsplit('/').next().unwrap_or("list");
         let disposition = format!("attachment; filename=\"{name}.csv\"");
-        let begin = format!("{BYTE_ORDER_MARK}{}", line(self.columns.iter().map(Cow::from)));
+        // Without rows the header is an empty line; the crate would write one empty field.
+        let columns = if self.columns.is_empty() {
+            Ok(b"\r\n".to_vec())
+        } else {
+            encode([self.columns.iter().map(Cow::from)])
+        };
+        let begin = columns.map(|columns| [BYTE_ORDER_MARK.as_bytes(), &columns].concat());
         let rows = stream::unfold(self, async |mut download| {
             let rows = download.rows().await?;
             Some((rows, download))
         });
-        let begin = stream::once(std::future::ready(Ok(begin)));
+        let begin = stream::once(std::future::ready(begin));
         let body = Body::from_stream(begin.chain(rows));
         let mut response = body.into_response();
         let headers = response.headers_mut();
@@ -145,11 +152,11 @@ impl Download {
     }
 
     /// The next rows; none at the end.
-    async fn rows(&mut self) -> Option<io::Result<String>> {
+    async fn rows(&mut self) -> Option<io::Result<Vec<u8>>> {
         if self.page.items.is_empty() {
             let after = self.page.page.end_cursor.take().filter(|_| self.rows_left > 0)?;
             self.request["page"] = json!({"after": after});
-            if let Err(refused) = self.turn().await {
+            if let Err(refused) = self.fetch_page().await {
                 let status = refused.status();
                 tracing::warn!(%status, "a list that somebody downloads as CSV breaks off: its next page was refused");
                 return Some(Err(io::Error::other("the next page was refused")));
@@ -157,24 +164,25 @@ impl Download {
         }
         let items = std::mem::take(&mut self.page.items);
         self.rows_left = self.rows_left.saturating_sub(items.len());
-        let row = |item: &Map<String, Value>| {
-            line(self.columns.iter().map(|column| item.get(column).map_or(Cow::from(""), text)))
-        };
-        let rows: String = items.iter().map(row).collect();
-        (!rows.is_empty()).then_some(Ok(rows))
+        let rows = items.iter().map(|item| {
+            self.columns.iter().map(|column| item.get(column).map_or(Cow::from(""), text))
+        });
+        (!items.is_empty()).then(|| encode(rows))
     }
 }
 
-fn line<'a>(cells: impl Iterator<Item = Cow<'a, str>>) -> String {
-    let mut line = String::new();
-    for (index, text) in cells.enumerate() {
-        if index > 0 {
-            line.push(',');
+/// Encodes rows as CSV. Quoting is the `csv` crate's job.
+fn encode<'a>(
+    rows: impl IntoIterator<Item = impl Iterator<Item = Cow<'a, str>>>,
+) -> io::Result<Vec<u8>> {
+    let mut writer = WriterBuilder::new().terminator(Terminator::CRLF).from_writer(Vec::new());
+    for row in rows {
+        for cell in row {
+            writer.write_field(escape_formula(cell).as_bytes())?;
         }
-        cell(&text, &mut line);
+        writer.write_record(None::<&[u8]>)?;
     }
-    line.push_str("\r\n");
-    line
+    writer.into_inner().map_err(IntoInnerError::into_error)
 }
 
 fn text(value: &Value) -> Cow<'_, str> {
@@ -187,23 +195,14 @@ fn text(value: &Value) -> Cow<'_, str> {
     }
 }
 
-/// Writes a text so that it stays one: spreadsheets take what begins like a formula for one, and run it.
-fn cell(text: &str, line: &mut String) {
+/// Prevents CSV injection: a spreadsheet would evaluate a cell that starts like a formula.
+fn escape_formula(text: Cow<'_, str>) -> Cow<'_, str> {
     let is_formula = match text.chars().next() {
         Some('=' | '+' | '@' | '\t' | '\r') => true,
-        Some('-') => serde_json::from_str::<serde_json::Number>(text).is_err(),
+        Some('-') => serde_json::from_str::<serde_json::Number>(&text).is_err(),
         _ => false,
     };
-    let mark = if is_formula { "'" } else { "" };
-    if text.contains([',', '"', '\n', '\r']) {
-        line.push('"');
-        line.push_str(mark);
-        line.push_str(&text.replace('"', "\"\""));
-        line.push('"');
-    } else {
-        line.push_str(mark);
-        line.push_str(text);
-    }
+    if is_formula { format!("'{text}").into() } else { text }
 }
 
 #[cfg(test)]
@@ -228,7 +227,7 @@ mod tests {
             "שלום",
         ];
         assert_eq!(
-            line(cells.into_iter().map(Cow::from)),
+            String::from_utf8(encode([cells.into_iter().map(Cow::from)]).unwrap()).unwrap(),
             "plain,\"a,b\",\"say \"\"hi\"\"\",\"two\nlines\",'=cmd|' /C calc'!A0,'+1,-1.5e3,'-2+3,'@SUM(A1),'\tx,\
              \"'\r=1\",,שלום\r\n"
         );
