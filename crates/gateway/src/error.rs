@@ -132,7 +132,7 @@ impl GatewayError {
     pub fn unexpected_response(command: &str) -> Self {
         Self::new(
             ErrorKind::Internal,
-            format!("the engine answered {command} with another record; please report this"),
+            format!("unexpected response type for {command}; please report this bug"),
         )
     }
 

@@ -116,7 +116,10 @@ pub trait Backend: Send + Sync + 'static {
         timeout: Duration,
     ) -> Result<Finding, GatewayError> {
         let _ = (partition, question, timeout);
-        Err(GatewayError::new(ErrorKind::Unimplemented, "this gateway has no state behind it"))
+        Err(GatewayError::new(
+            ErrorKind::Unimplemented,
+            "this backend does not support state queries",
+        ))
     }
 
     /// Asks the view of a partition.
@@ -127,7 +130,10 @@ pub trait Backend: Send + Sync + 'static {
         timeout: Duration,
     ) -> Result<Answer, GatewayError> {
         let _ = (partition, asked, timeout);
-        Err(GatewayError::new(ErrorKind::Unimplemented, "this gateway has no view behind it"))
+        Err(GatewayError::new(
+            ErrorKind::Unimplemented,
+            "this backend does not support view queries",
+        ))
     }
 
     /// A number that no other request has, by which [`Question::Awaited`] names the next one; 0 when
@@ -185,7 +191,7 @@ pub trait Backend: Send + Sync + 'static {
     /// Answers an operator's request about the cluster.
     async fn manage(&self, request: ManageRequest) -> Managed {
         let _ = request;
-        let reason = "this gateway has no cluster behind it".to_owned();
+        let reason = "this backend does not support cluster management".to_owned();
         Err(Refusal { kind: RefusalKind::Unsupported, reason })
     }
 

@@ -33,20 +33,20 @@ pub(super) async fn accept(
             Ok((stream, _)) => {
                 is_in_trouble = false;
                 if let Err(error) = prepare(&stream) {
-                    tracing::debug!("a connection keeps the system's settings: {error}");
+                    tracing::debug!("failed to set socket options: {error}");
                 }
                 match connections.admit() {
                     Some(place) => {
                         clients.spawn(client::serve(stream, endpoint.clone(), place, stop.clone()));
                     }
-                    None => tracing::debug!("a connection was closed, because there are too many"),
+                    None => tracing::debug!("connection limit reached; closed a connection"),
                 }
             }
             Err(error) if is_of_the_client(&error) => {}
             Err(error) => {
                 if !std::mem::replace(&mut is_in_trouble, true) {
                     tracing::warn!(
-                        "connections cannot be taken: {error}; idle ones are closed to make room"
+                        "failed to accept a connection: {error}; closing idle connections"
                     );
                 }
                 connections.make_room();

@@ -108,8 +108,9 @@ fn http2() -> http2::Builder<TokioExecutor> {
 /// TLS clients cannot be told anything in their own language, but they say when the answer is HTTP without
 /// TLS, and some show it.
 async fn refuse_tls(mut socket: Socket, directions: &str) {
-    let text =
-        format!("This port speaks without TLS: use http:// or a plaintext channel. {directions}\n");
+    let text = format!(
+        "TLS is not enabled on this port: use http:// or a plaintext channel. {directions}\n"
+    );
     let answer = format!(
         "HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain\r\nContent-Length: {}\r\nConnection: close\r\n\r\n{text}",
         text.len()

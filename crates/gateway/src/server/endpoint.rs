@@ -56,7 +56,7 @@ impl Endpoint {
     /// Tells the log, once, that a client speaks TLS here: the client itself learns little.
     pub(super) fn warn_of_tls(&self) {
         if !self.has_warned.swap(true, Ordering::Relaxed) {
-            tracing::warn!("a client speaks TLS to a port without. {}", self.directions());
+            tracing::warn!("TLS handshake on a plaintext port. {}", self.directions());
         }
     }
 
@@ -138,8 +138,8 @@ impl Refusal {
                 ErrorKind::ResourceExhausted,
                 StatusCode::SERVICE_UNAVAILABLE,
                 "RESOURCE_EXHAUSTED",
-                "This server has as many busy connections as it may have; nothing was done. Try again after a \
-                 pause, share connections between requests, or raise the server's limit of open files"
+                "The connection limit is reached; the request was not applied. Retry with backoff, reuse \
+                 connections, or raise the server's open file limit (ulimit -n)"
                     .to_owned(),
             ),
         };

@@ -175,7 +175,9 @@ async fn open(
     opened.map_err(|source| {
         let advice = match source.kind() {
             io::ErrorKind::AddrInUse => {
-                format!("another process has this port: stop it, or choose another one with {flag}")
+                format!(
+                    "another process uses this port: stop it, or choose another one with {flag}"
+                )
             }
             io::ErrorKind::PermissionDenied => {
                 format!("ports below 1024 need privileges: choose another one with {flag}")
@@ -209,7 +211,9 @@ impl RunningServers {
             let _ = tokio::join!(&mut self.grpc, &mut self.rest);
         };
         if tokio::time::timeout(DRAIN_TIMEOUT, drained).await.is_err() {
-            tracing::warn!("some requests did not finish within {DRAIN_TIMEOUT:?} and are cut off");
+            tracing::warn!(
+                "graceful shutdown timed out after {DRAIN_TIMEOUT:?}; aborting in-flight requests"
+            );
             self.grpc.abort();
             self.rest.abort();
         }

@@ -28,7 +28,7 @@ impl TrustedHosts {
         let read = |name: &str| {
             let name = name.trim();
             let name = name.split_once("://").map_or(name, |(_, rest)| rest).trim_end_matches('/');
-            host(name).ok_or_else(|| format!("'{name}' is no host name"))
+            host(name).ok_or_else(|| format!("'{name}' is not a valid host name"))
         };
         names.into_iter().map(|name| read(name.as_ref())).collect::<Result<_, _>>().map(Self)
     }
@@ -111,15 +111,14 @@ impl OriginPolicy {
 
 fn unknown_host(host: &str) -> String {
     format!(
-        "This server does not know the host name '{host}'. If it is reached under this name, start it with \
+        "The host name '{host}' is not trusted. To allow it, start the server with \
          --trusted-hosts {host}"
     )
 }
 
 fn foreign(origin: &str) -> String {
     format!(
-        "This request comes from a web page of {origin}, which this server does not trust. If the page is \
-         yours, start the server with --trusted-hosts and the host name of the page"
+        "Cross-origin request from {origin} rejected. To allow it, add the origin's host name to --trusted-hosts"
     )
 }
 

@@ -13,7 +13,7 @@ impl Gateway {
         self.node().clock().ok_or_else(|| {
             GatewayError::new(
                 ErrorKind::Forbidden,
-                "Expected a clock that may be moved, but the server follows the wall clock; \
+                "Expected a virtual clock, but the server uses the wall clock; \
              start it with --virtual-time",
             )
         })
@@ -37,7 +37,8 @@ fn check(now_ms: Option<i64>, given: i64) -> Result<(), GatewayError> {
         return Ok(());
     }
     Err(GatewayError::invalid(format!(
-        "Expected a clock between 0 (1970-01-01T00:00:00Z) and {CLOCK_MS_MAX} ({}), in milliseconds, but {given} leads beyond",
+        "Expected a clock between 0 (1970-01-01T00:00:00Z) and {CLOCK_MS_MAX} ({}), in milliseconds, but \
+         {given} is out of range",
         skep_env::rfc3339(CLOCK_MS_MAX)
     )))
 }

@@ -40,7 +40,7 @@ pub(crate) fn text(what: &str, value: &str) -> Result<(), GatewayError> {
 pub(crate) fn texts(what: &str, values: &[String]) -> Result<(), GatewayError> {
     if values.len() > VARIABLES_MAX {
         return Err(GatewayError::invalid(format!(
-            "Expected at most {VARIABLES_MAX} times {what}, but found {}",
+            "Expected at most {VARIABLES_MAX} entries, each {what}, but found {}",
             values.len()
         )));
     }
@@ -113,7 +113,7 @@ pub(crate) fn unsupported(used: bool, what: &str) -> Result<(), GatewayError> {
 pub(crate) fn unimplemented(what: &str) -> GatewayError {
     GatewayError::new(
         ErrorKind::Unimplemented,
-        format!("{what} is not supported by this version of Skep; see COMPAT.md for what is"),
+        format!("{what} is not supported by this version of Skep; see COMPAT.md"),
     )
 }
 

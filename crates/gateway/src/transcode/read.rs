@@ -39,7 +39,7 @@ pub fn document_to_msgpack(text: &str) -> Result<Vec<u8>, TranscodeError> {
     reader.value(0)?;
     reader.skip_space();
     if reader.at < reader.text.len() {
-        return Err(reader.error("expected the end after the object"));
+        return Err(reader.error("unexpected trailing characters after the object"));
     }
     Ok(reader.out)
 }
@@ -313,7 +313,7 @@ impl Reader<'_> {
                     self.skip_plain();
                     self.scratch.extend_from_slice(&self.text[from..self.at]);
                 }
-                None => return Err(self.error("the string does not end")),
+                None => return Err(self.error("unterminated string")),
             }
         }
         msgpack::write_text_length(self.scratch.len(), &mut self.out);
@@ -357,18 +357,18 @@ impl Reader<'_> {
         let code = match first {
             0xd800..=0xdbff => {
                 if self.text.get(self.at..self.at + 2) != Some(b"\\u".as_slice()) {
-                    return Err(self.error("half of a surrogate pair in a string"));
+                    return Err(self.error("unpaired surrogate in a string"));
                 }
                 self.at += 2;
                 let second = self.hex4()?;
                 if !(0xdc00..=0xdfff).contains(&second) {
-                    return Err(self.error("half of a surrogate pair in a string"));
+                    return Err(self.error("unpaired surrogate in a string"));
                 }
                 0x10000 + ((first - 0xd800) << 10) + (second - 0xdc00)
             }
             other => other,
         };
-        char::from_u32(code).ok_or_else(|| self.error("half of a surrogate pair in a string"))
+        char::from_u32(code).ok_or_else(|| self.error("unpaired surrogate in a string"))
     }
 
     fn hex4(&mut self) -> Result<u32, TranscodeError> {
@@ -436,9 +436,9 @@ impl Reader<'_> {
             return Ok(());
         }
         match text.parse::<f64>() {
-            Ok(value) if value.is_finite() && !digits::are_kept(text, value) => Err(self.error(
-                "the number has more digits than can be kept; send it as a text in double quotes",
-            )),
+            Ok(value) if value.is_finite() && !digits::are_kept(text, value) => {
+                Err(self.error("the number would lose precision; send it as a string"))
+            }
             Ok(value) if value.is_finite() => {
                 msgpack::write_float(value, &mut self.out);
                 Ok(())

@@ -63,7 +63,7 @@ fn what_is_not_one_json_object_is_refused_with_its_place() {
         ("\"x\"", "found a string"),
         ("null", "found null"),
         ("true", "found a boolean"),
-        ("{\"a\":1}x", "expected the end"),
+        ("{\"a\":1}x", "trailing characters"),
         ("{\"a\":1,}", "a key in double quotes"),
         ("{\"a\":[1,]}", "expected a value, but found ']'"),
         ("{a:1}", "a key in double quotes, but found 'a'"),
@@ -77,9 +77,9 @@ fn what_is_not_one_json_object_is_refused_with_its_place() {
         ("{\"a\":1e}", "not a JSON number"),
         ("{\"a\":-}", "not a JSON number"),
         ("{\"a\":1e999}", "too large"),
-        ("{\"a\":-9223372036854775809}", "more digits than can be kept"),
-        ("{\"a\":12345678901234567890.55}", "more digits than can be kept"),
-        ("{\"a\":1.234567890123456789e-3}", "more digits than can be kept"),
+        ("{\"a\":-9223372036854775809}", "lose precision"),
+        ("{\"a\":12345678901234567890.55}", "lose precision"),
+        ("{\"a\":1.234567890123456789e-3}", "lose precision"),
         ("{\"a\":NaN}", "expected a value"),
         ("{\"a\":\"\u{1}\"}", "must be escaped"),
         ("{\"a\":\"x\n\"}", "must be escaped"),
@@ -88,7 +88,7 @@ fn what_is_not_one_json_object_is_refused_with_its_place() {
         ("{\"a\":\"\\ud834\"}", "surrogate"),
         ("{\"a\":\"\\ud834\\u0041\"}", "surrogate"),
         ("{\"a\":\"\\udd1e\"}", "surrogate"),
-        ("{\"a\":\"open", "does not end"),
+        ("{\"a\":\"open", "unterminated"),
         ("{\"a\":1,\"b\":2,\"a\":3}", "'a' occurs twice"),
         ("{\"x\":{\"a\":1,\"\\u0061\":3}}", "'a' occurs twice"),
     ] {
@@ -122,7 +122,7 @@ fn a_number_keeps_its_digits_or_is_refused() {
         &format!("0.{endless}"),
     ] {
         let error = document_to_msgpack(&format!("{{\"a\":{number}}}")).unwrap_err().to_string();
-        assert!(error.contains("more digits") && error.contains("as a text"), "{error}");
+        assert!(error.contains("lose precision") && error.contains("as a string"), "{error}");
     }
 }
 
@@ -289,7 +289,7 @@ fn mutated_documents_are_judged_like_serde_json_judges_them() {
                 }
                 (Err(error), Ok(_)) => {
                     let is_known =
-                        ["twice", "more digits"].iter().any(|part| error.0.contains(part));
+                        ["twice", "lose precision"].iter().any(|part| error.0.contains(part));
                     assert!(is_known, "seed {seed}: {error}: {mutated}")
                 }
                 (Ok(_), Err(error)) => {

@@ -22,5 +22,5 @@ pub fn msgpack_to_json(bytes: &[u8]) -> Result<String, TranscodeError> {
 /// As [`msgpack_to_json`].
 pub fn append_json(bytes: &[u8], out: &mut String) -> Result<(), TranscodeError> {
     msgpack::append_json(bytes, out)
-        .map_err(|error| TranscodeError(format!("the stored document is damaged: {error}")))
+        .map_err(|error| TranscodeError(format!("the stored document is corrupt: {error}")))
 }

@@ -60,7 +60,7 @@ impl Scope {
             self.gateway().metrics().jobs_pushed.increment(delivery.jobs().len() as u64);
             Ok(delivery)
         });
-        let end = async { Err(GatewayError::stopping("Open the stream again after a pause")) };
+        let end = async { Err(GatewayError::stopping("Reopen the stream with backoff")) };
         Ok(counted.take_until(stopping).chain(stream::once(end)))
     }
 }

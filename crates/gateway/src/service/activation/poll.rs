@@ -166,6 +166,6 @@ async fn wait(
         biased;
         () = notified => Ok(true),
         () = tokio::time::sleep_until(probe) => Ok(probe < deadline),
-        () = gateway.stopping() => Err(GatewayError::stopping("Poll again after a pause")),
+        () = gateway.stopping() => Err(GatewayError::stopping("Poll again with backoff")),
     }
 }

@@ -50,9 +50,8 @@ impl Scope {
         let result = self.create(operation_reference, intent, record, timeout);
         let response = self.gateway().unless_stopping(Duration::ZERO, result).await.unwrap_or_else(|| {
             Err(GatewayError::stopping(
-                "The process instance may have been created; then it goes on, and only its result is \
-                 missing here. Look for it before creating another one; a request with an \
-                 operationReference can be sent again as it is",
+                "The process instance may have been created and keeps running; only its result is lost. Search \
+                 for it before creating another one. A request with an operationReference is idempotent and safe to retry",
             ))
         });
         let accepted = match response {
@@ -78,7 +77,10 @@ impl Scope {
         validate::text("a process id", &record.bpmn_process_id)?;
         validate::texts("the name of a variable", &record.fetch_variables)?;
         validate::texts("the id of a start element", &record.start_element_ids)?;
-        validate::texts("the id of an element to end after", &record.terminate_after_element_ids)?;
+        validate::texts(
+            "the id of an element to terminate after",
+            &record.terminate_after_element_ids,
+        )?;
         let partition = partition_of_creation(
             operation_reference,
             &record.business_id,

@@ -157,7 +157,7 @@ impl Gateway {
     ) -> Result<T, SubmitError> {
         outcome::submitting();
         let response = self.unless_stopping(STOP_GRACE, response).await.unwrap_or_else(|| {
-            let advice = "The request may or may not have been done: look before sending it again";
+            let advice = "The request may or may not have been applied: check before retrying";
             Err(SubmitError {
                 error: GatewayError::stopping(advice).possibly_applied(),
                 not_accepted: false,
@@ -180,8 +180,7 @@ fn refused_everywhere(mut causes: Vec<(PartitionId, GatewayError)>) -> GatewayEr
     let kind = if exhausted { ErrorKind::ResourceExhausted } else { ErrorKind::Unavailable };
     let mut error = GatewayError::new(
         kind,
-        "Expected one of the partitions to take the request, but all of them refused; \
-         nothing was done, retry after a pause",
+        "Expected a partition to accept the request, but all of them rejected it; it was not applied, retry with backoff",
     );
     error.causes = causes
         .into_iter()

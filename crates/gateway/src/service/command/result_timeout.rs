@@ -48,7 +48,7 @@ fn text(awaited: &Awaited, timeout: Duration) -> String {
         timeout.as_millis()
     );
     let Some(incident) = &awaited.incident else {
-        return format!("{expected} it is still active. It has no incident and goes on");
+        return format!("{expected} it is still active. It has no incident and keeps running");
     };
     let (key, record) = (incident.key, &incident.record);
     let cause = match record.error_message.char_indices().nth(CAUSE_CHARS_MAX) {
@@ -57,8 +57,8 @@ fn text(awaited: &Awaited, timeout: Duration) -> String {
     };
     format!(
         "{expected} an incident stops it at element '{}' ({}) of process '{}': {}: {cause}\n\
-         What to do about it: skep list incidents --instance {}\n\
-         When its cause is repaired: skep resolve incident {key}",
+         For details: skep list incidents --instance {}\n\
+         After fixing the cause: skep resolve incident {key}",
         record.element_id,
         incident.element_name,
         record.bpmn_process_id,

@@ -24,7 +24,7 @@ impl Scope {
         let given: Vec<_> = fields.iter().filter(|(_, value)| is_set(value)).collect();
         match given.as_slice() {
             [] => Err(GatewayError::invalid(format!(
-                "Expected a filter that says which {} are meant, but it is empty; all of them are \
+                "Expected a filter that selects {}, but it is empty; to select all, use \
              {{\"{key}\": {{\"$exists\": true}}}}",
                 entity.name
             ))),

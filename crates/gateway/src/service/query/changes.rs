@@ -106,8 +106,7 @@ impl Scope {
     ) -> Result<Subscription, GatewayError> {
         let _permit = feed.permits.clone().try_acquire_owned().map_err(|_| {
             let reason = format!(
-                "{CHANGE_STREAMS_MAX} pages of the console are open at this server, which is the most; they go on \
-                 without being told of changes"
+                "The limit of {CHANGE_STREAMS_MAX} console event streams is reached; further pages work without live updates"
             );
             GatewayError::new(ErrorKind::ResourceExhausted, reason)
         })?;

@@ -80,7 +80,7 @@ fn require_all(missing: &Missing) -> Result<(), GatewayError> {
     let Some((_, first)) = missing.first() else { return Ok(()) };
     let numbers: Vec<String> = missing.iter().map(|(id, _)| id.to_string()).collect();
     let reason = format!(
-        "Expected an answer of every partition, but partition {} did not answer: {}",
+        "Expected a response from every partition, but partition {} did not respond: {}",
         numbers.join(", "),
         first.message
     );
@@ -152,8 +152,8 @@ impl Page {
         if matches!(query.page.start, Start::Offset(from) if from >= rows.len() && !truncated_at.is_empty())
         {
             return Err(GatewayError::invalid(format!(
-                "Expected page.from within the first {} of these long rows; go on with page.after, the \
-                 endCursor of the page before",
+                "Expected page.from within the first {} rows, because the response size limit is reached; set \
+                 page.after to the endCursor of the previous page",
                 rows.len()
             )));
         }

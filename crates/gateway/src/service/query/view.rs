@@ -121,7 +121,7 @@ impl Scope {
         let keys: Vec<Key> = parts.into_iter().flat_map(|part| part.keys).collect();
         if keys.len() > max {
             return Err(GatewayError::invalid(format!(
-                "Expected a filter that finds at most {max} {}, but it finds more: narrow it, for example by \
+                "Expected a filter that matches at most {max} {}, but it matches more: narrow it, for example by \
                  startDate, and send several requests",
                 search.entity.name
             )));

@@ -32,9 +32,7 @@ pub(super) struct Watched {
 fn keys(text: &str) -> Result<BTreeSet<Key>, Problem> {
     let wrong = |key: &str| {
         let key = crate::service::validate::excerpt(key);
-        Problem::bad_request(format!(
-            "Expected keys in decimal digits with commas between them, but found '{key}'"
-        ))
+        Problem::bad_request(format!("Expected comma-separated decimal keys, but found '{key}'"))
     };
     let keys = text.split(',').filter(|key| !key.is_empty());
     keys.map(|key| key.parse().map_err(|_| wrong(key))).collect()
@@ -48,7 +46,7 @@ pub(super) async fn changes(
     let (instances, definitions) = (keys(&watched.instances)?, keys(&watched.definitions)?);
     if instances.len() + definitions.len() > KEYS_WATCHED_MAX {
         return Err(Problem::bad_request(format!(
-            "Expected at most {KEYS_WATCHED_MAX} keys; ask for those that are shown, or for none to hear of everything"
+            "Expected at most {KEYS_WATCHED_MAX} keys; subscribe to fewer, or to none for all changes"
         )));
     }
     let subscribe = async |scope: Scope| scope.subscribe(&feed, instances, definitions);

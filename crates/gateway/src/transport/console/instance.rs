@@ -130,7 +130,7 @@ async fn waits(scope: &Scope, key: i64) -> Waits {
     let problem = match result {
         Ok(Ok(waits)) => return waits,
         Ok(Err(error)) => error.message,
-        Err(_) => "the partition did not answer in time".to_owned(),
+        Err(_) => "the partition did not respond in time".to_owned(),
     };
     let page = json!({
         "totalItems": 0, "hasMoreTotalItems": false, "startCursor": null, "endCursor": null,

@@ -45,9 +45,9 @@ pub(super) struct File {
 
 impl Pack {
     pub(super) fn read(bytes: Bytes) -> Result<Self, String> {
-        let end = bytes.iter().position(|byte| *byte == b'\n').ok_or("it has no list of files")?;
+        let end = bytes.iter().position(|byte| *byte == b'\n').ok_or("the manifest is missing")?;
         let contents: Contents = serde_json::from_slice(&bytes[..end])
-            .map_err(|error| format!("its list of files cannot be read: {error}"))?;
+            .map_err(|error| format!("the manifest is invalid: {error}"))?;
         if contents.version != VERSION {
             return Err(format!("its version is {}, not {VERSION}", contents.version));
         }
@@ -55,14 +55,15 @@ impl Pack {
         let mut files = BTreeMap::new();
         for Listed { path, kind, length, immutable } in contents.files {
             if length > bodies.len() {
-                return Err(format!("it ends within {path}"));
+                return Err(format!("it is truncated in {path}"));
             }
-            let kind = kind.try_into().map_err(|_| format!("the type of {path} is none"))?;
+            let kind =
+                kind.try_into().map_err(|_| format!("{path} has an invalid content type"))?;
             let gzipped = bodies.split_to(length);
             files.insert(path, File { kind, is_immutable: immutable, gzipped });
         }
         if !bodies.is_empty() {
-            return Err(format!("it has {} bytes behind its last file", bodies.len()));
+            return Err(format!("it has {} trailing bytes", bodies.len()));
         }
         if !files.contains_key(INDEX) {
             return Err(format!("it has no {INDEX}"));
@@ -104,11 +105,11 @@ mod tests {
     #[test]
     fn a_broken_pack_says_what_is_broken() {
         const FILE: &str = r#"{"version":1,"files":[{"path":"a","type":"text/plain","length":3}]}"#;
-        assert!(reason("").contains("no list"));
-        assert!(reason("PK\n").contains("cannot be read"));
+        assert!(reason("").contains("manifest is missing"));
+        assert!(reason("PK\n").contains("manifest is invalid"));
         assert!(reason("{\"version\":2,\"files\":[]}\n").contains("version is 2"));
-        assert!(reason(&*format!("{FILE}\nab").leak()).contains("ends within a"));
-        assert!(reason(&*format!("{FILE}\nabcd").leak()).contains("1 bytes behind"));
+        assert!(reason(&*format!("{FILE}\nab").leak()).contains("truncated in a"));
+        assert!(reason(&*format!("{FILE}\nabcd").leak()).contains("1 trailing bytes"));
         assert!(reason(&*format!("{FILE}\nabc").leak()).contains("no index.html"));
     }
 }

@@ -22,7 +22,7 @@ pub(super) fn is_dry_run<T>(request: &Request<T>) -> Result<bool, GatewayError> 
         None | Some(b"false") => Ok(false),
         Some(b"true") => Ok(true),
         Some(value) => Err(GatewayError::invalid(format!(
-            "Expected the entry '{DRY_RUN}' to be 'true' or 'false', but it is '{}'",
+            "Expected the metadata entry '{DRY_RUN}' to be 'true' or 'false', but it is '{}'",
             String::from_utf8_lossy(value)
         ))),
     }

@@ -70,7 +70,7 @@ async fn search_state(scope: &Scope, request: &SearchRequest) -> Result<Page, Ga
         "incidents" => scope.search_state::<Incident>(&query?).await,
         "wait-states" => scope.search_state::<WaitState>(&query?).await,
         entity => Err(GatewayError::invalid(format!(
-            "Expected an entity that can be searched, which is 'incidents', 'element-instances', 'user-tasks' or \
+            "Expected the entity 'incidents', 'element-instances', 'user-tasks' or \
              'wait-states', but found '{entity}'"
         ))),
     }

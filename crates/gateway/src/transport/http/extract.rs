@@ -113,9 +113,9 @@ impl<S: Send + Sync, T: DeserializeOwned> FromRequestParts<S> for Query<T> {
 
     async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Self, Problem> {
         let query = axum::extract::Query::<T>::try_from_uri(&parts.uri);
-        query.map(|axum::extract::Query(query)| Self(query)).map_err(|error| {
-            Problem::bad_request(format!("The query of the path cannot be read: {error}"))
-        })
+        query
+            .map(|axum::extract::Query(query)| Self(query))
+            .map_err(|error| Problem::bad_request(format!("Invalid query string: {error}")))
     }
 }
 
@@ -134,7 +134,7 @@ impl<S: Send + Sync> FromRequestParts<S> for PathKey {
         let text = key_text(parts, state).await?;
         parse_key(&text).map(Self).ok_or_else(|| {
             Problem::bad_request(format!(
-                "Expected a key of 64 bits in decimal digits in the path, but found '{text}'"
+                "Expected a 64-bit decimal key in the path, but found '{text}'"
             ))
         })
     }
@@ -177,13 +177,13 @@ impl<'de> Deserialize<'de> for KeyText {
             type Value = KeyText;
 
             fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                f.write_str("a key of 64 bits in decimal digits")
+                f.write_str("a 64-bit decimal key")
             }
 
             fn visit_str<E: serde::de::Error>(self, text: &str) -> Result<KeyText, E> {
                 parse_key(text)
                     .map(KeyText)
-                    .ok_or_else(|| E::custom(format!("'{text}' is not a key of 64 bits")))
+                    .ok_or_else(|| E::custom(format!("'{text}' is not a 64-bit key")))
             }
 
             fn visit_i64<E: serde::de::Error>(self, key: i64) -> Result<KeyText, E> {

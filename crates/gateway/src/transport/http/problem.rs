@@ -111,7 +111,7 @@ pub(crate) async fn not_found() -> Problem {
     Problem::new(
         StatusCode::NOT_FOUND,
         "NOT_FOUND",
-        "No endpoint has this path; the REST API is under /v2, see COMPAT.md for what is there",
+        "No endpoint has this path; the REST API is under /v2, see /openapi.json on the REST port",
     )
 }
 
@@ -120,6 +120,6 @@ pub(crate) async fn method_not_allowed() -> Problem {
     Problem::new(
         StatusCode::METHOD_NOT_ALLOWED,
         "Method Not Allowed",
-        "This path exists, but not with this method",
+        "This path does not support this method",
     )
 }

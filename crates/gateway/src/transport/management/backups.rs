@@ -29,7 +29,7 @@ struct Take {
 async fn ask<T: DeserializeOwned>(management: &Management, call: BackupCall) -> Result<T, Problem> {
     let answer = management.gateway().node().manage(ManageRequest::Backups(call)).await?;
     serde_json::from_value(answer).map_err(|error| {
-        let detail = format!("a node of another version answered: {error}");
+        let detail = format!("incompatible response from a node of another version: {error}");
         Problem::new(StatusCode::INTERNAL_SERVER_ERROR, "INTERNAL", detail)
     })
 }

@@ -64,7 +64,7 @@ fn refuse_factor(flags: &Flags) -> Result<(), Problem> {
     match flags.replication_factor {
         None => Ok(()),
         Some(_) => Err(Problem::bad_request(
-            "replicationFactor goes with a change of the brokers: PATCH /actuator/cluster or POST \
+            "replicationFactor requires a broker change: use PATCH /actuator/cluster or POST \
              /actuator/cluster/brokers",
         )),
     }
@@ -267,8 +267,8 @@ async fn ban() -> Problem {
     Problem::new(
         StatusCode::NOT_IMPLEMENTED,
         "Not Implemented",
-        "Skep has no banned instances: what goes wrong inside an instance becomes an incident on it, \
-         with its evidence, and the partition goes on. Cancel the instance to stop it",
+        "Skep has no banned instances: an internal error raises an incident on the instance, and the partition \
+         keeps processing. Cancel the instance to stop it",
     )
 }
 

@@ -54,12 +54,10 @@ async fn change(
 fn wanted(action: &str, details: &Details, now_ms: i64) -> Result<ExporterChange, Problem> {
     let Details { for_ms, position, partition } = *details;
     if for_ms.is_some() && action != "pause" {
-        return Err(Problem::bad_request("forMs says how long a pause is; nothing else takes it"));
+        return Err(Problem::bad_request("forMs is valid only with pause"));
     }
     if (position.is_some() || partition.is_some()) && action != "skip" {
-        return Err(Problem::bad_request(
-            "position and partition say what to skip; nothing else takes them",
-        ));
+        return Err(Problem::bad_request("position and partition are valid only with skip"));
     }
     Ok(match action {
         "enable" => ExporterChange::Enable,
@@ -76,8 +74,7 @@ fn wanted(action: &str, details: &Details, now_ms: i64) -> Result<ExporterChange
                 (None, None) => BTreeMap::new(),
                 _ => {
                     return Err(Problem::bad_request(
-                        "Expected a partition and a position, or neither: then the records are skipped that \
-                         cannot be sent",
+                        "Expected a partition and a position, or neither to skip the records that currently fail",
                     ));
                 }
             },

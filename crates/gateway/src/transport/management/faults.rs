@@ -60,7 +60,7 @@ fn unarmed() -> Problem {
     Problem::new(
         StatusCode::NOT_FOUND,
         "NOT_FOUND",
-        "This node has no fault points; start it with --chaos and a token (--chaos-token-file)",
+        "Fault injection is disabled on this node; start it with --chaos and a token (--chaos-token-file)",
     )
 }
 
@@ -69,7 +69,7 @@ fn chaos(management: &Management) -> Result<&Chaos, Problem> {
 }
 
 fn no_such(id: &str) -> Problem {
-    let detail = format!("there is no fault {id}; it may have ended by itself");
+    let detail = format!("there is no fault {id}; it may have expired");
     Problem::new(StatusCode::NOT_FOUND, "NOT_FOUND", detail)
 }
 

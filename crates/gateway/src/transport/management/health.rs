@@ -69,7 +69,7 @@ pub(super) async fn overall(State(management): State<Management>) -> Response {
                 component.string("reason", reason);
             }
             PartitionHealth::Healthy if !works => {
-                component.string("reason", "no broker is known to lead the partition");
+                component.string("reason", "the partition has no known leader");
             }
             PartitionHealth::Healthy => {}
         }

@@ -120,9 +120,7 @@ impl LogControl {
             }
         }
         if changed.len() > LOGGERS_MAX {
-            return Err(format!(
-                "Expected at most {LOGGERS_MAX} loggers with a level of their own"
-            ));
+            return Err(format!("Expected at most {LOGGERS_MAX} loggers with a configured level"));
         }
         (self.inner.apply)(&directives(&changed))?;
         *levels = changed;

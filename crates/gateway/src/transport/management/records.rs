@@ -70,7 +70,7 @@ pub(super) async fn after(
     match records.after(exporter.as_deref(), partition, after, last, wait).await {
         Pulled::BeyondEnd(last) => Err(Problem::bad_request(format!(
             "Expected a position of partition {partition}, which ends at {last}, but found after={after}; \
-             everything up to there would count as received"
+             that would acknowledge records that do not exist yet"
         ))),
         Pulled::Lines(lines) => {
             Ok(([(header::CONTENT_TYPE, "application/x-ndjson")], lines).into_response())
@@ -90,10 +90,10 @@ fn elsewhere(management: &Management, partition: PartitionId) -> Problem {
     });
     let reason = match leader {
         Some(broker) => format!(
-            "Partition {partition} is led by broker {} ({}): ask its management port",
+            "Partition {partition} is led by broker {} ({}): use its management port",
             broker.node_id, broker.client_address
         ),
-        None => format!("Partition {partition} has no known leader; ask again in a moment"),
+        None => format!("Partition {partition} has no known leader; retry with backoff"),
     };
     Problem::new(StatusCode::SERVICE_UNAVAILABLE, "UNAVAILABLE", reason)
 }

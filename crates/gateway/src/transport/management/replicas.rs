@@ -142,8 +142,8 @@ async fn set_flow(
 ) -> Result<Response, Problem> {
     if flow.request.limit == Some(0) {
         return Err(Problem::bad_request(
-            "Expected a limit of at least 1, or null for a limit that adapts itself; to refuse \
-             everything use POST /actuator/partitions/pauseProcessing",
+            "Expected a limit of at least 1, or null for an adaptive limit; to reject all commands use POST \
+             /actuator/partitions/pauseProcessing",
         ));
     }
     let control = ReplicaControl::LimitRequests(flow.request.limit);

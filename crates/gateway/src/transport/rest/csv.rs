@@ -83,7 +83,7 @@ impl Download {
         }
         if !request["page"]["before"].is_null() {
             return Err(Problem::bad_request(
-                "Expected page.from or page.after: a list as CSV goes on to its end",
+                "Expected page.from or page.after: a CSV export only pages forward",
             ));
         }
         let asked = request["page"]["limit"].as_u64().and_then(|it| usize::try_from(it).ok());
@@ -118,7 +118,7 @@ impl Download {
             return Err(response);
         }
         let broken = |error: &dyn std::fmt::Display| {
-            let reason = format!("the answer to the search cannot be read: {error}");
+            let reason = format!("invalid search response: {error}");
             Problem::new(StatusCode::INTERNAL_SERVER_ERROR, "INTERNAL", reason).into_response()
         };
         let bytes = to_bytes(response.into_body(), usize::MAX).await.map_err(|it| broken(&it))?;
@@ -158,8 +158,8 @@ impl Download {
             self.request["page"] = json!({"after": after});
             if let Err(refused) = self.fetch_page().await {
                 let status = refused.status();
-                tracing::warn!(%status, "a list that somebody downloads as CSV breaks off: its next page was refused");
-                return Some(Err(io::Error::other("the next page was refused")));
+                tracing::warn!(%status, "CSV export aborted: fetching the next page failed");
+                return Some(Err(io::Error::other("fetching the next page failed")));
             }
         }
         let items = std::mem::take(&mut self.page.items);

@@ -49,7 +49,7 @@ pub(super) async fn content(call: Call, PathKey(key): PathKey) -> Result<Respons
             StatusCode::NOT_ACCEPTABLE,
             "Not Acceptable",
             format!(
-                "Expected a file that is JSON, but '{}' is not; get it from /v2/resources/{key}/content/binary",
+                "Expected a JSON file, but '{}' is not; get it from /v2/resources/{key}/content/binary",
                 resource.resource_name
             ),
         ));

@@ -59,7 +59,7 @@ fn record(listener: Creation) -> Result<GlobalListenerRecord, GatewayError> {
             }
             None => {
                 return Err(GatewayError::invalid(format!(
-                    "Expected an event type out of [{ALL_EVENTS}, {}], but found '{}'",
+                    "Expected one of the event types [{ALL_EVENTS}, {}], but found '{}'",
                     LISTENER_EVENTS.join(", ").to_lowercase(),
                     validate::excerpt(name)
                 )));
@@ -85,7 +85,8 @@ fn check_id(id: &str) -> Result<(), GatewayError> {
         return Ok(());
     }
     Err(GatewayError::invalid(format!(
-        "Expected the id of a listener to have at most {LISTENER_ID_CHARS_MAX} ASCII letters, digits and _~@.+-, but found '{}'",
+        "Expected the id of a listener to have at most {LISTENER_ID_CHARS_MAX} ASCII letters, digits and \
+         _~@.+-, but found '{}'",
         validate::excerpt(id)
     )))
 }

@@ -25,12 +25,12 @@ pub(super) fn read(text: &str, order: &[Order]) -> Result<Vec<Value>, String> {
     let cursor = bytes.and_then(|bytes| Cursor::decode(bytes.as_slice()).ok());
     match cursor {
         Some(cursor) if cursor.values.len() != cursor.order.len() || cursor.order.is_empty() => {
-            Err(format!("'{text}' is no cursor of an earlier answer"))
+            Err(format!("'{text}' is not a valid cursor"))
         }
         Some(cursor) if cursor.order == order => Ok(cursor.values),
         Some(_) => {
-            Err("the cursor is of a search with another sort; begin again without it".to_owned())
+            Err("the cursor belongs to a different sort order; restart without it".to_owned())
         }
-        None => Err(format!("'{text}' is no cursor of an earlier answer")),
+        None => Err(format!("'{text}' is not a valid cursor")),
     }
 }

@@ -59,7 +59,7 @@ fn all(field: &Field, wanted: &Json, conditions: &mut Vec<Condition>, problems: 
                 add(field, "$eq", text, conditions, problems);
             }
         }
-        _ => problems.push(format!("Expected an array of texts for {}", field.name)),
+        _ => problems.push(format!("Expected an array of strings for {}", field.name)),
     }
 }
 
@@ -163,9 +163,9 @@ fn value(field: &Field, json: &Json) -> Result<Value, String> {
             number.as_i64().map(Value::from).ok_or_else(|| expected("a key in decimal digits"))
         }
         (Kind::Integer, Json::Number(number)) => {
-            number.as_i64().map(Value::from).ok_or_else(|| expected("a whole number"))
+            number.as_i64().map(Value::from).ok_or_else(|| expected("an integer"))
         }
-        (Kind::Integer, _) => Err(expected("a whole number")),
+        (Kind::Integer, _) => Err(expected("an integer")),
         (Kind::Text | Kind::Prose | Kind::All | Kind::Variables, Json::String(text)) => {
             Ok(Value::from(text.as_str()))
         }
@@ -178,13 +178,13 @@ fn value(field: &Field, json: &Json) -> Result<Value, String> {
         (Kind::Time, Json::String(text)) => {
             let time = text.parse::<jiff::Timestamp>();
             time.map(|time| Value::from(time.as_millisecond()))
-                .map_err(|_| expected("a time like 2026-01-31T12:00:00Z"))
+                .map_err(|_| expected("an RFC 3339 timestamp like 2026-01-31T12:00:00Z"))
         }
         (Kind::Boolean, Json::Bool(value)) => Ok(Value::from(i64::from(*value))),
         (Kind::Boolean, _) => Err(expected("true or false")),
         (Kind::Key, _) => Err(expected("a key in decimal digits")),
-        (Kind::Time, _) => Err(expected("a time like 2026-01-31T12:00:00Z")),
-        _ => Err(expected("a text")),
+        (Kind::Time, _) => Err(expected("an RFC 3339 timestamp like 2026-01-31T12:00:00Z")),
+        _ => Err(expected("a string")),
     }
 }
 

@@ -59,7 +59,7 @@ impl Query {
         let mut problems = Vec::new();
         for (name, _) in members(body, "the request", &mut problems) {
             if !["filter", "sort", "page"].contains(&name.as_str()) {
-                problems.push(format!("unknown field '{name}'; there are filter, sort and page"));
+                problems.push(format!("unknown field '{name}'; expected filter, sort or page"));
             }
         }
         let filter = &body["filter"];
@@ -94,7 +94,7 @@ fn conditions(filter: &Value, fields: &[Field], problems: &mut Vec<String>) -> V
             Some(Field { kind: Kind::Or, .. }) => {}
             Some(field) => filter::read(field, value, &mut conditions, problems),
             None => problems.push(format!(
-                "there is no filter '{name}'; there are {}",
+                "unknown filter '{name}'; expected one of {}",
                 names(fields.iter().filter(|field| field.filters))
             )),
         }
@@ -109,7 +109,7 @@ fn alternatives(filters: &Value, fields: &[Field], problems: &mut Vec<String>) -
         return Vec::new();
     };
     if filters.iter().any(|filter| !filter[OR].is_null()) {
-        problems.push(format!("{OR} cannot be inside another one"));
+        problems.push(format!("{OR} cannot be nested"));
     }
     let read = |filter| Alternative { conditions: conditions(filter, fields, problems) };
     filters.iter().map(read).collect()

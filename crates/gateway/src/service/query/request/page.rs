@@ -44,7 +44,7 @@ impl PageRequest {
                 ("after", _) => cursor().map(Start::After),
                 ("before", _) => cursor().map(Start::Before),
                 _ => Err(format!(
-                    "unknown field 'page.{name}'; there are limit, from, after and before"
+                    "unknown field 'page.{name}'; expected limit, from, after or before"
                 )),
             };
             match start {
@@ -58,8 +58,8 @@ impl PageRequest {
         let start = starts.pop().unwrap_or(Start::Offset(0));
         if matches!(start, Start::Offset(from) if from + limit > SEARCH_WINDOW_MAX) {
             problems.push(format!(
-                "Expected page.from and page.limit to end within {SEARCH_WINDOW_MAX}; go on with page.after, \
-                 the endCursor of the page before"
+                "Expected page.from and page.limit to end within {SEARCH_WINDOW_MAX}; set page.after to the \
+                 endCursor of the previous page"
             ));
         }
         Self { limit, start }

@@ -12,12 +12,7 @@ pub(super) fn check_lists(filter: &Json) -> Result<(), GatewayError> {
     let remedy = "list the values of one field with $in, or send several requests";
     within(alternatives, FILTER_ALTERNATIVES_MAX, "alternatives in $or", remedy)?;
     let what = "values in the $in and $notIn lists of a filter";
-    within(
-        values(filter),
-        FILTER_VALUES_MAX,
-        what,
-        "send several requests with a part of them each",
-    )
+    within(values(filter), FILTER_VALUES_MAX, what, "split them over several requests")
 }
 
 /// Rejects a filter with too many conditions.

@@ -90,8 +90,8 @@ fn the_key_ends_every_order_and_cursors_belong_to_one() {
     assert!(cursor.len() <= 300 && cursor.len().is_multiple_of(4));
     let next = read(json!({"sort": by_name, "page": {"after": cursor, "limit": 5}}));
     assert_eq!(next.page.start, Start::After(vec!["order".into(), 2_251_799_813_685_249.into()]));
-    assert!(refused(json!({"page": {"after": cursor}})).contains("another sort"));
-    assert!(refused(json!({"page": {"before": "Zm9v"}})).contains("no cursor"));
+    assert!(refused(json!({"page": {"after": cursor}})).contains("different sort order"));
+    assert!(refused(json!({"page": {"before": "Zm9v"}})).contains("not a valid cursor"));
     let both = json!({"sort": by_name, "page": {"after": cursor, "before": cursor}});
     assert!(refused(both).contains("only one"));
     assert!(refused(json!({"page": {"from": 9_950}})).contains("endCursor"));

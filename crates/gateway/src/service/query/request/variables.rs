@@ -23,7 +23,7 @@ pub(super) fn read(
         for (member, _) in members(variable, "a filter on a variable", problems) {
             if member != "name" && member != "value" {
                 problems.push(format!(
-                    "unknown field '{}' in {}; there are name and value",
+                    "unknown field '{}' in {}; expected name and value",
                     excerpt(member),
                     field.name
                 ));

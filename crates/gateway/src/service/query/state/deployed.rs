@@ -11,7 +11,7 @@ use crate::limits::REQUEST_TIMEOUT_DEFAULT;
 use crate::service::Scope;
 use crate::service::query::not_found;
 
-const GONE: &str = "it may be deleted";
+const GONE: &str = "it may have been deleted";
 
 impl Scope {
     /// The form with this key.
@@ -82,7 +82,7 @@ impl Scope {
         match self.read_state(partition, query, REQUEST_TIMEOUT_DEFAULT).await? {
             Finding::Resource(resource) if resource.resource_key == key => Ok(resource),
             Finding::Resource(_) => {
-                let gone = "it may be deleted, or be a process, a decision or a form, which have paths of their own";
+                let gone = "it may have been deleted, or be a process, a decision or a form, which have their own endpoints";
                 Err(not_found("a resource", key, gone))
             }
             _ => Err(GatewayError::unexpected_response("a query for a resource")),

@@ -84,8 +84,8 @@ fn reject_ended<E: StateEntity>(query: &Query, fields: &[Field]) -> Result<(), G
             return Err(GatewayError::new(
                 ErrorKind::Unimplemented,
                 format!(
-                    "The filter 'state' asks for what is {ended}, but this version of Skep finds only what \
-                     has not ended"
+                    "The filter 'state' matches {ended}, but a search of the engine state returns only active \
+                     entities; search with history instead"
                 ),
             ));
         }

@@ -160,7 +160,7 @@ async fn an_answer_without_a_partition_is_no_answer() {
     let (status, problem) = call(&router, "POST", SEARCH, Some(json!({}))).await;
     assert_eq!(status, 503);
     assert!(
-        problem["detail"].as_str().unwrap().contains("partition 2 did not answer"),
+        problem["detail"].as_str().unwrap().contains("partition 2 did not respond"),
         "{problem}"
     );
     // Only the other one can have this incident.
