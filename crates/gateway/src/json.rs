@@ -1,4 +1,7 @@
-//! Writes JSON answers field by field, straight into text.
+//! Writes JSON objects field by field, straight to text.
+//!
+//! `serde_json` cannot embed a MessagePack document or a row that the view has already serialized
+//! without building or parsing it again, and every activated job and search result has one.
 
 use std::fmt::Write;
 
@@ -24,7 +27,7 @@ impl Json {
         if !std::mem::take(&mut self.first) {
             self.out.push(',');
         }
-        // Names are ours and need no escapes.
+        // Names are literals that need no escaping.
         self.out.push('"');
         self.out.push_str(name);
         self.out.push_str("\":");
@@ -35,7 +38,7 @@ impl Json {
         append_json_string(value, &mut self.out);
     }
 
-    /// A text, or null when it is empty.
+    /// A string, or null if it is empty.
     pub(crate) fn string_or_null(&mut self, name: &str, value: &str) {
         if value.is_empty() { self.null(name) } else { self.string(name, value) }
     }
@@ -87,7 +90,7 @@ impl Json {
         self.out.push(']');
     }
 
-    /// A stored document.
+    /// A MessagePack document, transcoded in place.
     pub(crate) fn document(&mut self, name: &str, bytes: &[u8]) -> Result<(), GatewayError> {
         self.name(name);
         append_json(bytes, &mut self.out)

@@ -124,7 +124,7 @@ pub const DISCARD_TIME_MAX: Duration = Duration::from_secs(1);
 pub const LINGER_TIME_MAX: Duration = Duration::from_secs(10);
 
 /// How long an idle connection has to say goodbye when it is ended.
-pub const LAST_WORD_TIME: Duration = Duration::from_millis(500);
+pub const CLOSE_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// Pause after a connection could not be taken, for want of files or memory.
 pub const ACCEPT_PAUSE: Duration = Duration::from_millis(100);

@@ -1,4 +1,4 @@
-//! Which version clients are told.
+//! The versions that the API reports.
 
 /// The gateway version that clients see.
 pub use skep_protocol::COMPATIBLE_VERSION;

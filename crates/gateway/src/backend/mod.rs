@@ -1,4 +1,4 @@
-//! What the gateway needs of a broker, as a trait: handlers are tested without one.
+//! The interface that the gateway needs from a broker. Tests and the simulator implement it too.
 
 mod node;
 
@@ -21,22 +21,22 @@ use skep_view::{Answer, Asked};
 
 use crate::error::{ErrorKind, GatewayError};
 
-/// Why a command got no answer of the engine.
+/// Why a command got no response from the engine.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SubmitError {
-    /// What the client is told.
+    /// The error for the client.
     pub error: GatewayError,
-    /// The command was certainly not taken: it may go to another partition.
+    /// The command was certainly not accepted, so it can be sent to another partition.
     pub not_accepted: bool,
 }
 
-/// Jobs on their way to a worker. When it is dropped before [`Delivery::confirm`], the jobs are
-/// handed back and offered again at once.
+/// Activated jobs in transit to a worker. Dropping it before [`Delivery::confirm`] makes the jobs
+/// activatable again.
 pub trait Delivery: Send {
     /// The jobs.
     fn jobs(&self) -> &[ActivatedJob];
 
-    /// More jobs were there than fit.
+    /// More jobs were available than fit.
     fn truncated(&self) -> bool;
 
     /// The transport has taken the jobs.
@@ -55,13 +55,13 @@ pub trait JobStream: Send {
 /// An open job stream.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OpenStream {
-    /// Its number on this node.
+    /// Its id on this node.
     pub id: u64,
     /// Job type.
     pub job_type: String,
     /// Worker name.
     pub worker: String,
-    /// Length of an activation, in milliseconds.
+    /// The job timeout, in milliseconds.
     pub timeout_ms: i64,
     /// Names of the variables to hand out; empty means all.
     pub fetch_variables: Vec<String>,
@@ -71,17 +71,17 @@ pub struct OpenStream {
     pub elsewhere: bool,
 }
 
-/// A future without a name.
+/// A boxed future.
 pub type BoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
 
-/// A broker, or something that plays one.
+/// A broker, or a test double.
 #[async_trait]
 pub trait Backend: Send + Sync + 'static {
-    /// How many partitions there are; 0 while no broker has been reached.
+    /// The partition count; 0 until a broker has been reached.
     fn partitions(&self) -> u32;
 
-    /// How many partitions what has a home is spread over; unlike [`Backend::partitions`] it never
-    /// changes.
+    /// The number of partitions that correlation keys are hashed over. Unlike
+    /// [`Backend::partitions`], it never changes.
     fn message_partitions(&self) -> u32 {
         self.partitions()
     }
@@ -89,7 +89,7 @@ pub trait Backend: Send + Sync + 'static {
     /// The partitions and their state.
     fn topology(&self) -> Topology;
 
-    /// Hands a command to a partition and waits for its answer.
+    /// Submits a command to a partition and awaits the response.
     async fn submit(
         &self,
         partition: PartitionId,
@@ -97,8 +97,7 @@ pub trait Backend: Send + Sync + 'static {
         timeout: Duration,
     ) -> Result<Response, SubmitError>;
 
-    /// [`Backend::submit`] for a command that another partition can take as well: refused at once when
-    /// nobody is known to lead this one.
+    /// Like [`Backend::submit`], but fails at once if the partition has no known leader.
     async fn offer(
         &self,
         partition: PartitionId,
@@ -108,7 +107,7 @@ pub trait Backend: Send + Sync + 'static {
         self.submit(partition, command, timeout).await
     }
 
-    /// Asks a partition about its state.
+    /// Queries the engine state of a partition.
     async fn read(
         &self,
         partition: PartitionId,
@@ -122,7 +121,7 @@ pub trait Backend: Send + Sync + 'static {
         ))
     }
 
-    /// Asks the view of a partition.
+    /// Queries the view of a partition.
     async fn search(
         &self,
         partition: PartitionId,
@@ -136,8 +135,8 @@ pub trait Backend: Send + Sync + 'static {
         ))
     }
 
-    /// A number that no other request has, by which [`Question::Awaited`] names the next one; 0 when
-    /// nothing can be asked about it.
+    /// A unique id for an awaited result, which [`Question::Awaited`] can look up; 0 if that is not
+    /// supported.
     fn next_awaited(&self) -> u64 {
         0
     }
@@ -159,28 +158,28 @@ pub trait Backend: Send + Sync + 'static {
     /// Open job streams.
     fn job_streams(&self) -> Vec<OpenStream>;
 
-    /// What partitions have not acknowledged of what others distribute to them.
+    /// Distributed commands that their target partitions have not acknowledged.
     fn distributions(&self) -> Vec<DistributionStatus> {
         Vec::new()
     }
 
-    /// A failure of this node that only a restart ends.
+    /// A failure of this node that requires a restart.
     fn fatal_error(&self) -> Option<String> {
         None
     }
 
-    /// How the views of this node are; none without a view.
+    /// The status of this node's views; empty if the view is off.
     fn views(&self) -> Vec<skep_view::Report> {
         Vec::new()
     }
 
-    /// What each broker tells people about itself; nothing of those that do not answer in time.
-    async fn portraits(&self, patience: Duration) -> BTreeMap<u32, Option<Portrait>> {
-        let _ = patience;
+    /// The status that each broker reports; `None` for one that does not respond in time.
+    async fn portraits(&self, timeout: Duration) -> BTreeMap<u32, Option<Portrait>> {
+        let _ = timeout;
         BTreeMap::new()
     }
 
-    /// What faults of messages may name.
+    /// The targets that injected network faults can name.
     fn fault_targets(&self) -> Targets {
         Targets::default()
     }
@@ -188,7 +187,7 @@ pub trait Backend: Send + Sync + 'static {
     /// The engine's time, epoch milliseconds.
     fn now_ms(&self) -> i64;
 
-    /// Answers an operator's request about the cluster.
+    /// Handles a cluster management request.
     async fn manage(&self, request: ManageRequest) -> Managed {
         let _ = request;
         let reason = "this backend does not support cluster management".to_owned();
@@ -200,30 +199,30 @@ pub trait Backend: Send + Sync + 'static {
         Vec::new()
     }
 
-    /// Tells the replicas of this node what to do.
+    /// Sends a control command to this node's replicas.
     fn control_replicas(&self, control: ReplicaControl) {
         let _ = control;
     }
 
-    /// What can be said of the state of this node's replica of a partition; none when it has none.
+    /// A summary of the state of this node's replica of a partition, if it has one.
     async fn summarize(&self, partition: PartitionId) -> Option<StateSummary> {
         let _ = partition;
         None
     }
 
-    /// The clock, when it may be moved.
+    /// The virtual clock, if the node has one.
     fn clock(&self) -> Option<Arc<dyn ClockControl>>;
 }
 
-/// A clock that tests may move. Each change returns when the engine has done what became due.
+/// A virtual clock. Each change returns after the engine has processed what became due.
 #[async_trait]
 pub trait ClockControl: Send + Sync {
-    /// Stops the clock at this time.
+    /// Pins the clock to this time.
     async fn pin(&self, now_ms: i64) -> Result<(), GatewayError>;
 
     /// Moves the clock.
     async fn add(&self, offset_ms: i64) -> Result<(), GatewayError>;
 
-    /// Back to the wall clock.
+    /// Returns to the wall clock.
     async fn reset(&self) -> Result<(), GatewayError>;
 }

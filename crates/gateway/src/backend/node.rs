@@ -1,4 +1,4 @@
-//! The node behind [`Backend`].
+//! [`Backend`] for a running node.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -176,8 +176,8 @@ impl Backend for RunningNode {
         Self::views(self)
     }
 
-    async fn portraits(&self, patience: Duration) -> BTreeMap<u32, Option<Portrait>> {
-        Self::portraits(self, patience).await
+    async fn portraits(&self, timeout: Duration) -> BTreeMap<u32, Option<Portrait>> {
+        Self::portraits(self, timeout).await
     }
 
     fn now_ms(&self) -> i64 {

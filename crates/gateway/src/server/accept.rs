@@ -1,4 +1,4 @@
-//! Takes connections of one port, each into a task of its own: no client waits for another.
+//! The accept loop of a port. Each connection gets its own task.
 
 use std::io;
 use std::sync::Arc;
@@ -13,7 +13,7 @@ use super::connections::Connections;
 use super::endpoint::Endpoint;
 use crate::limits::{ACCEPT_PAUSE, KEEPALIVE_INTERVAL, KEEPALIVE_TIMEOUT};
 
-/// Takes connections until the server stops, then waits for those that are open. Dropped, it cuts them.
+/// Accepts connections until shutdown, then waits for the open ones. Dropping it aborts them.
 pub(super) async fn accept(
     listener: TcpListener,
     endpoint: Endpoint,
@@ -36,8 +36,8 @@ pub(super) async fn accept(
                     tracing::debug!("failed to set socket options: {error}");
                 }
                 match connections.admit() {
-                    Some(place) => {
-                        clients.spawn(client::serve(stream, endpoint.clone(), place, stop.clone()));
+                    Some(slot) => {
+                        clients.spawn(client::serve(stream, endpoint.clone(), slot, stop.clone()));
                     }
                     None => tracing::debug!("connection limit reached; closed a connection"),
                 }
@@ -59,15 +59,15 @@ pub(super) async fn accept(
 }
 
 fn prepare(stream: &TcpStream) -> io::Result<()> {
-    // Without it small answers wait for acknowledgements, which costs a factor of three.
+    // Nagle's algorithm would delay small responses, at three times the latency.
     stream.set_nodelay(true)?;
-    // A client that is gone without a word does not hold its poll, and the jobs that it would get.
+    // TCP keepalive: a dead client must not keep its long poll and receive jobs.
     let probes =
         TcpKeepalive::new().with_time(KEEPALIVE_INTERVAL).with_interval(KEEPALIVE_TIMEOUT / 4);
     SockRef::from(stream).set_tcp_keepalive(&probes)
 }
 
-/// The client went away before its turn.
+/// The client disconnected before it was accepted.
 fn is_of_the_client(error: &io::Error) -> bool {
     use io::ErrorKind::{ConnectionAborted, ConnectionRefused, ConnectionReset, Interrupted};
     matches!(error.kind(), ConnectionAborted | ConnectionRefused | ConnectionReset | Interrupted)

@@ -1,4 +1,4 @@
-//! One client, from its first byte to its last.
+//! Serves one connection: protocol detection, idle timeouts and graceful shutdown.
 
 use std::convert::Infallible;
 use std::io;
@@ -19,17 +19,16 @@ use tokio::io::AsyncWriteExt;
 use tokio::net::TcpStream;
 use tokio_util::sync::CancellationToken;
 
-use super::connections::{Busy, Connection, Place};
+use super::connections::{Busy, Connection, Slot};
 use super::drain;
 use super::endpoint::Endpoint;
 use super::socket::Socket;
 use crate::limits::{
-    CONNECTION_WINDOW_BYTES, FIRST_REQUEST_TIMEOUT, HTTP1_IDLE_MAX, HTTP2_IDLE_MAX,
-    KEEPALIVE_INTERVAL, KEEPALIVE_TIMEOUT, LAST_WORD_TIME, STREAM_WINDOW_BYTES,
-    STREAMS_PER_CONNECTION_MAX,
+    CLOSE_TIMEOUT, CONNECTION_WINDOW_BYTES, FIRST_REQUEST_TIMEOUT, HTTP1_IDLE_MAX, HTTP2_IDLE_MAX,
+    KEEPALIVE_INTERVAL, KEEPALIVE_TIMEOUT, STREAM_WINDOW_BYTES, STREAMS_PER_CONNECTION_MAX,
 };
 
-/// What a client speaks.
+/// The protocol of a connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Protocol {
     Http1,
@@ -37,25 +36,25 @@ enum Protocol {
     Tls,
 }
 
-/// Serves a client until it leaves, was idle for too long, has to make room, or the server stops.
+/// Serves a connection until it closes, times out or is evicted, or the server stops.
 pub(super) async fn serve(
     stream: TcpStream,
     endpoint: Arc<Endpoint>,
-    place: Place,
+    slot: Slot,
     stop: CancellationToken,
 ) {
-    let connection = &place.connection;
+    let connection = &slot.connection;
     let first = tokio::select! {
         first = protocol(&stream) => first,
         () = connection.is_idle_for(FIRST_REQUEST_TIMEOUT, FIRST_REQUEST_TIMEOUT) => return,
-        () = connection.has_to_leave() => return,
+        () = connection.evicted() => return,
         () = stop.cancelled() => return,
     };
     let socket = Socket::new(stream, connection.clone());
     let (entered, served) = (endpoint.clone(), connection.clone());
     let service = service_fn(move |request: Request<Incoming>| {
         let (endpoint, connection) = (entered.clone(), served.clone());
-        async move { Ok::<_, Infallible>(answer(request, endpoint, connection).await) }
+        async move { Ok::<_, Infallible>(respond(request, endpoint, connection).await) }
     });
     match first {
         Ok(Protocol::Http1) => {
@@ -71,12 +70,12 @@ pub(super) async fn serve(
             endpoint.warn_of_tls();
             refuse_tls(socket, &endpoint.directions()).await;
         }
-        // It came and went, as probes do.
+        // Closed without a request, like a TCP probe.
         Err(_) => {}
     }
 }
 
-/// Looks at the first bytes and leaves them where they are.
+/// Peeks at the first bytes.
 async fn protocol(stream: &TcpStream) -> io::Result<Protocol> {
     const TLS_HANDSHAKE: u8 = 0x16;
     const HTTP2: &[u8] = b"PRI";
@@ -105,23 +104,22 @@ fn http2() -> http2::Builder<TokioExecutor> {
     builder
 }
 
-/// TLS clients cannot be told anything in their own language, but they say when the answer is HTTP without
-/// TLS, and some show it.
+/// Responds to a TLS handshake in plain HTTP, which TLS clients recognize and some display.
 async fn refuse_tls(mut socket: Socket, directions: &str) {
     let text = format!(
         "TLS is not enabled on this port: use http:// or a plaintext channel. {directions}\n"
     );
-    let answer = format!(
+    let response = format!(
         "HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain\r\nContent-Length: {}\r\nConnection: close\r\n\r\n{text}",
         text.len()
     );
-    // Whether it arrives is up to the client.
-    let _ = socket.write_all(answer.as_bytes()).await;
+    // Best effort.
+    let _ = socket.write_all(response.as_bytes()).await;
     let _ = socket.shutdown().await;
 }
 
-/// Runs a connection to its end. It is asked to end when it is idle for too long, has to make room, or the server
-/// stops; a request that is under way is finished first.
+/// Drives a connection. On idle timeout, eviction or shutdown it closes after its in-flight
+/// requests.
 async fn watch(
     served: impl GracefulConnection,
     connection: &Connection,
@@ -133,36 +131,36 @@ async fn watch(
     tokio::select! {
         _ = served.as_mut() => return,
         () = connection.is_idle_for(first_max, idle_max) => {}
-        () = connection.has_to_leave() => {}
+        () = connection.evicted() => {}
         () = stop.cancelled() => {}
     }
     served.as_mut().graceful_shutdown();
-    while tokio::time::timeout(LAST_WORD_TIME, served.as_mut()).await.is_err() {
+    while tokio::time::timeout(CLOSE_TIMEOUT, served.as_mut()).await.is_err() {
         if !connection.is_busy() {
             return;
         }
     }
 }
 
-async fn answer(
+async fn respond(
     request: Request<Incoming>,
     endpoint: Arc<Endpoint>,
     connection: Arc<Connection>,
-) -> Response<Answered> {
+) -> Response<TrackedBody> {
     let busy = connection.begin();
-    let response = drain::answer(request.map(Body::new), &connection, |request| {
-        endpoint.answer(request, &connection)
+    let response = drain::respond(request.map(Body::new), &connection, |request| {
+        endpoint.respond(request, &connection)
     });
-    response.await.map(|body| Answered { body, _busy: busy })
+    response.await.map(|body| TrackedBody { body, _busy: busy })
 }
 
-/// The body of an answer; its request is under way until it is sent.
-struct Answered {
+/// A response body. Its request counts as in flight until it is sent.
+struct TrackedBody {
     body: Body,
     _busy: Busy,
 }
 
-impl hyper::body::Body for Answered {
+impl hyper::body::Body for TrackedBody {
     type Data = Bytes;
     type Error = axum::Error;
 

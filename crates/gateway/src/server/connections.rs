@@ -1,10 +1,10 @@
-//! How many clients a port has at a time, and who goes when there are too many.
+//! Connection limits per port, and eviction of idle connections.
 //!
-//! Every connection takes a file descriptor, and the log needs some too. So each port has a share of what
-//! the process may open; the management port's is its own, so that operators get through when clients have
-//! filled the others. Beyond the share the connection goes that was idle for longest. One that had requests
-//! counts as younger than one that never sent any: it is in somebody's pool, and will be used again. Where all are
-//! busy, the newcomer is told so.
+//! Every connection takes a file descriptor, and the log needs some too, so each port gets a share
+//! of the process's limit. The management port has its own, so operators get through when the
+//! others are full. At the limit, the connection that has been idle longest is evicted. One that
+//! has served requests counts as younger, because it is probably pooled. If all are busy, the new
+//! one gets an error.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -50,7 +50,7 @@ struct Open {
     connections: BTreeMap<u64, Arc<Connection>>,
 }
 
-/// One connection, as others see it.
+/// The shared state of one connection.
 #[derive(Debug)]
 pub(super) struct Connection {
     start: Instant,
@@ -59,14 +59,14 @@ pub(super) struct Connection {
     /// Since when it has no request, milliseconds from `start`.
     idle_since_ms: AtomicU64,
     leave: CancellationToken,
-    /// There was no room for it: it only hears that.
-    pub(super) is_one_too_many: bool,
+    /// It exceeds the limit and only gets an error response.
+    pub(super) is_over_limit: bool,
     /// The client may still be sending what nobody reads.
     pub(super) has_unread: AtomicBool,
 }
 
-/// The place of a connection; free again when it is dropped.
-pub(super) struct Place {
+/// A connection's slot, released on drop.
+pub(super) struct Slot {
     open: Arc<Mutex<Open>>,
     number: u64,
     pub(super) connection: Arc<Connection>,
@@ -77,21 +77,20 @@ impl Connections {
         Self { open: Arc::default(), max, start: Instant::now() }
     }
 
-    /// A place for a new connection; none when there is not even one to say that there is none.
-    pub(super) fn admit(&self) -> Option<Place> {
+    /// A slot for a new connection; `None` if there is not even one for an error response.
+    pub(super) fn admit(&self) -> Option<Slot> {
         let mut open = self.open.lock();
-        // Those who leave take a moment, and so does telling others that there is no room. A crowd that comes
-        // meanwhile pushes nobody else out.
+        // Evictions and error responses take a moment. A burst in that time evicts nobody else.
         if open.connections.len() >= self.max + (self.max / 4).max(1) {
             return None;
         }
         let staying = open.connections.values().filter(|it| it.stays()).count();
-        let is_one_too_many = staying >= self.max && !open.make_room();
-        let connection = Arc::new(Connection::new(self.start, is_one_too_many));
+        let is_over_limit = staying >= self.max && !open.make_room();
+        let connection = Arc::new(Connection::new(self.start, is_over_limit));
         let number = open.next;
         open.next += 1;
         open.connections.insert(number, connection.clone());
-        Some(Place { open: self.open.clone(), number, connection })
+        Some(Slot { open: self.open.clone(), number, connection })
     }
 
     /// Ends the connection that was idle for longest.
@@ -109,21 +108,21 @@ impl Open {
     }
 }
 
-impl Drop for Place {
+impl Drop for Slot {
     fn drop(&mut self) {
         self.open.lock().connections.remove(&self.number);
     }
 }
 
 impl Connection {
-    fn new(start: Instant, is_one_too_many: bool) -> Self {
+    fn new(start: Instant, is_over_limit: bool) -> Self {
         let connection = Self {
             start,
             requests: AtomicU32::new(0),
             had_requests: AtomicBool::new(false),
             idle_since_ms: AtomicU64::new(0),
             leave: CancellationToken::new(),
-            is_one_too_many,
+            is_over_limit,
             has_unread: AtomicBool::new(false),
         };
         connection.is_idle_from_now_on();
@@ -135,7 +134,7 @@ impl Connection {
         self.idle_since_ms.store(since_ms, Ordering::Relaxed);
     }
 
-    /// A request is under way until what this gives is dropped.
+    /// Marks a request as in flight until the guard is dropped.
     pub(super) fn begin(self: &Arc<Self>) -> Busy {
         self.requests.fetch_add(1, Ordering::AcqRel);
         self.had_requests.store(true, Ordering::Relaxed);
@@ -152,10 +151,10 @@ impl Connection {
 
     /// Whether it has its place for as long as it likes.
     fn stays(&self) -> bool {
-        !self.is_one_too_many && !self.leave.is_cancelled()
+        !self.is_over_limit && !self.leave.is_cancelled()
     }
 
-    /// The lowest goes first; none while it is busy or leaves already.
+    /// The eviction rank, lowest first; `None` while it is busy or already evicted.
     fn idle_rank(&self) -> Option<u64> {
         if self.is_busy() || !self.stays() {
             return None;
@@ -164,21 +163,21 @@ impl Connection {
         Some(self.idle_since_ms.load(Ordering::Relaxed) + bonus)
     }
 
-    /// Resolves when somebody else needs the place.
-    pub(super) async fn has_to_leave(&self) {
+    /// Resolves when the connection is evicted.
+    pub(super) async fn evicted(&self) {
         self.leave.cancelled().await;
     }
 
     /// Resolves when it was without a request for `patience`, or for `first` when it never had one.
-    pub(super) async fn is_idle_for(&self, first: Duration, patience: Duration) {
+    pub(super) async fn is_idle_for(&self, first: Duration, timeout: Duration) {
         loop {
-            let patience = if self.had_requests() { patience } else { first };
+            let timeout = if self.had_requests() { timeout } else { first };
             let since = Duration::from_millis(self.idle_since_ms.load(Ordering::Relaxed));
-            let due = self.start + since + patience;
+            let due = self.start + since + timeout;
             if Instant::now() < due {
                 tokio::time::sleep_until(due).await;
             } else if self.is_busy() {
-                tokio::time::sleep(patience).await;
+                tokio::time::sleep(timeout).await;
             } else {
                 return;
             }
@@ -186,7 +185,7 @@ impl Connection {
     }
 }
 
-/// A request that is under way.
+/// The guard of an in-flight request.
 pub(super) struct Busy(Arc<Connection>);
 
 impl Drop for Busy {
@@ -224,7 +223,7 @@ mod tests {
         drop(places[0].connection.begin());
         let _busy = places[1].connection.begin();
         let newcomer = connections.admit().unwrap();
-        assert!(!newcomer.connection.is_one_too_many);
+        assert!(!newcomer.connection.is_over_limit);
         assert!(places[2].connection.leave.is_cancelled());
         assert!(!places[0].connection.leave.is_cancelled());
     }
@@ -243,23 +242,23 @@ mod tests {
     async fn when_all_are_busy_the_newcomer_hears_so() {
         let connections = Connections::new(2);
         let places = [(); 2].map(|()| connections.admit().unwrap());
-        let busy = places.each_ref().map(|place| place.connection.begin());
+        let busy = places.each_ref().map(|slot| slot.connection.begin());
         let told = connections.admit().unwrap();
-        assert!(told.connection.is_one_too_many);
+        assert!(told.connection.is_over_limit);
         drop((busy, told));
-        assert!(!connections.admit().unwrap().connection.is_one_too_many);
+        assert!(!connections.admit().unwrap().connection.is_over_limit);
     }
 
     #[tokio::test(start_paused = true)]
     async fn idleness_begins_anew_after_each_request() {
         let connection = Connections::new(1).admit().unwrap().connection.clone();
-        let (first, patience) = (Duration::from_secs(5), Duration::from_secs(60));
+        let (first, timeout) = (Duration::from_secs(5), Duration::from_secs(60));
         let start = Instant::now();
-        connection.is_idle_for(first, patience).await;
+        connection.is_idle_for(first, timeout).await;
         assert_eq!(start.elapsed().as_secs(), 5);
         drop(connection.begin());
         let start = Instant::now();
-        connection.is_idle_for(first, patience).await;
+        connection.is_idle_for(first, timeout).await;
         assert_eq!(start.elapsed().as_secs(), 60);
     }
 }

@@ -1,8 +1,8 @@
-//! Answers that come before the request was read to its end.
+//! Drains request bodies that a handler did not read.
 //!
-//! A refusal needs no body, but the client is still sending it, and its next request follows on the same
-//! connection. So the rest is read and dropped when it is short. When it is not, the answer says that the
-//! connection ends with it. HTTP/2 has none of this: there each call has a stream of its own.
+//! After an early rejection, an HTTP/1.1 client is still sending its body, and its next request
+//! follows on the same connection. A short remainder is read and discarded. After a long one, the
+//! response has `Connection: close`. HTTP/2 needs none of this.
 
 use std::pin::Pin;
 use std::sync::Arc;
@@ -21,25 +21,25 @@ use tokio::time::Sleep;
 use super::connections::Connection;
 use crate::limits::{BODY_PAUSE_MAX, DISCARD_TIME_MAX, DISCARDED_BYTES_MAX};
 
-/// Answers with `answer`, and leaves the connection usable or says that it is not.
-pub(super) async fn answer<F: Future<Output = Response>>(
+/// Runs the handler, then drains the body or marks the connection for closing.
+pub(super) async fn respond<F: Future<Output = Response>>(
     request: Request,
     connection: &Connection,
-    answer: impl FnOnce(Request) -> F,
+    handler: impl FnOnce(Request) -> F,
 ) -> Response {
     if request.version() > Version::HTTP_11 || hyper::body::Body::is_end_stream(request.body()) {
-        return answer(request).await;
+        return handler(request).await;
     }
-    // The client sends its body only when it is asked for; reading it here would ask.
-    let waits_to_be_asked = request.headers().contains_key(header::EXPECT);
+    // With `Expect: 100-continue`, reading the body would make the client send it.
+    let expects_continue = request.headers().contains_key(header::EXPECT);
     let rest = Arc::new(Mutex::new(None));
     let lent = |body| {
-        Body::new(Lent { body: Some(body), is_begun: false, pause: None, owner: rest.clone() })
+        Body::new(Borrowed { body: Some(body), is_begun: false, pause: None, owner: rest.clone() })
     };
-    let mut response = answer(request.map(lent)).await;
+    let mut response = handler(request.map(lent)).await;
     let rest = rest.lock().take();
     let is_read = match rest {
-        Some(Rest { is_begun: false, .. }) if waits_to_be_asked => false,
+        Some(Rest { is_begun: false, .. }) if expects_continue => false,
         Some(Rest { body, .. }) => discard(body).await,
         None => true,
     };
@@ -50,7 +50,7 @@ pub(super) async fn answer<F: Future<Output = Response>>(
     response
 }
 
-/// Reads a short rest; false when it is not short.
+/// Discards a short remainder; false if it is too long.
 async fn discard(mut body: Body) -> bool {
     let discarded_max = DISCARDED_BYTES_MAX as u64;
     if hyper::body::Body::size_hint(&body).lower() > discarded_max {
@@ -70,23 +70,23 @@ async fn discard(mut body: Body) -> bool {
     tokio::time::timeout(DISCARD_TIME_MAX, all).await.unwrap_or(false)
 }
 
-/// What was not read of a body.
+/// The unread part of a body.
 struct Rest {
     body: Body,
     is_begun: bool,
 }
 
-/// A body that comes back to its owner when its reader has enough.
-struct Lent {
+/// A body that hands its remainder back when the handler drops it.
+struct Borrowed {
     /// None once it has ended.
     body: Option<Body>,
     is_begun: bool,
-    /// Runs while nothing arrives.
+    /// The read timeout.
     pause: Option<Pin<Box<Sleep>>>,
     owner: Arc<Mutex<Option<Rest>>>,
 }
 
-impl hyper::body::Body for Lent {
+impl hyper::body::Body for Borrowed {
     type Data = Bytes;
     type Error = axum::Error;
 
@@ -128,7 +128,7 @@ impl hyper::body::Body for Lent {
     }
 }
 
-impl Drop for Lent {
+impl Drop for Borrowed {
     fn drop(&mut self) {
         if let Some(body) = self.body.take().filter(|body| !hyper::body::Body::is_end_stream(body))
         {

@@ -1,4 +1,4 @@
-//! What every request passes before its route: is it at the right port, and may it come in?
+//! Checks that precede routing: the right port, a trusted origin, and the connection limit.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -34,7 +34,7 @@ impl Purpose {
     }
 }
 
-/// The way in through one port.
+/// The router of one port, with its checks.
 pub(super) struct Endpoint {
     purpose: Purpose,
     addresses: BoundAddresses,
@@ -53,22 +53,22 @@ impl Endpoint {
         Self { purpose, addresses, policy, router, has_warned: AtomicBool::new(false) }
     }
 
-    /// Tells the log, once, that a client speaks TLS here: the client itself learns little.
+    /// Logs the first TLS handshake on this port, because the client's own error says little.
     pub(super) fn warn_of_tls(&self) {
         if !self.has_warned.swap(true, Ordering::Relaxed) {
             tracing::warn!("TLS handshake on a plaintext port. {}", self.directions());
         }
     }
 
-    /// Answers a request, or says why it does not come in.
-    pub(super) async fn answer(
+    /// Routes a request, or rejects it.
+    pub(super) async fn respond(
         self: Arc<Self>,
         request: Request,
         connection: &Connection,
     ) -> Response {
         let is_grpc = is_grpc(&request);
-        if let Err(refusal) = self.admit(&request, is_grpc, connection) {
-            return refusal.answer(is_grpc, request.uri().path());
+        if let Err(rejection) = self.admit(&request, is_grpc, connection) {
+            return rejection.respond(is_grpc, request.uri().path());
         }
         let routed = self.router.clone().oneshot(request).await;
         routed.unwrap_or_else(|never| match never {})
@@ -79,23 +79,23 @@ impl Endpoint {
         request: &Request,
         is_grpc: bool,
         connection: &Connection,
-    ) -> Result<(), Refusal> {
+    ) -> Result<(), Rejection> {
         if is_grpc != (self.purpose == Purpose::Grpc)
             || (is_grpc && request.version() < Version::HTTP_2)
         {
-            return Err(Refusal::WrongPort(self.directions()));
+            return Err(Rejection::WrongPort(self.directions()));
         }
-        let refused = self.policy.refusal(request.method(), request.uri(), request.headers());
+        let refused = self.policy.rejection(request.method(), request.uri(), request.headers());
         if let Some(reason) = refused {
-            return Err(Refusal::Stranger(reason));
+            return Err(Rejection::Untrusted(reason));
         }
-        if connection.is_one_too_many {
-            return Err(Refusal::Full);
+        if connection.is_over_limit {
+            return Err(Rejection::Full);
         }
         Ok(())
     }
 
-    /// Which port is for what.
+    /// A description of the three ports, for error messages.
     pub(super) fn directions(&self) -> String {
         let BoundAddresses { grpc, rest, management } = self.addresses;
         format!(
@@ -114,16 +114,16 @@ fn is_grpc(request: &Request) -> bool {
     kind.is_some_and(|kind| kind.as_bytes().starts_with(b"application/grpc"))
 }
 
-/// Why a request does not come in.
-enum Refusal {
+/// Why a request is rejected.
+enum Rejection {
     WrongPort(String),
-    Stranger(String),
+    Untrusted(String),
     Full,
 }
 
-impl Refusal {
-    /// In the form that the client shows.
-    fn answer(self, is_grpc: bool, path: &str) -> Response {
+impl Rejection {
+    /// The error in the client's protocol.
+    fn respond(self, is_grpc: bool, path: &str) -> Response {
         let (kind, status, title, detail) = match self {
             Self::WrongPort(directions) => (
                 ErrorKind::Unimplemented,
@@ -131,7 +131,7 @@ impl Refusal {
                 "Misdirected Request",
                 directions,
             ),
-            Self::Stranger(reason) => {
+            Self::Untrusted(reason) => {
                 (ErrorKind::Forbidden, StatusCode::FORBIDDEN, "FORBIDDEN", reason)
             }
             Self::Full => (

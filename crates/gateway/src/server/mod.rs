@@ -1,7 +1,8 @@
-//! The sockets: gRPC, REST and management.
+//! The listeners of the gRPC, REST and management ports.
 //!
-//! `accept` takes connections, `connections` bounds them, `client` serves each. A request passes `unread`, which
-//! cares for what refusals leave unread, and the `endpoint` with its `policy`, and comes to the routes.
+//! `accept` takes connections, `connections` limits them, and `client` serves each. A request
+//! passes through `drain` and `endpoint`, which applies the `origin` policy, before it reaches a
+//! transport.
 
 mod accept;
 mod client;
@@ -65,7 +66,7 @@ pub struct BindError {
     source: io::Error,
 }
 
-/// Open ports that nobody answers yet.
+/// Bound ports that are not served yet.
 pub struct Listeners {
     grpc: TcpListener,
     rest: TcpListener,
@@ -107,13 +108,13 @@ impl Listeners {
         Ok(Self { grpc, rest, management, addresses, trusted, console })
     }
 
-    /// Takes requests for and from these hosts too.
+    /// Also trusts these hosts and origins.
     #[must_use]
     pub fn trusting(self, trusted: TrustedHosts) -> Self {
         Self { trusted, ..self }
     }
 
-    /// Shows this console.
+    /// Serves this console.
     #[must_use]
     pub fn showing(self, console: Console) -> Self {
         Self { console, ..self }
@@ -127,17 +128,17 @@ impl Listeners {
         Ok(self.addresses)
     }
 
-    /// Answers on all three.
+    /// Serves all three ports.
     #[must_use]
     pub fn serve(self, gateway: &Gateway, management: Management) -> RunningServers {
         let shares = Shares::of(OpenFiles::now());
         let (addresses, trusted) = (self.addresses, self.trusted);
-        // Elsewhere a server has names that it cannot know.
-        let knows_its_names = addresses.rest.ip().is_loopback() || !trusted.is_empty();
+        // Beyond loopback, a server cannot know all its host names.
+        let checks_host = addresses.rest.ip().is_loopback() || !trusted.is_empty();
         let endpoint = move |purpose, router| {
-            // Browsers do not speak to the gRPC port, and its clients call a server by any name.
-            let knows_its_names = knows_its_names && purpose != Purpose::Grpc;
-            let policy = OriginPolicy { trusted: trusted.clone(), knows_its_names };
+            // Browsers cannot call the gRPC port, and its clients use any authority.
+            let checks_host = checks_host && purpose != Purpose::Grpc;
+            let policy = OriginPolicy { trusted: trusted.clone(), checks_host };
             Endpoint::new(purpose, addresses, policy, router)
         };
         let stop = CancellationToken::new();
@@ -191,7 +192,7 @@ async fn open(
     })
 }
 
-/// Servers that answer.
+/// The running servers.
 pub struct RunningServers {
     gateway: Gateway,
     stop: CancellationToken,
@@ -202,8 +203,8 @@ pub struct RunningServers {
 }
 
 impl RunningServers {
-    /// Takes no more requests, ends polls and streams, and lets the requests under way finish,
-    /// for at most [`DRAIN_TIMEOUT`].
+    /// Graceful shutdown: stops accepting, ends polls and streams, and waits up to
+    /// [`DRAIN_TIMEOUT`] for in-flight requests.
     pub async fn shutdown(mut self) {
         self.gateway.stop();
         self.stop.cancel();
@@ -218,7 +219,7 @@ impl RunningServers {
             self.rest.abort();
         }
         self.stop_management.cancel();
-        // Scrapers keep connections open; they need no farewell.
+        // Scrapers keep their connections open: do not wait for them.
         if tokio::time::timeout(Duration::from_millis(200), &mut self.operators).await.is_err() {
             self.operators.abort();
         }
@@ -231,7 +232,7 @@ async fn grpc_router(gateway: Gateway) -> Router {
     reporter.set_serving::<GatewayServer<GrpcService>>().await;
     let health = HealthServer::new(Health::new(&reporter, gateway.clone()));
     let search = SearchServer::new(SearchService::new(gateway.clone()));
-    // Some clients compress what they send, without asking; answers go out as they are.
+    // Some clients compress requests unasked. Responses are not compressed.
     let service = GatewayServer::new(GrpcService::new(gateway))
         .accept_compressed(CompressionEncoding::Gzip)
         .max_decoding_message_size(REQUEST_BYTES_MAX);
@@ -243,8 +244,8 @@ async fn grpc_router(gateway: Gateway) -> Router {
         .layer(MapResponseLayer::new(clear_size_error as fn(_) -> _))
 }
 
-/// A message that is too large is answered as the other gateways of this contract answer it, with
-/// advice; the transport below says OUT_OF_RANGE.
+/// Maps tonic's OUT_OF_RANGE for an oversized message to RESOURCE_EXHAUSTED, which Zeebe clients
+/// expect, and adds a remedy.
 fn clear_size_error(mut response: Response) -> Response {
     let out_of_range = HeaderValue::from_static("11");
     if response.headers().get("grpc-status") == Some(&out_of_range) {

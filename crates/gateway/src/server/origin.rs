@@ -1,20 +1,18 @@
-//! Requests that a web page of somebody else makes a browser send.
+//! Protection against cross-site request forgery and DNS rebinding.
 //!
-//! Skep asks for no credentials, so whoever reaches a port may use it, and a browser reaches the ports of its own
-//! machine for every page that it shows. Two tricks are refused. A page may post a form anywhere; but the
-//! browser says in `Origin` and `Sec-Fetch-Site` from where. And a page may give its own name the address
-//! 127.0.0.1, so that it seems to be the server's; but then `Host` has that name. Clients other than browsers
-//! send neither of the first two headers, and the right host.
+//! The API has no authentication, and any web page can make a browser send requests to local ports.
+//! A forged request is recognized by `Origin` and `Sec-Fetch-Site`, a rebound name by `Host`. Other
+//! clients send neither of the first two headers, and the right host.
 
 use std::net::IpAddr;
 
 use http::uri::Authority;
 use http::{HeaderMap, Method, Uri, header};
 
-/// Ends of names that only this machine or its network has: the last two are services of Kubernetes.
-const PRIVATE_ENDS: [&str; 4] = [".localhost", ".internal", ".svc", ".cluster.local"];
+/// Suffixes of private host names. The last two are those of Kubernetes services.
+const PRIVATE_SUFFIXES: [&str; 4] = [".localhost", ".internal", ".svc", ".cluster.local"];
 
-/// Names under which a server is reached, besides those of its machine. Pages of theirs may use it.
+/// Host names that are trusted as `Host` and as `Origin`, besides local ones.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct TrustedHosts(Vec<String>);
 
@@ -39,7 +37,7 @@ impl TrustedHosts {
         self.0.is_empty()
     }
 
-    /// These and those.
+    /// The union of both.
     #[must_use]
     pub fn and(mut self, others: Self) -> Self {
         self.0.extend(others.0);
@@ -54,17 +52,17 @@ impl TrustedHosts {
     }
 }
 
-/// What a port asks of the headers of a request.
+/// The host and origin checks of a port.
 #[derive(Clone, Debug)]
 pub(super) struct OriginPolicy {
     pub(super) trusted: TrustedHosts,
-    /// `Host` has to be a name that is known.
-    pub(super) knows_its_names: bool,
+    /// Whether `Host` must be a local or trusted name.
+    pub(super) checks_host: bool,
 }
 
 impl OriginPolicy {
     /// Why a request is refused, if it is.
-    pub(super) fn refusal(
+    pub(super) fn rejection(
         &self,
         method: &Method,
         uri: &Uri,
@@ -74,13 +72,11 @@ impl OriginPolicy {
         let named =
             uri.authority().map(|authority| Some(authority.as_str())).or_else(|| hosts.next());
         let own = named.flatten().and_then(host);
-        if self.knows_its_names && named.is_some() {
+        if self.checks_host && named.is_some() {
             let all = [named].into_iter().flatten().chain(hosts);
             for name in all {
                 let host = name.and_then(host);
-                if !host
-                    .as_deref()
-                    .is_some_and(|host| is_of_the_machine(host) || self.trusted.have(host))
+                if !host.as_deref().is_some_and(|host| is_private(host) || self.trusted.have(host))
                 {
                     return Some(unknown_host(host.as_deref().or(name).unwrap_or_default()));
                 }
@@ -133,12 +129,11 @@ fn address(host: &str) -> Option<IpAddr> {
     host.trim_start_matches('[').trim_end_matches(']').parse().ok()
 }
 
-/// Nobody can give such a name an address but who runs the machine or its network: it is an address
-/// itself, or one that the public internet does not have.
-fn is_of_the_machine(host: &str) -> bool {
+/// An IP address or a private name, which public DNS cannot rebind.
+fn is_private(host: &str) -> bool {
     address(host).is_some()
         || !host.contains('.')
-        || PRIVATE_ENDS.iter().any(|end| host.ends_with(end))
+        || PRIVATE_SUFFIXES.iter().any(|end| host.ends_with(end))
 }
 
 fn is_loopback(host: &str) -> bool {
@@ -151,16 +146,20 @@ fn is_loopback(host: &str) -> bool {
 mod tests {
     use super::*;
 
-    fn refusal(policy: &OriginPolicy, method: Method, headers: &[(&str, &str)]) -> Option<String> {
+    fn rejection(
+        policy: &OriginPolicy,
+        method: Method,
+        headers: &[(&str, &str)],
+    ) -> Option<String> {
         let mut map = HeaderMap::new();
         for (name, value) in headers {
             map.append(http::HeaderName::try_from(*name).unwrap(), value.parse().unwrap());
         }
-        policy.refusal(&method, &Uri::from_static("/v2/deployments"), &map)
+        policy.rejection(&method, &Uri::from_static("/v2/deployments"), &map)
     }
 
     fn policy(trusted: &[&str]) -> OriginPolicy {
-        OriginPolicy { trusted: TrustedHosts::new(trusted).unwrap(), knows_its_names: true }
+        OriginPolicy { trusted: TrustedHosts::new(trusted).unwrap(), checks_host: true }
     }
 
     #[test]
@@ -180,9 +179,9 @@ mod tests {
             "skep.default.svc.cluster.local:8080",
             "10.1.2.3:8080",
         ] {
-            assert_eq!(refusal(&policy(&[]), Method::POST, &[("host", host)]), None, "{host}");
+            assert_eq!(rejection(&policy(&[]), Method::POST, &[("host", host)]), None, "{host}");
         }
-        assert_eq!(refusal(&policy(&[]), Method::POST, &[]), None);
+        assert_eq!(rejection(&policy(&[]), Method::POST, &[]), None);
     }
 
     #[test]
@@ -195,17 +194,17 @@ mod tests {
             "a b",
         ] {
             for method in [Method::GET, Method::POST] {
-                assert!(refusal(&policy(&[]), method, &[("host", host)]).is_some(), "{host}");
+                assert!(rejection(&policy(&[]), method, &[("host", host)]).is_some(), "{host}");
             }
         }
         let trusted = policy(&["https://Console.example.com:8443/", "*.skep.example"]);
         for host in ["console.example.com", "a.skep.example:1", "a.b.skep.example"] {
-            assert_eq!(refusal(&trusted, Method::GET, &[("host", host)]), None, "{host}");
+            assert_eq!(rejection(&trusted, Method::GET, &[("host", host)]), None, "{host}");
         }
-        assert!(refusal(&trusted, Method::GET, &[("host", "skep.example")]).is_some());
-        assert_eq!(refusal(&policy(&["*"]), Method::GET, &[("host", "any.example")]), None);
-        let free = OriginPolicy { knows_its_names: false, ..policy(&[]) };
-        assert_eq!(refusal(&free, Method::GET, &[("host", "any.example")]), None);
+        assert!(rejection(&trusted, Method::GET, &[("host", "skep.example")]).is_some());
+        assert_eq!(rejection(&policy(&["*"]), Method::GET, &[("host", "any.example")]), None);
+        let free = OriginPolicy { checks_host: false, ..policy(&[]) };
+        assert_eq!(rejection(&free, Method::GET, &[("host", "any.example")]), None);
     }
 
     #[test]
@@ -219,14 +218,18 @@ mod tests {
             ("sec-fetch-site", "cross-site"),
         ] {
             assert!(
-                refusal(&policy(&[]), Method::POST, &[local, foreign]).is_some(),
+                rejection(&policy(&[]), Method::POST, &[local, foreign]).is_some(),
                 "{foreign:?}"
             );
             assert!(
-                refusal(&policy(&[]), Method::DELETE, &[local, foreign]).is_some(),
+                rejection(&policy(&[]), Method::DELETE, &[local, foreign]).is_some(),
                 "{foreign:?}"
             );
-            assert_eq!(refusal(&policy(&[]), Method::GET, &[local, foreign]), None, "{foreign:?}");
+            assert_eq!(
+                rejection(&policy(&[]), Method::GET, &[local, foreign]),
+                None,
+                "{foreign:?}"
+            );
         }
         for own in [
             ("origin", "http://localhost:8080"),
@@ -235,13 +238,13 @@ mod tests {
             ("sec-fetch-site", "same-origin"),
             ("sec-fetch-site", "none"),
         ] {
-            assert_eq!(refusal(&policy(&[]), Method::POST, &[local, own]), None, "{own:?}");
+            assert_eq!(rejection(&policy(&[]), Method::POST, &[local, own]), None, "{own:?}");
         }
     }
 
     #[test]
     fn behind_another_name_its_own_pages_and_trusted_ones_may_write() {
-        let free = OriginPolicy { knows_its_names: false, ..policy(&["console.example.com"]) };
+        let free = OriginPolicy { checks_host: false, ..policy(&["console.example.com"]) };
         let host = ("host", "skep.example.com");
         for (origin, is_allowed) in [
             ("https://skep.example.com", true),
@@ -249,7 +252,7 @@ mod tests {
             ("https://other.example.com", false),
             ("http://localhost:3000", false),
         ] {
-            let refused = refusal(&free, Method::POST, &[host, ("origin", origin)]);
+            let refused = rejection(&free, Method::POST, &[host, ("origin", origin)]);
             assert_eq!(refused.is_none(), is_allowed, "{origin}");
         }
     }

@@ -1,4 +1,4 @@
-//! A client's socket, closed so that the last answer arrives.
+//! A TCP socket with a lingering close.
 
 use std::io;
 use std::pin::Pin;
@@ -13,8 +13,8 @@ use tokio::time::Sleep;
 use super::connections::Connection;
 use crate::limits::LINGER_TIME_MAX;
 
-/// A socket that is closed for writing first. What the client still sends is read and dropped until it
-/// has done the same: closing with unread bytes would make the system throw away the answer on its way.
+/// Shuts down writing first, then discards input until the client closes. Closing with unread bytes
+/// would reset the connection and lose the last response.
 pub(super) struct Socket {
     stream: TcpStream,
     connection: Arc<Connection>,

@@ -1,4 +1,4 @@
-//! Moving the clock of a server that was started with `--virtual-time`.
+//! Control of the virtual clock (`--virtual-time`).
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! Metrics of the gateway. Handles are made once: a request must not look up names.
+//! Gateway metrics. Handles are registered once, so a request does no lookup by name.
 //!
 //! Each has a row in `docs/operating/metrics.md`.
 
@@ -7,24 +7,24 @@ use metrics::{Counter, Gauge, Histogram, counter, gauge, histogram};
 use super::{Operation, Protocol};
 use crate::error::GatewayError;
 
-/// How long a request took at the gateway, in seconds; labels `protocol` and `method`.
+/// Request latency in seconds; labels `protocol` and `method`.
 pub const REQUEST_SECONDS: &str = "skep_gateway_request_seconds";
 /// Requests that failed; labels `protocol`, `method` and `code`.
 pub const ERRORS_TOTAL: &str = "skep_gateway_errors_total";
 /// Jobs given to clients; label `by` is `poll` or `stream`.
 pub const JOBS_DELIVERED_TOTAL: &str = "skep_gateway_jobs_delivered_total";
-/// Polls for jobs that wait.
+/// Long polls that are waiting for jobs.
 pub const POLLS_WAITING: &str = "skep_gateway_polls_waiting";
 /// Open job streams.
 pub const STREAMS_OPEN: &str = "skep_gateway_job_streams_open";
 
-/// Bounds of every histogram of seconds.
+/// Bucket bounds of all latency histograms.
 pub const SECONDS_BUCKETS: &[f64] = &[
     0.000_05, 0.000_1, 0.000_25, 0.000_5, 0.001, 0.002_5, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5,
     1.0, 2.5, 5.0, 10.0,
 ];
 
-/// The handles.
+/// The registered metric handles.
 pub(crate) struct Metrics {
     grpc: Vec<Histogram>,
     rest: Vec<Histogram>,
@@ -52,7 +52,7 @@ impl Metrics {
         }
     }
 
-    /// Notes how a request went.
+    /// Records the latency and outcome of a request.
     pub(crate) fn request(
         &self,
         protocol: Protocol,

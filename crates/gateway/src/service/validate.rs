@@ -1,4 +1,4 @@
-//! Shape checks that both protocols share.
+//! Request validation that all transports share.
 
 use bytes::Bytes;
 
@@ -9,7 +9,7 @@ use crate::limits::{
 };
 use crate::transcode;
 
-/// The beginning of a text that is refused.
+/// The start of a rejected value, for an error message.
 pub(crate) fn excerpt(text: &str) -> String {
     match text.char_indices().nth(EXCERPT_CHARS_MAX) {
         Some((end, _)) => format!("{}...", text.get(..end).unwrap_or_default()),
@@ -17,7 +17,7 @@ pub(crate) fn excerpt(text: &str) -> String {
     }
 }
 
-/// A name that must be there.
+/// A required name.
 pub(crate) fn name(what: &str, value: &str) -> Result<(), GatewayError> {
     if value.trim().is_empty() {
         return Err(GatewayError::invalid(format!("Expected {what}, but it was blank")));
@@ -25,7 +25,7 @@ pub(crate) fn name(what: &str, value: &str) -> Result<(), GatewayError> {
     text(what, value)
 }
 
-/// A text that may be empty.
+/// An optional string.
 pub(crate) fn text(what: &str, value: &str) -> Result<(), GatewayError> {
     if value.len() > NAME_BYTES_MAX {
         return Err(GatewayError::invalid(format!(
@@ -36,7 +36,7 @@ pub(crate) fn text(what: &str, value: &str) -> Result<(), GatewayError> {
     Ok(())
 }
 
-/// Names, any of which may be missing.
+/// A list of optional strings.
 pub(crate) fn texts(what: &str, values: &[String]) -> Result<(), GatewayError> {
     if values.len() > VARIABLES_MAX {
         return Err(GatewayError::invalid(format!(
@@ -57,7 +57,7 @@ pub(crate) fn positive(what: &str, value: i64) -> Result<(), GatewayError> {
     Ok(())
 }
 
-/// JSON text of an object, as a document. The empty text stands for an empty object.
+/// Transcodes a JSON object. The empty string means an empty object.
 pub(crate) fn document(what: &str, json: &str) -> Result<Bytes, GatewayError> {
     match transcode::document_to_msgpack_or_empty(json) {
         Ok(bytes) => Ok(Bytes::from(bytes)),
@@ -67,7 +67,7 @@ pub(crate) fn document(what: &str, json: &str) -> Result<Bytes, GatewayError> {
     }
 }
 
-/// The tags of a process instance without duplicates: few, and of the documented form.
+/// Validates and deduplicates the tags of a process instance.
 pub(crate) fn tags(given: &[String]) -> Result<Vec<String>, GatewayError> {
     let mut seen = std::collections::BTreeSet::new();
     let tags: Vec<String> = given.iter().filter(|tag| seen.insert(*tag)).cloned().collect();
@@ -92,7 +92,7 @@ pub(crate) fn tags(given: &[String]) -> Result<Vec<String>, GatewayError> {
     Ok(tags)
 }
 
-/// A business id, when there is one.
+/// An optional business id.
 pub(crate) fn business_id(business_id: Option<&str>) -> Result<(), GatewayError> {
     let Some(business_id) = business_id else { return Ok(()) };
     let length = business_id.chars().count();
@@ -104,12 +104,12 @@ pub(crate) fn business_id(business_id: Option<&str>) -> Result<(), GatewayError>
     Ok(())
 }
 
-/// A part of the contract whose feature comes later: refused, never ignored.
+/// Rejects a request that uses an unimplemented feature, instead of ignoring it.
 pub(crate) fn unsupported(used: bool, what: &str) -> Result<(), GatewayError> {
     if used { Err(unimplemented(what)) } else { Ok(()) }
 }
 
-/// The refusal of something whose feature comes later.
+/// The error for an unimplemented feature.
 pub(crate) fn unimplemented(what: &str) -> GatewayError {
     GatewayError::new(
         ErrorKind::Unimplemented,

@@ -1,10 +1,9 @@
-//! JSON text to MessagePack and back, without a tree in between.
+//! Transcodes between JSON and MessagePack in one pass, without an intermediate tree.
 //!
-//! Clients speak JSON, the engine keeps MessagePack: every variable document passes here twice.
-//! [`document_to_msgpack`] reads a JSON object in one pass and writes MessagePack in the smallest
-//! form; [`msgpack_to_json`] writes the JSON back. Key order is kept, integers of 64 bits stay
-//! exact, nesting and size are limited. What would come back changed is refused: a number with more
-//! digits than a double has, and a key that occurs twice.
+//! Clients send JSON and the engine stores MessagePack. Key order is preserved, 64-bit integers
+//! stay exact, and depth and size are limited. Input that would not round-trip is rejected: a
+//! number with more digits than a double holds, or a duplicate key. `serde_json` with
+//! `serde-transcode` accepts both silently, which is why this parser is our own.
 
 use skep_feel::msgpack::plain_length;
 

@@ -25,7 +25,7 @@ impl Scope {
         match given.as_slice() {
             [] => Err(GatewayError::invalid(format!(
                 "Expected a filter that selects {}, but it is empty; to select all, use \
-             {{\"{key}\": {{\"$exists\": true}}}}",
+                 {{\"{key}\": {{\"$exists\": true}}}}",
                 entity.name
             ))),
             [(name, condition)]

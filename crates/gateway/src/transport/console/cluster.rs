@@ -1,4 +1,4 @@
-//! The cluster as people look at it: brokers with their partitions and disks, exporters, and who works on what.
+//! Data for the cluster page: brokers, partitions, disks, exporters and workers.
 
 use std::collections::BTreeMap;
 
@@ -23,7 +23,7 @@ pub(super) async fn cluster(
     call.run(Operation::ReadCluster, async |scope| read(&scope, &cache).await).await
 }
 
-/// What cannot be learned in time is left out and said to be missing: people open this page when something is wrong.
+/// Parts that time out are listed in `missing`: this page is needed most during an outage.
 async fn read(scope: &Scope, cache: &OpenJobsCache) -> Result<Json, GatewayError> {
     let node = scope.gateway().node();
     let exporters =
@@ -52,7 +52,7 @@ async fn read(scope: &Scope, cache: &OpenJobsCache) -> Result<Json, GatewayError
     Ok(json)
 }
 
-/// All of them, those that are away too.
+/// All brokers, including unreachable ones.
 fn brokers(topology: &Topology, portraits: &BTreeMap<u32, Option<Portrait>>) -> Vec<Value> {
     let known = topology.brokers.iter().map(|broker| (broker.node_id, Some(broker)));
     let mut brokers: BTreeMap<u32, Option<&BrokerStatus>> =
@@ -90,7 +90,7 @@ fn replica(status: &PartitionStatus, portrait: Option<&Portrait>) -> Value {
     })
 }
 
-/// Exporters as brokers tell of them.
+/// The exporter status that brokers report, reduced to what the page shows.
 fn shown(told: &Value) -> Value {
     let told = told.as_array().into_iter().flatten();
     told.map(|exporter| {
@@ -113,7 +113,7 @@ fn shown(told: &Value) -> Value {
     .collect()
 }
 
-/// What operators want of it, or the worst that it does somewhere.
+/// The state that an operator set, or else the worst state on any partition.
 fn phase(exporter: &Value, partitions: &[Value]) -> &'static str {
     let is = |phase: &str| partitions.iter().any(|partition| partition["phase"] == phase);
     if exporter["status"] == "DISABLED" {

@@ -1,4 +1,4 @@
-//! Lists as CSV behind a link: what a browser downloads, it asks for with GET.
+//! CSV exports behind a GET link, which a browser can download.
 
 use axum::body::Body;
 use axum::extract::Path;
@@ -15,12 +15,12 @@ use crate::transport::http::{Problem, Query, problem};
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Search {
-    /// The body of the search.
+    /// The body of the search request, as JSON.
     #[serde(default)]
     search: String,
 }
 
-/// Asks the search of the API, which does all the rest.
+/// Forwards to the search route of the REST API, as the same caller.
 pub(super) async fn csv(
     Extension(api): Extension<Router>,
     Path(list): Path<String>,
@@ -34,7 +34,7 @@ pub(super) async fn csv(
         .body(Body::from(search));
     match request {
         Ok(request) => Ok(api.oneshot(request).await.into_response()),
-        // No list has a name that is no part of an address.
+        // A name that is not valid in a URI is not that of a list.
         Err(_) => Err(problem::not_found().await),
     }
 }

@@ -1,4 +1,4 @@
-//! Files of the console and the headers that protect its pages.
+//! Static files of the console, and its security headers.
 
 use axum::Extension;
 use axum::response::{IntoResponse, Response};
@@ -9,21 +9,21 @@ use super::pack::File;
 use crate::error::{ErrorKind, GatewayError};
 use crate::transport::http::{Problem, problem};
 
-/// Where the console is.
-pub(super) const PLACE: &str = "/console";
+/// The base path of the console.
+pub(super) const BASE_PATH: &str = "/console";
 
-/// What pages may load, and from where: only what this server has. Viewers of diagrams write styles into their
-/// pages, and have pictures and fonts in them.
+/// The Content Security Policy. The diagram viewers need inline styles and `data:` images and
+/// fonts.
 const CONTENT_POLICY: &str = "default-src 'self'; img-src 'self' data:; style-src 'self' 'unsafe-inline'; \
     font-src 'self' data:; frame-ancestors 'none'";
 
-/// A year, as long as anything may be kept.
-const FOR_EVER: &str = "public, max-age=31536000, immutable";
+/// `Cache-Control` for files with a content hash in their name.
+const CACHE_FOREVER: &str = "public, max-age=31536000, immutable";
 
 /// What a build without the console shows instead.
 const NO_CONSOLE: &str = include_str!("no_console.html");
 
-/// Gives a file, or the page of an address that has none.
+/// Serves a file, or the index page for a client-side route.
 pub(super) async fn file(
     Extension(console): Extension<Console>,
     uri: Uri,
@@ -33,7 +33,7 @@ pub(super) async fn file(
         let kind = (header::CONTENT_TYPE, "text/html; charset=utf-8");
         return Ok(([kind, (header::CACHE_CONTROL, "no-cache")], NO_CONSOLE).into_response());
     }
-    let path = uri.path().strip_prefix(PLACE).unwrap_or_default().trim_start_matches('/');
+    let path = uri.path().strip_prefix(BASE_PATH).unwrap_or_default().trim_start_matches('/');
     let Some(file) = console.pack.find(path) else { return Err(problem::not_found().await) };
     answer(file, &headers)
 }
@@ -51,7 +51,7 @@ fn answer(file: &File, asked: &HeaderMap) -> Result<Response, Problem> {
     let headers = response.headers_mut();
     headers.insert(header::CONTENT_TYPE, file.kind.clone());
     headers.insert(header::VARY, HeaderValue::from_static("accept-encoding"));
-    let kept = if file.is_immutable { FOR_EVER } else { "no-cache" };
+    let kept = if file.is_immutable { CACHE_FOREVER } else { "no-cache" };
     headers.insert(header::CACHE_CONTROL, HeaderValue::from_static(kept));
     if is_gzip {
         headers.insert(header::CONTENT_ENCODING, HeaderValue::from_static("gzip"));
@@ -59,7 +59,7 @@ fn answer(file: &File, asked: &HeaderMap) -> Result<Response, Problem> {
     Ok(response)
 }
 
-/// Whoever says nothing is a program that shows the bytes as they come.
+/// Without `Accept-Encoding`, the response is not compressed.
 fn accepts_gzip(headers: &HeaderMap) -> bool {
     let values = headers.get_all(header::ACCEPT_ENCODING).iter();
     let mut codings = values.filter_map(|value| value.to_str().ok()).flat_map(|it| it.split(','));
@@ -73,7 +73,7 @@ fn accepts_gzip(headers: &HeaderMap) -> bool {
     })
 }
 
-/// Adds what browsers have to know of each answer.
+/// Adds the security headers.
 pub(super) async fn protect(mut response: Response) -> Response {
     let headers = response.headers_mut();
     for (name, value) in [

@@ -1,4 +1,4 @@
-//! All that the page of a process instance shows, in one answer: the same objects as the searches of the API.
+//! All data for the page of a process instance in one response, in the shapes of the REST API.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -19,7 +19,7 @@ use crate::transport::http::PathKey;
 struct List {
     name: &'static str,
     entity: &'static Entity,
-    /// What its rows have to do with the instance.
+    /// The field or relation that links its rows to the instance.
     of: &'static str,
     /// Fields to sort by, each with its direction.
     order: &'static [(&'static str, &'static str)],
@@ -123,8 +123,8 @@ struct Waits {
     work: Workloads,
 }
 
-/// Only the leader of the partition knows that. Without one the rest of the page is there all the same, and says what
-/// is missing.
+/// Wait states need the partition's leader. Without one, the page reports the problem and shows the
+/// rest.
 async fn waits(scope: &Scope, key: i64) -> Waits {
     let result = tokio::time::timeout(CONSOLE_QUERY_TIMEOUT, read_waits(scope, key)).await;
     let problem = match result {

@@ -1,6 +1,6 @@
-//! The console: pages for people, and the few things that they ask besides the API.
+//! The web console: its static files, and the few endpoints that it needs besides the REST API.
 //!
-//! Its files are built apart from this crate, and whoever starts a server hands them in.
+//! The files are built outside this crate and passed in when a server starts.
 
 mod changes;
 mod cluster;
@@ -26,7 +26,7 @@ use crate::service::query::changes::ChangeFeed;
 use crate::service::query::workers::OpenJobsCache;
 use crate::transport::http::{problem, route};
 
-/// The files of the console; by default there are none, and a page says how to get them.
+/// The files of the console. The default has none, and serves a page on how to build them.
 #[derive(Clone, Debug, Default)]
 pub struct Console {
     pack: Arc<Pack>,
@@ -41,14 +41,14 @@ impl Console {
         Ok(Self { pack: Arc::new(Pack::read(Bytes::from_static(pack))?) })
     }
 
-    /// Whether there is anything to see.
+    /// Whether the console has any files.
     #[must_use]
     pub fn is_there(&self) -> bool {
         !self.pack.is_empty()
     }
 }
 
-/// The routes of the console. What it has beside the API stands under `/console/api`.
+/// The router of the console. `api` is the REST API, which CSV downloads are forwarded to.
 pub(crate) fn router(gateway: Gateway, console: Console, api: Router) -> Router {
     route::router(routes())
         .route("/", MethodRouter::new().fallback(problem::not_found))

@@ -1,4 +1,6 @@
-//! The files of the console, as its build leaves them: a line of JSON that lists them, and their gzipped bodies.
+//! The console bundle: a JSON manifest on one line, followed by the gzipped files.
+//!
+//! Unlike a tar or zip archive, it holds each file as a ready `Content-Encoding: gzip` body.
 
 use std::collections::BTreeMap;
 use std::io::Read;
@@ -11,7 +13,7 @@ use serde::Deserialize;
 /// The one version of the format.
 const VERSION: u32 = 1;
 
-/// The page that every address without a file of its own gets.
+/// The page for every path that has no file.
 pub(super) const INDEX: &str = "index.html";
 
 #[derive(Deserialize)]
@@ -30,15 +32,15 @@ struct Listed {
     immutable: bool,
 }
 
-/// See the module.
+/// The files of a bundle, by path.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Pack(BTreeMap<String, File>);
 
-/// One of them.
+/// A file of the bundle.
 #[derive(Clone, Debug)]
 pub(super) struct File {
     pub(super) kind: HeaderValue,
-    /// Its name has a hash of what is in it: another content has another name.
+    /// Its name contains a content hash.
     pub(super) is_immutable: bool,
     pub(super) gzipped: Bytes,
 }
@@ -75,7 +77,7 @@ impl Pack {
         self.0.is_empty()
     }
 
-    /// What a path gets: its file or, where only pages are, the one page. Nothing in a folder of files.
+    /// The file at a path. Outside asset folders, the index page is the fallback.
     pub(super) fn find(&self, path: &str) -> Option<&File> {
         let is_among_files = || {
             let folder = path.split_inclusive('/').next().filter(|folder| folder.ends_with('/'));
@@ -86,7 +88,7 @@ impl Pack {
 }
 
 impl File {
-    /// What is in it, for those who cannot read gzip.
+    /// The decompressed content, for clients without gzip.
     pub(super) fn unpacked(&self) -> std::io::Result<Vec<u8>> {
         let mut bytes = Vec::new();
         GzDecoder::new(&*self.gzipped).read_to_end(&mut bytes)?;

@@ -1,4 +1,4 @@
-//! How many process instances start and end: those that nobody called, by the minute.
+//! Started and ended root process instances per minute.
 
 use std::collections::BTreeMap;
 
@@ -14,7 +14,7 @@ use crate::service::{Call, Operation, Scope};
 
 const MINUTE_MS: i64 = 60_000;
 
-/// The last minutes, the one that is not over among them.
+/// The most recent minutes, including the current one.
 pub(super) async fn rates(call: Call) -> Result<Json, GatewayError> {
     call.run(Operation::ReadUsageMetrics, async |scope| read(&scope).await).await
 }

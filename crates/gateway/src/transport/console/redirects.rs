@@ -1,51 +1,52 @@
-//! Addresses that people have from Operate and Tasklist: they lead to the same thing in the console.
+//! Redirects from Operate and Tasklist URLs to the same page of the console.
 
 use axum::response::{IntoResponse, Redirect, Response};
 use http::{HeaderMap, Uri, header};
 
-use super::files::PLACE;
+use super::files::BASE_PATH;
 use crate::transport::http::problem;
 
-/// What else can be asked of it.
+/// Query parameters of Operate, and their names in the console.
 const NAMES: [(&str, &str); 3] =
     [("process", "process"), ("version", "version"), ("flowNodeId", "element")];
 
-/// The way from the port itself: browsers get the console, and everybody else hears that there is nothing.
+/// Redirects browsers from `/` to the console. Other clients get 404.
 pub(super) async fn root(headers: HeaderMap) -> Response {
     let accepted = headers.get(header::ACCEPT).and_then(|accept| accept.to_str().ok());
     if accepted.is_some_and(|accepted| accepted.contains("text/html")) {
-        return Redirect::to(PLACE).into_response();
+        return Redirect::to(BASE_PATH).into_response();
     }
     problem::not_found().await.into_response()
 }
 
-/// The way from an old address.
+/// Redirects an Operate or Tasklist URL.
 pub(super) async fn follow(uri: Uri) -> Redirect {
-    Redirect::to(&today(&uri))
+    Redirect::to(&target(&uri))
 }
 
-/// The texts in it stay as they are written, so that they mean the same.
-fn today(uri: &Uri) -> String {
+/// The console URL. Values are copied in their encoded form; `form_urlencoded` would decode them,
+/// and lose bytes that are not UTF-8.
+fn target(uri: &Uri) -> String {
     let mut parts = uri.path().trim_matches('/').splitn(3, '/');
     match (parts.next(), parts.next(), parts.next()) {
-        (Some("operate"), Some("processes"), Some(key)) => format!("{PLACE}/instances/{key}"),
+        (Some("operate"), Some("processes"), Some(key)) => format!("{BASE_PATH}/instances/{key}"),
         (Some("operate"), Some("processes"), None) => {
-            format!("{PLACE}/instances{}", list(uri.query().unwrap_or_default()))
+            format!("{BASE_PATH}/instances{}", list(uri.query().unwrap_or_default()))
         }
-        (Some("operate"), Some("decisions"), Some(id)) => format!("{PLACE}/decisions/{id}"),
-        (Some("operate"), Some("decisions"), None) => format!("{PLACE}/decisions"),
-        (Some("tasklist"), Some(key), _) => format!("{PLACE}/tasks/{key}"),
-        (Some("tasklist"), None, _) => format!("{PLACE}/tasks"),
-        _ => PLACE.to_owned(),
+        (Some("operate"), Some("decisions"), Some(id)) => format!("{BASE_PATH}/decisions/{id}"),
+        (Some("operate"), Some("decisions"), None) => format!("{BASE_PATH}/decisions"),
+        (Some("tasklist"), Some(key), _) => format!("{BASE_PATH}/tasks/{key}"),
+        (Some("tasklist"), None, _) => format!("{BASE_PATH}/tasks"),
+        _ => BASE_PATH.to_owned(),
     }
 }
 
-/// What a list of instances is asked for.
+/// The query string of an instance list.
 fn list(query: &str) -> String {
     let asked = || query.split('&').filter_map(|pair| pair.split_once('='));
     let named = |(name, value): (&str, &str)| {
-        let (_, today) = NAMES.iter().find(|(old, _)| *old == name)?;
-        Some(format!("{today}={value}")).filter(|_| !value.is_empty() && value != "all")
+        let (_, target) = NAMES.iter().find(|(old, _)| *old == name)?;
+        Some(format!("{target}={value}")).filter(|_| !value.is_empty() && value != "all")
     };
     let mut wanted: Vec<String> = asked().filter_map(named).collect();
     let is_wanted = |state: &str| asked().any(|pair| pair == (state, "true"));
@@ -53,7 +54,8 @@ fn list(query: &str) -> String {
     if wanted.is_empty() { String::new() } else { format!("?{}", wanted.join("&")) }
 }
 
-/// There, any number of states can be asked for; here, one or all. Those that run are what everybody sees.
+/// Operate filters by any set of states; the console by one or all. The default is running
+/// instances.
 fn state(is_wanted: impl Fn(&str) -> bool) -> Option<&'static str> {
     match ["active", "incidents", "completed", "canceled"].map(is_wanted) {
         [false, true, false, false] => Some("incident"),
@@ -92,7 +94,7 @@ mod tests {
             ("/tasklist", "/console/tasks"),
             ("/tasklist/2251799813685249", "/console/tasks/2251799813685249"),
         ] {
-            assert_eq!(today(&Uri::from_static(old)), expected, "{old}");
+            assert_eq!(target(&Uri::from_static(old)), expected, "{old}");
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Between messages of the contract and records.
+//! Conversions between protobuf messages and records.
 
 use skep_broker::{BrokerStatus, PartitionHealth, PartitionRole, PartitionStatus, Topology};
 use skep_protocol::{DEFAULT_TENANT, Key, NO_KEY, ProcessInstanceCreationRecord};
@@ -20,7 +20,7 @@ pub(super) fn key_in(key: i64) -> Key {
     Key::try_from(key).unwrap_or(NO_KEY)
 }
 
-/// The tenant that answers carry.
+/// The tenant id in a response.
 pub(super) fn tenant_out(tenant_id: String) -> String {
     if tenant_id.is_empty() { DEFAULT_TENANT.to_owned() } else { tenant_id }
 }
@@ -29,7 +29,7 @@ pub(super) fn business_id_out(business_id: String) -> Option<String> {
     if business_id.is_empty() { None } else { Some(business_id) }
 }
 
-/// A number of records that counts up from 1 as the contract's int32.
+/// A version as the protocol's int32.
 pub(super) fn version_out(version: u32) -> i32 {
     i32::try_from(version).unwrap_or(i32::MAX)
 }
@@ -62,7 +62,7 @@ pub(super) fn creation(
     Ok((request.operation_reference.unwrap_or(0), record))
 }
 
-/// A stored document as JSON text. That it cannot be read is our fault, not the client's.
+/// A stored document as JSON text. A corrupt one is an internal error.
 pub(super) fn document_out(bytes: &[u8]) -> Result<String, GatewayError> {
     if bytes.is_empty() {
         return Ok("{}".to_owned());

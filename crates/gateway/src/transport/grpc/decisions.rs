@@ -1,4 +1,4 @@
-//! Deployed definitions and evaluated decisions as messages of the contract.
+//! Deployments and decision evaluations as protobuf messages.
 
 use skep_protocol::{
     DecisionMetadata, DecisionRequirementsMetadata, DeploymentRecord, EvaluatedDecisionRecord,
@@ -66,7 +66,7 @@ fn resource_metadata(resource: ResourceMetadata) -> proto::ResourceMetadata {
     }
 }
 
-/// The answer to a deployment.
+/// The response to a deployment.
 pub(super) fn deployed(mut record: DeploymentRecord) -> proto::DeployResourceResponse {
     let resources = std::mem::take(&mut record.other_resources).into_iter();
     proto::DeployResourceResponse {
@@ -78,7 +78,7 @@ pub(super) fn deployed(mut record: DeploymentRecord) -> proto::DeployResourceRes
     }
 }
 
-/// What a deployment made or found again: processes, decisions, graphs, then forms.
+/// The metadata of a deployment: processes, decisions, graphs, then forms.
 fn deployments(deployed: DeploymentRecord) -> Vec<proto::Deployment> {
     let processes = deployed.processes.into_iter().map(process_metadata).map(Metadata::Process);
     let decisions = deployed.decisions.into_iter().map(decision_metadata).map(Metadata::Decision);

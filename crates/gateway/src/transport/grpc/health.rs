@@ -1,5 +1,5 @@
-//! The health service of gRPC: `tonic-health`, whose watches end when the server stops. Left open they
-//! would hold their connection, and the stop with it.
+//! The gRPC health service: `tonic-health`, with watches that end at shutdown. An open watch would
+//! keep its connection alive and delay the shutdown.
 
 use std::pin::Pin;
 

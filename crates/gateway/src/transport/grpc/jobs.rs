@@ -1,4 +1,4 @@
-//! Jobs, and what workers answer, between messages of the contract and records.
+//! Conversions of jobs and job commands between protobuf messages and records.
 
 use std::collections::VecDeque;
 
@@ -19,7 +19,7 @@ use crate::service::command::{JobResult, TaskAttributes};
 use crate::service::validate;
 use crate::transcode;
 
-/// A text, or nothing when it is empty.
+/// `None` for an empty string.
 fn some(text: &str) -> Option<String> {
     (!text.is_empty()).then(|| text.to_owned())
 }
@@ -93,7 +93,7 @@ fn user_task(task: &UserTaskRecord) -> proto::UserTaskProperties {
 
 /// The jobs of a delivery as one message, or as several when JSON made them larger than a client
 /// takes.
-pub(super) fn poll_answer(
+pub(super) fn poll_response(
     delivery: &dyn Delivery,
     ready: &mut VecDeque<proto::ActivateJobsResponse>,
 ) -> Result<(), GatewayError> {

@@ -14,9 +14,11 @@ use super::convert::{
     business_id_out, creation, document_out, key_in, key_out, tenant_out, topology, version_out,
 };
 use super::decisions::{deployed, evaluation, process_metadata};
-use super::jobs::{changed_priority, completion, failure, poll_answer, pushed_jobs, thrown_error};
+use super::jobs::{
+    changed_priority, completion, failure, poll_response, pushed_jobs, thrown_error,
+};
 use super::modification::{is_dry_run, migration, modification};
-use super::status::{Room, status};
+use super::status::{MessageLimit, status};
 use crate::error::GatewayError;
 use crate::proto;
 use crate::service::activation::{ActivationRequest, Messages};
@@ -72,11 +74,11 @@ async fn deploy(
     call: Call,
     resources: Vec<ResourceRecord>,
     wait_for: Result<WaitFor, GatewayError>,
-    room: Room,
+    limit: MessageLimit,
 ) -> Result<DeploymentRecord, Status> {
     let deployed =
         call.run(Operation::Deploy, async |scope| scope.deploy(resources, wait_for?).await);
-    deployed.await.map_err(|error| status(error, room))
+    deployed.await.map_err(|error| status(error, limit))
 }
 
 fn wait_for<T>(request: &Request<T>) -> Result<WaitFor, GatewayError> {
@@ -97,13 +99,13 @@ impl proto::gateway_server::Gateway for GrpcService {
         &self,
         request: Request<proto::DeployProcessRequest>,
     ) -> Reply<proto::DeployProcessResponse> {
-        let (wait_for, room) = (wait_for(&request), Room::of(&request));
+        let (wait_for, limit) = (wait_for(&request), MessageLimit::of(&request));
         let (call, request) = self.call(request);
         let resources = request.processes.into_iter().map(|process| ResourceRecord {
             name: process.name,
             content: Bytes::from(process.definition),
         });
-        let deployed = deploy(call, resources.collect(), wait_for, room).await?;
+        let deployed = deploy(call, resources.collect(), wait_for, limit).await?;
         Ok(Response::new(proto::DeployProcessResponse {
             key: key_out(deployed.deployment_key),
             processes: deployed.processes.into_iter().map(process_metadata).collect(),
@@ -114,14 +116,14 @@ impl proto::gateway_server::Gateway for GrpcService {
         &self,
         request: Request<proto::DeployResourceRequest>,
     ) -> Reply<proto::DeployResourceResponse> {
-        let (wait_for, room) = (wait_for(&request), Room::of(&request));
+        let (wait_for, limit) = (wait_for(&request), MessageLimit::of(&request));
         let (call, request) = self.call(request);
         let resources = request.resources.into_iter().map(|resource| ResourceRecord {
             name: resource.name,
             content: Bytes::from(resource.content),
         });
         let call = call.for_tenants([request.tenant_id]);
-        let record = deploy(call, resources.collect(), wait_for, room).await?;
+        let record = deploy(call, resources.collect(), wait_for, limit).await?;
         Ok(Response::new(deployed(record)))
     }
 
@@ -196,7 +198,7 @@ impl proto::gateway_server::Gateway for GrpcService {
         &self,
         request: Request<proto::ModifyProcessInstanceRequest>,
     ) -> Reply<proto::ModifyProcessInstanceResponse> {
-        let (dry_run, room) = (is_dry_run(&request), Room::of(&request));
+        let (dry_run, limit) = (is_dry_run(&request), MessageLimit::of(&request));
         let (call, request) = self.call(request);
         call.run(Operation::ModifyInstance, async |scope| {
             let (key, reference) = (request.process_instance_key, request.operation_reference);
@@ -204,7 +206,7 @@ impl proto::gateway_server::Gateway for GrpcService {
             scope.modify_instance(key, reference.unwrap_or(0), record).await
         })
         .await
-        .map_err(|error| status(error, room))?;
+        .map_err(|error| status(error, limit))?;
         Ok(Response::new(proto::ModifyProcessInstanceResponse {}))
     }
 
@@ -212,7 +214,7 @@ impl proto::gateway_server::Gateway for GrpcService {
         &self,
         request: Request<proto::MigrateProcessInstanceRequest>,
     ) -> Reply<proto::MigrateProcessInstanceResponse> {
-        let (dry_run, room) = (is_dry_run(&request), Room::of(&request));
+        let (dry_run, limit) = (is_dry_run(&request), MessageLimit::of(&request));
         let (call, request) = self.call(request);
         call.run(Operation::MigrateInstance, async |scope| {
             let (key, reference) = (request.process_instance_key, request.operation_reference);
@@ -220,7 +222,7 @@ impl proto::gateway_server::Gateway for GrpcService {
             scope.migrate_instance(key, reference.unwrap_or(0), record).await
         })
         .await
-        .map_err(|error| status(error, room))?;
+        .map_err(|error| status(error, limit))?;
         Ok(Response::new(proto::MigrateProcessInstanceResponse {}))
     }
 
@@ -245,7 +247,7 @@ impl proto::gateway_server::Gateway for GrpcService {
             let next = poll.next().await.transpose()?;
             Some((next, poll))
         });
-        let messages = Messages::new(deliveries, poll_answer);
+        let messages = Messages::new(deliveries, poll_response);
         Ok(Response::new(Box::pin(messages.map(|message| message.map_err(Status::from)))))
     }
 

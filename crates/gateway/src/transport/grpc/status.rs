@@ -1,5 +1,5 @@
-//! Errors as gRPC carries them: in the headers of an answer, of which clients take no more than 8 KiB. What
-//! is longer arrives as another error, or never.
+//! Errors as gRPC statuses. They travel in headers, of which clients accept 8 KiB; a longer status
+//! arrives as a different error, or not at all.
 
 use prost::Message;
 use tonic::metadata::MetadataValue;
@@ -8,22 +8,21 @@ use tonic::{Request, Status};
 use crate::error::GatewayError;
 use crate::limits::{ERROR_BYTES_ASKED_MAX, ERROR_BYTES_MAX, ERROR_DETAILS_BYTES_MAX};
 
-/// Name of the entry in the metadata of a request that says how long an error message its client takes, in
-/// encoded bytes.
+/// The metadata entry in which a client states its limit for error messages, in encoded bytes.
 const ERROR_BYTES: &str = "skep-error-bytes";
 
 /// Name of the trailer that carries [`GatewayError::may_have_been_applied`].
 const MAY_HAVE_BEEN_APPLIED: &str = "skep-may-have-been-applied";
 
-/// What is kept free for the note on what is left out, in encoded bytes.
+/// Encoded bytes reserved for the truncation note.
 const NOTE_BYTES: usize = 256;
 
-/// Room for an error message, in encoded bytes.
+/// The size limit of an error message, in encoded bytes.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Room(usize);
+pub(super) struct MessageLimit(usize);
 
-impl Room {
-    /// What the sender of a request takes.
+impl MessageLimit {
+    /// The limit of a request's client.
     pub(super) fn of<T>(request: &Request<T>) -> Self {
         let asked = request.metadata().get(ERROR_BYTES).and_then(|value| value.to_str().ok());
         let asked = asked.and_then(|text| text.parse().ok()).unwrap_or(0);
@@ -33,25 +32,25 @@ impl Room {
 
 impl From<GatewayError> for Status {
     fn from(error: GatewayError) -> Self {
-        status(error, Room(ERROR_BYTES_MAX))
+        status(error, MessageLimit(ERROR_BYTES_MAX))
     }
 }
 
-/// The error in a form that fits.
-pub(super) fn status(error: GatewayError, room: Room) -> Status {
+/// The error as a status within the limit.
+pub(super) fn status(error: GatewayError, limit: MessageLimit) -> Status {
     let applied = if error.may_have_been_applied { "true" } else { "false" };
-    let mut status = fitting_status(error, room);
+    let mut status = fitting_status(error, limit);
     status.metadata_mut().insert(MAY_HAVE_BEEN_APPLIED, MetadataValue::from_static(applied));
     status
 }
 
-fn fitting_status(error: GatewayError, room: Room) -> Status {
+fn fitting_status(error: GatewayError, limit: MessageLimit) -> Status {
     let code = error.kind.code();
     if error.causes.is_empty() {
-        return Status::new(code, fit(error.message, room.0));
+        return Status::new(code, fit(error.message, limit.0));
     }
     // The details repeat the message, in base64: clients refuse details that say something else.
-    let message = fit(error.message, room.0 / 3);
+    let message = fit(error.message, limit.0 / 3);
     let mut details =
         RpcStatus { code: code as i32, message: message.clone(), details: Vec::new() };
     let mut bytes = 0;
@@ -69,12 +68,12 @@ fn fitting_status(error: GatewayError, room: Room) -> Status {
     Status::with_details(code, message, details.encode_to_vec().into())
 }
 
-/// The message, or its beginning with a note on how much is missing.
-fn fit(message: String, room: usize) -> String {
-    if message.chars().map(encoded_length).sum::<usize>() <= room {
+/// The message, truncated with a note if it is too long.
+fn fit(message: String, limit: usize) -> String {
+    if message.chars().map(encoded_length).sum::<usize>() <= limit {
         return message;
     }
-    let mut left = room.saturating_sub(NOTE_BYTES);
+    let mut left = limit.saturating_sub(NOTE_BYTES);
     let too_much = |(_, symbol): &(usize, char)| {
         let length = encoded_length(*symbol);
         let fits = length <= left;
@@ -201,8 +200,8 @@ mod tests {
         let long = "x".repeat(100_000);
         let mut request = Request::new(());
         request.metadata_mut().insert(ERROR_BYTES, "200000".parse().unwrap());
-        let whole = status(GatewayError::invalid(long.clone()), Room::of(&request));
+        let whole = status(GatewayError::invalid(long.clone()), MessageLimit::of(&request));
         assert_eq!(whole.message(), long);
-        assert_eq!(Room::of(&Request::new(())).0, ERROR_BYTES_MAX);
+        assert_eq!(MessageLimit::of(&Request::new(())).0, ERROR_BYTES_MAX);
     }
 }

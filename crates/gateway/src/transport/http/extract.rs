@@ -1,4 +1,5 @@
-//! Reading requests strictly: known fields only, keys as decimal text, problems instead of guesses.
+//! Strict extractors: unknown fields are rejected, keys are decimal strings, and every rejection is
+//! a problem detail.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -19,10 +20,10 @@ use crate::error::GatewayError;
 use crate::limits::REQUEST_BYTES_MAX;
 use crate::transcode::{self, EMPTY_DOCUMENT};
 
-/// A JSON body that must be there.
+/// A required JSON body.
 pub(crate) struct Body<T>(pub(crate) T);
 
-/// A JSON body that may be missing; then every field has its default.
+/// An optional JSON body. If it is absent, every field has its default.
 pub(crate) struct OptionalBody<T>(pub(crate) T);
 
 impl<S: Sync, T: DeserializeOwned> FromRequest<S> for Body<T> {
@@ -74,8 +75,8 @@ pub(crate) fn too_large() -> Problem {
     )
 }
 
-/// The bytes of a JSON body; none when there is no body. What its head already rules out is refused
-/// without reading it, so that a client that asks first need not send it.
+/// Reads a JSON body, which may be empty. A request that its headers already rule out is rejected
+/// unread, so a client that sends `Expect: 100-continue` need not upload it.
 async fn read(request: Request) -> Result<Bytes, Problem> {
     let is_json = is_json(&request);
     let length = hyper::body::Body::size_hint(request.body()).lower();
@@ -105,7 +106,7 @@ pub(crate) fn parse<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, Problem> {
     read.and_then(|value| deserializer.end().map(|()| value)).map_err(|error| wrong(&error))
 }
 
-/// What comes after the question mark; unknown names are refused.
+/// The query string, parsed by `serde_urlencoded`.
 pub(crate) struct Query<T>(pub(crate) T);
 
 impl<S: Send + Sync, T: DeserializeOwned> FromRequestParts<S> for Query<T> {
@@ -140,7 +141,7 @@ impl<S: Send + Sync> FromRequestParts<S> for PathKey {
     }
 }
 
-/// The key of a batch operation in a path. The contract allows any string, so one that is no number is not found.
+/// The key of a batch operation in a path. The API allows any string, so a non-numeric one is 404.
 pub(crate) struct BatchKey(pub(crate) i64);
 
 impl<S: Send + Sync> FromRequestParts<S> for BatchKey {
@@ -160,7 +161,7 @@ impl<S: Send + Sync> FromRequestParts<S> for BatchKey {
 const KEY_CHARS_MAX: usize = 25;
 
 fn parse_key(text: &str) -> Option<i64> {
-    // A sign in front of a positive number is no part of a key.
+    // `parse` would accept a leading plus sign.
     let is_key = !text.starts_with('+') && text.len() <= KEY_CHARS_MAX;
     text.parse().ok().filter(|_| is_key)
 }
@@ -248,7 +249,7 @@ pub(crate) struct OnlyReference {
     pub(crate) operation_reference: OperationReference,
 }
 
-/// Variables as they were written; none stands for an empty object.
+/// Transcodes variables. Absent ones are an empty object.
 pub(crate) fn document(what: &str, json: Option<&RawValue>) -> Result<Bytes, GatewayError> {
     match json {
         None => Ok(Bytes::from_static(EMPTY_DOCUMENT)),

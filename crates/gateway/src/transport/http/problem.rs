@@ -8,7 +8,7 @@ use http::{HeaderValue, StatusCode, header};
 use crate::error::GatewayError;
 use crate::json::Json;
 
-/// An error on its way out. The path is filled in by [`complete`].
+/// An error response. [`complete`] writes its body, which needs the request path.
 #[derive(Clone, Debug)]
 pub(crate) struct Problem {
     pub(crate) status: StatusCode,
@@ -25,7 +25,7 @@ impl Problem {
         Self { status, title, detail: detail.into(), may_have_been_applied }
     }
 
-    /// The request cannot be read.
+    /// A malformed request.
     pub(crate) fn bad_request(detail: impl Into<String>) -> Self {
         Self::new(StatusCode::BAD_REQUEST, "Bad Request", detail)
     }
@@ -57,7 +57,7 @@ impl IntoResponse for GatewayError {
     }
 }
 
-/// Refuses what the client cannot read, and completes problems.
+/// Middleware that rejects an `Accept` header without JSON, and writes the bodies of problems.
 pub(crate) async fn complete(request: Request, next: Next) -> Response {
     if accepts_json(request.headers().get(header::ACCEPT)) {
         return complete_any(request, next).await;
@@ -71,7 +71,7 @@ pub(crate) async fn complete(request: Request, next: Next) -> Response {
     write(problem.into_response(), &path)
 }
 
-/// Writes the body of problems, which needs the path of the request.
+/// Middleware that writes the bodies of problems.
 pub(crate) async fn complete_any(request: Request, next: Next) -> Response {
     let path = request.uri().path().to_owned();
     write(next.run(request).await, &path)

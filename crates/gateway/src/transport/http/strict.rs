@@ -1,8 +1,8 @@
-//! Objects by the names of their fields, and nothing else.
+//! A serde adapter that reads structs from JSON objects only.
 //!
-//! For a struct serde takes a list as well, field by field in the order of the source: `[1]` would pin the
-//! clock. [`Strict`] wraps a deserializer and all that it hands out, so that a struct at any depth is read
-//! from an object alone.
+//! Serde also accepts an array for a struct, by field order, and has no option against it: `[1]`
+//! would pin the clock. [`Strict`] wraps a deserializer and everything that it yields, so the rule
+//! holds at any depth.
 
 use std::fmt;
 

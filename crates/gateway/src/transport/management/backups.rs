@@ -1,7 +1,6 @@
-//! Backups: take one, see how they are, remove one.
+//! The backup API: take, inspect and delete backups.
 //!
-//! Paths and shapes are those of the backup API of port 9600 that existing tools use, under its
-//! older name and its newer one.
+//! Paths and shapes match the Zeebe management API, under both its older and its newer name.
 
 use axum::Router;
 use axum::extract::{Path, State};
@@ -18,7 +17,7 @@ use super::Management;
 use crate::json::Json;
 use crate::transport::http::{Body, Problem};
 
-type Answer = Result<Response, Problem>;
+type Reply = Result<Response, Problem>;
 
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
@@ -34,7 +33,7 @@ async fn ask<T: DeserializeOwned>(management: &Management, call: BackupCall) -> 
     })
 }
 
-async fn start(management: &Management, id: u64) -> Answer {
+async fn start(management: &Management, id: u64) -> Reply {
     if id == 0 {
         return Err(Problem::bad_request("Expected the id of a backup to be 1 or more, found 0"));
     }
@@ -48,28 +47,28 @@ async fn start(management: &Management, id: u64) -> Answer {
     Ok((StatusCode::ACCEPTED, json.into_response()).into_response())
 }
 
-async fn take(State(management): State<Management>, Body(asked): Body<Take>) -> Answer {
+async fn take(State(management): State<Management>, Body(asked): Body<Take>) -> Reply {
     start(&management, asked.backup_id).await
 }
 
-async fn take_named(State(management): State<Management>, Path(id): Path<String>) -> Answer {
+async fn take_named(State(management): State<Management>, Path(id): Path<String>) -> Reply {
     start(&management, number(&id)?).await
 }
 
-async fn list(State(management): State<Management>) -> Answer {
+async fn list(State(management): State<Management>) -> Reply {
     let backups: Vec<BackupStatus> = ask(&management, BackupCall::List).await?;
     let items: Vec<String> = backups.iter().map(backup_json).collect();
     let text = format!("[{}]", items.join(","));
     Ok(([(http::header::CONTENT_TYPE, "application/json")], text).into_response())
 }
 
-async fn show(State(management): State<Management>, Path(id): Path<String>) -> Answer {
+async fn show(State(management): State<Management>, Path(id): Path<String>) -> Reply {
     let backup: BackupStatus = ask(&management, BackupCall::Get { id: number(&id)? }).await?;
     let text = backup_json(&backup);
     Ok(([(http::header::CONTENT_TYPE, "application/json")], text).into_response())
 }
 
-async fn delete(State(management): State<Management>, Path(id): Path<String>) -> Answer {
+async fn delete(State(management): State<Management>, Path(id): Path<String>) -> Reply {
     ask::<()>(&management, BackupCall::Delete { id: number(&id)? }).await?;
     Ok(StatusCode::NO_CONTENT.into_response())
 }

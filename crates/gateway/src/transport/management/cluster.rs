@@ -1,7 +1,7 @@
-//! The cluster API: what the cluster is, how it shall be, and how far it is on the way.
+//! The cluster API: current topology, requested changes and their progress.
 //!
-//! Paths and shapes are those of the cluster API of port 9600 that existing tools use. Every node
-//! answers; who decides is the coordinator, which the broker finds.
+//! Paths and shapes match the Zeebe management API. Any node accepts a request and forwards it to
+//! the coordinator.
 
 use std::collections::BTreeSet;
 
@@ -32,29 +32,29 @@ impl From<Refusal> for Problem {
     }
 }
 
-type Answer = Result<Response, Problem>;
+type Reply = Result<Response, Problem>;
 
-async fn ask(management: &Management, status: StatusCode, request: ManageRequest) -> Answer {
+async fn ask(management: &Management, status: StatusCode, request: ManageRequest) -> Reply {
     let answer = management.gateway().node().manage(request).await?;
     let text = answer.to_string();
     Ok((status, [(header::CONTENT_TYPE, "application/json")], text).into_response())
 }
 
-/// How a change is asked for.
+/// The query parameters of a change.
 #[derive(Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 struct Flags {
-    /// Only say what would be done.
+    /// Return the plan without applying it.
     #[serde(default)]
     dry_run: bool,
-    /// Do it without those that are lost.
+    /// Proceed without the brokers that are lost.
     #[serde(default)]
     force: bool,
     /// The replicas of each partition afterwards.
     replication_factor: Option<u32>,
 }
 
-async fn change(management: &Management, wanted: Wanted, flags: &Flags) -> Answer {
+async fn change(management: &Management, wanted: Wanted, flags: &Flags) -> Reply {
     let Flags { dry_run, force, .. } = *flags;
     let request = ManageRequest::Change { wanted, dry_run, force };
     ask(management, StatusCode::ACCEPTED, request).await
@@ -70,7 +70,7 @@ fn refuse_factor(flags: &Flags) -> Result<(), Problem> {
     }
 }
 
-async fn cluster(State(management): State<Management>) -> Answer {
+async fn cluster(State(management): State<Management>) -> Reply {
     ask(&management, StatusCode::OK, ManageRequest::Cluster).await
 }
 
@@ -116,7 +116,7 @@ async fn patch(
     State(management): State<Management>,
     Query(flags): Query<Flags>,
     Body(asked): Body<ClusterChange>,
-) -> Answer {
+) -> Reply {
     let partitions = asked.partitions.unwrap_or_default();
     let wanted = Wanted::Shape {
         brokers: asked.brokers.map_or(Ok(None), BrokersChange::wanted)?,
@@ -130,7 +130,7 @@ async fn set_brokers(
     State(management): State<Management>,
     Query(flags): Query<Flags>,
     Body(brokers): Body<BTreeSet<u32>>,
-) -> Answer {
+) -> Reply {
     let wanted = Wanted::Shape {
         brokers: Some(WantedBrokers::Exactly(brokers)),
         partition_count: None,
@@ -143,7 +143,7 @@ async fn add_broker(
     State(management): State<Management>,
     Path(broker): Path<String>,
     Query(flags): Query<Flags>,
-) -> Answer {
+) -> Reply {
     refuse_factor(&flags)?;
     change(&management, Wanted::AddBroker(number("a broker", &broker)?), &flags).await
 }
@@ -152,7 +152,7 @@ async fn remove_broker(
     State(management): State<Management>,
     Path(broker): Path<String>,
     Query(flags): Query<Flags>,
-) -> Answer {
+) -> Reply {
     let broker = number("a broker", &broker)?;
     let wanted = match flags.replication_factor {
         None => Wanted::RemoveBroker(broker),
@@ -179,7 +179,7 @@ async fn join(
     Path((broker, partition)): Path<(String, String)>,
     Query(flags): Query<Flags>,
     OptionalBody(asked): OptionalBody<Join>,
-) -> Answer {
+) -> Reply {
     refuse_factor(&flags)?;
     let wanted = Wanted::Join {
         broker: number("a broker", &broker)?,
@@ -193,7 +193,7 @@ async fn leave(
     State(management): State<Management>,
     Path((broker, partition)): Path<(String, String)>,
     Query(flags): Query<Flags>,
-) -> Answer {
+) -> Reply {
     refuse_factor(&flags)?;
     let wanted = Wanted::Leave {
         broker: number("a broker", &broker)?,
@@ -209,12 +209,12 @@ fn number<T: std::str::FromStr>(what: &str, text: &str) -> Result<T, Problem> {
     text.parse().map_err(wrong)
 }
 
-async fn show_change(State(management): State<Management>, Path(id): Path<String>) -> Answer {
+async fn show_change(State(management): State<Management>, Path(id): Path<String>) -> Reply {
     let id = number("a change", &id)?;
     ask(&management, StatusCode::OK, ManageRequest::ShowChange { id }).await
 }
 
-async fn cancel_change(State(management): State<Management>, Path(id): Path<String>) -> Answer {
+async fn cancel_change(State(management): State<Management>, Path(id): Path<String>) -> Reply {
     let id = number("a change", &id)?;
     ask(&management, StatusCode::OK, ManageRequest::CancelChange { id }).await
 }
@@ -230,15 +230,15 @@ struct PurgeFlags {
 async fn purge(
     State(management): State<Management>,
     Query(PurgeFlags { dry_run }): Query<PurgeFlags>,
-) -> Answer {
+) -> Reply {
     ask(&management, StatusCode::ACCEPTED, ManageRequest::Purge { dry_run }).await
 }
 
-async fn rebalance(State(management): State<Management>) -> Answer {
+async fn rebalance(State(management): State<Management>) -> Reply {
     ask(&management, StatusCode::OK, ManageRequest::Rebalance).await
 }
 
-async fn exporting(State(management): State<Management>) -> Answer {
+async fn exporting(State(management): State<Management>) -> Reply {
     ask(&management, StatusCode::OK, ManageRequest::Exporting { state: None }).await
 }
 
@@ -252,17 +252,17 @@ struct Pause {
 async fn pause_exporting(
     State(management): State<Management>,
     Query(pause): Query<Pause>,
-) -> Answer {
+) -> Reply {
     let state = Some(if pause.soft { ExportingState::SoftPaused } else { ExportingState::Paused });
     ask(&management, StatusCode::OK, ManageRequest::Exporting { state }).await
 }
 
-async fn resume_exporting(State(management): State<Management>) -> Answer {
+async fn resume_exporting(State(management): State<Management>) -> Reply {
     let state = Some(ExportingState::Exporting);
     ask(&management, StatusCode::OK, ManageRequest::Exporting { state }).await
 }
 
-/// What other systems of this API ban and Skep does not: here nothing makes an instance untouchable.
+/// Zeebe bans instances; Skep does not.
 async fn ban() -> Problem {
     Problem::new(
         StatusCode::NOT_IMPLEMENTED,

@@ -1,5 +1,4 @@
-//! What partitions have not acknowledged of what others distribute to them: deployments, deletions,
-//! new partitions.
+//! Pending command distributions between partitions: deployments, deletions and new partitions.
 
 use axum::extract::State;
 use axum::response::{IntoResponse, Response};
@@ -42,7 +41,7 @@ fn is_late(one: &DistributionStatus, now_ms: i64) -> bool {
     u64::try_from(age_ms(one, now_ms)).is_ok_and(|age_ms| age_ms >= DISTRIBUTION_LATE_MS)
 }
 
-/// For the health: what is late, for people; nothing when all is well.
+/// A description of overdue distributions for the health report, if there are any.
 pub(super) fn late(management: &Management) -> Option<String> {
     let backend = management.gateway().node();
     let now_ms = backend.now_ms();

@@ -1,4 +1,4 @@
-//! Exporters: how they stand, and what they shall do. Every node answers for the whole cluster.
+//! Exporter status and control. Any node responds for the whole cluster.
 
 mod dead_letters;
 
@@ -16,19 +16,19 @@ use skep_protocol::PartitionId;
 use super::Management;
 use crate::transport::http::{Problem, Query};
 
-type Answer = Result<Response, Problem>;
+type Reply = Result<Response, Problem>;
 
-async fn ask(management: &Management, status: StatusCode, request: ManageRequest) -> Answer {
+async fn ask(management: &Management, status: StatusCode, request: ManageRequest) -> Reply {
     let answer = management.gateway().node().manage(request).await?;
     let text = answer.to_string();
     Ok((status, [(header::CONTENT_TYPE, "application/json")], text).into_response())
 }
 
-async fn all(State(management): State<Management>) -> Answer {
+async fn all(State(management): State<Management>) -> Reply {
     ask(&management, StatusCode::OK, ManageRequest::Exporters).await
 }
 
-/// What some changes need to know.
+/// The query parameters of an action.
 #[derive(Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 struct Details {
@@ -44,7 +44,7 @@ async fn change(
     State(management): State<Management>,
     Path((exporter, action)): Path<(String, String)>,
     Query(details): Query<Details>,
-) -> Answer {
+) -> Reply {
     let now_ms = management.gateway().node().now_ms();
     let change = wanted(&action, &details, now_ms)?;
     let request = ManageRequest::Exporter { name: exporter, change };

@@ -1,4 +1,4 @@
-//! Fault points of a node that was started for chaos, for who has the token.
+//! Fault injection, on a node that was started with `--chaos`. It requires the bearer token.
 
 use std::sync::Arc;
 
@@ -14,7 +14,7 @@ use skep_env::fault::{FaultPoints, FaultSpec, Refusal, RefusalKind};
 use super::Management;
 use crate::transport::http::{Body, Problem};
 
-/// What may be broken in this node, and who may do it.
+/// The fault points of this node, and the token that protects them.
 pub struct Chaos {
     /// The fault points.
     pub points: Arc<FaultPoints>,
@@ -22,7 +22,7 @@ pub struct Chaos {
     pub token: String,
 }
 
-/// The routes; they are there on every node, and say so when there is nothing behind them.
+/// The routes. Every node has them, and reports it if fault injection is off.
 pub(super) fn routes(management: &Management) -> Router<Management> {
     let guarded = middleware::from_fn_with_state(management.clone(), guard);
     Router::new()
@@ -32,7 +32,7 @@ pub(super) fn routes(management: &Management) -> Router<Management> {
         .route_layer(guarded)
 }
 
-/// Lets through who has the token.
+/// Middleware that checks the bearer token.
 async fn guard(State(management): State<Management>, request: Request, next: Next) -> Response {
     let Some(chaos) = management.chaos() else {
         return unarmed().into_response();
@@ -50,7 +50,7 @@ async fn guard(State(management): State<Management>, request: Request, next: Nex
     .into_response()
 }
 
-/// Compares without telling by its time how much is right.
+/// A constant-time comparison.
 fn is_same(given: &[u8], expected: &[u8]) -> bool {
     let differences = given.iter().zip(expected).fold(0, |all, (one, other)| all | (one ^ other));
     given.len() == expected.len() && differences == 0

@@ -1,10 +1,11 @@
-//! Probes.
+//! Health probes.
 //!
-//! *Startup* is up when every port is open. *Liveness* is up while no replica of this node is dead: a
-//! restart can only help a dead one. *Readiness* is up while the replicas that this node is to have work, those of
-//! partitions that are being added, too, and their partitions have leaders, wherever those are; of a gateway, which has no replicas, while some partition
-//! has a leader. The overall status is all of them, with the reason of each replica; it is also down while
-//! replicas differ without a majority, which does not take them out of service.
+//! *Startup* is up once every port is open. *Liveness* is up unless a replica of this node is dead,
+//! the only case in which a restart helps. *Readiness* is up while all replicas assigned to this
+//! node are healthy, including those of new partitions, and their partitions have leaders. A
+//! standalone gateway is ready while any partition has a leader. The overall status combines them
+//! and gives the reason for each replica. It is also down while replicas diverge without a
+//! majority, which does not take them out of service.
 
 use axum::extract::State;
 use axum::response::{IntoResponse, Response};
@@ -28,7 +29,7 @@ fn topology(management: &Management) -> Topology {
     management.gateway().node().topology()
 }
 
-/// Whether a replica of this node does its part, and its partition can be used.
+/// Whether a local replica is healthy and its partition has a leader.
 fn works(topology: &Topology, replica: &PartitionStatus) -> bool {
     replica.health == PartitionHealth::Healthy && topology.leader(replica.id).is_some()
 }
@@ -98,7 +99,7 @@ pub(super) async fn overall(State(management): State<Management>) -> Response {
         component.string("reason", &reason);
         components.raw("broker", &component.end());
     }
-    // It works, but not everywhere with what is deployed.
+    // Degraded but up: some partitions lack a deployment.
     if let Some(late) = distributions::late(&management) {
         let mut component = Json::object();
         component.string("status", "UP");

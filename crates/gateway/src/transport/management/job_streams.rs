@@ -1,4 +1,4 @@
-//! Job streams: in one list for people, and in two in the form that existing clients look for.
+//! Open job streams: one overview, and the two lists that Zeebe clients expect.
 
 use axum::extract::State;
 use axum::response::{IntoResponse, Response};

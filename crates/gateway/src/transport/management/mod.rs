@@ -1,7 +1,7 @@
-//! The port for operators: health, metrics, log levels, clock, partitions, job streams.
+//! The management port: health, metrics, log levels, clock, partitions, job streams.
 //!
-//! Names and answers are documented in `docs/operating/management.md`. The port is not meant for
-//! the world; it listens where `--bind` says, like the others.
+//! `docs/operating/management.md` documents the endpoints. The port is not meant to be public; it
+//! listens on `--bind`, like the others.
 
 mod backups;
 mod clock;
@@ -30,7 +30,7 @@ pub use loggers::{LogControl, LogLevel};
 pub use metrics::{MetricsHandle, install_metrics};
 pub use records::{PullRecords, Pulled};
 
-/// What the management port shows.
+/// The state of the management port.
 #[derive(Clone)]
 pub struct Management {
     inner: Arc<Inner>,
@@ -46,7 +46,7 @@ struct Inner {
 }
 
 impl Management {
-    /// What the management port shows of this gateway.
+    /// The management port of this gateway.
     #[must_use]
     pub fn new(gateway: Gateway, metrics: MetricsHandle, logs: LogControl) -> Self {
         let started = AtomicBool::new(false);
@@ -55,14 +55,14 @@ impl Management {
         Self { inner: Arc::new(Inner { gateway, metrics, logs, started, chaos, records }) }
     }
 
-    /// Lets who has the token break this node.
+    /// Enables fault injection.
     #[must_use]
     pub fn with_chaos(self, chaos: Chaos) -> Self {
         let _ = self.inner.chaos.set(chaos);
         self
     }
 
-    /// Lets programs ask for records.
+    /// Enables pulling records.
     #[must_use]
     pub fn with_records(self, records: Arc<dyn PullRecords>) -> Self {
         let _ = self.inner.records.set(records);
@@ -77,7 +77,7 @@ impl Management {
         self.inner.chaos.get()
     }
 
-    /// Every port is open: the start is over.
+    /// Marks the startup as complete.
     pub fn set_started(&self) {
         self.inner.started.store(true, Ordering::Release);
     }

@@ -1,4 +1,4 @@
-//! Committed records for programs that ask for them.
+//! The pull API for committed records.
 
 use std::time::Duration;
 
@@ -14,10 +14,11 @@ use skep_protocol::PartitionId;
 use super::Management;
 use crate::transport::http::{Problem, Query};
 
-/// Longest wait for records, in milliseconds: what is between may close connections that are silent for a minute.
+/// The longest long poll, in milliseconds. Proxies may close a connection that is idle for a
+/// minute.
 const WAIT_MS_MAX: u64 = 55_000;
 
-/// What came of a question for records.
+/// The result of a pull.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Pulled {
     /// Lines of JSON, none when nothing came in time.
@@ -26,14 +27,14 @@ pub enum Pulled {
     BeyondEnd(u64),
     /// Another node leads the partition.
     LedElsewhere,
-    /// Nothing is exported for such questions; why, and what to do.
+    /// No pull exporter is configured; the reason and the remedy.
     NoExporter(String),
 }
 
-/// Who has records for programs that ask.
+/// The source of pulled records.
 #[async_trait]
 pub trait PullRecords: Send + Sync {
-    /// What comes after a position. The log up to there is not needed any more.
+    /// The records after a position. This acknowledges the log up to that position.
     async fn after(
         &self,
         exporter: Option<&str>,
@@ -46,7 +47,7 @@ pub trait PullRecords: Send + Sync {
 
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(super) struct Asked {
+pub(super) struct PullQuery {
     partition: PartitionId,
     #[serde(default)]
     after: u64,
@@ -58,9 +59,9 @@ pub(super) struct Asked {
 /// `GET /actuator/records?partition=1&after=4711`.
 pub(super) async fn after(
     State(management): State<Management>,
-    Query(asked): Query<Asked>,
+    Query(asked): Query<PullQuery>,
 ) -> Result<Response, Problem> {
-    let Asked { partition, after, exporter, wait_ms } = asked;
+    let PullQuery { partition, after, exporter, wait_ms } = asked;
     let backend = management.gateway().node();
     let replicas = backend.replicas();
     let last = replicas.iter().find(|replica| replica.status.id == partition);

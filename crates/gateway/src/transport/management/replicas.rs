@@ -1,4 +1,4 @@
-//! The replicas of this broker: what they do, and what an operator wants them to do.
+//! Status and control of this broker's replicas.
 
 use axum::Router;
 use axum::extract::{Path, State};

@@ -1,4 +1,4 @@
-//! How the view of each partition on this node is.
+//! The status of each partition's view on this node.
 
 use axum::extract::State;
 use axum::response::{IntoResponse, Response};

@@ -1,4 +1,4 @@
-//! The same command for many process instances, and what can be done with such an operation.
+//! Creation and lifecycle of batch operations.
 
 use http::StatusCode;
 use schemars::JsonSchema;
@@ -20,7 +20,7 @@ use crate::transport::http::{
     BatchKey, Body, OnlyReference, OperationReference, OptionalBody, PathKey, Query,
 };
 
-/// How fast the operation goes: Skep's own.
+/// The query parameters of a new operation.
 #[derive(Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub(super) struct Rate {

@@ -1,4 +1,4 @@
-//! Topology, status, licence, who am I, configuration, clock.
+//! Topology, status, license, identity, configuration and clock.
 
 use axum::extract::State;
 use http::StatusCode;
@@ -83,7 +83,7 @@ pub(super) async fn license() -> Json {
     json
 }
 
-/// The API is unprotected: everybody is the same user and may do everything.
+/// The API is unprotected: every caller is the same anonymous user.
 pub(super) async fn me() -> Json {
     let mut tenant = Json::object();
     tenant.string("name", "Default");

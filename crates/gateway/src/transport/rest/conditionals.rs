@@ -27,7 +27,7 @@ pub(super) async fn evaluate(
     call.for_tenants(tenant_id)
         .run(Operation::EvaluateConditionals, async |scope| {
             let variables = document("variables", Some(&request.variables))?;
-            // A key that cannot be one names nothing; it must not stand for "all".
+            // An invalid key must match nothing; it must not mean "all".
             let definition = request.process_definition_key.map_or(NO_KEY, |KeyText(key)| {
                 Key::try_from(key).ok().filter(|key| *key != NO_KEY).unwrap_or(Key::MAX)
             });

@@ -1,7 +1,7 @@
-//! Searches as CSV (RFC 4180), for those who accept `text/csv`: all that a filter finds, not one page of it.
+//! Middleware that exports a search as CSV (RFC 4180) if the client accepts `text/csv`.
 //!
-//! The answer is asked for page by page and only as fast as its reader takes it. What breaks off is an answer without
-//! its end, which clients notice.
+//! The export has all matches. It fetches them page by page, as fast as the client reads. After a
+//! failure the response body is aborted, so the client sees that it is incomplete.
 
 use std::borrow::Cow;
 use std::io;
@@ -20,10 +20,10 @@ use serde_json::{Map, Value, json};
 use crate::limits::{CSV_PAGE_ROWS, CSV_ROWS_MAX, REQUEST_BYTES_MAX, SEARCH_WINDOW_MAX};
 use crate::transport::http::{Problem, parse, problem, too_large};
 
-/// What comes first, so that Excel reads the rest as UTF-8.
+/// Makes Excel read the file as UTF-8.
 const BYTE_ORDER_MARK: &str = "\u{feff}";
 
-/// Answers searches as CSV, where that is wanted.
+/// Exports a search as CSV if the request asks for it.
 pub(super) async fn export(request: Request, next: Next) -> Response {
     let path = request.uri().path().to_owned();
     let is_search = request.method() == Method::POST && path.ends_with("/search");
@@ -43,18 +43,18 @@ fn accepts_csv(request: &Request) -> bool {
     ranges.any(|range| range.split(';').next().is_some_and(|it| it.trim() == "text/csv"))
 }
 
-/// A search on its way to a client.
+/// An export in progress.
 struct Download {
     head: Parts,
     next: Next,
     request: Value,
     rows_left: usize,
-    /// Fields of the first row, which are those of all.
+    /// The fields of the first row, which all rows share.
     columns: Vec<String>,
     page: Page,
 }
 
-/// The answer to a search.
+/// A search response.
 #[derive(Deserialize)]
 struct Page {
     items: Vec<Map<String, Value>>,
@@ -68,7 +68,7 @@ struct PageInfo {
 }
 
 impl Download {
-    /// Asks for the first page. A refusal is the answer that everybody gets.
+    /// Fetches the first page. An error response is passed on unchanged.
     async fn begin(request: Request, next: Next) -> Result<Result<Self, Response>, Problem> {
         let (mut head, body) = request.into_parts();
         let bytes = to_bytes(body, REQUEST_BYTES_MAX).await.map_err(|_| too_large())?;
@@ -98,7 +98,7 @@ impl Download {
         Ok(Ok(download))
     }
 
-    /// Asks for the next page.
+    /// Fetches the next page.
     async fn fetch_page(&mut self) -> Result<(), Response> {
         let limit = &self.request["page"]["limit"];
         if limit.is_null() || limit.is_u64() {

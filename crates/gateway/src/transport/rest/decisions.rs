@@ -33,7 +33,7 @@ pub(super) async fn evaluate(
         .run(Operation::EvaluateDecision, async |scope| {
             let variables = document("variables", request.variables.as_deref())?;
             let key = request.decision_definition_key.map_or(NO_KEY, |KeyText(key)| {
-                // A key that cannot be one names nothing; it must not stand for "none given".
+                // An invalid key must match nothing; it must not mean "absent".
                 Key::try_from(key).ok().filter(|key| *key != NO_KEY).unwrap_or(Key::MAX)
             });
             let id = request.decision_definition_id.unwrap_or_default();

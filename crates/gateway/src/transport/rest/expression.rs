@@ -1,4 +1,4 @@
-//! Expressions that somebody wants to try.
+//! Evaluation of FEEL expressions.
 
 use schemars::JsonSchema;
 use serde::Deserialize;

@@ -9,7 +9,7 @@ use crate::service::query::state::deployed::{form_json, resource_json};
 use crate::service::{Call, Operation};
 use crate::transport::http::{PathKey, Problem};
 
-/// A form, or the answer that there is none.
+/// A form, or 204.
 fn form_or_none(form: Option<FormRecord>) -> Response {
     form.map_or_else(
         || StatusCode::NO_CONTENT.into_response(),
@@ -40,7 +40,7 @@ pub(super) async fn resource(call: Call, PathKey(key): PathKey) -> Result<Respon
     Ok(resource_json(&resource).into_response())
 }
 
-/// The content of a file that is JSON, as scripts of robots are.
+/// The content of a JSON resource, such as an RPA script.
 pub(super) async fn content(call: Call, PathKey(key): PathKey) -> Result<Response, Problem> {
     let resource =
         call.run(Operation::GetResource, async |scope| scope.resource(key).await).await?;

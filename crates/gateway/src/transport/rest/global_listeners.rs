@@ -1,4 +1,4 @@
-//! Task listeners of all processes.
+//! Global task listeners.
 
 use axum::extract::Path;
 use axum::response::Response;
@@ -16,7 +16,7 @@ use crate::service::query::state::global_listeners::{ALL_EVENTS, LISTENER_EVENTS
 use crate::service::{Call, Operation, validate};
 use crate::transport::http::{Body, OptionalBody, json_response};
 
-/// Retries of a job when nobody says how many.
+/// The default number of job retries.
 const RETRIES_DEFAULT: i32 = 3;
 
 #[derive(Deserialize, JsonSchema)]

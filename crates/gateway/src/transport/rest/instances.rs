@@ -53,10 +53,10 @@ struct RuntimeInstruction {
 }
 
 impl RuntimeInstruction {
-    /// The only type that there is.
+    /// The only instruction type.
     const TYPE: &str = "TERMINATE_PROCESS_INSTANCE";
 
-    /// The element behind which the instance ends.
+    /// The element after which the instance terminates.
     fn end(self) -> Result<String, GatewayError> {
         match self.r#type {
             Some(other) if !other.eq_ignore_ascii_case(Self::TYPE) => {
@@ -71,7 +71,7 @@ impl RuntimeInstruction {
     }
 }
 
-/// What an instance is created from: an id or a key, and exactly one of them.
+/// The definition to start: exactly one of id and key.
 fn definition(request: &mut Creation) -> Result<(String, Key), GatewayError> {
     match (request.process_definition_id.take(), request.process_definition_key) {
         (Some(id), None) => {
@@ -223,7 +223,7 @@ pub(super) struct SetVariables {
     operation_reference: OperationReference,
 }
 
-/// Forgets an instance that has ended.
+/// Deletes the history of an ended instance.
 pub(super) async fn delete(
     call: Call,
     PathKey(key): PathKey,
@@ -241,7 +241,7 @@ pub(super) struct BusinessId {
     business_id: String,
 }
 
-/// Gives an instance that began without a business id one.
+/// Assigns a business id to an instance that has none.
 pub(super) async fn assign_business_id(
     call: Call,
     PathKey(key): PathKey,

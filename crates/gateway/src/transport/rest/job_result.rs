@@ -1,4 +1,4 @@
-//! What the worker of a listener or of an ad-hoc sub-process decides, in JSON.
+//! The JSON form of a job result, from a task listener or an ad-hoc sub-process.
 
 use schemars::JsonSchema;
 use serde::Deserialize;

@@ -1,4 +1,4 @@
-//! Activation and everything that happens to an activated job.
+//! Job activation and job commands.
 
 use std::pin::Pin;
 use std::task::{Context, Poll};
@@ -90,8 +90,8 @@ pub(super) async fn activate(
     Ok(json_response(axum::body::Body::new(body.boxed_unsync())))
 }
 
-/// An answer that carries jobs. They are confirmed when the connection takes it; when the client
-/// went away before, they are handed back.
+/// A response body with jobs. They are confirmed when the connection reads it, and become
+/// activatable again if the client has disconnected before.
 struct Activated {
     text: Option<Bytes>,
     deliveries: Vec<Box<dyn Delivery>>,
@@ -144,7 +144,7 @@ pub(super) fn job_json(activated: &ActivatedJob) -> Result<String, GatewayError>
     }
     json.strings("tags", &job.tags);
     match job.root_process_instance_key {
-        // From a broker that does not tell it yet.
+        // An older broker does not report it.
         NO_KEY => json.null("rootProcessInstanceKey"),
         root => json.key("rootProcessInstanceKey", root),
     }
@@ -154,7 +154,7 @@ pub(super) fn job_json(activated: &ActivatedJob) -> Result<String, GatewayError>
     Ok(json.end())
 }
 
-/// What the job of a task listener is about.
+/// The user task of a task listener job.
 fn user_task_json(task: &UserTaskRecord) -> String {
     let mut json = Json::object();
     json.string("action", &task.action);
@@ -296,7 +296,7 @@ pub(super) struct Changeset {
 }
 
 impl Changeset {
-    /// What an update says about a job.
+    /// The record of the update.
     pub(super) fn record(self) -> Result<JobRecord, GatewayError> {
         let Self { retries, timeout, priority } = self;
         if retries.is_none() && timeout.is_none() && priority.is_none() {

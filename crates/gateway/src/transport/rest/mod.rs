@@ -1,7 +1,7 @@
-//! The REST API, version 2: strict in, complete out.
+//! The REST API, version 2. `routes.rs` lists every endpoint.
 //!
-//! Bodies with unknown fields are refused, every required field of an answer is written even when
-//! it is null, keys are decimal strings, and every error is a problem detail.
+//! Requests with unknown fields are rejected. Responses have every required field, even if it is
+//! null. Keys are decimal strings, and every error is a problem detail.
 
 mod ad_hoc;
 mod batch_operations;
@@ -33,7 +33,7 @@ use crate::limits::REQUEST_BYTES_MAX;
 use crate::service::Gateway;
 use crate::transport::http::{problem, route};
 
-/// The routes over a gateway.
+/// The router of the REST API.
 pub fn router(gateway: Gateway) -> Router {
     route::router(routes())
         .fallback(problem::not_found)

@@ -107,7 +107,7 @@ fn activation(
     })
 }
 
-/// A key that cannot be one names nothing; clients write "none" as -1.
+/// Clients send -1 for "no key".
 fn key_in(key: Option<KeyText>) -> Key {
     key.map_or(NO_KEY, |KeyText(key)| Key::try_from(key).unwrap_or(NO_KEY))
 }

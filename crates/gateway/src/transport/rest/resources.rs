@@ -1,4 +1,4 @@
-//! Deployments and the deletion of what they made.
+//! Deployment and deletion of resources.
 
 use axum::extract::multipart::{Multipart, MultipartError, MultipartRejection};
 use axum::extract::{FromRequest, Request};
@@ -99,14 +99,14 @@ fn deployment_json(deployed: &DeploymentRecord) -> Json {
     let others = others.map(|it| entry("resource", &resource_json(it, tenant_id)));
     let all = processes.chain(decisions).chain(graphs).chain(forms).chain(others);
     json.list("deployments", all);
-    // No field of the contract: strict clients see it only where there is something to say.
+    // A Skep extension, omitted when empty for the sake of strict clients.
     if !deployed.warnings.is_empty() {
         json.strings("warnings", &deployed.warnings);
     }
     json
 }
 
-/// What an entry of a deployment may be about; the others are null.
+/// The kinds of entries in a deployment. Each entry sets one; the others are null.
 const ENTRIES: [&str; 5] =
     ["processDefinition", "decisionDefinition", "decisionRequirements", "form", "resource"];
 

@@ -1,4 +1,4 @@
-//! What can be searched and read from the state of the partitions.
+//! Searches and lookups.
 
 use axum::extract::Path;
 use axum::response::Response;
@@ -97,7 +97,7 @@ pub(super) async fn all_variables(
     call.run(Operation::SearchVariables, async |scope| page(&scope, search?).await).await
 }
 
-/// Incidents of one process instance, in it and in those that it called.
+/// Incidents of one process instance and its child instances.
 pub(super) async fn incidents_of_instance(
     call: Call,
     PathKey(key): PathKey,
@@ -206,7 +206,7 @@ async fn variables_of_task(
 ) -> Result<Json, GatewayError> {
     call.run(Operation::SearchUserTaskVariables, async |scope| {
         let search = ViewSearch::read(&entity::TASK_VARIABLES, request, values.values())?;
-        // A task that is not there has no variables, but nobody should take that for an answer.
+        // A missing task is 404, not an empty page.
         scope.get(&entity::USER_TASKS, key).await?;
         page(&scope, search.with_key(relation, key)).await
     })

@@ -1,4 +1,4 @@
-//! What people do with user tasks. An answer waits until the listeners of the task have had their say.
+//! Commands on user tasks.
 
 use http::StatusCode;
 use schemars::JsonSchema;
@@ -67,7 +67,7 @@ pub(super) async fn assign(
         let assignee = request.assignee.unwrap_or_default();
         validate::name("an assignee", &assignee)?;
         let action = request.action.unwrap_or_default();
-        // Who takes nothing away from anybody claims.
+        // An assignment that does not override is a claim.
         let intent = match request.allow_override {
             Some(false) => UserTaskIntent::Claim,
             _ => UserTaskIntent::Assign,

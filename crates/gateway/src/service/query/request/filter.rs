@@ -1,11 +1,11 @@
-//! One field of a filter: a plain value, or an object of operators that all have to hold.
+//! Parses the filter on one field: a plain value, or operators that must all hold.
 
 use serde_json::Value as Json;
 use skep_search::{Condition, Test, Value, is_like};
 
 use super::{Field, Kind, variables};
 
-/// Adds the conditions of a field, or what is wrong with them.
+/// Appends the conditions on a field, or the problems with them.
 pub(super) fn read(
     field: &Field,
     wanted: &Json,
@@ -30,7 +30,7 @@ pub(super) fn read(
     operators(field, wanted, conditions, problems);
 }
 
-/// The same for a field that holds one value.
+/// Like [`read`], for a scalar field.
 pub(super) fn operators(
     field: &Field,
     wanted: &Json,
@@ -40,7 +40,8 @@ pub(super) fn operators(
     let Json::Object(operators) = wanted else {
         return add(field, "$eq", wanted, conditions, problems);
     };
-    // The Java client sends empty lists beside the operators that it means. Alone, an empty list finds nothing.
+    // The Java client sends empty lists beside the operator that it uses. On its own, an empty list
+    // matches nothing.
     let is_empty = |operand: &Json| operand.as_array().is_some_and(Vec::is_empty);
     let means_more = operators.values().any(|operand| !operand.is_null() && !is_empty(operand));
     for (operator, operand) in operators {
@@ -51,7 +52,7 @@ pub(super) fn operators(
     }
 }
 
-/// Every one of these texts has to be there.
+/// A list field that must contain all of these strings.
 fn all(field: &Field, wanted: &Json, conditions: &mut Vec<Condition>, problems: &mut Vec<String>) {
     match wanted {
         Json::Array(texts) => {
@@ -128,7 +129,7 @@ fn condition(field: &Field, operator: &str, operand: &Json) -> Result<Condition,
         let test = Test::In as i32;
         return Ok(Condition { field: field.number, test, operands, ..Condition::default() });
     }
-    // Keys are texts to clients.
+    // Keys are strings to clients.
     if let (true, "$like", Json::String(pattern)) = (is_key, operator, operand) {
         let operands = vec![Value::from(pattern.as_str())];
         let test = Test::Like as i32;

@@ -7,7 +7,7 @@ use super::{Field, filter, members};
 use crate::service::validate::excerpt;
 use crate::transcode::{document_to_msgpack, msgpack_to_json};
 
-/// Adds the conditions of a list of variables, all of which have to hold, or what is wrong with them.
+/// Appends the conditions on a list of variables, or the problems with them.
 pub(super) fn read(
     field: &Field,
     wanted: &Json,
@@ -59,8 +59,8 @@ pub(super) fn bound(operator: &str, operand: &Json) -> Result<Value, String> {
     ))
 }
 
-/// A value as variables are stored, and the other way to write it if it is a whole number: `1` and `1.0` are equal. What is
-/// no JSON, a pattern for example, stays as it is.
+/// A value in its stored form, plus the other spelling of an integer: `1` equals `1.0`. Anything
+/// that is not JSON, such as a pattern, is unchanged.
 fn spellings(value: &Value) -> Vec<Value> {
     let Cell::Text(text) = value.cell() else { return vec![value.clone()] };
     let document = document_to_msgpack(&format!("{{\"\":{text}}}"));

@@ -8,7 +8,7 @@ use serde::Deserialize;
 use skep_broker::metadata::{DeadLetterAction, DeadLetterRequest, ManageRequest};
 use skep_protocol::PartitionId;
 
-use super::{Answer, Management, ask};
+use super::{Management, Reply, ask};
 use crate::limits::{DEAD_LETTERS_LISTED, DEAD_LETTERS_LISTED_MAX};
 use crate::transport::http::{Problem, Query};
 
@@ -32,7 +32,7 @@ async fn list(
     State(management): State<Management>,
     Path(exporter): Path<String>,
     Query(Page { partition, position, after, limit }): Query<Page>,
-) -> Answer {
+) -> Reply {
     let limit = limit.unwrap_or(DEAD_LETTERS_LISTED);
     if limit > DEAD_LETTERS_LISTED_MAX {
         return Err(Problem::bad_request(format!(
@@ -51,7 +51,7 @@ async fn retry(
     State(management): State<Management>,
     Path(exporter): Path<String>,
     Query(selection): Query<Selection>,
-) -> Answer {
+) -> Reply {
     let request = request(exporter, &selection, DeadLetterAction::Retry)?;
     ask(&management, StatusCode::ACCEPTED, request).await
 }
@@ -60,7 +60,7 @@ async fn discard(
     State(management): State<Management>,
     Path(exporter): Path<String>,
     Query(selection): Query<Selection>,
-) -> Answer {
+) -> Reply {
     let request = request(exporter, &selection, DeadLetterAction::Discard)?;
     ask(&management, StatusCode::ACCEPTED, request).await
 }

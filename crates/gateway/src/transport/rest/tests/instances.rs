@@ -1,4 +1,4 @@
-//! Where process instances stand.
+//! Searches and lookups of process instances and element instances.
 
 use super::incidents::{create, start};
 use super::*;
@@ -11,7 +11,7 @@ fn sorted(object: &Value) -> Vec<&str> {
 }
 
 #[tokio::test]
-async fn an_instance_says_where_it_stands() {
+async fn an_instance_reports_its_active_elements() {
     let (router, broker) = start().await;
     let instance = create(&router).await;
     create(&router).await;
