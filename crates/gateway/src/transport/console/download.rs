@@ -33,8 +33,8 @@ pub(super) async fn csv(
         .extension(extensions.get::<Caller>().cloned().unwrap_or_default())
         .body(Body::from(search));
     match request {
-        Ok(request) => Ok(api.oneshot(request).await.into_response()),
-        // A name that is not valid in a URI is not that of a list.
-        Err(_) => Err(problem::not_found().await),
+        // A decoded `?` or `#` would end the path early and select another route.
+        Ok(request) if !list.contains(['?', '#']) => Ok(api.oneshot(request).await.into_response()),
+        _ => Err(problem::not_found().await),
     }
 }
