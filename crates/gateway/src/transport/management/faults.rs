@@ -10,6 +10,7 @@ use axum::routing::get;
 use http::{StatusCode, header};
 use serde::Serialize;
 use skep_env::fault::{FaultPoints, FaultSpec, Refusal, RefusalKind};
+use subtle::ConstantTimeEq;
 
 use super::Management;
 use crate::transport::http::{Body, Problem};
@@ -39,7 +40,7 @@ async fn guard(State(management): State<Management>, request: Request, next: Nex
     };
     let given = request.headers().get(header::AUTHORIZATION);
     let given = given.and_then(|value| value.to_str().ok()?.strip_prefix("Bearer "));
-    if given.is_some_and(|given| is_same(given.as_bytes(), chaos.token.as_bytes())) {
+    if given.is_some_and(|given| given.as_bytes().ct_eq(chaos.token.as_bytes()).into()) {
         return next.run(request).await;
     }
     Problem::new(
@@ -48,12 +49,6 @@ async fn guard(State(management): State<Management>, request: Request, next: Nex
         "Expected the header 'Authorization: Bearer TOKEN' with the token that the node was started with",
     )
     .into_response()
-}
-
-/// A constant-time comparison.
-fn is_same(given: &[u8], expected: &[u8]) -> bool {
-    let differences = given.iter().zip(expected).fold(0, |all, (one, other)| all | (one ^ other));
-    given.len() == expected.len() && differences == 0
 }
 
 fn unarmed() -> Problem {
