@@ -141,13 +141,12 @@ fn parameters(
         let required = query["required"].as_array().is_some_and(|it| it.contains(&json!(name)));
         // A query string has no null: an optional parameter is left out.
         let kind = schema["type"].get(0).unwrap_or(&schema["type"]);
-        parameters.push(json!({
-            "name": name,
-            "in": "query",
-            "required": required,
-            "description": schema["description"].as_str().unwrap_or_default(),
-            "schema": {"type": kind},
-        }));
+        let mut parameter =
+            json!({"name": name, "in": "query", "required": required, "schema": {"type": kind}});
+        if let Some(description) = schema.get("description") {
+            parameter["description"] = description.clone();
+        }
+        parameters.push(parameter);
     }
     parameters.extend(route.header.map(|(name, description, schema)| {
         json!({"name": name, "in": "header", "description": description, "schema": components.render(schema)})
