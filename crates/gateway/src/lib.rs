@@ -26,6 +26,13 @@
 //! partition that can hold a match, and `service/query/merge.rs` merges the results into one page.
 //! It sees every command that this gateway has acknowledged (read-your-writes).
 //!
+//! # Routes and OpenAPI
+//!
+//! The routes of the REST port are declared in `transport/rest/routes.rs` and
+//! `transport/console/routes.rs`. The same tables build the router and `GET /openapi.json`. The
+//! tests check their requests and responses against that document (`testing/conformance.rs`).
+//! Searches as CSV are a middleware over all search routes (`transport/rest/csv.rs`).
+//!
 //! # Not here
 //!
 //! Business rules, which belong to the engine, and durable state.
