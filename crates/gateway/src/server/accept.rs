@@ -1,4 +1,4 @@
-//! Takes connections of one port, each into a task of its own: no client waits for another.
+//! The accept loop of a port. Each connection gets its own task.
 
 use std::io;
 use std::sync::Arc;
@@ -10,17 +10,17 @@ use tokio_util::sync::CancellationToken;
 
 use super::client;
 use super::connections::Connections;
-use super::door::Door;
+use super::endpoint::Endpoint;
 use crate::limits::{ACCEPT_PAUSE, KEEPALIVE_INTERVAL, KEEPALIVE_TIMEOUT};
 
-/// Takes connections until the server stops, then waits for those that are open. Dropped, it cuts them.
+/// Accepts connections until shutdown, then waits for the open ones. Dropping it aborts them.
 pub(super) async fn accept(
     listener: TcpListener,
-    door: Door,
+    endpoint: Endpoint,
     connections: Connections,
     stop: CancellationToken,
 ) {
-    let door = Arc::new(door);
+    let endpoint = Arc::new(endpoint);
     let mut clients = JoinSet::new();
     let mut is_in_trouble = false;
     loop {
@@ -33,20 +33,20 @@ pub(super) async fn accept(
             Ok((stream, _)) => {
                 is_in_trouble = false;
                 if let Err(error) = prepare(&stream) {
-                    tracing::debug!("a connection keeps the system's settings: {error}");
+                    tracing::debug!("failed to set socket options: {error}");
                 }
                 match connections.admit() {
-                    Some(place) => {
-                        clients.spawn(client::serve(stream, door.clone(), place, stop.clone()));
+                    Some(slot) => {
+                        clients.spawn(client::serve(stream, endpoint.clone(), slot, stop.clone()));
                     }
-                    None => tracing::debug!("a connection was closed, because there are too many"),
+                    None => tracing::debug!("connection limit reached; closed a connection"),
                 }
             }
             Err(error) if is_of_the_client(&error) => {}
             Err(error) => {
                 if !std::mem::replace(&mut is_in_trouble, true) {
                     tracing::warn!(
-                        "connections cannot be taken: {error}; idle ones are closed to make room"
+                        "failed to accept a connection: {error}; closing idle connections"
                     );
                 }
                 connections.make_room();
@@ -59,15 +59,15 @@ pub(super) async fn accept(
 }
 
 fn prepare(stream: &TcpStream) -> io::Result<()> {
-    // Without it small answers wait for acknowledgements, which costs a factor of three.
+    // Nagle's algorithm would delay small responses, at three times the latency.
     stream.set_nodelay(true)?;
-    // A client that is gone without a word does not hold its poll, and the jobs that it would get.
+    // TCP keepalive: a dead client must not keep its long poll and receive jobs.
     let probes =
         TcpKeepalive::new().with_time(KEEPALIVE_INTERVAL).with_interval(KEEPALIVE_TIMEOUT / 4);
     SockRef::from(stream).set_tcp_keepalive(&probes)
 }
 
-/// The client went away before its turn.
+/// The client disconnected before it was accepted.
 fn is_of_the_client(error: &io::Error) -> bool {
     use io::ErrorKind::{ConnectionAborted, ConnectionRefused, ConnectionReset, Interrupted};
     matches!(error.kind(), ConnectionAborted | ConnectionRefused | ConnectionReset | Interrupted)

@@ -1,0 +1,40 @@
+//! CSV exports behind a GET link, which a browser can download.
+
+use axum::body::Body;
+use axum::extract::Path;
+use axum::response::{IntoResponse, Response};
+use axum::{Extension, Router};
+use http::{Extensions, Request, header};
+use schemars::JsonSchema;
+use serde::Deserialize;
+use skep_protocol::Caller;
+use tower::ServiceExt;
+
+use crate::transport::http::{Problem, Query, problem};
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Search {
+    /// The body of the search request, as JSON.
+    #[serde(default)]
+    search: String,
+}
+
+/// Forwards to the search route of the REST API, as the same caller.
+pub(super) async fn csv(
+    Extension(api): Extension<Router>,
+    Path(list): Path<String>,
+    Query(Search { search }): Query<Search>,
+    extensions: Extensions,
+) -> Result<Response, Problem> {
+    let request = Request::post(format!("/v2/{list}/search"))
+        .header(header::CONTENT_TYPE, "application/json")
+        .header(header::ACCEPT, "text/csv")
+        .extension(extensions.get::<Caller>().cloned().unwrap_or_default())
+        .body(Body::from(search));
+    match request {
+        // A decoded `?` or `#` would end the path early and select another route.
+        Ok(request) if !list.contains(['?', '#']) => Ok(api.oneshot(request).await.into_response()),
+        _ => Err(problem::not_found().await),
+    }
+}

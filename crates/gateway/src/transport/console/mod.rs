@@ -1,0 +1,69 @@
+//! The web console: its static files, and the few endpoints that it needs besides the REST API.
+//!
+//! The files are built outside this crate and passed in when a server starts.
+
+mod changes;
+mod cluster;
+mod download;
+mod files;
+mod instance;
+mod pack;
+mod rates;
+mod redirects;
+mod routes;
+
+use std::sync::Arc;
+
+use axum::middleware::{from_fn, map_response};
+use axum::routing::{MethodRouter, any};
+use axum::{Extension, Router};
+use bytes::Bytes;
+
+use self::pack::Pack;
+pub(crate) use self::routes::routes;
+use crate::service::Gateway;
+use crate::service::query::changes::ChangeFeed;
+use crate::service::query::workers::OpenJobsCache;
+use crate::transport::http::{problem, route};
+
+/// The files of the console. The default has none, and serves a page on how to build them.
+#[derive(Clone, Debug, Default)]
+pub struct Console {
+    pack: Arc<Pack>,
+}
+
+impl Console {
+    /// Reads what `cargo xtask console` made.
+    ///
+    /// # Errors
+    /// What is wrong with it.
+    pub fn read(pack: &'static [u8]) -> Result<Self, String> {
+        Ok(Self { pack: Arc::new(Pack::read(Bytes::from_static(pack))?) })
+    }
+
+    /// Whether the console has any files.
+    #[must_use]
+    pub fn is_there(&self) -> bool {
+        !self.pack.is_empty()
+    }
+}
+
+/// The router of the console. `api` is the REST API, which CSV downloads are forwarded to.
+pub(crate) fn router(gateway: Gateway, console: Console, api: Router) -> Router {
+    route::router(routes())
+        .route("/", MethodRouter::new().fallback(problem::not_found))
+        .route("/console/api/{*path}", any(problem::not_found))
+        .method_not_allowed_fallback(problem::method_not_allowed)
+        .layer((
+            Extension(console),
+            Extension(api),
+            Extension(OpenJobsCache::default()),
+            Extension(ChangeFeed::new()),
+        ))
+        .layer(map_response(files::protect))
+        .layer(from_fn(problem::complete_any))
+        .with_state(gateway)
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,41 @@
+//! What the HTTP transports share: routes, strict extractors, problem details and OpenAPI.
+
+mod extract;
+pub(crate) mod openapi;
+pub(crate) mod problem;
+pub(crate) mod route;
+mod strict;
+
+use std::convert::Infallible;
+
+use axum::extract::FromRequestParts;
+use axum::response::{IntoResponse, Response};
+use http::request::Parts;
+use http::{HeaderValue, header};
+
+pub(crate) use self::extract::{
+    BatchKey, Body, KeyText, Object, OnlyReference, OperationReference, OptionalBody, PathKey,
+    Query, document, parse, too_large,
+};
+pub(crate) use self::problem::Problem;
+use crate::json::Json;
+use crate::service::{Call, Gateway, Protocol};
+
+impl FromRequestParts<Gateway> for Call {
+    type Rejection = Infallible;
+
+    async fn from_request_parts(parts: &mut Parts, gateway: &Gateway) -> Result<Self, Infallible> {
+        Ok(Self::new(gateway, Protocol::Rest, &parts.extensions))
+    }
+}
+
+impl IntoResponse for Json {
+    fn into_response(self) -> Response {
+        json_response(self.end())
+    }
+}
+
+/// A response whose body is JSON text.
+pub(crate) fn json_response(json: impl IntoResponse) -> Response {
+    ([(header::CONTENT_TYPE, HeaderValue::from_static("application/json"))], json).into_response()
+}
