@@ -6,18 +6,15 @@ use std::collections::BTreeSet;
 use super::Tree;
 
 const PAGE: &str = "COMPAT.md";
-const ROUTES: &str = "crates/gateway/src/rest/mod.rs";
-const MORE_ROUTES: &str = "crates/gateway/src/rest/statistics/mod.rs";
+const ROUTES: &str = "crates/gateway/src/transport/rest/routes.rs";
 const CALLS: &str = "proto/gateway.proto";
 const SCRIPTS: &str = "crates/engine/tests/scripts";
-
-const METHODS: [&str; 5] = ["get", "post", "put", "patch", "delete"];
 
 /// A table of the page: its heading, where it is said what there is, and that.
 type Table = (&'static str, &'static str, BTreeSet<String>);
 
 fn tables(tree: &Tree) -> [Table; 2] {
-    let endpoints = endpoints(&format!("{};{}", text(tree, ROUTES), text(tree, MORE_ROUTES)));
+    let endpoints = endpoints(text(tree, ROUTES));
     [("REST v2", ROUTES, endpoints), ("gRPC", CALLS, calls(text(tree, CALLS)))]
 }
 
@@ -104,22 +101,12 @@ fn told(page: &str, heading: &str, column: usize) -> BTreeSet<String> {
 
 /// The routes of the second version, as `METHOD /path/{key}`.
 fn endpoints(routes: &str) -> BTreeSet<String> {
-    let mut endpoints = BTreeSet::new();
-    for route in routes.split(".route(").skip(1) {
-        let route = route.split(';').next().unwrap_or("");
-        let path = route.split('"').nth(1).unwrap_or("");
-        let path = match path.strip_prefix("/v2") {
-            Some(path) => path.to_owned(),
-            None if path.starts_with("/v1") => continue,
-            None => format!("/user-tasks/{{key}}{path}"),
-        };
-        let part =
-            |part: &str| if part.starts_with('{') { "{key}".to_owned() } else { part.to_owned() };
-        let path = path.split('/').map(part).collect::<Vec<_>>().join("/");
-        let methods = METHODS.iter().filter(|method| route.contains(&format!("{method}(")));
-        endpoints.extend(methods.map(|method| format!("{} {path}", method.to_uppercase())));
-    }
-    endpoints
+    let endpoint = |literal: &str| {
+        let (method, path) = literal.split_once(" /v2")?;
+        let parts = path.split('/').map(|part| if part.starts_with('{') { "{key}" } else { part });
+        Some(format!("{method} {}", parts.collect::<Vec<_>>().join("/")))
+    };
+    routes.split('"').skip(1).step_by(2).filter_map(endpoint).collect()
 }
 
 /// The part of an endpoint that whoever calls it has to write: all of it, or what stands beside its last key.
@@ -152,10 +139,10 @@ mod tests {
 
     #[test]
     fn routes_and_rows_say_the_same() {
-        let routes = r#"Router::new().route("/v1/topology", get(cluster::topology))
-            .route("/v2/jobs/{jobKey}", patch(jobs::update))
-            .route("/v2/forms/{id}/x", get(forms::get).put(forms::put));
-            .route(&of_task("/assignee"), delete(tasks::unassign)); get(later)"#;
+        let routes = r#"route("GET /v1/topology", "Old", cluster::topology),
+            route("PATCH /v2/jobs/{jobKey}", "Update", jobs::update),
+            lookup("GET /v2/forms/{id}/x", "Get", Op::Get), route("PUT /v2/forms/{id}/x", "", put),
+            route("DELETE /v2/user-tasks/{userTaskKey}/assignee", "Unassign", tasks::unassign)"#;
         let page = "## REST v2\n\n| endpoint | |\n|---|---|\n| `GET /forms/{key}/x`, `PUT /forms/{key}/x` | `no` |\n\
             | `PATCH /jobs/{key}`, `DELETE /user-tasks/{key}/assignee` | |\n## gRPC\n| `Topology` |";
         assert_eq!(endpoints(routes), told(&format!("\n{page}"), "REST v2", 1));
