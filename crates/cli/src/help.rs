@@ -1,7 +1,7 @@
-//! Help as people copy it: a line with a command stays one line, however narrow the terminal is.
+//! Help output: commands grouped by topic, and examples that are never wrapped.
 //!
-//! The parser breaks lines at spaces. In lines that begin with `skep` it finds none, and gets them back when the text is
-//! printed.
+//! clap wraps lines at spaces. Example lines get no-break spaces instead, which are turned back when the help is
+//! printed, so that they can be copied from a narrow terminal.
 
 use std::io::{IsTerminal, Write};
 use std::process::exit;
@@ -10,13 +10,42 @@ use clap::{Command, CommandFactory, FromArgMatches};
 
 use crate::Cli;
 
-/// What looks like a space and is none.
-const UNBROKEN: char = '\u{a0}';
+const NO_BREAK_SPACE: char = '\u{a0}';
 
-/// What the user typed; ends the process when that was a question, or wrong.
+/// The top-level commands by topic. clap has only one heading for all subcommands.
+const GROUPS: [(&str, &[&str]); 7] = [
+    ("Servers", &["demo", "serve", "gateway", "config"]),
+    ("Models", &["lint", "deploy", "evaluate", "delete"]),
+    (
+        "Process instances",
+        &[
+            "create",
+            "list",
+            "show",
+            "set",
+            "publish",
+            "broadcast",
+            "resolve",
+            "suspend",
+            "resume",
+            "modify",
+            "migrate",
+            "cancel",
+        ],
+    ),
+    (
+        "Jobs and user tasks",
+        &["worker", "activate", "complete", "fail", "throw", "update", "assign"],
+    ),
+    ("Operations", &["status", "exporters", "backup", "restore"]),
+    ("Testing", &["cluster", "chaos", "zbchaos", "testbench", "bench", "compat"]),
+    ("Shell", &["completion"]),
+];
+
+/// Parses the arguments; prints help or a usage error and exits where clap would.
 pub(crate) fn parse() -> Cli {
-    let asked = with_whole_lines(Cli::command()).try_get_matches();
-    asked.and_then(|matches| Cli::from_arg_matches(&matches)).unwrap_or_else(|error| {
+    let parsed = with_whole_lines(with_groups(Cli::command())).try_get_matches();
+    parsed.and_then(|matches| Cli::from_arg_matches(&matches)).unwrap_or_else(|error| {
         let text = error.render();
         let terminal = if error.use_stderr() {
             std::io::stderr().is_terminal()
@@ -25,8 +54,8 @@ pub(crate) fn parse() -> Cli {
         };
         let styled = terminal && console::colors_enabled();
         let text = if styled { text.ansi().to_string() } else { text.to_string() };
-        let text = text.replace(UNBROKEN, " ");
-        // Nobody reads any more: then nobody misses it.
+        let text = text.replace(NO_BREAK_SPACE, " ");
+        // A closed pipe is no error here.
         let _ = if error.use_stderr() {
             std::io::stderr().write_all(text.as_bytes())
         } else {
@@ -34,6 +63,29 @@ pub(crate) fn parse() -> Cli {
         };
         exit(error.exit_code())
     })
+}
+
+/// Each heading with those of its commands that this build has.
+pub(crate) fn groups(root: &Command) -> impl Iterator<Item = (&'static str, Vec<&Command>)> {
+    GROUPS.iter().map(|(heading, names)| {
+        (*heading, names.iter().filter_map(|name| root.find_subcommand(name)).collect())
+    })
+}
+
+fn with_groups(root: Command) -> Command {
+    let (header, literal) = (root.get_styles().get_header(), root.get_styles().get_literal());
+    let width = root.get_subcommands().map(|it| it.get_name().len()).max().unwrap_or_default();
+    let mut template = String::from("{about-with-newline}\n{usage-heading} {usage}\n");
+    for (heading, commands) in groups(&root) {
+        template.push_str(&format!("\n{header}{heading}:{header:#}\n"));
+        for command in commands {
+            let about = command.get_about().map(ToString::to_string).unwrap_or_default();
+            let name = command.get_name();
+            template.push_str(&format!("  {literal}{name:width$}{literal:#}  {about}\n"));
+        }
+    }
+    template.push_str(&format!("\n{header}Options:{header:#}\n{{options}}{{after-help}}"));
+    root.help_template(template)
 }
 
 fn with_whole_lines(command: Command) -> Command {
@@ -49,7 +101,7 @@ fn whole_lines(help: &str) -> String {
     let whole = |line: &str| match line.trim_start() {
         command if command.starts_with("skep ") => {
             let indent = line.len() - command.len();
-            format!("{}{}", " ".repeat(indent), command.replace(' ', &UNBROKEN.to_string()))
+            format!("{}{}", " ".repeat(indent), command.replace(' ', &NO_BREAK_SPACE.to_string()))
         }
         _ => line.to_owned(),
     };
@@ -63,9 +115,18 @@ mod tests {
     #[test]
     fn commands_are_not_broken_across_lines() {
         let command = with_whole_lines(Cli::command()).term_width(40);
-        let asked = command.try_get_matches_from(["skep", "serve", "--help"]).unwrap_err();
-        let text = asked.render().to_string().replace(UNBROKEN, " ");
-        let example = "  skep serve --data-dir /var/lib/skep --partitions 3 --memory 2GB\n";
-        assert!(text.contains(example), "{text}");
+        let help = command.try_get_matches_from(["skep", "deploy", "--help"]).unwrap_err();
+        let text = help.render().to_string().replace(NO_BREAK_SPACE, " ");
+        assert!(text.contains("  skep deploy resource order.bpmn --insecure\n"), "{text}");
+    }
+
+    #[test]
+    fn the_help_lists_every_command_once() {
+        let help = with_groups(Cli::command()).render_help().to_string();
+        for command in Cli::command().get_subcommands() {
+            let name = command.get_name();
+            let lines = help.lines().filter(|line| line.starts_with(&format!("  {name} ")));
+            assert_eq!(lines.count(), 1, "add {name} to one of GROUPS");
+        }
     }
 }

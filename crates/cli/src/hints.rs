@@ -65,13 +65,10 @@ fn takes(command: &str, option: &str) -> bool {
     at.get_arguments().any(|argument| argument.get_long() == Some(option))
 }
 
-/// As a shell takes it for one word.
-fn quoted(text: &str) -> String {
-    let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"/._-+@%,:=[]".contains(&byte);
-    if !text.is_empty() && text.bytes().all(is_plain) {
-        return text.to_owned();
-    }
-    format!("'{}'", text.replace('\'', r"'\''"))
+/// The text as one shell word.
+pub(crate) fn quoted(text: &str) -> String {
+    // Only a NUL cannot be quoted, and no argument contains one.
+    shlex::try_quote(text).map_or_else(|_| text.to_owned(), Into::into)
 }
 
 #[cfg(test)]

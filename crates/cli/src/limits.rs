@@ -26,6 +26,16 @@ pub(crate) const DEPLOYMENT_BYTES_MAX: usize = 4 * 1024 * 1024 - 256 * 1024;
 /// Files of one deployment; a gateway takes no more.
 pub(crate) const DEPLOYMENT_FILES_MAX: usize = 1_000;
 
+/// Rows of one search request: a gateway rejects a larger page.
+pub(crate) const SEARCH_PAGE_MAX: usize = 10_000;
+
+/// Rows in each section of `skep show` without `--max`: a few screens, however long the history of the instance is.
+pub(crate) const SHOW_ROWS_DEFAULT: usize = 200;
+
+/// Processes whose instances `skep list processes` counts concurrently: hides the round trips without crowding out
+/// other queries.
+pub(crate) const PROCESSES_COUNTED_CONCURRENTLY: usize = 4;
+
 /// How long the demo waits for its last orders: the slowest of them wait 5 s for goods that never
 /// come; the rest is room for a slow machine.
 pub(crate) const DEMO_FINISH_MAX: Duration = Duration::from_secs(60);

@@ -5,6 +5,7 @@ use skep_client::Client;
 use skep_client::search_proto::{MissingPartition, SearchRequest};
 
 use crate::failure::Failure;
+use crate::limits::SEARCH_PAGE_MAX;
 use crate::output::note;
 
 /// Active elements that are looked at for those that keep their ids; an instance with more has them in few elements.
@@ -60,7 +61,7 @@ async fn pages(
         let query = json!({
             "filter": filter,
             "sort": sort,
-            "page": {"limit": max - found.items.len(), "after": after},
+            "page": {"limit": (max - found.items.len()).min(SEARCH_PAGE_MAX), "after": after},
         });
         let (entity, query) = (entity.to_owned(), query.to_string());
         let request = SearchRequest { entity, query, partial: true, history };
@@ -75,9 +76,13 @@ async fn pages(
         found.total = total.and_then(|total| usize::try_from(total).ok()).unwrap_or_default();
         found.has_more = answer["page"]["hasMoreTotalItems"] == true;
         found.missing = page.missing;
-        let is_all = found.items.len() >= max.min(found.total);
-        if is_all || found.items.len() == before {
+        let is_all = found.items.len() >= max || !found.is_truncated();
+        if is_all {
             return Ok(found);
+        }
+        if found.items.len() == before {
+            // The last page gives the exact total, also beyond the server's count limit.
+            return Ok(Found { total: before, has_more: false, ..found });
         }
         after = answer["page"]["endCursor"].take();
     }
@@ -90,17 +95,17 @@ pub(crate) async fn active_elements(client: &Client, key: i64) -> Result<Vec<Str
         search(client, "element-instances", &filter, "elementInstanceKey", ELEMENTS_MAX).await?;
     let is_inside = |item: &&Value| item["type"] != "PROCESS";
     let ids = found.items.iter().filter(is_inside).filter_map(|item| item["elementId"].as_str());
-    let joins = joins(client, &filter["processInstanceKey"], ELEMENTS_MAX).await;
+    let joins = search_joins(client, &filter["processInstanceKey"], ELEMENTS_MAX).await.items;
     let joins = joins.iter().filter_map(|join| join["elementId"].as_str());
     Ok(ids.chain(joins).map(str::to_owned).collect())
 }
 
 /// The wait states of the gateways at which tokens of an instance wait; none when the partition does not answer.
-pub(crate) async fn joins(client: &Client, instance_key: &Value, max: usize) -> Vec<Value> {
+pub(crate) async fn search_joins(client: &Client, instance_key: &Value, max: usize) -> Found {
     let gateways = json!({"$in": ["PARALLEL_GATEWAY", "INCLUSIVE_GATEWAY"]});
     let filter = json!({"processInstanceKey": instance_key, "elementType": gateways});
     let found = search(client, "wait-states", &filter, "elementInstanceKey", max).await;
-    found.map(|found| found.items).unwrap_or_default()
+    Found { missing: Vec::new(), ..found.unwrap_or_default() }
 }
 
 /// An element as people know it: its id, with its name when it has one of its own.
@@ -110,8 +115,8 @@ pub(crate) fn named(id: &str, name: &str) -> String {
 
 /// As many as one search may ask for.
 pub(crate) fn most(text: &str) -> Result<usize, String> {
-    let number = text.parse().ok().filter(|number| (1..=10_000).contains(number));
-    number.ok_or_else(|| "expected a number from 1 to 10000".to_owned())
+    let number = text.parse().ok().filter(|number| (1..=SEARCH_PAGE_MAX).contains(number));
+    number.ok_or_else(|| format!("expected a number from 1 to {SEARCH_PAGE_MAX}"))
 }
 
 impl Found {
@@ -125,15 +130,21 @@ impl Found {
         self
     }
 
-    /// Says how many there are when not all are listed.
+    /// Whether more rows match than were fetched.
+    pub(crate) fn is_truncated(&self) -> bool {
+        self.total > self.items.len() || self.has_more
+    }
+
+    /// The number of matches, or its lower bound.
+    pub(crate) fn total_text(&self) -> String {
+        format!("{}{}", if self.has_more { "more than " } else { "" }, self.total)
+    }
+
+    /// The footer of a truncated list.
     pub(crate) fn rest(&self) -> Option<String> {
-        let more_than = if self.has_more { "more than " } else { "" };
-        (self.total > self.items.len() || self.has_more).then(|| {
-            format!(
-                "\n{} of {more_than}{}; the options choose among them",
-                self.items.len(),
-                self.total
-            )
+        self.is_truncated().then(|| {
+            let (shown, total) = (self.items.len(), self.total_text());
+            format!("\nshowing {shown} of {total}; raise --max or add filters")
         })
     }
 

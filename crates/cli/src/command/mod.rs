@@ -33,6 +33,7 @@ mod serve;
 mod set;
 mod show;
 mod status;
+mod suspend;
 mod throw;
 mod update;
 mod worker;
@@ -70,6 +71,12 @@ pub(crate) enum Command {
     /// Cancel a process instance
     #[command(subcommand)]
     Cancel(cancel::CancelCommand),
+    /// Suspend a process instance
+    #[command(subcommand)]
+    Suspend(suspend::SuspendCommand),
+    /// Resume a suspended process instance
+    #[command(subcommand)]
+    Resume(suspend::ResumeCommand),
     /// Change where a running process instance stands
     #[command(subcommand)]
     Modify(modify::ModifyCommand),
@@ -150,7 +157,9 @@ impl Command {
             Self::Backup(command) => command.run(format),
             #[cfg(all(feature = "lab", target_os = "linux"))]
             Self::Lab(command) => command.run(connection, format),
-            Self::Worker(args) => worker_runtime()?.block_on(args.run(connection, format)),
+            worker @ (Self::Worker(_) | Self::Create(create::CreateCommand::Worker(_))) => {
+                worker_runtime()?.block_on(worker.call(connection, format))
+            }
             verb => client_runtime()?.block_on(verb.call(connection, format)),
         }
     }
@@ -162,6 +171,8 @@ impl Command {
             Self::Deploy(args) => args.run(connection, format).await,
             Self::Create(command) => command.run(connection, format).await,
             Self::Cancel(command) => command.run(connection, format).await,
+            Self::Suspend(command) => command.run(connection, format),
+            Self::Resume(command) => command.run(connection, format),
             Self::Modify(command) => command.run(connection, format).await,
             Self::Migrate(command) => command.run(connection, format).await,
             Self::Publish(command) => command.run(connection, format).await,

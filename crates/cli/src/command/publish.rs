@@ -26,7 +26,7 @@ pub(crate) struct MessageArgs {
     name: String,
 
     /// Matched against the correlation key of subscriptions; without it, it only starts processes
-    #[arg(long, value_name = "TEXT", default_value = "")]
+    #[arg(long, alias = "correlationKey", value_name = "TEXT", default_value = "")]
     correlation_key: String,
 
     /// How long the message is buffered when nobody waits for it
@@ -34,7 +34,7 @@ pub(crate) struct MessageArgs {
     ttl: Duration,
 
     /// Makes the message unique while it is buffered
-    #[arg(long, value_name = "ID", default_value = "")]
+    #[arg(long, alias = "messageId", value_name = "ID", default_value = "")]
     message_id: String,
 
     /// Variables: JSON object, @file, or - for stdin

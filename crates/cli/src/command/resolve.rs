@@ -7,7 +7,7 @@ use skep_client::proto::ResolveIncidentRequest;
 
 use crate::connection::ConnectionArgs;
 use crate::failure::Failure;
-use crate::output::Format;
+use crate::output::{Format, note};
 use crate::search::{Found, search, search_history};
 
 /// Incidents of one instance that are resolved at once.
@@ -94,6 +94,9 @@ impl ResolveCommand {
         }
         for key in &keys {
             resolve(*key).await?;
+        }
+        if keys.len() >= INCIDENTS_MAX {
+            note!("the instance may have more incidents; repeat the command to resolve them");
         }
         told(format, &keys)
     }

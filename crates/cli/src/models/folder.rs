@@ -3,6 +3,8 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
+use walkdir::{DirEntry, WalkDir};
+
 use crate::failure::Failure;
 use crate::limits::{FOLDER_DEPTH_MAX, MODELS_MAX};
 
@@ -33,7 +35,7 @@ pub(super) fn find(arguments: &[PathBuf]) -> Result<Vec<Found>, Failure> {
         }
         if found.len() == before {
             return Err(Failure::Usage(format!(
-                "{} has no models: files that end with .bpmn, .dmn or .form, outside of hidden folders, node_modules and target",
+                "{} has no models: no .bpmn, .dmn or .form file outside of hidden folders, node_modules and target",
                 argument.display()
             )));
         }
@@ -42,7 +44,7 @@ pub(super) fn find(arguments: &[PathBuf]) -> Result<Vec<Found>, Failure> {
     found.retain(|it| seen.insert(it.path.canonicalize().unwrap_or_else(|_| it.path.clone())));
     if found.len() > MODELS_MAX {
         return Err(Failure::Usage(format!(
-            "these are {} models, at most {MODELS_MAX} are taken at once; name fewer folders",
+            "found {} models, but the limit is {MODELS_MAX}; name fewer folders",
             found.len()
         )));
     }
@@ -50,29 +52,24 @@ pub(super) fn find(arguments: &[PathBuf]) -> Result<Vec<Found>, Failure> {
 }
 
 fn models_in(folder: &Path) -> Result<Vec<PathBuf>, Failure> {
+    let is_skipped = |entry: &DirEntry| {
+        let name = entry.file_name().to_string_lossy();
+        name.starts_with('.') || (entry.file_type().is_dir() && SKIPPED.contains(&&*name))
+    };
     let mut models = Vec::new();
-    let mut folders = vec![(folder.to_owned(), 0)];
-    while let Some((folder, depth)) = folders.pop() {
-        if depth > FOLDER_DEPTH_MAX {
+    // Links to folders are not followed: they can form a cycle.
+    for entry in
+        WalkDir::new(folder).into_iter().filter_entry(|it| it.depth() == 0 || !is_skipped(it))
+    {
+        let entry = entry.map_err(|error| Failure::file("read", folder, error))?;
+        if entry.file_type().is_dir() && entry.depth() > FOLDER_DEPTH_MAX {
             return Err(Failure::Usage(format!(
-                "{} is more than {FOLDER_DEPTH_MAX} folders deep; name a folder further down",
-                folder.display()
+                "{} is more than {FOLDER_DEPTH_MAX} folders deep; name a subfolder",
+                entry.path().display()
             )));
         }
-        let entries = std::fs::read_dir(&folder).and_then(Iterator::collect::<Result<Vec<_>, _>>);
-        for entry in entries.map_err(|error| Failure::file("read", &folder, error))? {
-            let (path, name) = (entry.path(), entry.file_name().to_string_lossy().into_owned());
-            if name.starts_with('.') {
-                continue;
-            }
-            // Links to folders are not followed: they may lead back.
-            if entry.file_type().is_ok_and(|kind| kind.is_dir()) {
-                if !SKIPPED.contains(&name.as_str()) {
-                    folders.push((path, depth + 1));
-                }
-            } else if is_model(&name) && path.is_file() {
-                models.push(path);
-            }
+        if is_model(&entry.file_name().to_string_lossy()) && entry.path().is_file() {
+            models.push(entry.into_path());
         }
     }
     models.sort();

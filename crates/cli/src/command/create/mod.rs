@@ -1,6 +1,6 @@
 //! `skep create instance`: starts a process instance.
 
-mod standing;
+mod wait_states;
 
 use std::time::Duration;
 
@@ -8,6 +8,7 @@ use clap::{Args, Subcommand};
 use serde_json::{Value, json};
 use skep_client::proto::CreateProcessInstanceRequest;
 
+use super::worker::WorkerArgs;
 use crate::connection::ConnectionArgs;
 use crate::failure::Failure;
 use crate::output::Format;
@@ -17,10 +18,20 @@ use crate::{duration, variables};
 pub(crate) enum CreateCommand {
     /// Start an instance of a process
     Instance(InstanceArgs),
+    /// Run a job worker as zbctl does: the handler is split at spaces and run without a shell
+    #[command(after_help = r#"The handler protocol is that of `skep worker`.
+
+Example:
+  skep create worker test-worker --handler "echo {\"result\":\"Pong\"}""#)]
+    Worker(WorkerArgs),
 }
 
 #[derive(Debug, Args)]
-#[command(after_help = "Examples:
+#[command(after_help = "\
+Exit codes: 4 the process is not deployed; 5 a running instance of the process has this business ID;
+7 with --with-result, the instance did not complete in time.
+
+Examples:
   skep create instance order --variables '{\"items\": 3}'
   skep create instance order --version 2 --variables @order.json --business-id A-17
   skep create instance 2251799813685251 --with-result --fetch total")]
@@ -38,7 +49,7 @@ pub(crate) struct InstanceArgs {
     variables: Option<String>,
 
     /// Wait until the instance has completed and print its variables; when it does not in time, print what it waits for
-    #[arg(long)]
+    #[arg(long, alias = "withResult")]
     with_result: bool,
 
     /// With --with-result: fetch only these variables
@@ -53,8 +64,8 @@ pub(crate) struct InstanceArgs {
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     operation_reference: Option<u64>,
 
-    /// Your own id for the instance
-    #[arg(long, value_name = "ID")]
+    /// Business ID, such as an order number; unique among the running instances of the process
+    #[arg(long, value_name = "ID", allow_hyphen_values = true)]
     business_id: Option<String>,
 
     /// Tenant of the process
@@ -68,40 +79,56 @@ impl CreateCommand {
         connection: &ConnectionArgs,
         format: Format,
     ) -> Result<(), Failure> {
-        let Self::Instance(args) = self;
+        let args = match self {
+            Self::Instance(args) => args,
+            Self::Worker(args) => return args.without_shell().run(connection, format).await,
+        };
         let request = args.request()?;
         let client = connection.connect().await?;
         if !args.with_result {
             let answer = client.create_process_instance(request).await?;
-            return format.record(&json!({
-                "processInstanceKey": answer.process_instance_key.to_string(),
-                "processDefinitionId": answer.bpmn_process_id,
-                "processDefinitionVersion": answer.version,
-                "processDefinitionKey": answer.process_definition_key.to_string(),
-                "tenantId": answer.tenant_id,
-            }));
+            return format.record(&with_business_id(
+                answer.business_id,
+                json!({
+                    "processInstanceKey": answer.process_instance_key.to_string(),
+                    "processDefinitionId": answer.bpmn_process_id,
+                    "processDefinitionVersion": answer.version,
+                    "processDefinitionKey": answer.process_definition_key.to_string(),
+                    "tenantId": answer.tenant_id,
+                }),
+            ));
         }
         let request = request.awaiting_result(args.wait, args.fetch);
         let answer = match client.create_process_instance_with_result(request).await {
             Ok(answer) => answer,
             Err(error) => {
-                let Some(key) = standing::instance_of(error.message()) else {
+                let Some(key) = wait_states::instance_of(error.message()) else {
                     return Err(error.into());
                 };
-                standing::tell(&client, key, format).await?;
-                return Err(standing::failure(key, error));
+                wait_states::tell(&client, key, format).await?;
+                return Err(wait_states::failure(key, error));
             }
         };
         let variables: Value = serde_json::from_str(&answer.variables).unwrap_or(Value::Null);
-        format.record(&json!({
-            "processInstanceKey": answer.process_instance_key.to_string(),
-            "processDefinitionId": answer.bpmn_process_id,
-            "processDefinitionVersion": answer.version,
-            "processDefinitionKey": answer.process_definition_key.to_string(),
-            "tenantId": answer.tenant_id,
-            "variables": variables,
-        }))
+        format.record(&with_business_id(
+            answer.business_id,
+            json!({
+                "processInstanceKey": answer.process_instance_key.to_string(),
+                "processDefinitionId": answer.bpmn_process_id,
+                "processDefinitionVersion": answer.version,
+                "processDefinitionKey": answer.process_definition_key.to_string(),
+                "tenantId": answer.tenant_id,
+                "variables": variables,
+            }),
+        ))
     }
+}
+
+fn with_business_id(business_id: Option<String>, mut instance: Value) -> Value {
+    if let Some(id) = business_id {
+        instance["businessId"] = id.into();
+    }
+    instance
 }
 
 impl InstanceArgs {

@@ -4,6 +4,7 @@ mod folder;
 mod parts;
 mod refused;
 mod report;
+mod zbctl;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -23,16 +24,19 @@ use crate::variables;
 
 #[derive(Debug, Args)]
 #[command(after_help = "\
-Files are deployed together, or none of them.
+Files are deployed atomically: all or none.
 
-Of a folder everything is deployed that is valid: all .bpmn, .dmn and .form files, in folders inside it, too (32
-deep), but not in hidden ones, node_modules and target. One table says what was deployed, what is unchanged, and
-what was refused and why; the exit code is 3 when something was refused. Files named beside a folder are deployed
-with it, whatever they are.
+A folder is searched for .bpmn, .dmn and .form files, up to 32 levels deep, skipping hidden folders,
+node_modules and target. Its valid files are deployed, together with any files named beside it, and
+a table lists what was deployed, unchanged or refused. Exit code 3: at least one file was refused.
+
+As in zbctl, the word resource may precede the files. If a file or folder of that name exists, it is
+deployed too.
 
 Examples:
   skep deploy order.bpmn discount.dmn
-  skep deploy models")]
+  skep deploy models
+  skep deploy resource order.bpmn --insecure")]
 pub(crate) struct DeployArgs {
     /// BPMN, DMN, form and other files, and folders of models
     #[arg(required = true, value_name = "FILE|FOLDER")]
@@ -56,10 +60,11 @@ enum Wait {
 
 impl DeployArgs {
     pub(crate) async fn run(
-        self,
+        mut self,
         connection: &ConnectionArgs,
         format: Format,
     ) -> Result<(), Failure> {
+        self.files = zbctl::without_keyword(self.files)?;
         if self.files.iter().any(|path| path.is_dir()) {
             return folder::deploy(&self, connection, format).await;
         }

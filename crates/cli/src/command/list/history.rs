@@ -19,6 +19,7 @@ const DEFINITIONS_MAX: usize = 10_000;
 #[command(after_help = "Examples:
   skep list instances --process order --where orderId=4711
   skep list instances --state incident --where 'total>=30' --where customer.id=C7
+  skep list instances --business-id A-17
   skep list jobs --state failed --watch
   skep list variables --instance 2251799813685251 --csv
   skep list decisions --name discount --process order
@@ -113,6 +114,15 @@ impl HistoryArgs {
                 filter["hasIncident"] = true.into();
             } else {
                 filter[field] = state;
+            }
+        }
+        if let Some(business_id) = self.narrow.business_id() {
+            if !kind.is_of_instances {
+                return Err(unknown("--business-id", kind));
+            }
+            // Other kinds look up their process instances first.
+            if kind.variables.is_some() {
+                filter["businessId"] = business_id;
             }
         }
         if let Some(variables) = self.narrow.variables() {

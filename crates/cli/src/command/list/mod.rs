@@ -7,6 +7,7 @@ mod incidents;
 mod kind;
 mod narrow;
 mod place;
+mod processes;
 mod user_tasks;
 
 use clap::Subcommand;
@@ -17,6 +18,8 @@ use crate::output::Format;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum ListCommand {
+    /// List processes with their latest version and instance counts
+    Processes(processes::ProcessesArgs),
     /// List open incidents: the process instances that stand still, and their causes
     Incidents(incidents::IncidentsArgs),
     /// List user tasks: what people have to do
@@ -42,6 +45,7 @@ impl ListCommand {
         format: Format,
     ) -> Result<(), Failure> {
         match self {
+            Self::Processes(args) => args.run(connection, format).await,
             Self::Incidents(args) => args.run(connection, format).await,
             Self::UserTasks(args) => args.run(connection, format).await,
             Self::Instances(args) => args.run(&kind::INSTANCES, connection, format).await,

@@ -7,10 +7,10 @@ use serde_json::{Value, json};
 use skep_client::Client;
 
 use super::condition;
-use super::csv::csv;
+use super::csv::print_csv;
 use super::place::PlaceArgs;
 use crate::failure::Failure;
-use crate::output::{Format, print_line};
+use crate::output::{Format, note, print_line};
 use crate::search::{Found, search_history};
 
 /// Pause between two looks of `--watch`.
@@ -34,6 +34,10 @@ pub(super) struct NarrowArgs {
     #[arg(long = "where", value_name = "CONDITION", value_parser = condition::parse)]
     variables: Vec<Value>,
 
+    /// Filter by the business ID of the process instance; matched exactly, without wildcards
+    #[arg(long, value_name = "ID", allow_hyphen_values = true)]
+    business_id: Option<String>,
+
     /// Look again every two seconds, until ctrl-c
     #[arg(long)]
     watch: bool,
@@ -55,24 +59,32 @@ impl NarrowArgs {
         (!self.variables.is_empty()).then(|| self.variables.clone().into())
     }
 
-    /// The process instances there that have the variables; nothing without `--where`.
+    /// The condition of `--business-id`.
+    pub(super) fn business_id(&self) -> Option<Value> {
+        self.business_id.as_ref().map(|id| json!({ "$eq": id }))
+    }
+
+    /// The process instances that match `--where` and `--business-id`; `None` without either.
     pub(super) async fn instances(
         &self,
         client: &Client,
         place: &PlaceArgs,
         has_incident: Option<bool>,
     ) -> Result<Option<Found>, Failure> {
-        let Some(variables) = self.variables() else { return Ok(None) };
+        if self.variables.is_empty() && self.business_id.is_none() {
+            return Ok(None);
+        }
         let filter = json!({
             "processInstanceKey": place.instance.map(|key| key.to_string()),
             "processDefinitionId": place.process.as_ref().map(|id| json!({ "$like": id })),
             "hasIncident": has_incident,
-            "variables": variables,
+            "variables": self.variables(),
+            "businessId": self.business_id(),
         });
         let sort = json!([{"field": "processInstanceKey"}]);
         let found =
             search_history(client, "process-instances", &filter, sort, INSTANCES_MAX).await?;
-        if found.total > found.items.len() || found.has_more {
+        if found.is_truncated() {
             return Err(Failure::Usage(format!(
                 "more than {INSTANCES_MAX} process instances have these variables; choose among them with a further \
                  --where, --process or --instance"
@@ -99,11 +111,17 @@ impl NarrowArgs {
         table: impl FnOnce(&[Value]) -> Result<(), Failure>,
     ) -> Result<(), Failure> {
         let rows = || found.items.iter().map(&row).collect::<Vec<_>>();
-        if self.csv {
-            return print_line(&csv(headings, &rows()));
-        }
-        if format == Format::Json {
-            return format.list(&[], &found.items);
+        if self.csv || format == Format::Json {
+            if self.csv {
+                print_csv(headings, &rows())?;
+            } else {
+                format.list(&[], &found.items)?;
+            }
+            // On stderr, so that stdout stays machine-readable.
+            if let Some(rest) = found.rest() {
+                note!("{}", rest.trim_start());
+            }
+            return Ok(());
         }
         if self.watch {
             print_line(CLEAR)?;

@@ -4,7 +4,7 @@ use clap::Args;
 use serde_json::{Value, json};
 use skep_client::Client;
 
-use super::narrow::NarrowArgs;
+use super::narrow::{NarrowArgs, keys};
 use super::place::PlaceArgs;
 use crate::connection::ConnectionArgs;
 use crate::failure::Failure;
@@ -63,12 +63,22 @@ impl UserTasksArgs {
     async fn find(&self, client: &Client) -> Result<Found, Failure> {
         let mut filter = self.place.filter("assignee", self.assignee.as_deref());
         filter["processInstanceVariables"] = self.narrow.variables().unwrap_or_default();
-        let Some(state) = self.narrow.state() else {
-            return search(client, "user-tasks", &filter, "creationDate", self.max).await;
+        let mut missing = Vec::new();
+        if self.narrow.business_id().is_some()
+            && let Some(instances) = self.narrow.instances(client, &self.place, None).await?
+        {
+            filter["processInstanceKey"] = keys(&instances, "processInstanceKey");
+            missing = instances.missing;
+        }
+        let found = match self.narrow.state() {
+            None => search(client, "user-tasks", &filter, "creationDate", self.max).await?,
+            Some(state) => {
+                filter["state"] = state;
+                let newest = json!([{"field": "userTaskKey", "order": "DESC"}]);
+                search_history(client, "user-tasks", &filter, newest, self.max).await?
+            }
         };
-        filter["state"] = state;
-        let newest = json!([{"field": "userTaskKey", "order": "DESC"}]);
-        search_history(client, "user-tasks", &filter, newest, self.max).await
+        Ok(found.also_missing(missing))
     }
 }
 

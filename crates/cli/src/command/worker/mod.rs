@@ -14,6 +14,7 @@ use tokio::sync::{mpsc, watch};
 use crate::connection::ConnectionArgs;
 use crate::duration;
 use crate::failure::Failure;
+use crate::hints::quoted;
 use crate::output::{Format, note, print_line};
 use crate::signals::StopSignals;
 use handler::{Handler, Missing};
@@ -95,6 +96,12 @@ struct JobLine {
 const LINES_WAITING_MAX: usize = 1_024;
 
 impl WorkerArgs {
+    /// Quotes each word of the handler, so that the shell passes it on unchanged.
+    pub(crate) fn without_shell(self) -> Self {
+        let words: Vec<String> = self.handler.split_whitespace().map(quoted).collect();
+        Self { handler: words.join(" "), ..self }
+    }
+
     pub(crate) async fn run(
         self,
         connection: &ConnectionArgs,

@@ -73,16 +73,10 @@ fn discovery(with_system: bool) -> Value {
     })
 }
 
-/// A random UUID, which the original gives every list.
+/// A version 4 UUID, which the Chaos Toolkit gives every discovery.
 fn new_id() -> String {
-    let (high, low) = (OsRandom.next_u64(), OsRandom.next_u64());
-    let (version, variant) = ((high & 0xfff) | 0x4000, ((low >> 48) & 0x3fff) | 0x8000);
-    format!(
-        "{:08x}-{:04x}-{version:04x}-{variant:04x}-{:012x}",
-        high >> 32,
-        (high >> 16) & 0xffff,
-        low & 0xffff_ffff_ffff
-    )
+    let random = u128::from(OsRandom.next_u64()) << 64 | u128::from(OsRandom.next_u64());
+    uuid::Builder::from_random_bytes(random.to_le_bytes()).into_uuid().to_string()
 }
 
 /// The verbs of `skep zbchaos`, and what any experiment can do.

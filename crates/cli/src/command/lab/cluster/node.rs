@@ -6,7 +6,8 @@ use clap::Args;
 use serde_json::json;
 use skep_env::process::{ProcessState, Signal};
 
-use super::{FolderArgs, wait};
+use super::FolderArgs;
+use super::wait::{self, Restarted};
 use crate::duration;
 use crate::failure::Failure;
 use crate::output::Format;
@@ -49,20 +50,20 @@ pub(crate) struct WaitArgs {
 }
 
 impl WaitArgs {
-    /// Lets go of the cluster and waits.
-    fn after(&self, admin: Admin) -> Result<String, Failure> {
+    /// Releases the cluster's lock, waits for the node, and describes the outcome.
+    fn after(&self, admin: Admin, restarted: Restarted<'_>) -> Result<String, Failure> {
         let (folder, _) = admin.release();
         if self.wait == 0 {
             return Ok(String::new());
         }
-        let took = wait::until_it_serves(&folder, Duration::from_secs(self.wait))?;
-        Ok(format!("; the cluster serves after {} ms", took.as_millis()))
+        let ready = wait::until_ready(&folder, Some(restarted), Duration::from_secs(self.wait))?;
+        Ok(format!("; {ready}"))
     }
 }
 
 #[derive(Debug, Args)]
 #[command(
-    after_help = "Examples:\n  skep cluster restart broker-0\n  skep cluster restart gateway-1 --kill --wait 0"
+    after_help = "Other nodes that are down or paused are not waited for. If so many brokers are down that partitions\nmay lack a quorum, the command returns as soon as the node responds.\nExit code 7: the node exited again, or the cluster was not ready in time.\n\nExamples:\n  skep cluster restart broker-0\n  skep cluster restart gateway-1 --kill --wait 0"
 )]
 pub(crate) struct RestartArgs {
     #[command(flatten)]
@@ -87,7 +88,8 @@ impl RestartArgs {
         let killed = admin.stop_nodes(std::slice::from_ref(&self.node.node), grace)?;
         admin.start_node(&self.node.node)?;
         let how = if killed.is_empty() { "has started" } else { "was killed and has started" };
-        let waited = self.wait.after(admin)?;
+        let waited =
+            self.wait.after(admin, Restarted { name: &self.node.node, is_wiped: false })?;
         self.node.done(format, true, &format!("{how}{waited}"))
     }
 }
@@ -185,7 +187,7 @@ impl WipeArgs {
         admin.kill_node(&self.node.node)?;
         admin.delete_data(&self.node.node)?;
         admin.start_node(&self.node.node)?;
-        let waited = self.wait.after(admin)?;
+        let waited = self.wait.after(admin, Restarted { name: &self.node.node, is_wiped: true })?;
         self.node.done(format, true, &format!("has lost its data and was started again{waited}"))
     }
 }

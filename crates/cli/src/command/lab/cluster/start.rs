@@ -9,6 +9,7 @@ use serde_json::json;
 
 use super::{FolderArgs, wait};
 use crate::failure::Failure;
+use crate::hints::quoted;
 use crate::output::Format;
 use skep_lab::cluster::admin::{self, Admin};
 use skep_lab::cluster::faults::token;
@@ -98,11 +99,12 @@ impl StartArgs {
         // From here on other commands may see to the nodes, also while this one waits.
         let (folder, state) = admin.release();
         if self.wait > 0 {
-            wait::until_it_serves(&folder, Duration::from_secs(self.wait))?;
+            wait::until_ready(&folder, None, Duration::from_secs(self.wait))?;
         }
         let took = began.elapsed();
         let json = json!({
             "tookMs": u64::try_from(took.as_millis()).unwrap_or(u64::MAX),
+            "consoleUrl": console_url(&state),
             "cluster": &state,
         });
         format.done(&summary(&folder, &state, took, self.wait > 0), &json)
@@ -201,6 +203,11 @@ fn cluster(
     }
 }
 
+/// The console on the first gateway, or on the first broker of a cluster without gateways.
+fn console_url(state: &ClusterState) -> Option<String> {
+    state.entrances().first().map(|node| format!("http://{}/console", node.addresses.rest))
+}
+
 fn summary(folder: &Path, state: &ClusterState, took: Duration, waited: bool) -> String {
     let done = if waited { "serves" } else { "is starting" };
     let mut text = format!(
@@ -219,10 +226,13 @@ fn summary(folder: &Path, state: &ClusterState, took: Duration, waited: bool) ->
             node.name, addresses.grpc, addresses.rest, addresses.management
         ));
     }
+    if let Some(url) = console_url(state) {
+        text.push_str(&format!("\n\n  {:<10}  {url}", "console"));
+    }
     let dir = if folder.ends_with("skep-cluster") && is_here(folder) {
         String::new()
     } else {
-        format!(" --dir {}", folder.display())
+        format!(" --dir {}", quoted(&folder.display().to_string()))
     };
     let entrance = state.entrances().first().map_or(String::new(), |node| {
         format!("  skep deploy FILE.bpmn --address {}\n", node.addresses.grpc)

@@ -9,7 +9,8 @@ use indicatif::{ProgressBar, ProgressStyle};
 use crate::failure::Failure;
 use crate::output::note;
 use skep_lab::cluster::admin;
-use skep_lab::cluster::health::Readiness;
+use skep_lab::cluster::health::{self, Health, Readiness};
+use skep_lab::cluster::layout::NodeKind;
 use skep_lab::cluster::state::{ClusterState, Node, NodeState};
 
 /// Pause between two questions to all nodes.
@@ -18,42 +19,92 @@ const ASK_PAUSE: Duration = Duration::from_millis(10);
 /// Lines of a log that are shown with a failure.
 const LOG_LINES: usize = 15;
 
-/// Waits until every node is ready and every partition is led.
+/// The node that a command has just started again.
+#[derive(Clone, Copy)]
+pub(super) struct Restarted<'a> {
+    pub(super) name: &'a str,
+    /// A broker that lost its data does not vote until it has caught up.
+    pub(super) is_wiped: bool,
+}
+
+/// Waits until every node is ready and every partition has a leader, and describes the outcome.
+///
+/// After a restart, other nodes that are down or paused are left out. Without a certain quorum the restarted node may
+/// never become ready, so it only has to respond.
 ///
 /// # Errors
-/// When a node ends before that, or it takes too long; the nodes are left as they are.
-pub(super) fn until_it_serves(folder: &Path, patience: Duration) -> Result<Duration, Failure> {
+/// When a node that is waited for exits, or on timeout; the nodes are left as they are.
+pub(super) fn until_ready(
+    folder: &Path,
+    restarted: Option<Restarted<'_>>,
+    timeout: Duration,
+) -> Result<String, Failure> {
     let began = Instant::now();
     let mut shown = Shown::new();
     loop {
-        // Anew each time: another command may restart or kill a node meanwhile.
-        let cluster = admin::existing(folder)?;
+        // Reloaded each time: another command may restart or kill a node meanwhile.
+        let mut cluster = admin::existing(folder)?;
+        let absent = restarted.map(|it| take_absent(&mut cluster, it.name)).unwrap_or_default();
         if let Some(node) = cluster.nodes.iter().find(|node| has_ended(node)) {
             return Err(ended(&cluster, node));
         }
-        let readiness = Readiness::of(&cluster);
-        if readiness.is_complete() {
+        let mut readiness = Readiness::of(&cluster);
+        // A pending change may be waiting for an absent broker.
+        readiness.changing &= absent.is_empty();
+        let outcome = match restarted {
+            _ if readiness.is_complete() => {
+                Some(format!("the cluster is ready after {} ms", began.elapsed().as_millis()))
+            }
+            Some(it)
+                if may_lack_quorum(&cluster, &absent, it)
+                    && health::health(cluster.node(it.name)?) != Health::Silent =>
+            {
+                Some("partitions may lack a quorum".to_owned())
+            }
+            _ => None,
+        };
+        if let Some(mut outcome) = outcome {
             shown.clear();
-            return Ok(began.elapsed());
+            for node in &absent {
+                outcome.push_str(&format!("; {} is {}", node.name, node.state().text()));
+            }
+            return Ok(outcome);
         }
         shown.show(&readiness.text());
-        if began.elapsed() > patience {
+        if began.elapsed() > timeout {
             return Err(Failure::guided(
                 7,
                 format!(
-                    "after {} s the cluster does not serve yet: {}",
-                    patience.as_secs(),
+                    "the cluster is not ready after {} s: {}",
+                    timeout.as_secs(),
                     readiness.text()
                 ),
                 &format!(
-                    "The nodes go on trying. See `skep cluster status` and `skep cluster logs {}`; \
-                     `skep cluster stop` ends them.",
+                    "The nodes keep running. See `skep cluster status` and `skep cluster logs {}`; \
+                     `skep cluster stop` stops them.",
                     cluster.nodes.first().map_or("broker-0", |node| node.name.as_str())
                 ),
             ));
         }
         std::thread::sleep(ASK_PAUSE);
     }
+}
+
+/// Removes and returns the other nodes that are down or paused.
+fn take_absent(cluster: &mut ClusterState, restarted: &str) -> Vec<Node> {
+    let is_absent = |node: &mut Node| node.name != restarted && node.state() != NodeState::Running;
+    cluster.nodes.extract_if(.., is_absent).collect()
+}
+
+/// Whether enough brokers are absent to deprive a partition of its quorum.
+fn may_lack_quorum(cluster: &ClusterState, absent: &[Node], restarted: Restarted<'_>) -> bool {
+    let brokers = absent.iter().filter(|node| node.kind == NodeKind::Broker).count() as u64;
+    if brokers == 0 {
+        return false;
+    }
+    let current = health::any_topology(cluster).map(|topology| topology.replication_factor());
+    let replicas = current.filter(|it| *it > 0).unwrap_or(cluster.replication_factor.into());
+    2 * (brokers + u64::from(restarted.is_wiped)) >= replicas
 }
 
 fn has_ended(node: &Node) -> bool {

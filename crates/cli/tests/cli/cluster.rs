@@ -1,6 +1,5 @@
 //! `skep cluster` on real processes: what it starts is there, what it stops is gone, and a launcher
 //! that dies leaves a cluster that the next command can work with.
-#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 use std::collections::BTreeSet;
 use std::io::{Read, Write};
@@ -120,6 +119,36 @@ fn a_node_is_paused_resumed_killed_restarted_and_wiped() {
     assert!(code == 2 && said.contains("It has broker-0"), "{said}");
     let (code, said) = cluster.refused(&["net", "block", "broker-0", "broker-0"]);
     assert!(code == 2 && said.contains("both ends"), "{said}");
+}
+
+#[test]
+fn a_broker_is_restarted_while_others_are_down() {
+    let cluster = Cluster::new();
+    let started = cluster.json(&["start", "--plan", "production-s"]);
+    let url = started["consoleUrl"].as_str().unwrap();
+    let address = url.strip_prefix("http://").unwrap().strip_suffix("/console").unwrap();
+    let (status, page) = skep_terminal::http::request(
+        address.parse().unwrap(),
+        "GET",
+        "/console",
+        None,
+        std::time::Duration::from_secs(60),
+    )
+    .unwrap();
+    assert!(status == 200 && page.contains("<html"), "{status} {page}");
+
+    let restart = |node| cluster.json(&["restart", node])["message"].as_str().unwrap().to_owned();
+    cluster.json(&["kill", "broker-1"]);
+    let message = restart("broker-0");
+    assert!(message.contains("is ready") && message.ends_with("broker-1 is down"), "{message}");
+
+    cluster.json(&["pause", "broker-2"]);
+    let message = restart("broker-0");
+    assert!(message.contains("quorum") && message.ends_with("broker-2 is paused"), "{message}");
+
+    cluster.json(&["resume", "broker-2"]);
+    assert!(restart("broker-1").ends_with(" ms"));
+    assert_eq!(cluster.json(&["status"])["partitionsLed"], 3);
 }
 
 #[test]

@@ -8,7 +8,7 @@ use skep_client::Client;
 
 use crate::failure::Failure;
 use crate::output::{Format, note, rows_as_table};
-use crate::search::{joins, named, search};
+use crate::search::{named, search, search_joins};
 
 /// Elements that are shown; an instance with more has them in few places.
 const ELEMENTS_MAX: usize = 50;
@@ -36,7 +36,7 @@ pub(super) fn failure(key: i64, error: skep_client::Error) -> Failure {
 /// Tells where an instance stands. Only Skep answers: then the error alone has to do.
 pub(super) async fn tell(client: &Client, key: i64, format: Format) -> Result<(), Failure> {
     let Ok(elements) = active_elements(client, key).await else { return Ok(()) };
-    let joins = joins(client, &json!(key.to_string()), ELEMENTS_MAX).await;
+    let joins = search_joins(client, &json!(key.to_string()), ELEMENTS_MAX).await.items;
     match format {
         Format::Json => format.record(&json!({
             "processInstanceKey": key.to_string(),

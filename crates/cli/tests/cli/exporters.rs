@@ -1,16 +1,17 @@
 //! Exporters as an operator has them: settings in a file, records on the way out, and commands that watch and steer.
-#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{SocketAddr, TcpListener};
 use std::path::Path;
-use std::process::{Child, Command, Output, Stdio};
+use std::process::Command;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use serde_json::Value;
 use skep_terminal::http;
+
+use crate::server::Server;
 
 const WAITS: &str = r#"<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:z="http://camunda.org/schema/zeebe/1.0">
   <message id="m" name="paid"><extensionElements><z:subscription correlationKey="=order"/></extensionElements></message>
@@ -23,51 +24,13 @@ const WAITS: &str = r#"<definitions xmlns="http://www.omg.org/spec/BPMN/20100524
 /// Longest wait for a record, in milliseconds: the machine may be busy.
 const WAIT_MS: u64 = 50_000;
 
-struct Server {
-    process: Child,
-    grpc: String,
-    management: SocketAddr,
+/// A server with the data and the `skep.yaml` of this folder.
+fn start(folder: &Path) -> Server {
+    let [data, config] = ["data", "skep.yaml"].map(|it| folder.join(it).display().to_string());
+    Server::start(&["--data-dir", &data, "--config", &config])
 }
 
 impl Server {
-    fn start(folder: &Path) -> Self {
-        let mut process = Command::new(env!("CARGO_BIN_EXE_skep"))
-            .args(["serve", "--grpc-port", "0", "--rest-port", "0", "--management-port", "0"])
-            .arg("--data-dir")
-            .arg(folder.join("data"))
-            .arg("--config")
-            .arg(folder.join("skep.yaml"))
-            .stdout(Stdio::piped())
-            .spawn()
-            .unwrap();
-        let mut lines =
-            BufReader::new(process.stdout.take().unwrap()).lines().map_while(Result::ok);
-        let mut told = |what: &str| {
-            let found =
-                |line: String| line.trim().strip_prefix(what).map(|it| it.trim().to_owned());
-            lines.find_map(found).unwrap()
-        };
-        let grpc = told("gRPC ");
-        let management = told("management ");
-        let management = management.trim_start_matches("http://").split('/').next().unwrap();
-        Self { process, grpc, management: management.parse().unwrap() }
-    }
-
-    fn skep(&self, arguments: &[&str]) -> Output {
-        Command::new(env!("CARGO_BIN_EXE_skep"))
-            .args(["--output", "json", "--address", &self.grpc])
-            .args(arguments)
-            .env("SKEP_MANAGEMENT", self.management.to_string())
-            .output()
-            .unwrap()
-    }
-
-    fn json(&self, arguments: &[&str]) -> Value {
-        let output = self.skep(arguments);
-        assert!(output.status.success(), "{arguments:?}: {output:?}");
-        serde_json::from_slice(&output.stdout).unwrap()
-    }
-
     fn exporter(&self, name: &str) -> Value {
         let all = self.json(&["exporters"]);
         all.as_array().unwrap().iter().find(|it| it["exporterId"] == name).unwrap().clone()
@@ -81,20 +44,6 @@ impl Server {
             http::request(self.management, "GET", &path, None, patience).expect("an answer");
         assert_eq!(status, 200, "{text}");
         text.lines().map(|line| serde_json::from_str(line).unwrap()).collect()
-    }
-
-    /// Stops it as an operator does.
-    fn stop(mut self) {
-        let pid = self.process.id().to_string();
-        assert!(Command::new("kill").args(["-TERM", &pid]).status().unwrap().success());
-        assert!(self.process.wait().unwrap().success());
-    }
-}
-
-impl Drop for Server {
-    fn drop(&mut self) {
-        let _ = self.process.kill();
-        let _ = self.process.wait();
     }
 }
 
@@ -114,7 +63,7 @@ fn records_leave_and_operators_see_and_steer_it() {
     );
     std::fs::write(folder.path().join("skep.yaml"), settings).unwrap();
     std::fs::write(folder.path().join("waits.bpmn"), WAITS).unwrap();
-    let server = Server::start(folder.path());
+    let server = start(folder.path());
     let model = folder.path().join("waits.bpmn").display().to_string();
     server.json(&["deploy", &model]);
     let variables = r#"{"order": "A-1", "card": "4111"}"#;
@@ -141,7 +90,7 @@ fn records_leave_and_operators_see_and_steer_it() {
     assert!(!text.contains("4111") && text.contains("A-1"), "the card is hidden: {text}");
 
     // What was wanted and how far everybody was is remembered.
-    let server = Server::start(folder.path());
+    let server = start(folder.path());
     assert_eq!(server.exporter("away")["status"], "DISABLED");
     let last = pulled.last().unwrap()["position"].as_u64().unwrap();
     server.json(&["publish", "message", "paid", "--correlation-key", "A-1"]);
@@ -195,7 +144,7 @@ fn a_rejected_record_survives_a_crash_and_is_sent_again() {
     std::fs::write(folder.path().join("skep.yaml"), settings).unwrap();
     let model = folder.path().join("waits.bpmn");
     std::fs::write(&model, WAITS).unwrap();
-    let server = Server::start(folder.path());
+    let server = start(folder.path());
     server.json(&["deploy", &model.display().to_string()]);
     let large = serde_json::json!({"note": "poison", "card": "4111-1", "pad": "x".repeat(100_000)});
     let variables = serde_json::json!({"order": "A-1", "a": large, "b": "poison"}).to_string();
@@ -206,7 +155,7 @@ fn a_rejected_record_survives_a_crash_and_is_sent_again() {
     assert!(!lines().contains("4111-1"), "the card is hidden");
     drop(server);
 
-    let server = Server::start(folder.path());
+    let server = start(folder.path());
     let has_caught_up = |status: &Value| status["deadLetters"] == 2 && status["lagRecords"] == 0;
     while !has_caught_up(&server.exporter("hook")["partitions"][0]) {}
     let dead_letters =

@@ -1,5 +1,4 @@
 //! `skep testbench start --once`: processes test a build on a real cluster, and leave nothing behind.
-#![cfg(all(feature = "lab", target_os = "linux"))]
 #![allow(clippy::disallowed_methods, reason = "starts real processes and waits for them")]
 
 use std::fs;

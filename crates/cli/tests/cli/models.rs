@@ -1,12 +1,12 @@
 //! Models on the command line, as a user has them: lint says without a server what deploy says with one, and an instance
 //! that does not end says what it waits for.
-#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
-use std::io::{BufRead, BufReader};
 use std::path::Path;
-use std::process::{Child, Command, Output, Stdio};
+use std::process::{Command, Output};
 
 use serde_json::{Value, json};
+
+use crate::server::Server;
 
 const WAITS: &str = r#"<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:z="http://camunda.org/schema/zeebe/1.0">
   <message id="m" name="paid"><extensionElements><z:subscription correlationKey="=order"/></extensionElements></message>
@@ -65,46 +65,13 @@ fn lint_has_findings_with_stable_fields_and_exit_codes() {
     assert_eq!(skep(&["lint"], &models.path().join("none.bpmn")).0, 2);
 }
 
-/// A server on free ports, with its data in a folder of its own.
-struct Server {
-    process: Child,
-    address: String,
-    _data: tempfile::TempDir,
-}
-
-impl Server {
-    fn start() -> Self {
-        let data = tempfile::tempdir().unwrap();
-        let mut process = Command::new(env!("CARGO_BIN_EXE_skep"))
-            .args(["serve", "--grpc-port", "0", "--rest-port", "0", "--management-port", "0"])
-            .arg("--data-dir")
-            .arg(data.path())
-            .stdout(Stdio::piped())
-            .spawn()
-            .unwrap();
-        let lines = BufReader::new(process.stdout.take().unwrap()).lines();
-        let address = lines
-            .map_while(Result::ok)
-            .find_map(|line| line.trim().strip_prefix("gRPC ").map(|it| it.trim().to_owned()))
-            .unwrap();
-        Self { process, address, _data: data }
-    }
-}
-
-impl Drop for Server {
-    fn drop(&mut self) {
-        let _ = self.process.kill();
-        let _ = self.process.wait();
-    }
-}
-
 #[test]
 fn a_folder_is_deployed_without_what_is_wrong_and_an_instance_says_what_it_waits_for() {
-    let server = Server::start();
+    let server = Server::start(&[]);
     let models =
         folder(&[("waits.bpmn", WAITS), ("wrong.bpmn", WRONG), ("ask.form", r#"{"id": "ask"}"#)]);
     for (outcome, version) in [("deployed", 1), ("unchanged", 1)] {
-        let (code, output) = skep(&["--address", &server.address, "deploy"], models.path());
+        let (code, output) = skep(&["--address", &server.grpc, "deploy"], models.path());
         let told = json(&output);
         let resources: Vec<_> = told["resources"].as_array().unwrap().iter().collect();
         let ids: Vec<_> = resources.iter().map(|it| it["id"].as_str().unwrap()).collect();
@@ -119,7 +86,7 @@ fn a_folder_is_deployed_without_what_is_wrong_and_an_instance_says_what_it_waits
     }
     let arguments = [
         "--address",
-        &server.address,
+        &server.grpc,
         "create",
         "instance",
         "--variables",

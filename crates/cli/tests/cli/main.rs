@@ -1,0 +1,13 @@
+//! End-to-end tests of the `skep` binary. They share one test binary, because each takes long to link.
+#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
+
+mod backup;
+#[cfg(all(feature = "lab", target_os = "linux"))]
+mod cluster;
+mod exporters;
+mod instances;
+mod models;
+mod server;
+#[cfg(all(feature = "lab", target_os = "linux"))]
+mod testbench;
+mod zbctl;
