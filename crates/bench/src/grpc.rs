@@ -1,7 +1,8 @@
 //! A lean gRPC client: prepared bytes in, bytes out, over one HTTP/2 connection.
 //!
-//! It speaks to h2 directly because the generator shares the machine with the server it measures:
-//! the layers that make a general client pleasant would cost as much as the engine itself.
+//! It uses `h2` directly. The generator shares its machine with the server that it measures, and tonic's
+//! generated client cannot send a pre-encoded request or read only the keys of a response: it encodes and decodes
+//! every message in full.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -53,7 +54,7 @@ impl GrpcConnection {
         tokio::task::spawn_local(async move {
             let ended = match connection.await {
                 Ok(()) => "the server closed the connection".to_owned(),
-                Err(error) => format!("the connection broke: {error}"),
+                Err(error) => format!("the connection failed: {error}"),
             };
             *reason.borrow_mut() = Some(ended);
         });
@@ -62,7 +63,9 @@ impl GrpcConnection {
         headers.insert(TE, HeaderValue::from_static("trailers"));
         if let Some(token) = token {
             let value = HeaderValue::try_from(format!("Bearer {token}")).map_err(|_| {
-                Failure::Usage("the token has characters no header can hold".into())
+                Failure::Usage(
+                    "the token contains characters that are invalid in an HTTP header".into(),
+                )
             })?;
             headers.insert(AUTHORIZATION, value);
         }
@@ -73,7 +76,7 @@ impl GrpcConnection {
     pub(crate) fn rpc(&self, name: &str) -> Result<Rpc, Failure> {
         let uri = format!("http://{}/gateway_protocol.Gateway/{name}", self.authority);
         uri.parse().map(Rpc).map_err(|_| {
-            Failure::Usage(format!("{:?} is no address: write host:port", self.authority))
+            Failure::Usage(format!("{:?} is not an address: expected host:port", self.authority))
         })
     }
 

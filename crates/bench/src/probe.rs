@@ -68,7 +68,7 @@ impl Probes {
 }
 
 fn fault(error: std::io::Error) -> Failure {
-    Failure::Local(format!("a probe of the machine failed: {error}"))
+    Failure::Local(format!("a baseline measurement failed: {error}"))
 }
 
 /// The time that each flush took, microseconds.
@@ -82,7 +82,7 @@ fn fdatasyncs(directory: &Path) -> Result<Vec<u64>, Failure> {
     })();
     // It may never have come into being.
     let _ = fs::remove_file(&path);
-    outcome.map_err(|error: std::io::Error| Failure::file("write and flush", &path, error))
+    outcome.map_err(|error: std::io::Error| Failure::file("write and fsync", &path, error))
 }
 
 fn flush_blocks(file: &mut File) -> std::io::Result<Vec<u64>> {

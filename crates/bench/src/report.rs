@@ -110,7 +110,7 @@ impl Report {
                 let (rss, peak) = (server.rss_mb, server.rss_peak_mb);
                 row("server memory", format!("{rss:.0} MB, peak {peak:.0} MB"));
             }
-            None => row("server CPU and memory", "- (give --pid)".into()),
+            None => row("server CPU and memory", "- (requires --pid)".into()),
         }
         row("log per instance", per_instance(self.journal.bytes_per_instance, "B"));
         row("fsyncs per instance", per_instance(self.journal.fsyncs_per_instance, ""));
@@ -135,11 +135,12 @@ impl Report {
     fn notes(&self) -> Vec<String> {
         let mut notes = Vec::new();
         if self.generator.cpu_percent > GENERATOR_CPU_PERCENT_MAX {
-            let note = "the generator used a whole core: the cluster may be able to do more";
+            let note = "the load generator saturated a core and may be the bottleneck";
             notes.push(note.to_owned());
         }
         if self.left_in_flight > 0 {
-            notes.push(format!("{} instances had not finished at the end", self.left_in_flight));
+            notes
+                .push(format!("{} instances were still in flight at the end", self.left_in_flight));
         }
         notes
     }

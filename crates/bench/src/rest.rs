@@ -1,4 +1,7 @@
 //! A lean REST client: a pool of HTTP/1.1 connections, each with one request at a time.
+//!
+//! It uses hyper's connection API directly. `--connections` is a parameter of the measurement, and reqwest's pool
+//! cannot cap the number of open connections.
 
 use std::cell::{Cell, RefCell};
 
@@ -36,15 +39,18 @@ impl RestPool {
         connections_max: usize,
     ) -> Result<Self, Failure> {
         let authority = address.strip_prefix("http://").unwrap_or(address).trim_end_matches('/');
-        let value = |text: &str| {
-            HeaderValue::try_from(text)
-                .map_err(|_| Failure::Usage(format!("{text:?} cannot be sent in a header")))
+        let value = |name: &str, text: &str| {
+            HeaderValue::try_from(text).map_err(|_| {
+                Failure::Usage(format!(
+                    "the {name} contains characters that are invalid in an HTTP header"
+                ))
+            })
         };
         let mut headers = HeaderMap::new();
-        headers.insert(HOST, value(authority)?);
+        headers.insert(HOST, value("address", authority)?);
         headers.insert(CONTENT_TYPE, HeaderValue::from_static("application/json"));
         if let Some(token) = token {
-            headers.insert(AUTHORIZATION, value(&format!("Bearer {token}"))?);
+            headers.insert(AUTHORIZATION, value("token", &format!("Bearer {token}"))?);
         }
         Ok(Self {
             authority: authority.to_owned(),

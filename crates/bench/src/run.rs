@@ -33,9 +33,9 @@ pub enum Api {
 /// How jobs reach the generator.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum Delivery {
-    /// StreamActivatedJobs
+    /// Job streaming (StreamActivatedJobs)
     Push,
-    /// ActivateJobs, waiting
+    /// Long polling (ActivateJobs)
     Poll,
 }
 

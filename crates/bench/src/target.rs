@@ -335,7 +335,7 @@ impl TryFrom<KeyForm> for Key {
 fn parsed<'a, T: Deserialize<'a>>(body: &'a [u8]) -> Result<T, Refusal> {
     serde_json::from_slice(body).map_err(|error| Refusal {
         code: "UNREADABLE".into(),
-        message: format!("the answer is not as expected: {error}"),
+        message: format!("unexpected response: {error}"),
         is_backpressure: false,
     })
 }

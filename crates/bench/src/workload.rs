@@ -14,9 +14,9 @@ pub enum Workload {
     TimerProcess,
     /// Started by a message, one job, end
     MsgOneTask,
-    /// Ten jobs one after the other
+    /// Ten jobs in sequence
     TenTasks,
-    /// Instances are created and stay: only creation is measured
+    /// Instances stay active; only creation is measured
     CreateOnly,
 }
 

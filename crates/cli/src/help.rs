@@ -105,7 +105,12 @@ fn whole_lines(help: &str) -> String {
         }
         _ => line.to_owned(),
     };
-    help.lines().map(whole).collect::<Vec<_>>().join("\n")
+    // Prose is joined into paragraphs, which clap wraps to the width of the terminal.
+    let is_prose =
+        |line: &str| !line.is_empty() && !line.starts_with(' ') && !line.starts_with("Example");
+    let lines: Vec<String> = help.lines().map(whole).collect();
+    let paragraphs = lines.chunk_by(|a, b| is_prose(a) && is_prose(b));
+    paragraphs.map(|lines| lines.join(" ")).collect::<Vec<_>>().join("\n")
 }
 
 #[cfg(test)]

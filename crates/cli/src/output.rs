@@ -18,9 +18,7 @@ use crate::hints::placed;
 /// How results are printed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Format {
-    /// For people.
     Table,
-    /// For programs.
     Json,
 }
 

@@ -67,7 +67,7 @@ async fn pages(
         let request = SearchRequest { entity, query, partial: true, history };
         let page = client.search(request).await?;
         let mut answer: Value = serde_json::from_str(&page.answer)
-            .map_err(|error| Failure::Local(format!("the answer is no JSON: {error}")))?;
+            .map_err(|error| Failure::Local(format!("the response is not valid JSON: {error}")))?;
         let before = found.items.len();
         if let Value::Array(more) = answer["items"].take() {
             found.items.extend(more);
@@ -144,7 +144,8 @@ impl Found {
     pub(crate) fn rest(&self) -> Option<String> {
         self.is_truncated().then(|| {
             let (shown, total) = (self.items.len(), self.total_text());
-            format!("\nshowing {shown} of {total}; raise --max or add filters")
+            let raise = if shown < SEARCH_PAGE_MAX { "raise --max or " } else { "" };
+            format!("\nshowing {shown} of {total}; {raise}add filters")
         })
     }
 
@@ -155,7 +156,7 @@ impl Found {
         }
         match self.missing.len() {
             0 => Ok(()),
-            count => Err(Failure::Unreachable(format!("{count} partition(s) did not answer"))),
+            count => Err(Failure::Unreachable(format!("{count} partition(s) did not respond"))),
         }
     }
 }

@@ -81,7 +81,7 @@ pub async fn measure(
     let model = include_bytes!("../../../../models/bench/sizes.bpmn");
     let request = DeployResourceRequest::new("sizes.bpmn", model.to_vec());
     client.deploy_resource_everywhere(request).await?;
-    note!("somebody else creates instances at rest ...");
+    note!("measuring the baseline latency of instance creation ...");
     let neighbour = Neighbour::start(client);
     tokio::time::sleep(REST).await;
     let at_rest = neighbour.stop().await?;
@@ -100,10 +100,10 @@ impl SizeReport {
     /// The report for people.
     pub fn table(&self) -> String {
         let mut text = format!(
-            "{:<16} {:>9} {:>10}   somebody else creates an instance in\n",
+            "{:<16} {:>9} {:>10}   concurrent instance creation latency\n",
             "size", "items", "took"
         );
-        let _ = writeln!(text, "{:<16} {:>9} {:>10}   {}", "(at rest)", "", "", self.at_rest);
+        let _ = writeln!(text, "{:<16} {:>9} {:>10}   {}", "(idle)", "", "", self.at_rest);
         for one in &self.sizes {
             let took = format!("{:.2} s", one.seconds);
             let _ =

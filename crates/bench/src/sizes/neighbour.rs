@@ -59,7 +59,7 @@ impl Neighbour {
         let waits = self
             .task
             .await
-            .map_err(|error| Failure::Local(format!("the neighbour stopped: {error}")))??;
+            .map_err(|error| Failure::Local(format!("the concurrent client stopped: {error}")))??;
         let ms = |us: u64| us as f64 / 1_000.0;
         Ok(Waited {
             instances: waits.len(),
@@ -74,7 +74,7 @@ impl std::fmt::Display for Waited {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(
             f,
-            "p50 {:.1} ms, p99 {:.1} ms, longest {:.0} ms",
+            "p50 {:.1} ms, p99 {:.1} ms, max {:.0} ms",
             self.p50_ms, self.p99_ms, self.longest_ms
         )
     }

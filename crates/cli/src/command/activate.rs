@@ -13,7 +13,7 @@ use crate::output::Format;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum ActivateCommand {
-    /// Take jobs of a type; they stay yours until the timeout
+    /// Activate jobs of a type; they are locked to this worker until the timeout
     Jobs(JobsArgs),
 }
 
@@ -25,20 +25,20 @@ pub(crate) struct JobsArgs {
     #[arg(value_name = "TYPE")]
     job_type: String,
 
-    /// Most jobs to take
+    /// Maximum number of jobs
     #[arg(long, value_name = "N", default_value_t = 1,
         value_parser = clap::value_parser!(i32).range(1..))]
     max: i32,
 
-    /// How long the jobs are yours
+    /// Job timeout, after which other workers can activate the jobs
     #[arg(long, value_name = "DURATION", default_value = "5m", value_parser = duration::parse)]
     timeout: Duration,
 
-    /// How long to wait for a job when there is none; 0s does not wait
+    /// Long polling time if no job is available; 0s returns immediately
     #[arg(long, value_name = "DURATION", default_value = "0s", value_parser = duration::parse)]
     wait: Duration,
 
-    /// Worker name, for people who look at jobs
+    /// Worker name, recorded on activated jobs
     #[arg(long, value_name = "NAME", default_value = "skep-cli")]
     worker: String,
 

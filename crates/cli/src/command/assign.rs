@@ -10,7 +10,7 @@ use crate::rest::RestArgs;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum AssignCommand {
-    /// Give a user task to somebody, or back to all candidates
+    /// Assign or unassign a user task
     UserTask(UserTaskArgs),
 }
 
@@ -23,15 +23,15 @@ pub(crate) struct UserTaskArgs {
     #[arg(value_name = "KEY")]
     user_task_key: i64,
 
-    /// Who gets it
+    /// Assignee
     #[arg(value_name = "USER", required_unless_present = "nobody")]
     assignee: Option<String>,
 
-    /// Take it from whoever has it
+    /// Unassign the task
     #[arg(long, conflicts_with = "assignee")]
     nobody: bool,
 
-    /// Only if nobody has it
+    /// Fail if the task is already assigned
     #[arg(long, conflicts_with = "nobody")]
     unless_assigned: bool,
 
@@ -53,11 +53,11 @@ impl AssignCommand {
                 let body = json!({"assignee": assignee, "allowOverride": !args.unless_assigned});
                 let body = body.to_string();
                 args.rest.call(connection, ("POST", &format!("{path}/assignment")), Some(&body))?;
-                format!("user task {key} is with {assignee}")
+                format!("assigned user task {key} to {assignee}")
             }
             None => {
                 args.rest.call(connection, ("DELETE", &format!("{path}/assignee")), None)?;
-                format!("user task {key} is with nobody")
+                format!("unassigned user task {key}")
             }
         };
         format.done(&told, &json!({"userTaskKey": key.to_string(), "assignee": args.assignee}))

@@ -21,22 +21,22 @@ const LOOK_PAUSE: Duration = Duration::from_millis(200);
 /// What can be done with backups.
 #[derive(Debug, Subcommand)]
 pub(crate) enum BackupCommand {
-    /// Take a backup, and wait until it is complete
+    /// Create a backup and wait until it is complete
     Create(CreateArgs),
     /// List the backups in the store
     List(ListArgs),
-    /// Show a backup, partition by partition
+    /// Show the state of a backup for each partition
     Show(ShowArgs),
-    /// Prove that a backup restores, by a trial restore
+    /// Verify a backup by a trial restore
     Verify(VerifyArgs),
-    /// Remove a backup from the store
+    /// Delete a backup from the store
     Delete(DeleteArgs),
 }
 
 /// Whom to ask.
 #[derive(Debug, Args)]
 pub(super) struct TargetArgs {
-    /// Management port of any node of the cluster
+    /// Management address of any node
     #[arg(
         long,
         env = "SKEP_MANAGEMENT",
@@ -48,21 +48,21 @@ pub(super) struct TargetArgs {
 
 #[derive(Debug, Args)]
 #[command(
-    after_help = "What was acknowledged before the call is in the backup.\n\nExamples:\n  skep backup create\n  skep backup create 42 --management 10.0.0.1:9600\n  skep backup create --no-wait --output json"
+    after_help = "The backup contains everything that was acknowledged before the command started.\n\nExamples:\n  skep backup create\n  skep backup create 42 --management 10.0.0.1:9600\n  skep backup create --no-wait --output json"
 )]
 pub(crate) struct CreateArgs {
-    /// Its number, higher than that of every backup before; by default the milliseconds since 1970
+    /// Backup ID, higher than all earlier ones [default: the Unix time in milliseconds]
     #[arg(value_name = "ID")]
     id: Option<u64>,
 
     #[command(flatten)]
     target: TargetArgs,
 
-    /// Answer when the backup has begun, not when it is complete
+    /// Return as soon as the backup has started
     #[arg(long)]
     no_wait: bool,
 
-    /// How long to wait for its end; it goes on all the same
+    /// How long to wait for completion; the backup continues after the timeout
     #[arg(long, value_name = "DURATION", default_value = "10m", value_parser = duration::parse)]
     timeout: Duration,
 }
@@ -77,7 +77,7 @@ pub(crate) struct ListArgs {
 #[derive(Debug, Args)]
 #[command(after_help = "Example:\n  skep backup show 42 --output json")]
 pub(crate) struct ShowArgs {
-    /// Its number
+    /// Backup ID
     #[arg(value_name = "ID")]
     id: u64,
 
@@ -88,7 +88,7 @@ pub(crate) struct ShowArgs {
 #[derive(Debug, Args)]
 #[command(after_help = "Example:\n  skep backup delete 42")]
 pub(crate) struct DeleteArgs {
-    /// Its number
+    /// Backup ID
     #[arg(value_name = "ID")]
     id: u64,
 
@@ -123,8 +123,8 @@ fn advice(status: u16) -> &'static str {
     match status {
         400 | 501 => "No backup was taken.",
         404 | 409 => "See `skep backup list`.",
-        503 => "Try again in a moment.",
-        _ => "See the log of the node.",
+        503 => "Retry in a moment.",
+        _ => "Check the node's log.",
     }
 }
 
@@ -134,18 +134,18 @@ impl CreateArgs {
         let id = self.id.unwrap_or_else(now_ms);
         self.target.ask("POST", "/actuator/backups", Some(&json!({ "backupId": id })))?;
         if self.no_wait {
-            let sentence = format!("Backup {id} has begun. See `skep backup show {id}`.");
+            let sentence = format!("Backup {id} has started. See `skep backup show {id}`.");
             return format.done(&sentence, &json!({ "backupId": id, "state": "IN_PROGRESS" }));
         }
         let ended = self.wait_for(id)?;
         if ended["state"] != "COMPLETED" {
             let state = ended["state"].as_str().unwrap_or("").to_lowercase();
-            let reason = ended["failureReason"].as_str().unwrap_or("the reason is not known");
+            let reason = ended["failureReason"].as_str().unwrap_or("unknown reason");
             return Err(Failure::guided(
                 1,
                 format!("backup {id} is {state}: {reason}"),
                 &format!(
-                    "It cannot be restored. Take another one; `skep backup delete {id}` removes this one."
+                    "It cannot be restored. Create another backup, and remove this one with `skep backup delete {id}`."
                 ),
             ));
         }
@@ -172,7 +172,7 @@ impl CreateArgs {
                 return Err(Failure::guided(
                     7,
                     format!("backup {id} is not complete after {} s", self.timeout.as_secs()),
-                    &format!("It goes on. See `skep backup show {id}`."),
+                    &format!("The backup continues. See `skep backup show {id}`."),
                 ));
             }
             std::thread::sleep(LOOK_PAUSE);
@@ -223,7 +223,7 @@ impl ShowArgs {
 impl DeleteArgs {
     fn run(self, format: Format) -> Result<(), Failure> {
         self.target.ask("DELETE", &format!("/actuator/backups/{}", self.id), None)?;
-        let sentence = format!("Backup {} is removed.", self.id);
+        let sentence = format!("Deleted backup {}.", self.id);
         format.done(&sentence, &json!({ "backupId": self.id }))
     }
 }

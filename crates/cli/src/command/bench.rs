@@ -20,97 +20,98 @@ const REST_CONNECTIONS: usize = 64;
 #[derive(Debug, Args)]
 #[command(after_help = AFTER_HELP)]
 pub(crate) struct BenchArgs {
-    /// The process to run
+    /// Process model to run
     #[arg(long, value_enum, default_value_t = Workload::OneTask)]
     workload: Workload,
 
-    /// Variables of each start and each job result
+    /// Variables sent with each instance creation and job completion
     #[arg(long, value_enum, default_value_t = Payload::Typical)]
     payload: Payload,
 
-    /// Closed loop: keep so many instances in flight
+    /// Closed loop: number of instances in flight
     #[arg(long, value_name = "N", default_value_t = 128, conflicts_with = "rate",
         value_parser = clap::value_parser!(u32).range(1..=100_000))]
     in_flight: u32,
 
-    /// Open loop: start so many instances a second, whatever the cluster does; latency counts from
-    /// when each was due
+    /// Open loop: instances to create per second; latency counts from the scheduled start, which avoids
+    /// coordinated omission
     #[arg(long, value_name = "PER_SECOND", value_parser = positive)]
     rate: Option<f64>,
 
-    /// Load before anything is measured
+    /// Warm-up time, excluded from the results
     #[arg(long, value_name = "DURATION", default_value = "5s", value_parser = duration::parse)]
     warm_up: Duration,
 
-    /// How long to measure
+    /// Measurement time
     #[arg(long, value_name = "DURATION", default_value = "20s", value_parser = duration::parse)]
     duration: Duration,
 
-    /// Start exactly so many instances instead of measuring for a time; without warm-up
+    /// Create exactly this many instances, without warm-up, instead of running for a fixed time
     #[arg(long, value_name = "N", conflicts_with_all = ["duration", "warm_up"],
         value_parser = clap::value_parser!(u64).range(1..))]
     instances: Option<u64>,
 
-    /// Protocol of the load; deployment always uses gRPC
+    /// API to load; deployment always uses gRPC
     #[arg(long, value_enum, default_value_t = Api::Grpc)]
     api: Api,
 
-    /// Where the REST API is, with --api rest
+    /// REST address of the gateway, for --api rest
     #[arg(long, value_name = "HOST:PORT", default_value = "127.0.0.1:8080")]
     rest_address: String,
 
-    /// How jobs arrive [default: push; poll with --api rest, which has no streams]
+    /// Job delivery [default: push; poll with --api rest, which has no job streaming]
     #[arg(long, value_enum)]
     delivery: Option<Delivery>,
 
-    /// Connections of the load [default: 1, or 64 with --api rest]
+    /// Number of connections [default: 1, or 64 with --api rest]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=1_000))]
     connections: Option<u16>,
 
-    /// How long the worker takes for each job
+    /// Simulated processing time of each job
     #[arg(long, value_name = "DURATION", default_value = "0s", value_parser = duration::parse)]
     work_time: Duration,
 
-    /// Process id of the server, for its CPU and memory; several for a cluster
+    /// Server process IDs, to report their CPU time and memory
     #[arg(long, value_name = "PID", value_delimiter = ',')]
     pid: Vec<u32>,
 
-    /// Metrics of the server, for its log bytes and fsyncs
+    /// Metrics URL of the server, to report its log bytes and fsyncs
     #[arg(long, value_name = "URL")]
     management: Option<String>,
 
-    /// Folder for the disk probe: one on the server's disk
+    /// Folder for the disk probe; choose one on the server's disk
     #[arg(long, value_name = "DIR", default_value = ".")]
     probe_dir: PathBuf,
 
-    /// Do not probe the machine first
+    /// Skip the baseline measurements of the machine
     #[arg(long)]
     no_probes: bool,
 
-    /// Load a built-in server that only answers, to see what the load itself costs
+    /// Run against a built-in no-op server, to measure the load generator's own overhead
     #[arg(long, conflicts_with_all = ["workload", "api", "delivery", "pid", "management"])]
     null_server: bool,
 
-    /// Do one very large thing after the other instead, and measure how long somebody else waits
-    /// meanwhile [default: all of them]
+    /// Instead of a workload, run very large operations one at a time and measure the latency of a concurrent
+    /// client [default: all sizes]
     #[arg(long, value_enum, value_name = "SIZE", value_delimiter = ',', num_args = 0..,
         conflicts_with_all = ["null_server", "plot", "rate", "instances", "pid"])]
     sizes: Option<Vec<Size>>,
 
-    /// With --sizes: so many items in place of the usual number
+    /// With --sizes: override the number of items
     #[arg(long, value_name = "N", requires = "sizes",
         value_parser = clap::value_parser!(u32).range(1..=10_000_000))]
     items: Option<u32>,
 
-    /// Draw throughput and latency over time into this file
+    /// Plot throughput and latency over time to this SVG file
     #[arg(long, value_name = "FILE.svg")]
     plot: Option<PathBuf>,
 }
 
 const AFTER_HELP: &str = "\
-An instance counts as completed when the completion of its last job was answered, or when its result came
-(simple_process, timer_process). Throughput and the figures per instance are those of the measured time.
-\"job available to worker\" runs from the answer that made the job available to its arrival; 0 if it came first.
+An instance counts as completed when its last job completion is acknowledged, or when its result
+arrives (simple_process, timer_process). Throughput and per-instance results exclude the warm-up.
+\"job available to worker\" is the time from the response that made a job available until the job
+arrives; it is 0 if the job arrives first.
 
 Examples:
   skep bench --pid 4711 --management http://127.0.0.1:9600/metrics
@@ -125,7 +126,9 @@ Examples:
 fn positive(text: &str) -> Result<f64, String> {
     match text.parse::<f64>() {
         Ok(rate) if rate > 0.0 && rate <= 1_000_000.0 => Ok(rate),
-        _ => Err(format!("{text:?} is no rate: write a number of instances a second")),
+        _ => Err(format!(
+            "{text:?} is not a rate: expected instances per second, above 0 and at most 1000000"
+        )),
     }
 }
 
@@ -176,7 +179,7 @@ impl BenchArgs {
     fn options(&self, connection: &ConnectionArgs) -> Result<RunOptions, Failure> {
         let delivery = match (self.api, self.delivery) {
             (Api::Rest, Some(Delivery::Push)) => {
-                let message = "REST cannot push jobs: use --delivery poll, or --api grpc";
+                let message = "REST has no job streaming: use --delivery poll, or --api grpc";
                 return Err(Failure::Usage(message.into()));
             }
             (Api::Rest, None) => Delivery::Poll,
@@ -219,7 +222,7 @@ fn print(
         Format::Table => print_line(&table()),
         Format::Json => {
             let json = serde_json::to_value(report)
-                .map_err(|error| Failure::Local(format!("cannot print: {error}")))?;
+                .map_err(|error| Failure::Local(format!("cannot serialize the report: {error}")))?;
             format.record(&json)
         }
     }

@@ -11,7 +11,7 @@ use crate::variables;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum BroadcastCommand {
-    /// Broadcast a signal to everything that waits for it
+    /// Broadcast a signal to all matching catch events and start events
     Signal(SignalArgs),
 }
 
@@ -26,7 +26,7 @@ pub(crate) struct SignalArgs {
     #[arg(long, value_name = "JSON|@FILE|-")]
     variables: Option<String>,
 
-    /// Tenant that the signal belongs to
+    /// Tenant ID
     #[arg(long, value_name = "ID", default_value = "")]
     tenant: String,
 }

@@ -10,7 +10,7 @@ use crate::output::Format;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum CancelCommand {
-    /// Cancel a running process instance and everything in it
+    /// Cancel a process instance, including the instances that it called
     Instance(InstanceArgs),
 }
 
@@ -21,7 +21,7 @@ pub(crate) struct InstanceArgs {
     #[arg(value_name = "KEY")]
     process_instance_key: i64,
 
-    /// Number (at least 1) that the records of this operation carry
+    /// Reference (1 or higher) stored in the records of this operation
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     operation_reference: Option<u64>,
 }

@@ -18,29 +18,31 @@ use crate::variables;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum CompatCommand {
-    /// Evaluate FEEL cases at a broker and list where it differs from the tables
+    /// Evaluate FEEL test cases on a broker and list unexpected results
     Feel(FeelArgs),
 }
 
 #[derive(Debug, Args)]
 #[command(after_help = AFTER_HELP)]
 pub(crate) struct FeelArgs {
-    /// host:port of the broker's gRPC port; as --address if left out
+    /// gRPC address of the broker [default: --address]
     #[arg(long, value_name = "HOST:PORT")]
     against: Option<String>,
 
-    /// A table of cases instead of the ones that come with Skep; may be given several times
+    /// File of test cases to run instead of the built-in ones; repeatable
     #[arg(long, value_name = "FILE")]
     cases: Vec<PathBuf>,
 }
 
 const AFTER_HELP: &str = "\
-Each case becomes a probe: a process whose script tasks evaluate the expression, or a decision for
-unary tests. The probes are deployed, run, and deleted; use a broker that is there for tests.
-A table has one case a line: expression | variables (a FEEL context) | result. The result is what
-string() shows, texts in JSON quotes, PARSE if the expression is refused, FAIL if it fails.
+Each case is deployed as a process with script tasks, or as a decision for unary tests, then run and
+deleted. Use a test broker.
 
-Exit code 0: no difference but the known ones; 8: the differences that are listed.
+A file has one case per line: expression | variables (a FEEL context) | result. The result is the
+output of string(), with strings in JSON quotes; PARSE if the expression is rejected; FAIL if its
+evaluation fails.
+
+Exit codes: 0 only known differences; 8 other differences, which are listed.
 
 Examples:
   skep compat feel --against 127.0.0.1:26500
@@ -115,7 +117,7 @@ fn report(
     }
     let agree = cases.len() - differences.len() - known.len() - skipped.len();
     let counts = format!(
-        "{address}: {} cases, {agree} agree, {} differ as known, {} not asked, {} differ",
+        "{address}: {} cases, {agree} agree, {} known differences, {} skipped, {} differ",
         cases.len(),
         known.len(),
         skipped.len(),
@@ -131,7 +133,7 @@ fn report(
             "notAsked": skipped,
         }))?,
         Format::Table => {
-            listed("Not asked", &skipped, |it| {
+            listed("Skipped", &skipped, |it| {
                 format!("{}: {}", text(it, "place"), text(it, "reason"))
             })?;
             listed("Known differences", &known, difference)?;

@@ -14,7 +14,7 @@ use crate::variables;
 pub(crate) enum CompleteCommand {
     /// Complete an activated job
     Job(JobArgs),
-    /// Complete a user task, as the person who has done it
+    /// Complete a user task
     UserTask(UserTaskArgs),
 }
 
@@ -43,7 +43,7 @@ pub(crate) struct UserTaskArgs {
     #[arg(long, value_name = "JSON|@FILE|-")]
     variables: Option<String>,
 
-    /// What was done with it, for listeners; complete unless said otherwise
+    /// Action passed to task listeners [default: complete]
     #[arg(long, value_name = "NAME")]
     action: Option<String>,
 

@@ -8,10 +8,10 @@ use crate::failure::Failure;
 use crate::output::print_line;
 
 #[derive(Debug, Args)]
-#[command(after_help = "Example (add it to your shell's start file):
+#[command(after_help = "Example:
   skep completion bash > ~/.local/share/bash-completion/completions/skep")]
 pub(crate) struct CompletionArgs {
-    /// The shell
+    /// Shell to generate the script for
     shell: Shell,
 }
 

@@ -21,7 +21,7 @@ pub(crate) struct ResourceArgs {
     #[arg(value_name = "KEY")]
     resource_key: i64,
 
-    /// Number (at least 1) that the records of this operation carry
+    /// Reference (1 or higher) stored in the records of this operation
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     operation_reference: Option<u64>,
 }

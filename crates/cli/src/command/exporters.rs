@@ -27,7 +27,7 @@ pub(crate) struct ExportersArgs {
     #[command(flatten)]
     target: TargetArgs,
 
-    /// Show it again each second, until Ctrl-C
+    /// Refresh every second until Ctrl-C
     #[arg(long)]
     watch: bool,
 }
@@ -35,7 +35,7 @@ pub(crate) struct ExportersArgs {
 /// Whom to ask.
 #[derive(Debug, Args)]
 struct TargetArgs {
-    /// Management port of any node of the cluster
+    /// Management address of any node
     #[arg(
         long,
         env = "SKEP_MANAGEMENT",
@@ -48,24 +48,24 @@ struct TargetArgs {
 /// What an exporter shall do, on all brokers and until something else is wanted.
 #[derive(Debug, Subcommand)]
 enum Steer {
-    /// Let an exporter stand still; the log is kept for it
+    /// Pause an exporter; the log is retained until it resumes
     #[command(after_help = "Example:\n  skep exporters pause audit --for 10m")]
     Pause(PauseArgs),
-    /// Let it go on after a pause
+    /// Resume a paused exporter
     #[command(after_help = "Example:\n  skep exporters resume audit")]
     Resume(OneArgs),
-    /// Leave records out that an exporter cannot send
+    /// Skip records that an exporter cannot send
     #[command(
         after_help = "Example:\n  skep exporters skip audit\n  skep exporters skip audit --partition 2 --position 4711"
     )]
     Skip(SkipArgs),
-    /// Let it export again what the log still holds
+    /// Export all retained records again
     #[command(after_help = "Example:\n  skep exporters reset audit")]
     Reset(OneArgs),
-    /// Let it export, from what comes next
+    /// Enable an exporter, starting with the next record
     #[command(after_help = "Example:\n  skep exporters enable audit")]
     Enable(OneArgs),
-    /// Let it export nothing; no log is kept for it
+    /// Disable an exporter; the log is no longer retained for it
     #[command(after_help = "Example:\n  skep exporters disable audit")]
     Disable(OneArgs),
     /// List, retry or discard the records that an exporter's sink rejected
@@ -78,7 +78,7 @@ enum Steer {
 
 #[derive(Debug, Args)]
 struct OneArgs {
-    /// What it is called
+    /// Exporter name
     #[arg(value_name = "EXPORTER")]
     exporter: String,
 
@@ -91,7 +91,7 @@ struct PauseArgs {
     #[command(flatten)]
     one: OneArgs,
 
-    /// Go on by itself after this time
+    /// Resume automatically after this time
     #[arg(long = "for", value_name = "DURATION", value_parser = duration::parse)]
     length: Option<Duration>,
 }
@@ -101,11 +101,11 @@ struct SkipArgs {
     #[command(flatten)]
     one: OneArgs,
 
-    /// Leave out everything up to this position [default: the records that cannot be sent now]
+    /// Skip all records up to this position [default: the records that currently fail]
     #[arg(long, requires = "partition")]
     position: Option<u64>,
 
-    /// Partition of the position
+    /// Partition that --position refers to
     #[arg(long, requires = "position")]
     partition: Option<u32>,
 }
@@ -137,7 +137,7 @@ fn show(exporters: &Value, format: Format) -> Result<(), Failure> {
     }
     let rows: Vec<Value> = exporters.as_array().into_iter().flatten().flat_map(rows).collect();
     if rows.is_empty() {
-        return print_line("No exporter runs. docs/operating/exporters.md says how to add one.");
+        return print_line("No exporter is configured. See docs/operating/exporters.md.");
     }
     let columns = [
         "exporter",
@@ -195,7 +195,7 @@ impl TargetArgs {
 fn advice(status: u16) -> &'static str {
     match status {
         404 => "See `skep exporters`.",
-        503 => "Try again in a moment.",
+        503 => "Retry in a moment.",
         _ => "Nothing was changed.",
     }
 }
@@ -205,23 +205,29 @@ impl Steer {
         match self {
             Self::Pause(PauseArgs { one, length }) => {
                 let query = length.map_or(String::new(), |it| format!("?forMs={}", it.as_millis()));
-                one.change(&format!("pause{query}"), "stands still; the log is kept for it", format)
+                one.change(
+                    &format!("pause{query}"),
+                    "is paused; the log is retained for it",
+                    format,
+                )
             }
             Self::DeadLetters(command) => command.run(format),
-            Self::Resume(one) => one.change("resume", "goes on", format),
+            Self::Resume(one) => one.change("resume", "is resumed", format),
             Self::Skip(SkipArgs { one, position, partition }) => {
                 let query =
                     position.zip(partition).map_or(String::new(), |(position, partition)| {
                         format!("?partition={partition}&position={position}")
                     });
-                one.change(&format!("skip{query}"), "leaves these records out", format)
+                one.change(&format!("skip{query}"), "skips these records", format)
             }
             Self::Reset(one) => {
-                one.change("reset", "exports again what the log still holds", format)
+                one.change("reset", "is reset and exports all retained records again", format)
             }
-            Self::Enable(one) => one.change("enable", "exports what comes next", format),
+            Self::Enable(one) => {
+                one.change("enable", "is enabled and starts with the next record", format)
+            }
             Self::Disable(one) => {
-                one.change("disable", "exports nothing, and no log is kept for it", format)
+                one.change("disable", "is disabled; the log is no longer retained for it", format)
             }
         }
     }
@@ -234,7 +240,7 @@ impl OneArgs {
         let is_name = |c: char| c.is_ascii_alphanumeric() || "-_.".contains(c);
         if name.is_empty() || !name.chars().all(is_name) {
             return Err(Failure::Usage(format!(
-                "{name:?} is no name of an exporter; see `skep exporters`"
+                "{name:?} is not a valid exporter name; see `skep exporters`"
             )));
         }
         self.target.ask(method, &format!("/actuator/exporters/{name}/{path}"))

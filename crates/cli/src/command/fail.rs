@@ -25,19 +25,19 @@ pub(crate) struct JobArgs {
     #[arg(value_name = "KEY")]
     job_key: i64,
 
-    /// Retries left from now on; 0 raises an incident
+    /// Remaining retries; 0 raises an incident
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(i32).range(0..))]
     retries: i32,
 
-    /// Why it failed
+    /// Error message
     #[arg(long, value_name = "TEXT", default_value = "")]
     message: String,
 
-    /// How long the job stays away from workers
+    /// Retry backoff: time until the job can be activated again
     #[arg(long, value_name = "DURATION", default_value = "0s", value_parser = duration::parse)]
     backoff: Duration,
 
-    /// Variables set at the job's element: JSON object, @file, or - for stdin
+    /// Local variables of the job's element: JSON object, @file, or - for stdin
     #[arg(long, value_name = "JSON|@FILE|-")]
     variables: Option<String>,
 }

@@ -11,13 +11,14 @@ use crate::output::{Format, print_line};
 
 #[derive(Debug, Args)]
 #[command(after_help = "\
-Says everything that a deployment of these files together would be refused for, and what is probably not
-meant as it is written. The exit code is 1 when something would be refused, 2 when a file cannot be read.
-Of a folder it takes all .bpmn, .dmn and .form files, in folders inside it, too (32 deep), but not in hidden ones,
-node_modules and target.
+Reports the errors for which a deployment of these files would be rejected, and warns of likely
+mistakes. A folder is searched for .bpmn, .dmn and .form files, up to 32 levels deep, skipping hidden
+folders, node_modules and target.
 
---output json prints {files, errors, warnings, findings}. Each finding has file, line, severity (error or
-warning), elementId, elementName, construct and message; what is not known is null.
+--output json prints {files, errors, warnings, findings}. Each finding has file, line, severity (error
+or warning), elementId, elementName, construct and message; unknown fields are null.
+
+Exit codes: 1 there are errors; 2 a file cannot be read.
 
 Examples:
   skep lint order.bpmn

@@ -12,7 +12,7 @@ use crate::search::active_elements;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum MigrateCommand {
-    /// Go on with another process definition, from where the instance stands
+    /// Migrate a running process instance to another version or process
     Instance(InstanceArgs),
 }
 
@@ -25,19 +25,19 @@ pub(crate) struct InstanceArgs {
     #[arg(value_name = "KEY")]
     process_instance_key: i64,
 
-    /// Process definition key to go on with, as `skep deploy` printed it
+    /// Key of the target process definition, as shown by `skep list definitions`
     #[arg(long = "to", value_name = "KEY")]
     process_definition_key: i64,
 
-    /// An element that has another id in the new definition; may be repeated. All others keep theirs
+    /// Map an element to a different ID in the target; repeatable. Other active elements keep their ID
     #[arg(long = "map", value_name = "OLD:NEW", value_parser = mapping)]
     mappings: Vec<(String, String)>,
 
-    /// Say everything that stands in the way, and change nothing
+    /// Validate only: report every problem and change nothing
     #[arg(long)]
     dry_run: bool,
 
-    /// Number (at least 1) that the records of this operation carry
+    /// Reference (1 or higher) stored in the records of this operation
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     operation_reference: Option<u64>,
 }
@@ -45,7 +45,7 @@ pub(crate) struct InstanceArgs {
 fn mapping(text: &str) -> Result<(String, String), String> {
     match text.split_once(':') {
         Some((old, new)) if !old.is_empty() && !new.is_empty() => Ok((old.into(), new.into())),
-        _ => Err("expected two elements with a colon between them, for example pay:charge".into()),
+        _ => Err("expected OLD:NEW element IDs, for example pay:charge".into()),
     }
 }
 
@@ -89,7 +89,7 @@ impl MigrateCommand {
         let told = if args.dry_run {
             format!("process instance {key} can be migrated to {target}; nothing was changed")
         } else {
-            format!("process instance {key} goes on with {target}")
+            format!("migrated process instance {key} to {target}")
         };
         let mappings: serde_json::Map<String, Value> =
             mappings.into_iter().map(|(old, new)| (old, json!(new))).collect();

@@ -47,25 +47,25 @@ use crate::output::Format;
 /// Every command of the binary.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Run the server
+    /// Run a broker with an embedded gateway
     Serve(Box<serve::ServeArgs>),
-    /// Run a gateway: a server without data in front of a cluster
+    /// Run a standalone gateway in front of a cluster
     Gateway(Box<gateway::GatewayArgs>),
     /// Validate or print the settings of a server
     #[command(subcommand)]
     Config(config::ConfigCommand),
-    /// Show a server at work: an order process under load, in one command
+    /// Run a server with an example order process under load
     Demo(Box<demo::DemoArgs>),
     #[cfg(all(feature = "lab", target_os = "linux"))]
     #[command(flatten)]
     Lab(lab::LabCommand),
-    /// Show the brokers, the partitions and who leads them
+    /// Show the cluster topology: brokers, partitions and leaders
     Status(status::StatusArgs),
-    /// Say without a server what a deployment of files or folders would say
+    /// Validate BPMN, DMN and form files offline
     Lint(lint::LintArgs),
-    /// Deploy process, decision and form files, all of them or none, or what is valid of a folder
+    /// Deploy BPMN, DMN and form files, or folders of them
     Deploy(deploy::DeployArgs),
-    /// Start a process instance
+    /// Create a process instance
     #[command(subcommand)]
     Create(create::CreateCommand),
     /// Cancel a process instance
@@ -77,10 +77,10 @@ pub(crate) enum Command {
     /// Resume a suspended process instance
     #[command(subcommand)]
     Resume(suspend::ResumeCommand),
-    /// Change where a running process instance stands
+    /// Activate, terminate or move elements of a process instance
     #[command(subcommand)]
     Modify(modify::ModifyCommand),
-    /// Move a running process instance to another process definition
+    /// Migrate a process instance to another process definition
     #[command(subcommand)]
     Migrate(migrate::MigrateCommand),
     /// Publish a message
@@ -89,7 +89,7 @@ pub(crate) enum Command {
     /// Broadcast a signal
     #[command(subcommand)]
     Broadcast(broadcast::BroadcastCommand),
-    /// Take jobs, to be completed by hand
+    /// Activate jobs, to complete them manually
     #[command(subcommand)]
     Activate(activate::ActivateCommand),
     /// Complete a job or a user task
@@ -107,38 +107,38 @@ pub(crate) enum Command {
     /// Assign a user task
     #[command(subcommand)]
     Assign(assign::AssignCommand),
-    /// List what needs attention, and what happened: incidents, user tasks, instances, jobs, variables, definitions
+    /// List processes, instances, incidents, jobs, user tasks and more
     #[command(subcommand)]
     List(list::ListCommand),
-    /// Show anything that has a key: an instance with where it stands, why, and its variables
+    /// Show a process instance or another entity, by key or business ID
     Show(show::ShowArgs),
     /// Resolve an incident
     #[command(subcommand)]
     Resolve(resolve::ResolveCommand),
-    /// Evaluate a decision, or FEEL or a DMN file without a server
+    /// Evaluate a deployed decision, a DMN file or a FEEL expression
     #[command(subcommand)]
     Evaluate(evaluate::EvaluateCommand),
-    /// Change the retries or the timeout of a job
+    /// Update the retries or the timeout of a job
     #[command(subcommand)]
     Update(update::UpdateCommand),
     /// Delete a deployed resource
     #[command(subcommand)]
     Delete(delete::DeleteCommand),
-    /// Work on jobs: run a command for each
+    /// Run a job worker that executes a command for each job
     Worker(worker::WorkerArgs),
-    /// Load a cluster and measure what it can do
+    /// Benchmark a cluster's throughput and latency
     Bench(Box<bench::BenchArgs>),
-    /// Compare a broker's answers with what Skep promises
+    /// Run conformance tests against a Skep or Zeebe broker
     #[command(subcommand)]
     Compat(compat::CompatCommand),
-    /// Watch and steer what brings records to other systems
+    /// Inspect, pause and resume exporters
     Exporters(exporters::ExportersArgs),
-    /// Take, show and remove backups of a running cluster
+    /// Create, list, verify and delete backups
     #[command(subcommand)]
     Backup(backup::BackupCommand),
-    /// Make a data folder from a backup, before the node is started
+    /// Restore a node's data folder from a backup
     Restore(Box<restore::RestoreArgs>),
-    /// Print the completion script of a shell
+    /// Print a shell completion script
     Completion(completion::CompletionArgs),
 }
 

@@ -15,7 +15,7 @@ use crate::variables;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum ModifyCommand {
-    /// Begin and end elements of a running process instance by hand, all or nothing
+    /// Activate, terminate or move elements of a running process instance, atomically
     Instance(Box<InstanceArgs>),
 }
 
@@ -29,31 +29,31 @@ pub(crate) struct InstanceArgs {
     #[arg(value_name = "KEY")]
     process_instance_key: i64,
 
-    /// Element to begin; may be repeated
+    /// Element to activate; repeatable
     #[arg(long, value_name = "ELEMENT_ID")]
     activate: Vec<String>,
 
-    /// Element to end, wherever it is active, or one element instance; may be repeated
+    /// Terminate all instances of an element, or one element instance; repeatable
     #[arg(long, value_name = "ELEMENT_ID|KEY")]
     terminate: Vec<Place>,
 
-    /// Element to end, and the one to begin in its place; may be repeated
+    /// Terminate one element and activate another instead; repeatable
     #[arg(long = "move", value_name = "FROM:TO")]
     moves: Vec<Move>,
 
-    /// Element instance in which elements begin, where there are several
+    /// Element instance to activate elements in, if their scope has several
     #[arg(long, value_name = "KEY")]
     ancestor: Option<i64>,
 
-    /// Variables that the process instance gets first: JSON object, @file, or - for stdin; needs an element that begins
+    /// Process variables to set first: JSON object, @file, or - for stdin; requires --activate or --move
     #[arg(long, value_name = "JSON|@FILE|-")]
     variables: Option<String>,
 
-    /// Say everything that stands in the way, and change nothing
+    /// Validate only: report every problem and change nothing
     #[arg(long)]
     dry_run: bool,
 
-    /// Number (at least 1) that the records of this operation carry
+    /// Reference (1 or higher) stored in the records of this operation
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     operation_reference: Option<u64>,
 }
@@ -70,11 +70,11 @@ impl std::str::FromStr for Place {
 
     fn from_str(text: &str) -> Result<Self, String> {
         if text.is_empty() {
-            return Err("expected the id of an element, or the key of an element instance".into());
+            return Err("expected an element ID or an element instance key".into());
         }
         // No BPMN id is all digits.
         if text.bytes().all(|byte| byte.is_ascii_digit()) {
-            let key = text.parse().map_err(|_| "it is too long for a key".to_owned())?;
+            let key = text.parse().map_err(|_| "the number is too large for a key".to_owned())?;
             return Ok(Self::Instance(key));
         }
         Ok(Self::Element(text.to_owned()))
@@ -95,9 +95,7 @@ impl std::str::FromStr for Move {
             Some((from, to)) if !to.is_empty() => {
                 Ok(Self { from: from.parse()?, to: to.to_owned() })
             }
-            _ => {
-                Err("expected two elements with a colon between them, for example pay:ship".into())
-            }
+            _ => Err("expected FROM:TO element IDs, for example pay:ship".into()),
         }
     }
 }
@@ -120,7 +118,7 @@ impl ModifyCommand {
             client.modify_process_instance(request).await?;
         }
         let told = if args.dry_run {
-            format!("process instance {key} can be modified so; nothing was changed")
+            format!("the modification of process instance {key} is valid; nothing was changed")
         } else {
             format!("modified process instance {key}")
         };
@@ -163,7 +161,7 @@ impl InstanceArgs {
             })
             .collect();
         if !variables.is_empty() {
-            let message = "variables come with an element that begins: set those of a running one with `skep set variables`";
+            let message = "--variables requires --activate or --move; to only set variables, use `skep set variables`";
             return Err(Failure::Usage(message.into()));
         }
         Ok(ModifyProcessInstanceRequest {

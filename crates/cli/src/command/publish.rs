@@ -25,15 +25,15 @@ pub(crate) struct MessageArgs {
     /// Message name
     name: String,
 
-    /// Matched against the correlation key of subscriptions; without it, it only starts processes
+    /// Correlation key; without one, the message only triggers start events
     #[arg(long, alias = "correlationKey", value_name = "TEXT", default_value = "")]
     correlation_key: String,
 
-    /// How long the message is buffered when nobody waits for it
+    /// Time to live: how long the message is buffered
     #[arg(long, value_name = "DURATION", default_value = "0s", value_parser = duration::parse)]
     ttl: Duration,
 
-    /// Makes the message unique while it is buffered
+    /// Message ID; a duplicate is rejected while the message is buffered
     #[arg(long, alias = "messageId", value_name = "ID", default_value = "")]
     message_id: String,
 
@@ -41,11 +41,11 @@ pub(crate) struct MessageArgs {
     #[arg(long, value_name = "JSON|@FILE|-")]
     variables: Option<String>,
 
-    /// Your own id for an instance that the message starts
+    /// Business ID of an instance that the message starts; Skep servers do not support it
     #[arg(long, value_name = "ID")]
     business_id: Option<String>,
 
-    /// Tenant that the message belongs to
+    /// Tenant ID
     #[arg(long, value_name = "ID", default_value = "")]
     tenant: String,
 }

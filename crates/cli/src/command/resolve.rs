@@ -15,21 +15,20 @@ const INCIDENTS_MAX: usize = 1_000;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum ResolveCommand {
-    /// Resolve an incident: what failed is tried again
+    /// Resolve an incident, which retries the failed step
     Incident(IncidentArgs),
 }
 
 #[derive(Debug, Args)]
-#[command(after_help = "Example (first repair the cause, e.g. give the job retries):
+#[command(after_help = "Fix the cause first, for example by giving the job retries.\n\nExample:
   skep update retries 2251799813685263 3
-  skep resolve incident 2251799813685270
-All incidents of a process instance: its key instead.")]
+  skep resolve incident 2251799813685270")]
 pub(crate) struct IncidentArgs {
-    /// Key of an incident, or of a process instance: then all its open incidents are resolved, in called processes too
+    /// Incident key, or a process instance key to resolve all open incidents of the instance and those it called
     #[arg(value_name = "KEY")]
     incident_key: i64,
 
-    /// Number (at least 1) that the records of this operation carry
+    /// Reference (1 or higher) stored in the records of this operation
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     operation_reference: Option<u64>,
 }

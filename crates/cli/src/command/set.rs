@@ -11,7 +11,7 @@ use crate::variables;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum SetCommand {
-    /// Set variables, seen from a process instance or element instance
+    /// Set variables in the scope of a process instance or element instance
     Variables(VariablesArgs),
 }
 
@@ -28,11 +28,11 @@ pub(crate) struct VariablesArgs {
     #[arg(value_name = "JSON|@FILE|-")]
     variables: String,
 
-    /// Set them in exactly this scope, instead of where each is defined
+    /// Set local variables, instead of propagating them to the scope that defines each
     #[arg(long)]
     local: bool,
 
-    /// Number (at least 1) that the records of this operation carry
+    /// Reference (1 or higher) stored in the records of this operation
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     operation_reference: Option<u64>,
 }

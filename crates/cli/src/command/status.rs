@@ -20,8 +20,8 @@ const PATIENCE: Duration = Duration::from_secs(5);
     after_help = "Example:\n  skep status\n  skep status --address cluster.local:26500 --management cluster.local:9600"
 )]
 pub(crate) struct StatusArgs {
-    /// Management port of any node (host:port), to show what partitions have not got yet of what is
-    /// deployed, too, and how far the view of that node is
+    /// Management address of any node, to also show pending deployment distributions and the lag of that
+    /// node's view
     #[arg(long, env = "SKEP_MANAGEMENT", value_name = "ADDRESS")]
     management: Option<String>,
 }
@@ -74,13 +74,13 @@ impl StatusArgs {
         }
         match distributions.as_ref().and_then(Value::as_array) {
             Some(pending) if pending.is_empty() => {
-                print_line("\nevery partition has everything that is deployed")
+                print_line("\nall deployments are distributed to all partitions")
             }
             Some(pending) => {
                 let columns =
                     ["partitionId", "receiver", "pending", "valueType", "oldestAgeMs", "attempts"];
                 print_line(&format!(
-                    "\nnot acknowledged yet:\n{}",
+                    "\npending distributions:\n{}",
                     rows_as_table(&columns, pending)
                 ))
             }
@@ -93,7 +93,7 @@ impl StatusArgs {
 fn told_by(address: &str, path: &str, field: &str) -> Result<Value, Failure> {
     let plain = address.trim_start_matches("http://").trim_end_matches('/');
     let found = plain.to_socket_addrs().map_err(|error| {
-        Failure::Usage(format!("{address:?} is no address like 127.0.0.1:9600: {error}"))
+        Failure::Usage(format!("{address:?} is not an address like 127.0.0.1:9600: {error}"))
     })?;
     for address in found {
         let answer = http::request(address, "GET", path, None, PATIENCE);
@@ -102,7 +102,7 @@ fn told_by(address: &str, path: &str, field: &str) -> Result<Value, Failure> {
             return Ok(json[field].take());
         }
     }
-    Err(Failure::Unreachable(format!("no node answers on the management port {address}")))
+    Err(Failure::Unreachable(format!("no response from the management port {address}")))
 }
 
 fn topology_json(topology: &TopologyResponse) -> Value {

@@ -12,7 +12,8 @@ use crate::rest::RestArgs;
 pub(crate) enum SuspendCommand {
     /// Suspend a process instance: it makes no progress and its jobs are not activated
     #[command(after_help = "\
-Exit codes: 4 no running instance has this key; 5 the instance is already suspended.
+Exit codes: 4 no running instance has this key; 5 the instance is already suspended, or has too
+many active elements.
 
 Examples:
   skep suspend instance 2251799813685251

@@ -23,15 +23,15 @@ pub(crate) struct ErrorArgs {
     #[arg(value_name = "KEY")]
     job_key: i64,
 
-    /// Error code, matched against the catching events
+    /// Error code, matched against error catch events
     #[arg(long, value_name = "CODE")]
     code: String,
 
-    /// Why, for people
+    /// Error message
     #[arg(long, value_name = "TEXT", default_value = "")]
     message: String,
 
-    /// Variables for the catching event: JSON object, @file, or - for stdin
+    /// Variables for the catch event: JSON object, @file, or - for stdin
     #[arg(long, value_name = "JSON|@FILE|-")]
     variables: Option<String>,
 }

@@ -15,7 +15,7 @@ use crate::output::Format;
 pub(crate) enum UpdateCommand {
     /// Set the retries of a job, usually before its incident is resolved
     Retries(RetriesArgs),
-    /// Give an activated job a new deadline, counted from now
+    /// Set the timeout of an activated job, counted from now
     Timeout(TimeoutArgs),
 }
 
@@ -30,7 +30,7 @@ pub(crate) struct RetriesArgs {
     #[arg(value_name = "N", value_parser = clap::value_parser!(i32).range(1..))]
     retries: i32,
 
-    /// Number (at least 1) that the records of this operation carry
+    /// Reference (1 or higher) stored in the records of this operation
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     operation_reference: Option<u64>,
 }
@@ -46,7 +46,7 @@ pub(crate) struct TimeoutArgs {
     #[arg(value_name = "DURATION", value_parser = duration::parse)]
     timeout: Duration,
 
-    /// Number (at least 1) that the records of this operation carry
+    /// Reference (1 or higher) stored in the records of this operation
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     operation_reference: Option<u64>,
 }
@@ -80,7 +80,7 @@ impl UpdateCommand {
                 let timeout_ms = request.timeout;
                 client.update_job_timeout(request).await?;
                 format.done(
-                    &format!("job {key} has {:?} from now", args.timeout),
+                    &format!("job {key} times out in {:?}", args.timeout),
                     &json!({"jobKey": key.to_string(), "timeoutMs": timeout_ms}),
                 )
             }

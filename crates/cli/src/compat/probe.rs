@@ -53,11 +53,11 @@ pub(crate) fn probe(number: usize, case: &Case) -> Result<Probe, String> {
     if ["now(", "today("].iter().any(|clock| case.text.contains(clock)) {
         return Err("the result depends on the clock".to_owned());
     }
-    let values =
-        values_of(&case.variables).ok_or_else(|| "the variables are no FEEL context".to_owned())?;
+    let values = values_of(&case.variables)
+        .ok_or_else(|| "the variables are not a FEEL context".to_owned())?;
     let json = as_json(&values);
     if case.unary && json.is_none() && values.len() > 1 {
-        return Err("unary tests with variables that are no JSON".to_owned());
+        return Err("unary tests with variables that JSON cannot represent".to_owned());
     }
     let question = if case.unary {
         Question::UnaryTests {

@@ -14,7 +14,7 @@ pub(crate) async fn verdicts(
     cases: &[Case],
     bar: &ProgressBar,
 ) -> Result<Vec<Verdict>, Failure> {
-    let mut verdicts = vec![Verdict::Skipped("not asked".to_owned()); cases.len()];
+    let mut verdicts = vec![Verdict::Skipped("not run".to_owned()); cases.len()];
     let mut give = |number: usize, verdict: Verdict| {
         if let Some(slot) = verdicts.get_mut(number) {
             *slot = verdict;
@@ -34,13 +34,13 @@ pub(crate) async fn verdicts(
         bar.set_message("deploying");
         let deployed = broker.deploy(&probes, |count| bar.inc(count as u64)).await?;
         let none_taken = deployed.accepted.is_empty();
-        bar.set_message("asking");
+        bar.set_message("evaluating");
         let mut answers = broker.ask_all(deployed.accepted, || bar.inc(1)).await?;
         answers.extend(deployed.refused.into_iter().map(|probe| (probe, Answer::Refused)));
         for (probe, answer) in answers {
             let Some(case) = cases.get(probe.case) else { continue };
             let verdict = if none_taken && case.expected != "PARSE" {
-                Verdict::Skipped("the broker takes none of its kind".to_owned())
+                Verdict::Skipped("the broker rejects every case of this kind".to_owned())
             } else {
                 judge(case, &probe, &patient(broker, case, &probe, answer).await?)
             };

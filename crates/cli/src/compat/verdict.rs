@@ -80,7 +80,7 @@ fn shown(answer: &Answer) -> String {
                 let inside = list.strip_prefix('[').and_then(|rest| rest.strip_suffix(']'));
                 inside.unwrap_or(list).to_owned()
             }
-            Some(other) => format!("no text but {other}"),
+            Some(other) => format!("{other}, which is not a string"),
         },
     }
 }

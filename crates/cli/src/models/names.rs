@@ -24,7 +24,8 @@ pub(super) fn unique(files: &[Found]) -> Result<Vec<String>, Failure> {
 /// The last part of a path.
 pub(crate) fn plain(path: &Path) -> Result<String, Failure> {
     let name = path.file_name().and_then(|name| name.to_str());
-    name.map(str::to_owned).ok_or_else(|| Failure::file("name", path, "it has no plain file name"))
+    name.map(str::to_owned)
+        .ok_or_else(|| Failure::file("use", path, "its file name is missing or not UTF-8"))
 }
 
 fn in_folder(file: &Found) -> String {

@@ -16,7 +16,7 @@ use crate::{duration, variables};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum CreateCommand {
-    /// Start an instance of a process
+    /// Create a process instance
     Instance(InstanceArgs),
     /// Run a job worker as zbctl does: the handler is split at spaces and run without a shell
     #[command(after_help = r#"The handler protocol is that of `skep worker`.
@@ -36,11 +36,11 @@ Examples:
   skep create instance order --version 2 --variables @order.json --business-id A-17
   skep create instance 2251799813685251 --with-result --fetch total")]
 pub(crate) struct InstanceArgs {
-    /// BPMN process id, or process definition key (all digits)
+    /// BPMN process ID, or process definition key (all digits)
     #[arg(value_name = "ID|KEY")]
     process: String,
 
-    /// Version to start instead of the latest; goes with a process id
+    /// Process version; only with a process ID [default: the latest]
     #[arg(long, value_name = "N")]
     version: Option<i32>,
 
@@ -48,7 +48,7 @@ pub(crate) struct InstanceArgs {
     #[arg(long, value_name = "JSON|@FILE|-")]
     variables: Option<String>,
 
-    /// Wait until the instance has completed and print its variables; when it does not in time, print what it waits for
+    /// Wait for the instance to complete and print its variables; on timeout, print its wait states
     #[arg(long, alias = "withResult")]
     with_result: bool,
 
@@ -60,7 +60,7 @@ pub(crate) struct InstanceArgs {
     #[arg(long, value_name = "DURATION", default_value = "60s", value_parser = duration::parse)]
     wait: Duration,
 
-    /// Number (at least 1) that the records of this operation carry
+    /// Reference (1 or higher) stored in the records of this operation
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     operation_reference: Option<u64>,
 
@@ -68,7 +68,7 @@ pub(crate) struct InstanceArgs {
     #[arg(long, value_name = "ID", allow_hyphen_values = true)]
     business_id: Option<String>,
 
-    /// Tenant of the process
+    /// Tenant ID
     #[arg(long, value_name = "ID")]
     tenant: Option<String>,
 }
@@ -137,13 +137,12 @@ impl InstanceArgs {
         let by_key = self.process.bytes().all(|byte| byte.is_ascii_digit());
         let request = if by_key {
             if self.version.is_some() {
-                let message = "a key names one version already: leave --version out";
+                let message = "a process definition key already selects a version; omit --version";
                 return Err(Failure::Usage(message.into()));
             }
-            let key = self
-                .process
-                .parse()
-                .map_err(|_| Failure::Usage(format!("{:?} is too long for a key", self.process)))?;
+            let key = self.process.parse().map_err(|_| {
+                Failure::Usage(format!("{:?} is too large for a key", self.process))
+            })?;
             CreateProcessInstanceRequest::by_key(key)
         } else {
             CreateProcessInstanceRequest::latest(&self.process)

@@ -1,4 +1,4 @@
-//! Where an instance stands that did not end in time, and what it waits for.
+//! The active elements and wait states of an instance that did not complete in time.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -28,8 +28,9 @@ pub(super) fn instance_of(message: &str) -> Option<i64> {
 /// The failure of a command that waited for the result of an instance in vain.
 pub(super) fn failure(key: i64, error: skep_client::Error) -> Failure {
     let failure = Failure::from(error);
-    let advice =
-        format!("It goes on without anybody who waits; `skep cancel instance {key}` ends it.");
+    let advice = format!(
+        "The instance keeps running. Inspect it with `skep show {key}`, or cancel it with `skep cancel instance {key}`."
+    );
     Failure::guided(failure.exit_code(), failure.message().to_owned(), &advice)
 }
 
@@ -50,7 +51,7 @@ pub(super) async fn tell(client: &Client, key: i64, format: Format) -> Result<()
                 elements.iter().flat_map(rows).chain(joins.iter().map(join_row)).collect();
             if !rows.is_empty() {
                 let table = rows_as_table(&["element", "since", "waitsFor"], &rows);
-                note!("process instance {key} stands here:\n{table}\n");
+                note!("process instance {key} is waiting at:\n{table}\n");
             }
             Ok(())
         }
@@ -99,7 +100,7 @@ fn rows(element: &Value) -> Vec<Value> {
         let text = |name: &str| incident.get(name).and_then(Value::as_str).unwrap_or_default();
         let cause = text("errorMessage").lines().next().unwrap_or_default();
         let cause = truncate_str(cause, CAUSE_WIDTH_MAX, "...");
-        format!("its incident {} ({}: {cause})", text("incidentKey"), text("errorType"))
+        format!("incident {} ({}: {cause})", text("incidentKey"), text("errorType"))
     });
     let waits = element["waitsFor"].as_array().into_iter().flatten();
     let reasons = incident.into_iter().chain(waits.map(|wait| {
@@ -117,13 +118,17 @@ fn reason(wait: &Value) -> String {
     let text = |name: &str| wait[name].as_str().unwrap_or_default();
     match text("waitStateType") {
         "JOB" if wait["retries"] == 0 => {
-            format!("job {} of type '{}', which has no retries", text("jobKey"), text("jobType"))
+            format!("job {} of type '{}', no retries left", text("jobKey"), text("jobType"))
         }
-        "JOB" => format!("a worker for type '{}' (job {})", text("jobType"), text("jobKey")),
+        "JOB" => format!("a job worker for type '{}' (job {})", text("jobType"), text("jobKey")),
         "MESSAGE" => {
-            format!("message '{}' with key '{}'", text("messageName"), text("correlationKey"))
+            format!(
+                "message '{}' with correlation key '{}'",
+                text("messageName"),
+                text("correlationKey")
+            )
         }
-        "USER_TASK" => format!("somebody who completes user task {}", text("taskKey")),
+        "USER_TASK" => format!("completion of user task {}", text("taskKey")),
         "TIMER" => format!("timer, due {}", text("dueDate")),
         "SIGNAL" => format!("signal '{}'", text("signalName")),
         "CONDITION" => format!("condition {}", text("expression")),
@@ -157,8 +162,8 @@ mod tests {
         assert_eq!(
             told,
             [
-                "its incident 9 (JOB_NO_RETRIES: broke)",
-                "job 7 of type 'pay', which has no retries",
+                "incident 9 (JOB_NO_RETRIES: broke)",
+                "job 7 of type 'pay', no retries left",
                 "timer, due then (at late)"
             ]
         );

@@ -54,8 +54,8 @@ fn divided(files: &[ModelFile], refused: &mut Refused) -> Vec<Vec<usize>> {
             refused.add(
                 file,
                 format!(
-                    "{files} file(s) that have to be deployed together have {bytes} bytes, at most \
-                     {DEPLOYMENT_BYTES_MAX} fit into a deployment"
+                    "{files} file(s) that must be deployed together total {bytes} bytes; the limit of a \
+                     deployment is {DEPLOYMENT_BYTES_MAX}"
                 ),
             );
         }

@@ -42,12 +42,11 @@ pub(crate) struct DeployArgs {
     #[arg(required = true, value_name = "FILE|FOLDER")]
     files: Vec<PathBuf>,
 
-    /// Tenant that owns the resources
+    /// Tenant ID
     #[arg(long, value_name = "ID")]
     tenant: Option<String>,
 
-    /// What to wait for: the partitions that answer at once, or all of them, also those that are away
-    /// now, until --request-timeout is over
+    /// Wait until the reachable partitions have the deployment, or until all have it, up to --request-timeout
     #[arg(long, value_enum, default_value_t = Wait::Reachable)]
     wait: Wait,
 }

@@ -41,12 +41,12 @@ impl Refused {
                 let needed = file.trial.needs.iter().find(|needed| self.has(**needed));
                 if let Some(other) = needed.and_then(|needed| files.get(*needed)) {
                     let other = other.path.display();
-                    self.add(at, format!("it has to be deployed with {other}, which is refused"));
+                    self.add(at, format!("it must be deployed with {other}, which was refused"));
                 } else if let Some(id) = file.trial.missing.first() {
                     self.add(
                         at,
                         format!(
-                            "it refers to `{id}` as deployed with it, and no valid file has that id"
+                            "it references `{id}` with deployment binding, but no valid file defines that ID"
                         ),
                     );
                 }

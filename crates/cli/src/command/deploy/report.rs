@@ -110,7 +110,7 @@ impl Report {
         let rows: Vec<Value> = rows.into_iter().map(|(_, row)| row).collect();
         print_line(&rows_as_cut_table(&["outcome", "file", "version", "key", "what"], &rows))?;
         let count = |outcome: &str| rows.iter().filter(|row| row["outcome"] == outcome).count();
-        let advice = if refused.0.is_empty() { "" } else { "; `skep lint` shows every reason" };
+        let advice = if refused.0.is_empty() { "" } else { "; `skep lint` lists all errors" };
         print_line(&format!(
             "\n{} deployed, {} unchanged, {} refused{advice}",
             count("deployed"),

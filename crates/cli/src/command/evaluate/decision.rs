@@ -14,7 +14,7 @@ use crate::variables;
 #[command(after_help = "Example:
   skep evaluate decision discount --variables '{\"total\": 120}'")]
 pub(crate) struct DecisionArgs {
-    /// Decision id, or decision key (all digits)
+    /// Decision ID, or decision key (all digits)
     #[arg(value_name = "ID|KEY")]
     decision: String,
 
@@ -22,7 +22,7 @@ pub(crate) struct DecisionArgs {
     #[arg(long, value_name = "JSON|@FILE|-")]
     variables: Option<String>,
 
-    /// Tenant of the decision
+    /// Tenant ID
     #[arg(long, value_name = "ID", default_value = "")]
     tenant: String,
 }

@@ -21,7 +21,7 @@ pub(crate) struct DmnArgs {
     #[arg(value_name = "FILE")]
     file: PathBuf,
 
-    /// Decision id
+    /// Decision ID
     #[arg(value_name = "DECISION")]
     decision: String,
 
@@ -29,11 +29,11 @@ pub(crate) struct DmnArgs {
     #[arg(long, value_name = "JSON|@FILE|-")]
     variables: Option<String>,
 
-    /// DMN file that FILE imports; one that others import comes first
+    /// DMN file that FILE imports; repeatable, dependencies first
     #[arg(long, value_name = "FILE")]
     import: Vec<PathBuf>,
 
-    /// Rules where Camunda and the standard differ
+    /// FEEL dialect, for cases in which Camunda 8 and the DMN standard differ
     #[arg(long, value_enum, default_value_t = DialectName::Camunda)]
     dialect: DialectName,
 }
@@ -79,14 +79,14 @@ fn read(path: &Path, options: &Options) -> Result<Model, Failure> {
     let bytes = variables::read_file(path)?;
     let text = skep_text::xml(&bytes).map_err(|error| Failure::file("read", path, error))?;
     skep_dmn::parse(&text, options).map_err(|violations| {
-        Failure::Usage(format!("{} cannot be used:\n{violations}", path.display()))
+        Failure::Usage(format!("{} is invalid:\n{violations}", path.display()))
     })
 }
 
 fn unknown(model: &Model, decision_id: &str) -> Failure {
     let known: Vec<&str> = model.decisions().iter().map(|decision| &*decision.id).collect();
     let known = known.join(", ");
-    Failure::Usage(format!("there is no decision {decision_id:?} in the file, but: {known}"))
+    Failure::Usage(format!("the file has no decision {decision_id:?}; its decisions are: {known}"))
 }
 
 fn evaluated(decision: &EvaluatedDecision, dialect: Dialect) -> Value {

@@ -14,7 +14,7 @@ use crate::output::{Format, print_line};
   skep evaluate expression 'sum(prices) * 1.19' --variables '{\"prices\": [10, 20]}'
   skep evaluate expression '> 10, \"none\"' --unary-tests --input 12")]
 pub(crate) struct ExpressionArgs {
-    /// FEEL, with or without the leading =
+    /// FEEL expression; the leading = is optional
     #[arg(value_name = "FEEL")]
     expression: String,
 
@@ -22,15 +22,15 @@ pub(crate) struct ExpressionArgs {
     #[arg(long, value_name = "JSON|@FILE|-")]
     variables: Option<String>,
 
-    /// Rules where Camunda and the standard differ
+    /// FEEL dialect, for cases in which Camunda 8 and the DMN standard differ
     #[arg(long, value_enum, default_value_t = DialectName::Camunda)]
     dialect: DialectName,
 
-    /// The text is the cell of a decision table
+    /// Parse the text as unary tests, as in an input entry of a decision table
     #[arg(long)]
     unary_tests: bool,
 
-    /// Value that the unary tests look at, JSON
+    /// Input value of the unary tests, as JSON
     #[arg(long, value_name = "JSON", requires = "unary_tests")]
     input: Option<String>,
 }
@@ -41,13 +41,13 @@ impl ExpressionArgs {
         if self.unary_tests {
             let input = self.input.as_deref().unwrap_or("null");
             let value = Value::from_json(input)
-                .ok_or_else(|| Failure::Usage(format!("the input {input:?} is no JSON")))?;
+                .ok_or_else(|| Failure::Usage(format!("the input {input:?} is not valid JSON")))?;
             variables.insert("?".to_owned(), value);
         }
         let text = self.expression.trim_start();
         let text = text.strip_prefix('=').unwrap_or(text).trim();
         let expression = parse(text, self.dialect, self.unary_tests, variables.keys())
-            .map_err(|error| Failure::Usage(format!("this is not valid FEEL: {error}")))?;
+            .map_err(|error| Failure::Usage(format!("invalid FEEL: {error}")))?;
         let evaluation = expression
             .evaluate(&variables, &environment())
             .map_err(|error| Failure::Answer(error.to_string()))?;

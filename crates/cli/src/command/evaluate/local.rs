@@ -13,9 +13,9 @@ use crate::variables;
 /// The dialect of expressions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(super) enum DialectName {
-    /// As Camunda 8 and this server evaluate
+    /// Camunda 8 semantics, which Skep's engine uses
     Camunda,
-    /// As the DMN standard says
+    /// Semantics of the DMN standard
     Dmn,
 }
 
@@ -36,8 +36,9 @@ pub(super) fn read_variables(argument: Option<&str>) -> Result<BTreeMap<String, 
     }
     let value = Value::from_json(&text);
     let context = value.as_ref().and_then(Value::as_context);
-    let context = context
-        .ok_or_else(|| Failure::Usage("the variables nest too deeply; flatten them".to_owned()))?;
+    let context = context.ok_or_else(|| {
+        Failure::Usage("the variables are nested too deeply; flatten them".to_owned())
+    })?;
     Ok(context.entries().iter().map(|(name, value)| (name.to_string(), value.clone())).collect())
 }
 

@@ -16,9 +16,9 @@ use crate::output::Format;
 pub(crate) enum EvaluateCommand {
     /// Evaluate the latest version of a deployed decision, or one by key
     Decision(decision::DecisionArgs),
-    /// Evaluate a FEEL expression here, without a server
+    /// Evaluate a FEEL expression offline
     Expression(expression::ExpressionArgs),
-    /// Evaluate a decision of a DMN file here, without a server
+    /// Evaluate a decision of a DMN file offline
     Dmn(dmn::DmnArgs),
 }
 

@@ -48,7 +48,7 @@ pub(super) struct ListArgs {
     #[arg(long, value_name = "POSITION", requires = "partition", conflicts_with = "position")]
     after: Option<u64>,
 
-    /// List at most so many [default: 100]
+    /// Maximum number of dead letters [default: 100]
     #[arg(long)]
     limit: Option<u64>,
 }

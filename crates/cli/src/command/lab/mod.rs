@@ -14,15 +14,15 @@ use crate::output::Format;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum LabCommand {
-    /// Run a whole cluster on this machine, and trouble it
+    /// Run a local cluster and inject faults
     #[command(subcommand)]
     Cluster(cluster::ClusterCommand),
-    /// Run experiments: break a cluster on purpose, and see whether it bears that
+    /// Run chaos experiments in the Chaos Toolkit format
     #[command(subcommand)]
     Chaos(chaos::ChaosCommand),
-    /// Trouble a cluster and check it, with the verbs of the chaos tool of the field
+    /// Inject faults and verify a cluster with zbchaos-compatible commands
     Zbchaos(Box<ZbchaosArgs>),
-    /// Test builds of Skep every night: clusters, chaos and reports, run by processes
+    /// Run scheduled chaos tests of Skep builds, orchestrated by BPMN
     #[command(subcommand)]
     Testbench(testbench::TestbenchCommand),
 }

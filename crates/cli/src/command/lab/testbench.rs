@@ -16,11 +16,11 @@ use skep_lab::cluster::plan::PlanName;
 /// What can be done with the testbench.
 #[derive(Debug, Subcommand)]
 pub(crate) enum TestbenchCommand {
-    /// Test a build: once, or again and again
+    /// Test a build, once or on a schedule
     Start(Box<StartArgs>),
-    /// Work on the tests that another command began
+    /// Run a job worker for tests that another command started
     Worker(WorkerArgs),
-    /// Show the test that is under way, or what came of all
+    /// Follow the running test, or list past results
     Watch(WatchArgs),
 }
 
@@ -33,10 +33,10 @@ struct FolderArgs {
 
 #[derive(Debug, Args)]
 #[command(after_help = "\
-The tests are processes. They take the build, start a cluster of each plan, try it, run every experiment of the plan on
-it and report. Without --on an engine is started for them, which its console shows.
+Tests are BPMN processes. For each plan they start a cluster of the build, run a smoke test and every
+experiment, and write a report. Without --on, an engine is started to run them; its console shows them.
 
-Exit codes: 0 the build passed; 8 it did not; 13 interrupted; 1 and 2 as everywhere.
+Exit codes: 0 the build passed; 8 it failed; 13 interrupted; 1 internal error; 2 wrong usage.
 
 Examples:
   skep testbench start --plan production-s --once
@@ -44,33 +44,33 @@ Examples:
   skep testbench start --once --only '*/leader-*' --on 127.0.0.1:26500
   skep testbench start --once --cluster 10.0.0.1:26500 --cluster-management 10.0.0.1:9600,10.0.0.2:9600 --cluster-token-file chaos.token")]
 pub(crate) struct StartArgs {
-    /// A cluster plan; may be given several times
+    /// Cluster plan; repeatable
     #[arg(long = "plan", value_enum, value_name = "PLAN", default_value = "production-s")]
     plans: Vec<PlanName>,
 
-    /// The binary under test, read anew for each test [default: this one]
+    /// Binary under test, reloaded for each run [default: this binary]
     #[arg(long, value_name = "FILE")]
     image: Option<PathBuf>,
 
-    /// gRPC addresses of a cluster that is tested in place of one that is made, with commas; experiments that need its
-    /// processes are left out
+    /// Comma-separated gRPC addresses of an existing cluster to test; experiments that stop or start nodes are
+    /// skipped
     #[arg(long, value_name = "HOST:PORT", value_delimiter = ',', conflicts_with_all = ["image", "netns"],
         requires = "cluster_management")]
     cluster: Vec<String>,
 
-    /// Management ports of all nodes of that cluster, with commas
+    /// Comma-separated management addresses of all nodes of that cluster
     #[arg(long, value_name = "HOST:PORT", value_delimiter = ',', requires = "cluster")]
     cluster_management: Vec<String>,
 
-    /// File with the token of its fault points, without which only a few experiments are possible
+    /// File with that cluster's chaos token; most experiments require it
     #[arg(long, value_name = "FILE", requires = "cluster")]
     cluster_token_file: Option<PathBuf>,
 
-    /// Test once, print what came of it, and leave nothing behind but the report
+    /// Run once, print the result and remove everything but the report
     #[arg(long, conflicts_with = "every")]
     once: bool,
 
-    /// Begin a test each time, like 12h or 1d, until this is ended
+    /// Start a run at this interval, such as 12h or 1d, until interrupted
     #[arg(long, value_name = "DURATION", value_parser = duration::parse, required_unless_present = "once")]
     every: Option<Duration>,
 
@@ -78,27 +78,27 @@ pub(crate) struct StartArgs {
     #[arg(long, value_name = "HOST:PORT")]
     on: Option<String>,
 
-    /// Only experiments whose path is like this (`*` is anything); may be given several times
+    /// Run only experiments whose path matches this glob; repeatable
     #[arg(long, value_name = "GLOB")]
     only: Vec<String>,
 
-    /// Give each node a network namespace, so that real packets can be cut; needs root
+    /// Give each node a network namespace, for real network partitions; requires root
     #[arg(long)]
     netns: bool,
 
-    /// Keep a cluster that failed until the task to analyse it is completed
+    /// Keep a failed cluster until its analysis user task is completed
     #[arg(long)]
     keep_failed: bool,
 
-    /// Where the result is posted to, as JSON
+    /// URL to post the result to, as JSON
     #[arg(long, value_name = "URL")]
     webhook: Option<String>,
 
-    /// Seconds of the long pauses of the field's experiments
+    /// Length of the long pauses in Zeebe's experiments, in seconds
     #[arg(long, value_name = "SECONDS", default_value_t = 1)]
     settle: u64,
 
-    /// How long a step may fail and be tried again before its experiment has failed
+    /// How long a failing step is retried before its experiment fails
     #[arg(long, value_name = "DURATION", default_value = "5m", value_parser = duration::parse)]
     step_max: Duration,
 
@@ -120,7 +120,7 @@ pub(crate) struct WorkerArgs {
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:\n  skep testbench watch\n  skep testbench watch --history")]
 pub(crate) struct WatchArgs {
-    /// Show what came of all tests, the newest first
+    /// List the results of all runs, newest first
     #[arg(long)]
     history: bool,
 
@@ -208,7 +208,7 @@ async fn test(settings: &Settings, format: Format) -> Result<(), Failure> {
     Err(Failure::guided(
         8,
         "the build did not pass".to_owned(),
-        "The report names what failed, and why.",
+        "See the report for the failures and their causes.",
     ))
 }
 
@@ -230,7 +230,7 @@ fn summary(report: &Value) -> String {
         text.push_str(&format!("\n{}", failure.as_str().unwrap_or_default()));
     }
     let passed = experiments.iter().filter(|one| one["passed"] == true).count();
-    let result = report["result"].as_str().unwrap_or("under way");
+    let result = report["result"].as_str().unwrap_or("running");
     format!("{text}\n\n{result}: {passed} of {} experiments passed", experiments.len())
 }
 
@@ -264,8 +264,8 @@ fn history(runs: &[Run], folder: &Path, format: Format) -> Result<(), Failure> {
     if runs.is_empty() {
         return Err(Failure::guided(
             4,
-            format!("nothing was tested in {}", folder.display()),
-            "Begin with `skep testbench start --once`, or name the folder with --dir.",
+            format!("there are no test runs in {}", folder.display()),
+            "Start one with `skep testbench start --once`, or select the folder with --dir.",
         ));
     }
     let rows: Vec<Value> = runs
@@ -274,7 +274,7 @@ fn history(runs: &[Run], folder: &Path, format: Format) -> Result<(), Failure> {
             let experiments = run.report["experiments"].as_array().map_or(0, Vec::len);
             json!({
                 "run": run.id, "began": run.report["began"], "build": run.report["version"],
-                "result": run.report["result"].as_str().unwrap_or("under way"),
+                "result": run.report["result"].as_str().unwrap_or("running"),
                 "experiments": experiments,
                 "longest wait": format!("{} ms", run.report["longestWaitMs"].as_u64().unwrap_or(0)),
             })

@@ -25,17 +25,14 @@ pub(super) fn parse(text: &str) -> Result<Value, String> {
         .find_map(|(sign, operator)| Some((*operator, rest.strip_prefix(sign)?.trim())));
     let (operator, value) = operator.ok_or_else(usage)?;
     if value.starts_with(SIGNS) {
-        return Err(format!(
-            "{}; put a value that begins with one of them in double quotes",
-            usage()
-        ));
+        return Err(format!("{}; double-quote a value that starts with an operator", usage()));
     }
     let json = serde_json::from_str::<Value>(value).ok();
     if json.is_none() && value.starts_with('\'') && value.ends_with('\'') {
         return Err("write a string without quotes, or in double quotes".to_owned());
     }
     if json.is_none() && value.starts_with('"') {
-        return Err("close the double quotes, and write one inside them as \\\"".to_owned());
+        return Err("unterminated string; escape a double quote inside it as \\\"".to_owned());
     }
     let string = Value::from(value).to_string();
     let operand = match (operator, json) {
@@ -50,7 +47,7 @@ pub(super) fn parse(text: &str) -> Result<Value, String> {
         (_, None) if is_date(value) => json!(string),
         _ => {
             return Err(format!(
-                "'{value}' has no order; compare with a number, a date like 2026-01-31, or a string in double quotes"
+                "'{value}' cannot be compared with < or >; use a number, a date like 2026-01-31, or a string in double quotes"
             ));
         }
     };
@@ -76,7 +73,7 @@ fn name(text: &str) -> Result<(&str, &str), String> {
         || name.split('.').any(str::is_empty)
     {
         return Err(format!(
-            "'{name}' is no name or path like customer.id or items.0.sku; put any other name in backticks"
+            "'{name}' is not a variable name or a path like customer.id or items.0.sku; put other names in backticks"
         ));
     }
     if has_second_condition(rest) {

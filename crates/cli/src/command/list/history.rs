@@ -30,14 +30,14 @@ pub(crate) struct HistoryArgs {
     #[command(flatten)]
     place: PlaceArgs,
 
-    /// Only with this name, which is the type of a job and the id of a decision; * stands for any characters
+    /// Filter by name, job type or decision ID; * matches any characters
     #[arg(long, value_name = "NAME")]
     name: Option<String>,
 
     #[command(flatten)]
     narrow: NarrowArgs,
 
-    /// Most rows to list, newest first
+    /// Maximum number of rows, newest first
     #[arg(long, value_name = "N", default_value_t = 100, value_parser = most)]
     max: usize,
 }
@@ -160,10 +160,7 @@ impl HistoryArgs {
 }
 
 fn unknown(option: &str, kind: &Kind) -> Failure {
-    Failure::Usage(format!(
-        "{} have nothing that {option} could choose by; leave it out",
-        kind.plural
-    ))
+    Failure::Usage(format!("{} cannot be filtered by {option}", kind.plural))
 }
 
 /// A value for people: a mark instead of true, and nothing instead of false or the key -1.

@@ -21,7 +21,7 @@ const COLUMNS_WITH_STATE: &[&str] =
     &["incidentKey", "processInstanceKey", "process", "element", "type", "state", "cause"];
 
 #[derive(Debug, Args)]
-#[command(after_help = "Examples (repair what the cause names, then let the instance go on):
+#[command(after_help = "Examples:
   skep list incidents --process order
   skep list incidents --where orderId=4711
   skep list incidents --state resolved --csv
@@ -30,14 +30,14 @@ pub(crate) struct IncidentsArgs {
     #[command(flatten)]
     place: PlaceArgs,
 
-    /// Only of this error type, for example JOB_NO_RETRIES
+    /// Filter by error type, such as JOB_NO_RETRIES
     #[arg(long = "type", value_name = "ERROR_TYPE")]
     error_type: Option<String>,
 
     #[command(flatten)]
     narrow: NarrowArgs,
 
-    /// Most incidents to list, oldest first; with --state newest first
+    /// Maximum number of incidents, oldest first; newest first with --state
     #[arg(long, value_name = "N", default_value_t = 100,
         value_parser = most)]
     max: usize,
@@ -149,12 +149,12 @@ fn advice(item: &Value) -> String {
     let incident = item["incidentKey"].as_str().unwrap_or_default();
     match item["jobKey"].as_str().filter(|_| item["errorType"] == "JOB_NO_RETRIES") {
         Some(job) => format!(
-            "When the cause is repaired, the first goes on with `skep update retries {job} 3` and then \
-             `skep resolve incident {incident}`. The whole causes: --output json"
+            "To resolve the first incident, fix its cause, then run `skep update retries {job} 3` and \
+             `skep resolve incident {incident}`. --output json has the full error messages."
         ),
         None => format!(
-            "When the cause is repaired, the first goes on with `skep resolve incident {incident}`. The whole \
-             causes: --output json"
+            "To resolve the first incident, fix its cause, then run `skep resolve incident {incident}`. \
+             --output json has the full error messages."
         ),
     }
 }

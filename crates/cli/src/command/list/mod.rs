@@ -20,21 +20,21 @@ use crate::output::Format;
 pub(crate) enum ListCommand {
     /// List processes with their latest version and instance counts
     Processes(processes::ProcessesArgs),
-    /// List open incidents: the process instances that stand still, and their causes
+    /// List open incidents and their causes
     Incidents(incidents::IncidentsArgs),
-    /// List user tasks: what people have to do
+    /// List open user tasks
     UserTasks(user_tasks::UserTasksArgs),
-    /// List process instances, newest first: those that run and those that have ended
+    /// List running and ended process instances
     Instances(history::HistoryArgs),
-    /// List jobs: what workers have to do, did and could not do
+    /// List jobs
     Jobs(history::HistoryArgs),
     /// List variables with their values
     Variables(history::HistoryArgs),
-    /// List deployed process definitions
+    /// List every version of the deployed processes
     Definitions(history::HistoryArgs),
     /// List evaluated decisions with their results
     Decisions(history::HistoryArgs),
-    /// List who waits for messages, and whose message came
+    /// List message subscriptions, open and correlated
     Messages(history::HistoryArgs),
 }
 

@@ -25,12 +25,12 @@ const INSTANCES_MAX: usize = 10_000;
 // A comment for documentation would become that of the command.
 #[derive(Debug, Args)]
 pub(super) struct NarrowArgs {
-    /// Only in this state, for example active, completed, failed; of instances also incident; '*' for all
+    /// Filter by state, such as active, completed or failed; instances also take suspended and incident; '*' for all
     #[arg(long, value_name = "STATE")]
     pub(super) state: Option<String>,
 
-    /// Only what belongs to process instances with such a variable: orderId=4711, 'amount>=10', customer.id=C7. The
-    /// operators are = != < <= > >= and ~ (contains); may be given several times
+    /// Filter by a variable of the process instance: orderId=4711, 'amount>=10', customer.id=C7. The
+    /// operators are = != < <= > >= and ~ (contains); repeatable
     #[arg(long = "where", value_name = "CONDITION", value_parser = condition::parse)]
     variables: Vec<Value>,
 
@@ -38,11 +38,11 @@ pub(super) struct NarrowArgs {
     #[arg(long, value_name = "ID", allow_hyphen_values = true)]
     business_id: Option<String>,
 
-    /// Look again every two seconds, until ctrl-c
+    /// Refresh every two seconds until Ctrl-C
     #[arg(long)]
     watch: bool,
 
-    /// Print CSV, for spreadsheets
+    /// Print CSV
     #[arg(long, conflicts_with = "watch")]
     pub(super) csv: bool,
 }
@@ -86,7 +86,7 @@ impl NarrowArgs {
             search_history(client, "process-instances", &filter, sort, INSTANCES_MAX).await?;
         if found.is_truncated() {
             return Err(Failure::Usage(format!(
-                "more than {INSTANCES_MAX} process instances have these variables; choose among them with a further \
+                "more than {INSTANCES_MAX} process instances match; narrow the search with another \
                  --where, --process or --instance"
             )));
         }

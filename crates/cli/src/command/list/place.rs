@@ -6,15 +6,15 @@ use serde_json::{Value, json};
 // A comment for documentation would become that of the command.
 #[derive(Debug, Args)]
 pub(super) struct PlaceArgs {
-    /// Only of this process instance
+    /// Filter by process instance key
     #[arg(long, value_name = "KEY")]
     pub(super) instance: Option<i64>,
 
-    /// Only of processes with this id; * stands for any characters
+    /// Filter by process ID; * matches any characters
     #[arg(long, value_name = "PROCESS_ID")]
     pub(super) process: Option<String>,
 
-    /// Only at elements with this id; * stands for any characters
+    /// Filter by element ID; * matches any characters
     #[arg(long, value_name = "ELEMENT_ID")]
     pub(super) element: Option<String>,
 }

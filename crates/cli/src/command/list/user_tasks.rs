@@ -31,14 +31,14 @@ pub(crate) struct UserTasksArgs {
     #[command(flatten)]
     place: PlaceArgs,
 
-    /// Only of this user
+    /// Filter by assignee
     #[arg(long, value_name = "USER")]
     assignee: Option<String>,
 
     #[command(flatten)]
     narrow: NarrowArgs,
 
-    /// Most tasks to list, oldest first; with --state newest first
+    /// Maximum number of tasks, oldest first; newest first with --state
     #[arg(long, value_name = "N", default_value_t = 100, value_parser = most)]
     max: usize,
 }

@@ -69,7 +69,7 @@ impl Handler {
             .await;
         match found {
             Ok(status) if status.success() => None,
-            Ok(_) => Some(format!("there is no program {program}")),
+            Ok(_) => Some(format!("{program}: command not found")),
             Err(error) => Some(format!("sh: {error}")),
         }
     }
@@ -89,9 +89,9 @@ impl Handler {
                 }
                 self.verdict(status, &stdout, &stderr)
             }
-            Ok(Err(error)) => self.fail(format!("cannot talk to the handler: {error}")),
+            Ok(Err(error)) => self.fail(format!("I/O with the handler failed: {error}")),
             // Dropping the child has killed it.
-            Err(_) => self.fail(format!("the handler took longer than {:?}", self.timeout)),
+            Err(_) => self.fail(format!("the handler timed out after {:?}", self.timeout)),
         })
     }
 
@@ -154,10 +154,10 @@ fn not_executable(path: &Path) -> Option<String> {
         Err(error) => Some(format!("{shown}: {error}")),
         Ok(file) if file.is_dir() => Some(format!("{shown} is a folder")),
         Ok(file) if file.permissions().mode() & 0o111 == 0 => {
-            Some(format!("{shown} is not executable; chmod +x {shown} makes it so"))
+            Some(format!("{shown} is not executable; run chmod +x {shown}"))
         }
         Ok(_) => interpreter(path).filter(|interpreter| !interpreter.exists()).map(|interpreter| {
-            format!("{shown} asks for {}, which is not there", interpreter.display())
+            format!("the interpreter of {shown}, {}, does not exist", interpreter.display())
         }),
     }
 }
@@ -233,7 +233,7 @@ async fn tail_of(pipe: Option<impl AsyncRead + Unpin>) -> std::io::Result<Vec<u8
 /// What a handler printed, in whatever encoding its language writes to a pipe.
 fn printed(stdout: &[u8]) -> Result<Cow<'_, str>, String> {
     skep_text::plain(stdout)
-        .map_err(|error| format!("what the handler printed on stdout cannot be read: {error}"))
+        .map_err(|error| format!("the handler's stdout cannot be decoded: {error}"))
 }
 
 fn thrown_error(stdout: &[u8]) -> Result<ThrownError, String> {
@@ -259,8 +259,8 @@ fn result_variables(stdout: &[u8]) -> Result<String, String> {
     }
     match serde_json::from_str::<Value>(text) {
         Ok(Value::Object(_)) => Ok(text.to_owned()),
-        Ok(_) => Err("what the handler printed on stdout is JSON but not an object".into()),
-        Err(error) => Err(format!("what the handler printed on stdout is no JSON: {error}")),
+        Ok(_) => Err("the handler's stdout is JSON but not an object".into()),
+        Err(error) => Err(format!("the handler's stdout is not valid JSON: {error}")),
     }
 }
 
@@ -319,7 +319,7 @@ mod tests {
         let own_fault = file("fault", "#!/bin/sh\n/no/such/program", 0o755);
         for (command, why) in [
             ("/no/such/program --flag", "No such file"),
-            ("no-such-program-anywhere", "no program"),
+            ("no-such-program-anywhere", "not found"),
             (&no_right, "chmod +x"),
             (&no_shell, "/no/such/shell"),
             ("/", "folder"),
@@ -352,7 +352,7 @@ mod tests {
 
     #[tokio::test]
     async fn output_that_is_no_object_fails_the_job() {
-        assert!(message_of(outcome_of("echo hello").await).contains("no JSON"));
+        assert!(message_of(outcome_of("echo hello").await).contains("not valid JSON"));
         assert!(message_of(outcome_of("echo '[1]'").await).contains("not an object"));
     }
 
@@ -368,6 +368,6 @@ mod tests {
     async fn a_handler_that_takes_too_long_is_killed_and_fails_its_job() {
         let handler = Handler::new("sleep 600", Duration::from_millis(10), None);
         let message = message_of(handler.run(&ActivatedJob::default()).await.unwrap());
-        assert!(message.contains("longer than"));
+        assert!(message.contains("timed out"));
     }
 }

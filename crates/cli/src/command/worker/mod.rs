@@ -26,28 +26,28 @@ pub(crate) struct WorkerArgs {
     #[arg(value_name = "TYPE")]
     job_type: String,
 
-    /// Shell command to run for each job
+    /// Command to run for each job
     #[arg(long, value_name = "CMD")]
     handler: String,
 
-    /// Most handlers that run at once
+    /// Maximum number of concurrent handlers
     #[arg(long, value_name = "N", default_value_t = 8,
         value_parser = clap::value_parser!(u32).range(1..=1000))]
     max_jobs: u32,
 
-    /// How long each job is this worker's; a handler that takes longer is killed
+    /// Job timeout; a handler that exceeds it is killed
     #[arg(long, value_name = "DURATION", default_value = "5m", value_parser = duration::parse)]
     timeout: Duration,
 
-    /// How long a failed job stays away from workers [default: 1s, twice as long after each further failure, up to 1m]
+    /// Retry backoff of a failed job [default: exponential, from 1s to 1m]
     #[arg(long, value_name = "DURATION", value_parser = duration::parse)]
     backoff: Option<Duration>,
 
-    /// How jobs arrive
+    /// Job delivery: polling, streaming or both
     #[arg(long, value_enum, default_value_t = Arrival::Both)]
     delivery: Arrival,
 
-    /// Worker name, for people who look at jobs
+    /// Worker name, recorded on activated jobs
     #[arg(long, value_name = "NAME", default_value = "skep-worker")]
     name: String,
 
@@ -55,32 +55,34 @@ pub(crate) struct WorkerArgs {
     #[arg(long, value_name = "NAME", value_delimiter = ',')]
     fetch: Vec<String>,
 
-    /// Take exactly so many jobs, then stop
+    /// Exit after this many jobs
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     exit_after: Option<u64>,
 }
 
 #[derive(Debug, Clone, Copy, ValueEnum)]
 enum Arrival {
-    /// The worker asks for jobs
+    /// Long polling
     Poll,
-    /// The cluster pushes jobs; those from before are not seen
+    /// Job streaming; jobs created before the worker started are not delivered
     Push,
-    /// Pushed, and asked for now and then
+    /// Job streaming with periodic polling
     Both,
 }
 
 const AFTER_HELP: &str = "\
-The handler is run by sh -c. It gets the job's variables as JSON on stdin and answers by its exit code:
-  0      the job is completed; a JSON object on stdout becomes its result variables
-  100    a BPMN error is thrown; stdout is {\"errorCode\": \"...\", \"errorMessage\": \"...\", \"variables\": {...}},
-         of which only errorCode is required
-  other  the job fails with one retry less; the end of stderr becomes its message
-A handler that is not there costs no job a retry: the worker gives back what it has and ends with 2.
+The handler runs under sh -c and reads the job's variables as JSON from stdin. Its exit codes:
+  0      complete the job; a JSON object on stdout becomes the result variables
+  100    throw a BPMN error; stdout is a JSON object with errorCode and, optionally,
+         errorMessage and variables
+  other  fail the job and decrement its retries; the end of stderr becomes the error message
+If the handler cannot be executed, the worker releases its jobs with their retries and exits with 2.
+
 Environment: SKEP_JOB_KEY, SKEP_JOB_TYPE, SKEP_JOB_RETRIES, SKEP_JOB_DEADLINE_MS, SKEP_JOB_HEADERS (JSON),
 SKEP_PROCESS_ID, SKEP_PROCESS_VERSION, SKEP_PROCESS_DEFINITION_KEY, SKEP_PROCESS_INSTANCE_KEY,
 SKEP_ELEMENT_ID, SKEP_ELEMENT_INSTANCE_KEY, SKEP_TENANT_ID.
-Interrupt once to finish the running handlers and stop, twice to stop at once.
+
+Ctrl-C shuts down gracefully, after the running handlers have finished; a second Ctrl-C exits at once.
 
 Examples:
   skep worker charge-card --handler 'jq \"{total: (.items * 9.99)}\"'
@@ -144,7 +146,7 @@ impl WorkerArgs {
             }
         });
         if std::io::stderr().is_terminal() {
-            note!("working on {:?} jobs; interrupt to stop", self.job_type);
+            note!("waiting for {:?} jobs; Ctrl-C stops the worker", self.job_type);
         }
         loop {
             tokio::select! {
@@ -170,7 +172,7 @@ fn cannot_run(reason: &str) -> Failure {
     Failure::guided(
         2,
         format!("cannot run the handler: {reason}"),
-        "Every job kept its retries. Correct --handler; a program beside you is called as ./program.",
+        "No retries were used. Fix --handler; write ./program for a program in the current folder.",
     )
 }
 
@@ -189,7 +191,7 @@ fn line_of(event: &WorkerEvent<'_>) -> Option<JobLine> {
         },
         WorkerEvent::AnswerRefused(job, outcome, error) => JobLine {
             text: format!(
-                "job {} {}, but the cluster refused: {error}",
+                "job {} {}, but the cluster rejected the command: {error}",
                 job.key,
                 sentence(outcome)
             ),
@@ -199,7 +201,7 @@ fn line_of(event: &WorkerEvent<'_>) -> Option<JobLine> {
             }),
         },
         WorkerEvent::SourceFailed(error) => JobLine {
-            text: format!("cannot get jobs, trying again: {error}"),
+            text: format!("cannot activate jobs, retrying: {error}"),
             json: json!({
                 "sourceFailed": {"kind": error.kind().as_str(), "message": error.message()}
             }),
@@ -222,7 +224,7 @@ fn sentence(outcome: &JobOutcome) -> String {
         JobOutcome::Complete { .. } => "completed".into(),
         JobOutcome::Fail { message, .. } => format!("failed: {}", message.trim()),
         JobOutcome::Error { code, .. } => format!("threw error {code}"),
-        JobOutcome::Leave => "left alone".into(),
+        JobOutcome::Leave => "left activated".into(),
     }
 }
 

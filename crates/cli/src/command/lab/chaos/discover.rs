@@ -13,17 +13,17 @@ use crate::output::Format;
 #[derive(Debug, Args)]
 #[command(after_help = AFTER_HELP)]
 pub(crate) struct DiscoverArgs {
-    /// Where the list goes
+    /// Output file
     #[arg(long, value_name = "FILE", default_value = "./discovery.json")]
     discovery_path: PathBuf,
 
-    /// Leave out what this machine is
+    /// Omit the platform information
     #[arg(long)]
     no_system_info: bool,
 }
 
 const AFTER_HELP: &str = "\
-The file has the shape of the Chaos Toolkit's: a list of activities with their arguments.
+The file has the Chaos Toolkit's discovery format: a list of activities with their arguments.
 
 Examples:
   skep chaos discover

@@ -19,13 +19,13 @@ use spec::SpecArgs;
 /// What can be done with faults.
 #[derive(Debug, Subcommand)]
 pub(crate) enum FaultsCommand {
-    /// Show the faults that are in force
+    /// List the active faults
     List(ListArgs),
-    /// Make a fault; returns when it is in force
+    /// Inject a fault; returns when it is active
     Add(Box<AddArgs>),
-    /// End faults; returns when they are over
+    /// Clear faults; returns when they are inactive
     Clear(ClearArgs),
-    /// Show where a crash can be armed, and which commands a fault can name
+    /// List the crash points, and the commands that a fault can target
     Points(PointsArgs),
 }
 
@@ -43,11 +43,11 @@ impl FaultsCommand {
 /// Where the faults are: a cluster on this machine, or one node anywhere.
 #[derive(Debug, Args)]
 struct WhereArgs {
-    /// Folder of the cluster
+    /// Folder of the local cluster
     #[arg(long, env = "SKEP_CLUSTER_DIR", value_name = "FOLDER", default_value = "skep-cluster")]
     dir: PathBuf,
 
-    /// Management port of one node that was started with --chaos, in place of a folder; its token is
+    /// Management address of a node started with --chaos, instead of --dir; requires its token in
     /// SKEP_CHAOS_TOKEN
     #[arg(long, value_name = "ADDRESS")]
     management: Option<String>,
@@ -66,10 +66,9 @@ impl WhereArgs {
     /// The one node that is meant, unless it is a folder.
     fn port(&self) -> Result<Option<NodePort>, Failure> {
         let Some(text) = &self.management else { return Ok(None) };
-        let address: SocketAddr = management(text)?
-            .into_iter()
-            .next()
-            .ok_or_else(|| Failure::Usage(format!("{text:?} is no address like 127.0.0.1:9600")))?;
+        let address: SocketAddr = management(text)?.into_iter().next().ok_or_else(|| {
+            Failure::Usage(format!("{text:?} is not an address like 127.0.0.1:9600"))
+        })?;
         let token = self.chaos_token.clone().ok_or_else(|| {
             Failure::Usage(
                 "set SKEP_CHAOS_TOKEN to the token that the node was started with".to_owned(),
@@ -95,7 +94,7 @@ impl ListArgs {
             None => faults::list(&self.place.dir)?,
         };
         if faults.is_empty() && format == Format::Table {
-            return format.done("No fault is in force.", &Value::Null);
+            return format.done("No fault is active.", &Value::Null);
         }
         show(format, &faults)
     }
@@ -117,8 +116,8 @@ pub(crate) struct AddArgs {
 }
 
 const ADD_HELP: &str = "\
-block cuts one node off from another: with network namespaces where the cluster has them (start --netns),
-else with fault points. All other faults are fault points, and need a cluster that was started with --chaos.
+block partitions the network between nodes. It uses network namespaces if the cluster was started with
+--netns, and fault points otherwise. All other faults use fault points, which require --chaos.
 
 Examples:
   skep chaos faults add block --from broker-0 --to broker-2
@@ -140,7 +139,7 @@ impl AddArgs {
         if self.spec.is_block() {
             if port.is_some() {
                 return Err(Failure::Usage(
-                    "block is a fault of a cluster: name its folder with --dir, or drop all messages of one node"
+                    "block requires a local cluster (--dir); for a single node, use the drop fault"
                         .to_owned(),
                 ));
             }
@@ -162,19 +161,19 @@ impl AddArgs {
     after_help = "Examples:\n  skep chaos faults clear drop-1\n  skep chaos faults clear --from broker-0 --to broker-2\n  skep chaos faults clear --all"
 )]
 pub(crate) struct ClearArgs {
-    /// Which one, as `list` shows it
+    /// Fault ID, as shown by `skep chaos faults list`
     #[arg(value_name = "ID", required_unless_present_any = ["all", "from"])]
     id: Option<String>,
 
-    /// All of them
+    /// Clear all faults
     #[arg(long, conflicts_with = "id")]
     all: bool,
 
-    /// Those that cut these nodes off ...
+    /// Clear the faults between these nodes and those of --to
     #[arg(long, value_name = "NODES", requires = "to", conflicts_with_all = ["id", "all"])]
     from: Option<String>,
 
-    /// ... from these, in either direction
+    /// The other side of --from; both directions are cleared
     #[arg(long, value_name = "NODES", requires = "from")]
     to: Option<String>,
 
@@ -195,11 +194,11 @@ impl ClearArgs {
         };
         let json: Vec<Value> = ended.iter().map(|fault| json!(fault)).collect();
         let lines = ended.iter().map(|fault| match fault.hits {
-            Some(hits) => format!("No more: {} ({}, {hits} hits)", fault.text, fault.node),
-            None => format!("No more: {}", fault.text),
+            Some(hits) => format!("Cleared: {} ({}, {hits} hits)", fault.text, fault.node),
+            None => format!("Cleared: {}", fault.text),
         });
         let text = lines.collect::<Vec<_>>().join("\n");
-        let text = if text.is_empty() { "There was no such fault.".to_owned() } else { text };
+        let text = if text.is_empty() { "No matching fault is active.".to_owned() } else { text };
         format.done(&text, &json!({"ended": json}))
     }
 }
@@ -234,8 +233,8 @@ impl PointsArgs {
         let Some(port) = port else {
             return Err(Failure::guided(
                 5,
-                "no node with fault points runs in this cluster".to_owned(),
-                "They come with `skep cluster stop` and then `skep cluster start --chaos`; the data stays.",
+                "no running node of this cluster has fault points".to_owned(),
+                "Run `skep cluster stop`, then `skep cluster start --chaos`; the data is kept.",
             ));
         };
         let all = node::points(&port)?;

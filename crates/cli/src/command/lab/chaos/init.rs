@@ -12,34 +12,34 @@ use crate::output::{Format, note};
 #[derive(Debug, Args)]
 #[command(after_help = AFTER_HELP)]
 pub(crate) struct InitArgs {
-    /// Where the experiment goes
+    /// Output file
     #[arg(long, value_name = "FILE", default_value = "./experiment.json")]
     experiment_path: PathBuf,
 
-    /// What it is called; asked for on a terminal
+    /// Title of the experiment
     #[arg(long, value_name = "TEXT")]
     title: Option<String>,
 
-    /// What is broken; asked for on a terminal
+    /// Fault to inject
     #[arg(long, value_name = "WHAT", value_enum)]
     trouble: Option<Trouble>,
 
-    /// The partition that is troubled; asked for on a terminal
+    /// Target partition
     #[arg(long, value_name = "NUMBER")]
     partition: Option<u32>,
 
-    /// Ask nothing
+    /// Use the defaults instead of prompting
     #[arg(long)]
     yes: bool,
 
-    /// Replace the file if it is there
+    /// Overwrite an existing file
     #[arg(long)]
     force: bool,
 }
 
 const AFTER_HELP: &str = "\
-On a terminal it asks for what was not given. The experiment checks that the cluster is ready, breaks
-something, checks that a partition still takes new instances, and heals.
+On a terminal, the command prompts for missing values. The experiment checks that the cluster is
+ready, injects a fault, checks that the partition still accepts new instances, and rolls back.
 
 Examples:
   skep chaos init
@@ -50,9 +50,9 @@ Examples:
 enum Trouble {
     /// Kill the leader of the partition
     TerminateLeader,
-    /// Restart the leader of the partition in order
+    /// Restart the leader of the partition gracefully
     RestartLeader,
-    /// Cut the network between the partition's leader and its followers
+    /// Disconnect the leader of the partition from a follower
     Disconnect,
 }
 
@@ -62,8 +62,8 @@ impl InitArgs {
         if path.exists() && !self.force {
             return Err(Failure::guided(
                 5,
-                format!("{} is there already", path.display()),
-                "Name another file (--experiment-path), or replace it (--force).",
+                format!("{} already exists", path.display()),
+                "Choose another file with --experiment-path, or overwrite it with --force.",
             ));
         }
         let experiment = self.experiment()?;
@@ -72,7 +72,7 @@ impl InitArgs {
         let shown = path.display().to_string();
         format.done(
             &format!(
-                "The experiment is in {shown}. Next:\n  skep chaos validate --explain {shown}\n  \
+                "Wrote the experiment to {shown}. Next:\n  skep chaos validate --explain {shown}\n  \
                  skep chaos run {shown}"
             ),
             &json!({"experiment": shown}),
@@ -83,15 +83,15 @@ impl InitArgs {
         let asking = !self.yes && io::stdin().is_terminal() && io::stderr().is_terminal();
         let partition = match self.partition {
             Some(partition) => partition,
-            None => asked(asking, "Partition to trouble", "1", |text| {
-                text.parse().map_err(|_| "a number, please".to_owned())
+            None => asked(asking, "Target partition", "1", |text| {
+                text.parse().map_err(|_| "expected a number".to_owned())
             })?,
         };
         let trouble = match self.trouble {
             Some(trouble) => trouble,
             None => asked(
                 asking,
-                "What to break (terminate-leader, restart-leader, disconnect)",
+                "Fault to inject (terminate-leader, restart-leader, disconnect)",
                 "terminate-leader",
                 |text| Trouble::from_str(text, true),
             )?,
@@ -121,7 +121,7 @@ fn asked<T>(
             io::stdin()
                 .lock()
                 .read_line(&mut answer)
-                .map_err(|error| Failure::Usage(format!("cannot read the answer: {error}")))?;
+                .map_err(|error| Failure::Usage(format!("cannot read the input: {error}")))?;
         }
         let given = if answer.trim().is_empty() { default } else { answer.trim() };
         match parse(given) {
@@ -136,7 +136,7 @@ fn default_title(trouble: Trouble, partition: u32) -> String {
     let what = match trouble {
         Trouble::TerminateLeader => "loses its leader",
         Trouble::RestartLeader => "has its leader restarted",
-        Trouble::Disconnect => "has its leader cut off from a follower",
+        Trouble::Disconnect => "has its leader disconnected from a follower",
     };
     format!("Partition {partition} {what}")
 }
@@ -165,7 +165,7 @@ fn starter(title: &str, trouble: Trouble, partition: u32) -> Value {
         Trouble::TerminateLeader => ("Terminate the leader", verb(&["terminate", "broker"])),
         Trouble::RestartLeader => ("Restart the leader", verb(&["restart", "broker"])),
         Trouble::Disconnect => (
-            "Cut the leader off",
+            "Disconnect the leader",
             [
                 "disconnect",
                 "brokers",
@@ -187,7 +187,7 @@ fn starter(title: &str, trouble: Trouble, partition: u32) -> Value {
     let mut experiment = json!({
         "version": "0.1.0",
         "title": title,
-        "description": "The cluster should take new instances whatever happens to one of its nodes.",
+        "description": "The cluster accepts new instances despite the failure of one node.",
         "tags": ["starter"],
         "steady-state-hypothesis": {
             "title": "The cluster is alive",
@@ -196,13 +196,13 @@ fn starter(title: &str, trouble: Trouble, partition: u32) -> Value {
         "method": [
             zbchaos("action", "Deploy a process", &["deploy", "process"]),
             zbchaos("action", name, &arguments),
-            good(zbchaos("probe", "The partition takes new instances", &instances)),
+            good(zbchaos("probe", "The partition accepts new instances", &instances)),
         ],
         "rollbacks": [],
     });
     if trouble == Trouble::Disconnect {
         experiment["rollbacks"] =
-            json!([zbchaos("action", "Connect the brokers again", &["connect", "brokers"])]);
+            json!([zbchaos("action", "Reconnect the brokers", &["connect", "brokers"])]);
         experiment["runtime"] = json!({"rollbacks": {"strategy": "always"}});
     }
     experiment

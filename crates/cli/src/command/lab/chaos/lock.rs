@@ -17,8 +17,8 @@ pub(super) fn take(folder: &Path) -> Result<Option<(PathBuf, File)>, Failure> {
         Err(_) => Err(Failure::guided(
             5,
             format!("another experiment is running on the cluster in {}", folder.display()),
-            "Wait for its end, or use another cluster (--dir): two experiments would take each \
-             other's faults for the cluster's.",
+            "Wait for it to finish, or use another cluster (--dir): concurrent experiments would \
+             see each other's faults.",
         )),
     }
 }

@@ -11,12 +11,12 @@ use skep_chaos::{Event, Level, Observer, line};
 
 use crate::failure::Failure;
 
-/// How lines look on stderr.
+/// Log format on stderr.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(super) enum LogFormat {
     /// `[2022-08-02 09:35:25 INFO] message`
     String,
-    /// One JSON object a line
+    /// One JSON object per line
     Json,
 }
 
@@ -24,15 +24,15 @@ pub(super) enum LogFormat {
 #[derive(Debug, Clone, Args)]
 #[command(next_help_heading = "Log")]
 pub(super) struct LogArgs {
-    /// Show also what goes on inside
+    /// Include debug messages
     #[arg(long)]
     verbose: bool,
 
-    /// Append the log to this file, too
+    /// Also append the log to this file
     #[arg(long, value_name = "FILE")]
     log_file: Option<PathBuf>,
 
-    /// How lines look on stderr
+    /// Log format on stderr
     #[arg(long, value_name = "FORMAT", value_enum, default_value_t = LogFormat::String)]
     log_format: LogFormat,
 }

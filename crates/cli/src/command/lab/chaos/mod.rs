@@ -1,4 +1,4 @@
-//! `skep chaos`: break a cluster on purpose, and see whether it bears that.
+//! `skep chaos`: chaos experiments and fault injection.
 
 mod discover;
 mod faults;
@@ -21,22 +21,22 @@ use crate::output::Format;
 /// What can be done with experiments.
 #[derive(Debug, Subcommand)]
 pub(crate) enum ChaosCommand {
-    /// Run an experiment: hypothesis, method, hypothesis, rollbacks
+    /// Run an experiment: steady-state hypothesis, method, hypothesis again, rollbacks
     Run(Box<run::RunArgs>),
-    /// Look at an experiment without running it
+    /// Validate an experiment without running it
     Validate(validate::ValidateArgs),
-    /// Faults that are in force: make, show and end them
+    /// Inject, list and clear faults
     #[command(subcommand)]
     Faults(faults::FaultsCommand),
-    /// Write down which actions and probes are built in
+    /// Write the list of built-in actions and probes to a file
     Discover(discover::DiscoverArgs),
-    /// Write a first experiment
+    /// Create a starter experiment
     Init(init::InitArgs),
     /// Run every experiment of a plan
     Suite(Box<suite::SuiteArgs>),
-    /// Run experiments made by chance until the time is over
+    /// Run a soak test of randomly generated experiments
     Soak(soak::SoakArgs),
-    /// Make a report of a journal
+    /// Generate a report from a journal
     Report(report::ReportArgs),
 }
 

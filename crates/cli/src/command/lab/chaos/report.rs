@@ -13,9 +13,9 @@ use crate::output::{Format, print_line};
 /// What a report is written in.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum ReportFormat {
-    /// A page with a picture of the time line, for people
+    /// A page with a timeline
     Html,
-    /// For build servers
+    /// JUnit XML, for CI servers
     Junit,
     /// For tickets and pull requests
     Markdown,
@@ -48,15 +48,15 @@ pub(super) fn write(journal: &Journal, format: ReportFormat, path: &Path) -> Res
 #[derive(Debug, Args)]
 #[command(after_help = AFTER_HELP)]
 pub(crate) struct ReportArgs {
-    /// A journal of `skep chaos run` or of the Chaos Toolkit
+    /// Journal written by `skep chaos run` or the Chaos Toolkit
     #[arg(value_name = "JOURNAL")]
     journal: PathBuf,
 
-    /// What it is written in
+    /// Report format
     #[arg(long, value_name = "FORMAT", value_enum, default_value_t = ReportFormat::Html)]
     format: ReportFormat,
 
-    /// Where it goes; - is stdout [default: beside the journal]
+    /// Output file, or - for stdout [default: next to the journal]
     #[arg(long, value_name = "FILE")]
     to: Option<PathBuf>,
 }
@@ -79,6 +79,6 @@ impl ReportArgs {
         }
         write(&journal, self.format, &path)?;
         let shown = path.display().to_string();
-        format.done(&format!("The report is in {shown}"), &json!({"report": shown}))
+        format.done(&format!("Wrote the report to {shown}"), &json!({"report": shown}))
     }
 }

@@ -23,75 +23,75 @@ use skep_lab::cluster::launch;
 #[derive(Debug, Args)]
 #[command(after_help = AFTER_HELP)]
 pub(crate) struct RunArgs {
-    /// The experiment: a file (.json, .yaml, .yml), or an http(s) URL
+    /// Experiment file (.json, .yaml, .yml) or http(s) URL
     #[arg(value_name = "SOURCE")]
     source: String,
 
-    /// Judge as the Chaos Toolkit does, with its exit codes: whatever happens in the method is good
+    /// Use the Chaos Toolkit's verdicts and exit codes, which ignore failures in the method
     #[arg(long)]
     compat: bool,
 
-    /// Count all that went wrong; the default
+    /// Fail the experiment on any failed activity (default)
     #[arg(long, conflicts_with = "compat")]
     strict: bool,
 
-    /// Show the steps, the cluster and its faults below the log while it runs, on a terminal
+    /// On a terminal, show a live view of the steps, the cluster and its faults
     #[arg(long)]
     watch: bool,
 
-    /// Where the journal goes
+    /// Journal file
     #[arg(long, value_name = "FILE", default_value = "./journal.json")]
     journal_path: PathBuf,
 
-    /// Write a report beside the journal; may be given several times
+    /// Write a report next to the journal; repeatable
     #[arg(long, value_name = "FORMAT", value_enum)]
     report: Vec<ReportFormat>,
 
-    /// Leave something out
+    /// Dry run: skip this part of the experiment
     #[arg(long, value_name = "WHAT", value_enum)]
     dry: Option<DryArg>,
 
-    /// Do not look at the experiment before it is run
+    /// Skip validation of the experiment
     #[arg(long)]
     no_validation: bool,
 
-    /// Do not look at certificates of https servers
+    /// Do not verify TLS certificates
     #[arg(long)]
     no_verify_tls: bool,
 
-    /// When the rollbacks are played [default: what the experiment says]
+    /// When to run the rollbacks [default: as set in the experiment]
     #[arg(long, value_name = "STRATEGY", value_parser = ["default", "always", "never", "deviated"])]
     rollback_strategy: Option<String>,
 
-    /// When the hypothesis is checked [default: what the experiment says]
+    /// When to check the steady-state hypothesis [default: as set in the experiment]
     #[arg(long, value_name = "STRATEGY", value_parser = HYPOTHESIS_STRATEGIES)]
     hypothesis_strategy: Option<String>,
 
-    /// Pause between two checks while the method runs, seconds
+    /// Seconds between hypothesis checks during the method
     #[arg(long, value_name = "SECONDS", default_value_t = 1.0)]
     hypothesis_frequency: f64,
 
-    /// End the experiment with the first check that is not met while the method runs
+    /// Stop at the first failed hypothesis check during the method
     #[arg(long)]
     fail_fast: bool,
 
-    /// A value for the configuration, name:type=value or name=value; types: str, int, float, bytes, bool, json
+    /// Configuration value, name:type=value or name=value; types: str, int, float, bytes, bool, json
     #[arg(long, value_name = "VARIABLE", value_parser = parse_variable)]
     var: Vec<(String, Value)>,
 
-    /// A file with values: JSON or YAML with `configuration` and `secrets`, or lines of NAME=value
+    /// File of values: JSON or YAML with `configuration` and `secrets`, or lines of NAME=value
     #[arg(long, value_name = "FILE")]
     var_file: Vec<PathBuf>,
 
-    /// A file with controls, which are Python: refused, or with --compat left out
+    /// Python controls are not supported: rejected, or ignored with --compat
     #[arg(long, value_name = "FILE")]
     control_file: Vec<PathBuf>,
 
-    /// Folder of the cluster, for the built-in actions and probes
+    /// Folder of the local cluster
     #[arg(long, env = "SKEP_CLUSTER_DIR", value_name = "FOLDER", default_value = "skep-cluster")]
     dir: PathBuf,
 
-    /// Go to this folder first
+    /// Change to this folder first
     #[arg(long, value_name = "FOLDER")]
     change_dir: Option<PathBuf>,
 
@@ -109,16 +109,16 @@ const HYPOTHESIS_STRATEGIES: [&str; 6] = [
 ];
 
 const AFTER_HELP: &str = "\
-Exit codes: 0 all good; 10 the hypothesis was not met before the method, which was not run; 11 it was
-not met while or after the method ran; 12 an activity of the method or the rollbacks failed (it could
-not be run, its tolerance was not met, an action's exit code was not 0); 13 a signal ended it; 2 wrong
-usage; 1 the experiment is not valid or cannot be run. With --compat as the Chaos Toolkit: 0 completed
-and not deviated, 1 anything else.
+Exit codes: 0 passed; 10 the hypothesis failed before the method, which was not run; 11 it failed
+during or after the method; 12 an activity of the method or the rollbacks failed (it could not run,
+missed its tolerance, or an action exited non-zero); 13 interrupted by a signal; 2 wrong usage; 1 the
+experiment is invalid or cannot be run. With --compat, as in the Chaos Toolkit: 0 completed without
+deviation, 1 otherwise.
 
-The log is on stderr. Programs of process providers are looked for among the built-in ones first
-(zbchaos and the old scripts), then on the PATH.
+The log goes to stderr. Process providers resolve to built-in programs first (zbchaos and its legacy
+shell scripts), then to PATH.
 
-Signals: SIGINT, SIGTERM and SIGUSR1 end the experiment, SIGUSR2 without rollbacks in any case.
+SIGINT, SIGTERM and SIGUSR1 stop the experiment. SIGUSR2 stops it and always skips the rollbacks.
 
 Examples:
   skep chaos run experiment.json
@@ -130,13 +130,13 @@ Examples:
 /// What is left out.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum DryArg {
-    /// Probes are not run
+    /// Skip probes
     Probes,
-    /// Actions are not run
+    /// Skip actions
     Actions,
-    /// Nothing is run
+    /// Skip all activities
     Activities,
-    /// Pauses are not waited for
+    /// Skip pauses
     Pause,
 }
 
@@ -146,7 +146,7 @@ impl RunArgs {
         if let Some(folder) = &self.change_dir {
             log.say(Level::Warning, &format!("Moving to {}", folder.display()));
             std::env::set_current_dir(folder)
-                .map_err(|error| Failure::file("go to", folder, error))?;
+                .map_err(|error| Failure::file("change to", folder, error))?;
         }
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_all()
@@ -161,8 +161,7 @@ impl RunArgs {
         let options = self.options()?;
         if !self.control_file.is_empty() && options.judging == Judging::Strict {
             return Err(Failure::Usage(
-                "controls are Python, which there is none of here; with --compat they are left out"
-                    .to_owned(),
+                "Python controls are not supported; --compat ignores them".to_owned(),
             ));
         }
         if self.hypothesis_strategy.as_deref() == Some("continously") {
@@ -184,9 +183,8 @@ impl RunArgs {
         let program = launch::own_binary()?;
         let programs = BuiltIn::new(program, lock.as_ref().map(|(folder, _)| folder.as_path()));
         let (sender, signals) = Signals::channel();
-        listen(&sender).map_err(|error| {
-            Failure::Local(format!("cannot listen to the process's signals: {error}"))
-        })?;
+        listen(&sender)
+            .map_err(|error| Failure::Local(format!("cannot install signal handlers: {error}")))?;
         let watch = self.watch.then(|| Watch::begin(log.clone(), &self.dir)).flatten();
         let observer = watch.map_or(log as Arc<dyn Observer>, |watch| Arc::new(watch));
         match skep_chaos::run(document, options, Arc::new(programs), observer, signals).await {
@@ -197,7 +195,7 @@ impl RunArgs {
                 1,
                 message,
                 "The experiment ended without a journal, as it does with the Chaos Toolkit. \
-                 Without --compat it is judged and written down.",
+                 Without --compat, it gets a verdict and a journal.",
             )),
         }
     }

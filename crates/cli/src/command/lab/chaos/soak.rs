@@ -11,32 +11,33 @@ use crate::output::Format;
 
 #[derive(Debug, Args)]
 #[command(after_help = "\
-Each round breaks something while work goes on, heals it, and checks that the cluster is whole: replicas
-equal, deployments everywhere, nothing stuck, every partition at work, what was acknowledged there. A
-witness asks every partition for something small meanwhile, and gets what it was promised, once. When the
-cluster was started with --evidence, everything that it has committed is also held against the
-promises that the simulation checks. A finding is repeated with the same seed and --round.
+Each round injects a fault under load, clears it, and checks that the cluster has recovered: replicas
+agree, deployments are distributed, no instance is stuck, every partition processes commands, and no
+acknowledged write is lost. Meanwhile a witness client sends small requests to every partition and
+checks that each acknowledged one takes effect exactly once. If the cluster was started with
+--evidence, its committed log is also checked against the simulator's invariants. Reproduce a failure
+with its --seed and --round.
 
-Exit codes: 0 nothing was found; 8 something was; 1 and 2 as everywhere.
+Exit codes: 0 no violation; 8 a violation was found; 1 internal error; 2 wrong usage.
 
 Examples:
   skep chaos soak --minutes 30
   skep chaos soak --seed 7 --round 12
   skep chaos soak --minutes 5 --dir ./skep-cluster --report ./soak")]
 pub(crate) struct SoakArgs {
-    /// How long; the round that is under way then is finished
+    /// Duration in minutes; the last round runs to its end
     #[arg(long, value_name = "N", default_value_t = 10)]
     minutes: u64,
 
-    /// Decides everything [default: by chance; it is printed]
+    /// Random seed [default: random, and printed]
     #[arg(long, value_name = "NUMBER")]
     seed: Option<u64>,
 
-    /// Only this round of the seed
+    /// Run only this round of the seed
     #[arg(long, value_name = "N", requires = "seed")]
     round: Option<u64>,
 
-    /// Folder of the cluster
+    /// Folder of the local cluster
     #[arg(long, env = "SKEP_CLUSTER_DIR", value_name = "FOLDER", default_value = "skep-cluster")]
     dir: PathBuf,
 

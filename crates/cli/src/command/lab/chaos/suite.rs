@@ -13,8 +13,8 @@ use skep_lab::cluster::plan::PlanName;
 
 #[derive(Debug, Args)]
 #[command(after_help = "\
-Exit codes: 0 every experiment passed; 8 one did not; 13 interrupted; 1 and 2 as everywhere.
-Interrupt once to end the experiment that runs, with its rollbacks, and the suite.
+Exit codes: 0 every experiment passed; 8 one failed; 13 interrupted; 1 internal error; 2 wrong usage.
+Ctrl-C stops the current experiment, runs its rollbacks and ends the suite.
 
 Examples:
   skep chaos suite --plan production-s
@@ -22,15 +22,15 @@ Examples:
   skep chaos suite --plan production-s --on 127.0.0.1:26500
   skep chaos suite --list")]
 pub(crate) struct SuiteArgs {
-    /// The plan: which cluster is started, and which experiments are run
+    /// Cluster plan, which also selects the experiments
     #[arg(long, value_enum, default_value_t = PlanName::ProductionS)]
     plan: PlanName,
 
-    /// Only experiments whose path is like this (`*` is anything); may be given several times
+    /// Run only experiments whose path matches this glob; repeatable
     #[arg(long, value_name = "GLOB")]
     only: Vec<String>,
 
-    /// Run experiments of this folder, which has a manifest.yml, instead of those that are built in
+    /// Folder with a manifest.yml and experiments to run instead of the built-in ones
     #[arg(long, value_name = "FOLDER")]
     experiments: Option<PathBuf>,
 
@@ -42,24 +42,24 @@ pub(crate) struct SuiteArgs {
     #[arg(long)]
     keep: bool,
 
-    /// Without network namespaces; what cuts the network then needs the fault points of the nodes
+    /// Use fault points instead of network namespaces for network faults
     #[arg(long)]
     no_netns: bool,
 
-    /// Without the client that asks every partition for something small all the time; then the report
-    /// cannot say how long a partition was not to be had, nor whether something was lost
+    /// Disable the witness client that probes every partition; the report then lacks downtime and
+    /// data-loss checks
     #[arg(long)]
     no_witness: bool,
 
-    /// Seconds of the long pauses of the field's experiments
+    /// Length of the long pauses in Zeebe's experiments, in seconds
     #[arg(long, value_name = "SECONDS", default_value_t = 1)]
     settle: u64,
 
-    /// Let processes of the engine with this gRPC address run the plan, as `skep testbench` does
+    /// Orchestrate the plan on the engine at this gRPC address, as `skep testbench` does
     #[arg(long, value_name = "HOST:PORT", conflicts_with_all = ["experiments", "no_witness"])]
     on: Option<String>,
 
-    /// Only print what would be run
+    /// List the experiments without running them
     #[arg(long)]
     list: bool,
 }

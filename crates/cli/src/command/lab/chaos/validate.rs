@@ -14,11 +14,11 @@ use skep_lab::cluster::launch;
 #[derive(Debug, Args)]
 #[command(after_help = AFTER_HELP)]
 pub(crate) struct ValidateArgs {
-    /// The experiment: a file (.json, .yaml, .yml), or an http(s) URL
+    /// Experiment file (.json, .yaml, .yml) or http(s) URL
     #[arg(value_name = "SOURCE")]
     source: String,
 
-    /// Look only at what the Chaos Toolkit looks at
+    /// Apply only the Chaos Toolkit's checks
     #[arg(long)]
     compat: bool,
 
@@ -26,7 +26,7 @@ pub(crate) struct ValidateArgs {
     #[arg(long)]
     explain: bool,
 
-    /// Do not look at the certificate of an https server
+    /// Do not verify TLS certificates
     #[arg(long)]
     no_verify_tls: bool,
 

@@ -24,7 +24,7 @@ const LOOK_PAUSE: Duration = Duration::from_millis(200);
 /// Whom to ask.
 #[derive(Debug, Args)]
 struct TargetArgs {
-    /// Management port of any node (host:port); without it a node of the cluster in --dir is asked
+    /// Management address of any node [default: a node of the cluster in --dir]
     #[arg(long, env = "SKEP_MANAGEMENT", value_name = "ADDRESS")]
     management: Option<String>,
 
@@ -61,7 +61,7 @@ impl TargetArgs {
 fn advice(status: u16) -> &'static str {
     match status {
         409 => "See `skep cluster changes`.",
-        503 => "Nothing is lost; try again in a moment.",
+        503 => "Retry in a moment.",
         _ => "Nothing was changed.",
     }
 }
@@ -74,27 +74,27 @@ pub(crate) struct ScaleArgs {
     #[command(flatten)]
     target: TargetArgs,
 
-    /// How many brokers; a new one has to be started with --join
+    /// Number of brokers; start new ones with --join first
     #[arg(long, value_name = "N", required_unless_present_any = ["partitions", "replication_factor"])]
     brokers: Option<u32>,
 
-    /// How many partitions; never fewer than now
+    /// Number of partitions; it can only increase
     #[arg(long, value_name = "N")]
     partitions: Option<u32>,
 
-    /// How many replicas of each partition
+    /// Number of replicas of each partition
     #[arg(long, value_name = "N")]
     replication_factor: Option<u32>,
 
-    /// Only show what would be done
+    /// Print the planned operations without applying them
     #[arg(long)]
     dry_run: bool,
 
-    /// Answer when the change is accepted, not when it is done
+    /// Return as soon as the change is accepted
     #[arg(long)]
     no_wait: bool,
 
-    /// How long to wait for its end; the change goes on all the same
+    /// How long to wait for completion; the change continues after the timeout
     #[arg(long, value_name = "DURATION", default_value = "10m", value_parser = duration::parse)]
     timeout: Duration,
 }
@@ -153,8 +153,8 @@ fn wait_for(target: &TargetArgs, id: u64, patience: Duration) -> Result<Value, F
             change?;
             return Err(Failure::guided(
                 7,
-                format!("change {id} is not done after {} s: {last}", patience.as_secs()),
-                "It goes on. See `skep cluster changes`; `skep cluster changes --cancel` ends it.",
+                format!("change {id} is not complete after {} s: {last}", patience.as_secs()),
+                "The change continues. See `skep cluster changes`, or cancel it with `skep cluster changes --cancel`.",
             ));
         }
         std::thread::sleep(LOOK_PAUSE);
@@ -192,7 +192,7 @@ fn show_plan(format: Format, planned: &Value) -> Result<(), Failure> {
     }
     let operations = planned["plannedChanges"].as_array().cloned().unwrap_or_default();
     if operations.is_empty() {
-        return print_line("Nothing to do: the cluster is like that already.");
+        return print_line("Nothing to do: the cluster already has this configuration.");
     }
     print_line(&format!("Change {}:", planned["changeId"]))?;
     for json in &operations {
@@ -219,11 +219,14 @@ impl RebalanceArgs {
             let line = match partition["error"].as_str() {
                 Some(error) => format!("Partition {id}: {error}"),
                 None if partition["from"] == partition["to"] => {
-                    format!("Partition {id}: broker {} leads, as it should", partition["to"])
+                    format!(
+                        "Partition {id}: broker {} is already the preferred leader",
+                        partition["to"]
+                    )
                 }
                 None => {
                     format!(
-                        "Partition {id}: from broker {} to {}",
+                        "Partition {id}: leadership moved from broker {} to {}",
                         partition["from"], partition["to"]
                     )
                 }
@@ -240,7 +243,7 @@ pub(crate) struct ChangesArgs {
     #[command(flatten)]
     target: TargetArgs,
 
-    /// Cancel the change that is under way: what was begun is undone or finished, the rest is dropped
+    /// Cancel the pending change: the current operation is finished or rolled back, the rest is dropped
     #[arg(long)]
     cancel: bool,
 }
@@ -250,7 +253,7 @@ impl ChangesArgs {
         let mut cluster = self.target.cluster()?;
         if self.cancel {
             let Some(id) = cluster["pendingChange"]["id"].as_u64() else {
-                return format.done("No change is under way.", &cluster);
+                return format.done("No change is in progress.", &cluster);
             };
             cluster =
                 self.target.ask("DELETE", &format!("/actuator/cluster/changes/{id}"), None)?;
@@ -268,7 +271,7 @@ impl ChangesArgs {
             ))?;
         }
         if cluster["pendingChange"].is_null() {
-            return print_line("No change is under way.");
+            return print_line("No change is in progress.");
         }
         let pending = &cluster["pendingChange"];
         print_line(&format!("Change {}: {}", pending["id"], progress(pending)))?;

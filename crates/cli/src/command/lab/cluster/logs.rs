@@ -21,18 +21,18 @@ const CHUNK_BYTES: usize = 64 * 1024;
     after_help = "Examples:\n  skep cluster logs broker-0\n  skep cluster logs gateway-1 --lines 20 --follow"
 )]
 pub(crate) struct LogsArgs {
-    /// Name of the node, as in `skep cluster status`
+    /// Node name, as shown by `skep cluster status`
     #[arg(value_name = "NODE")]
     node: String,
 
     #[command(flatten)]
     folder: FolderArgs,
 
-    /// Only the last lines
+    /// Print only this many lines from the end
     #[arg(long, value_name = "NUMBER")]
     lines: Option<usize>,
 
-    /// Go on with what is written from now on
+    /// Keep printing new lines
     #[arg(long, short)]
     follow: bool,
 }

@@ -22,9 +22,9 @@ const ASK_PAUSE: Duration = Duration::from_millis(20);
 /// What can be added.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum Kind {
-    /// Holds nothing until the cluster gives it replicas
+    /// Has no replicas until the cluster is scaled
     Broker,
-    /// Finds the brokers by itself
+    /// Discovers the brokers automatically
     Gateway,
 }
 
@@ -33,7 +33,7 @@ enum Kind {
     after_help = "Examples:\n  skep cluster add && skep cluster scale --brokers 4\n  skep cluster add gateway"
 )]
 pub(crate) struct AddArgs {
-    /// What to add
+    /// Kind of node
     #[arg(value_enum, default_value_t = Kind::Broker)]
     kind: Kind,
 
@@ -51,8 +51,8 @@ impl AddArgs {
         if kind == NodeKind::Broker && admin.state.nodes.len() == 1 {
             return Err(Failure::guided(
                 5,
-                "the only broker of this cluster listens to no other".to_owned(),
-                "`skep cluster start --plan production-s --dir FOLDER` makes one that can grow.",
+                "a single-node cluster has no cluster port, so no broker can join it".to_owned(),
+                "Start a cluster that can be scaled with `skep cluster start --plan production-s --dir FOLDER`.",
             ));
         }
         let name = admin.add_node(kind)?;
@@ -64,9 +64,9 @@ impl AddArgs {
             if began.elapsed() > ANSWER_MAX {
                 return Err(Failure::guided(
                     7,
-                    format!("{name} does not answer"),
+                    format!("{name} does not respond"),
                     &format!(
-                        "See `skep cluster logs {name}`; `skep cluster remove {name}` takes it away."
+                        "See `skep cluster logs {name}`; `skep cluster remove {name}` removes it."
                     ),
                 ));
             }
@@ -75,7 +75,7 @@ impl AddArgs {
         let count = state.of_kind(kind).count();
         let next = match kind {
             NodeKind::Broker => format!(
-                " It holds nothing yet: `skep cluster scale --brokers {count}` gives it its share."
+                " It has no replicas yet; assign some with `skep cluster scale --brokers {count}`."
             ),
             NodeKind::Gateway => String::new(),
         };
@@ -88,14 +88,14 @@ impl AddArgs {
     after_help = "Examples:\n  skep cluster scale --brokers 3 && skep cluster remove broker-3\n  skep cluster remove gateway-1"
 )]
 pub(crate) struct RemoveArgs {
-    /// Name of the node, as in `skep cluster status`
+    /// Node name, as shown by `skep cluster status`
     #[arg(value_name = "NODE")]
     node: String,
 
     #[command(flatten)]
     folder: FolderArgs,
 
-    /// How long it may take to finish what is under way, before it is killed
+    /// Time for a graceful shutdown, after which the node is killed
     #[arg(long, value_name = "DURATION", default_value = "10s", value_parser = duration::parse)]
     grace: Duration,
 }
@@ -108,27 +108,24 @@ impl RemoveArgs {
             if !node.joins {
                 return Err(Failure::guided(
                     2,
-                    format!(
-                        "{} is one of the brokers that the others were told to dial",
-                        node.name
-                    ),
-                    "Only nodes that were added can be removed; `skep cluster stop --wipe` ends \
-                     all.",
+                    format!("{} is one of the cluster's initial peers", node.name),
+                    "Only nodes that were added can be removed; `skep cluster stop --wipe` deletes \
+                     the whole cluster.",
                 ));
             }
             let topology = health::any_topology(&admin.state).unwrap_or_default();
             if topology.has_replicas(u64::from(node.id)) {
                 return Err(Failure::guided(
                     5,
-                    format!("{} holds partitions", node.name),
+                    format!("{} still has replicas", node.name),
                     &format!(
-                        "First let the others have them: `skep cluster scale --brokers {}`.",
+                        "Move them to the other brokers first: `skep cluster scale --brokers {}`.",
                         admin.state.of_kind(NodeKind::Broker).count().saturating_sub(1)
                     ),
                 ));
             }
         }
         admin.remove_node(&self.node, self.grace)?;
-        format.done(&format!("{} is gone.", self.node), &json!({"node": self.node}))
+        format.done(&format!("Removed {}.", self.node), &json!({"node": self.node}))
     }
 }

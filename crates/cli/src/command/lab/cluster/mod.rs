@@ -20,44 +20,44 @@ use crate::output::Format;
 /// What can be done to a cluster on this machine.
 #[derive(Debug, Subcommand)]
 pub(crate) enum ClusterCommand {
-    /// Start a cluster: processes of this binary, with data, logs and ports of their own
+    /// Start a local cluster, one process per node
     Start(start::StartArgs),
-    /// Show the nodes, how they are, and who leads what
+    /// Show the nodes, their health and their partition roles
     Status(status::StatusArgs),
-    /// Stop every node; the data stays, and the next start goes on with it
+    /// Stop all nodes; their data is kept for the next start
     Stop(stop::StopArgs),
     /// Print the log of a node
     Logs(logs::LogsArgs),
-    /// Stop a node and start it again
+    /// Restart a node
     Restart(node::RestartArgs),
-    /// Kill a node: it gets no chance to say goodbye
+    /// Kill a node with SIGKILL, without a graceful shutdown
     Kill(node::KillArgs),
-    /// Stop a node in the middle of whatever it does, without ending it
+    /// Freeze a node with SIGSTOP
     Pause(node::PauseArgs),
-    /// Let a paused node go on
+    /// Resume a paused node
     Resume(node::ResumeArgs),
     /// Kill a node, delete its data and start it again
     Wipe(node::WipeArgs),
-    /// Start a further broker or gateway
+    /// Add a broker or gateway
     Add(member::AddArgs),
-    /// Stop a node for good and delete what it has
+    /// Remove a node and delete its data
     Remove(member::RemoveArgs),
-    /// Cut or slow down the network between two nodes
+    /// Inject network partitions, latency and packet loss
     #[command(subcommand)]
     Net(net::NetCommand),
-    /// Change the number of brokers, partitions or replicas while the cluster works
+    /// Change the number of brokers, partitions or replicas of a running cluster
     Scale(change::ScaleArgs),
-    /// Let every partition be led where its priorities want it
+    /// Move each partition's leadership to its preferred broker
     Rebalance(change::RebalanceArgs),
-    /// Show the change that is under way, or cancel it
+    /// Show or cancel the pending cluster change
     Changes(change::ChangesArgs),
-    /// Carry packets slowly from one network namespace to another; `net delay` starts this
+    /// Forward packets between network namespaces with a delay; started by `net delay`
     #[command(hide = true)]
     Wire(net::WireArgs),
-    /// End faults of the network when their time is over; faults start this
+    /// Clear network faults when they expire; started with a fault
     #[command(hide = true)]
     Guard(net::GuardArgs),
-    /// Try one connection and print what became of it; faults are verified with this
+    /// Attempt one connection and print the outcome; used to verify faults
     #[command(hide = true)]
     Probe(net::ProbeArgs),
 }
@@ -65,7 +65,7 @@ pub(crate) enum ClusterCommand {
 /// Where the cluster is.
 #[derive(Debug, Clone, Args)]
 pub(crate) struct FolderArgs {
-    /// Folder of the cluster
+    /// Folder of the local cluster
     #[arg(long, env = "SKEP_CLUSTER_DIR", value_name = "FOLDER", default_value = "skep-cluster")]
     pub(crate) dir: PathBuf,
 }

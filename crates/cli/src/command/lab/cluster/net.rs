@@ -18,15 +18,15 @@ use skep_lab::cluster::wire::{self, WireSettings};
 /// What can be done to the network.
 #[derive(Debug, Subcommand)]
 pub(crate) enum NetCommand {
-    /// Let nothing that a node sends reach another; the other direction stays as it is
+    /// Drop all packets from one node to another
     Block(BlockArgs),
-    /// Undo what is wrong between two nodes, in this direction
+    /// Clear the faults from one node to another
     Unblock(UnblockArgs),
-    /// Let what a node sends reach another later, and lose a part of it
+    /// Add latency and packet loss from one node to another
     Delay(DelayArgs),
-    /// Undo every fault
+    /// Clear all network faults
     Clear(ClearArgs),
-    /// Show the faults
+    /// List the network faults
     List(ListArgs),
 }
 
@@ -45,15 +45,15 @@ impl NetCommand {
 /// A direction between two nodes.
 #[derive(Debug, Args)]
 pub(crate) struct PairArgs {
-    /// The node that sends
+    /// Sending node
     #[arg(value_name = "FROM")]
     from: String,
 
-    /// The node that receives
+    /// Receiving node
     #[arg(value_name = "TO")]
     to: String,
 
-    /// The other direction too
+    /// Apply in both directions
     #[arg(long)]
     both: bool,
 
@@ -106,7 +106,7 @@ pub(crate) struct BlockArgs {
 /// How long a fault lasts.
 #[derive(Debug, Args)]
 struct LifeArgs {
-    /// It ends by itself after this, at most an hour
+    /// Time until the fault expires, at most 1h
     #[arg(long, value_name = "DURATION", default_value = faults::TTL_DEFAULT, value_parser = duration::parse)]
     ttl: Duration,
 }
@@ -125,11 +125,11 @@ pub(crate) struct DelayArgs {
     #[command(flatten)]
     pair: PairArgs,
 
-    /// How much later, milliseconds
+    /// Added latency in milliseconds
     #[arg(value_name = "MS", value_parser = clap::value_parser!(u64).range(0..=60_000))]
     delay_ms: u64,
 
-    /// Packets that are lost, per cent
+    /// Packet loss in percent
     #[arg(long, value_name = "PERCENT", default_value_t = 0.0, value_parser = percent)]
     loss: f64,
 
@@ -179,9 +179,9 @@ impl UnblockArgs {
 fn ended(format: Format, undone: &[Fault]) -> Result<(), Failure> {
     let json: Vec<Value> = undone.iter().map(Fault::json).collect();
     let texts: Vec<String> =
-        undone.iter().map(|fault| format!("No more: {}", fault.text())).collect();
+        undone.iter().map(|fault| format!("Cleared: {}", fault.text())).collect();
     let text =
-        if texts.is_empty() { "There was no such fault.".to_owned() } else { texts.join("\n") };
+        if texts.is_empty() { "No matching fault is active.".to_owned() } else { texts.join("\n") };
     format.done(&text, &json!({"undone": json}))
 }
 
@@ -215,7 +215,7 @@ impl ListArgs {
         show(format, &state.faults, "The network has no faults.")?;
         if format == Format::Table {
             for route in routes::unknown_routes(&state)? {
-                print_line(&format!("Not made by this command: {route}"))?;
+                print_line(&format!("Route not managed by Skep: {route}"))?;
             }
         }
         Ok(())
@@ -227,31 +227,31 @@ impl ListArgs {
     after_help = "Example:\n  skep cluster wire sk1-broker-0 sk1-broker-1 --device w-b0-b1 --delay 100ms"
 )]
 pub(crate) struct WireArgs {
-    /// Namespace whose packets are carried
+    /// Source namespace
     #[arg(value_name = "FROM")]
     from: String,
 
-    /// Namespace that they come out in
+    /// Destination namespace
     #[arg(value_name = "TO")]
     to: String,
 
-    /// Name of the device in both
+    /// Device name in both namespaces
     #[arg(long, value_name = "NAME")]
     device: String,
 
-    /// How long a packet is held
+    /// Added latency
     #[arg(long, value_name = "DURATION", value_parser = duration::parse)]
     delay: Duration,
 
-    /// Share of packets that are lost, 0 to 1
+    /// Packet loss, 0 to 1
     #[arg(long, value_name = "SHARE", default_value_t = 0.0)]
     loss: f64,
 
-    /// Decides which packets are lost
+    /// Random seed of the packet loss
     #[arg(long, value_name = "NUMBER", default_value_t = 1)]
     seed: u64,
 
-    /// The wire ends by itself after this, whoever forgets to end it
+    /// Exit after this time
     #[arg(long, value_name = "DURATION", value_parser = duration::parse)]
     ttl: Option<Duration>,
 }
@@ -274,11 +274,11 @@ impl GuardArgs {
 #[derive(Debug, Args)]
 #[command(after_help = "Example:\n  skep cluster probe 10.64.1.10:9600 --limit 1s")]
 pub(crate) struct ProbeArgs {
-    /// Where to connect to
+    /// Address to connect to
     #[arg(value_name = "ADDRESS")]
     target: SocketAddr,
 
-    /// How long the answer may take
+    /// Connect timeout
     #[arg(long, value_name = "DURATION", value_parser = duration::parse)]
     limit: Duration,
 }

@@ -18,7 +18,7 @@ use skep_lab::cluster::state::NodeState;
 /// One node of one cluster.
 #[derive(Debug, Args)]
 pub(crate) struct NodeArgs {
-    /// Name of the node, as in `skep cluster status`
+    /// Node name, as shown by `skep cluster status`
     #[arg(value_name = "NODE")]
     node: String,
 
@@ -44,7 +44,7 @@ impl NodeArgs {
 /// How long to wait until everything serves again.
 #[derive(Debug, Args)]
 pub(crate) struct WaitArgs {
-    /// How long to wait until the cluster serves again, seconds; 0 does not wait
+    /// Seconds to wait until the cluster is ready; 0 does not wait
     #[arg(long, value_name = "SECONDS", default_value_t = 60)]
     wait: u64,
 }
@@ -69,11 +69,11 @@ pub(crate) struct RestartArgs {
     #[command(flatten)]
     node: NodeArgs,
 
-    /// How long it may take to finish what is under way, before it is killed
+    /// Time for a graceful shutdown, after which the node is killed
     #[arg(long, value_name = "DURATION", default_value = "10s", value_parser = duration::parse)]
     grace: Duration,
 
-    /// Kill it at once
+    /// Kill the node instead of shutting it down gracefully
     #[arg(long, conflicts_with = "grace")]
     kill: bool,
 
@@ -87,7 +87,7 @@ impl RestartArgs {
         let grace = if self.kill { Duration::ZERO } else { self.grace };
         let killed = admin.stop_nodes(std::slice::from_ref(&self.node.node), grace)?;
         admin.start_node(&self.node.node)?;
-        let how = if killed.is_empty() { "has started" } else { "was killed and has started" };
+        let how = if killed.is_empty() { "was restarted" } else { "was killed and restarted" };
         let waited =
             self.wait.after(admin, Restarted { name: &self.node.node, is_wiped: false })?;
         self.node.done(format, true, &format!("{how}{waited}"))
@@ -105,7 +105,7 @@ impl KillArgs {
     pub(crate) fn run(self, format: Format) -> Result<(), Failure> {
         let admin = self.node.open()?;
         let did = admin.kill_node(&self.node.node)?;
-        let now = if did { "is killed" } else { "was down already" };
+        let now = if did { "was killed" } else { "was already down" };
         let next = format!("{now}; `skep cluster restart {}` starts it again", self.node.node);
         self.node.done(format, did, &next)
     }
@@ -123,8 +123,8 @@ impl PauseArgs {
         let admin = self.node.open()?;
         let did = admin.state.node(&self.node.node)?.state() == NodeState::Running;
         send(&admin, &self.node.node, Signal::Pause, ProcessState::Paused)?;
-        let now = if did { "is paused" } else { "was paused already" };
-        let next = format!("{now}; `skep cluster resume {}` lets it go on", self.node.node);
+        let now = if did { "is paused" } else { "was already paused" };
+        let next = format!("{now}; `skep cluster resume {}` resumes it", self.node.node);
         self.node.done(format, did, &next)
     }
 }
@@ -141,7 +141,7 @@ impl ResumeArgs {
         let admin = self.node.open()?;
         let did = admin.state.node(&self.node.node)?.state() == NodeState::Paused;
         send(&admin, &self.node.node, Signal::Resume, ProcessState::Running)?;
-        self.node.done(format, did, if did { "goes on" } else { "was not paused" })
+        self.node.done(format, did, if did { "was resumed" } else { "was not paused" })
     }
 }
 
@@ -158,7 +158,7 @@ fn send(admin: &Admin, node: &str, signal: Signal, effect: ProcessState) -> Resu
     };
     wait_until(&format!("{node} does not react to the signal"), || {
         match process.identity().state() {
-            ProcessState::Ended => Err(Failure::Local(format!("{node} has ended"))),
+            ProcessState::Ended => Err(Failure::Local(format!("{node} has exited"))),
             state => Ok(state == effect),
         }
     })
@@ -181,13 +181,13 @@ impl WipeArgs {
             return Err(Failure::guided(
                 2,
                 format!("{} has no data", self.node.node),
-                "Gateways store nothing; name a broker.",
+                "Gateways are stateless; name a broker.",
             ));
         }
         admin.kill_node(&self.node.node)?;
         admin.delete_data(&self.node.node)?;
         admin.start_node(&self.node.node)?;
         let waited = self.wait.after(admin, Restarted { name: &self.node.node, is_wiped: true })?;
-        self.node.done(format, true, &format!("has lost its data and was started again{waited}"))
+        self.node.done(format, true, &format!("was wiped and restarted{waited}"))
     }
 }

@@ -22,31 +22,31 @@ use skep_lab::cluster::state::{self, ClusterState, Node, NodeState, Phase};
 #[derive(Debug, Args)]
 #[command(after_help = AFTER_HELP)]
 pub(crate) struct StartArgs {
-    /// What the cluster consists of [default: what it was, or production-s]
+    /// Cluster plan [default: that of the existing cluster, else production-s]
     #[arg(long, value_enum, value_name = "PLAN")]
     plan: Option<PlanName>,
 
     #[command(flatten)]
     folder: FolderArgs,
 
-    /// Give each node a network namespace, so that its network can be cut and slowed down; needs
+    /// Give each node a network namespace, for network partitions and latency; requires
     /// root, or CAP_NET_ADMIN and CAP_SYS_ADMIN
     #[arg(long)]
     netns: bool,
 
-    /// Give every node fault points: messages, disk, clock and process can be broken on purpose
+    /// Enable fault injection on every node: messages, disk, clock and process
     #[arg(long)]
     chaos: bool,
 
-    /// Let every broker write down what it commits, for `skep chaos soak` to check; the files only grow
+    /// Record every committed entry, for `skep chaos soak` to check; the files are never truncated
     #[arg(long)]
     evidence: bool,
 
-    /// First port; each node takes the next ten from there, gateways first [default: free ports]
+    /// First port; each node gets a block of ten, gateways first [default: free ports]
     #[arg(long, value_name = "PORT", conflicts_with = "netns")]
     base_port: Option<u16>,
 
-    /// How long to wait until the cluster serves, seconds; 0 does not wait
+    /// Seconds to wait until the cluster is ready; 0 does not wait
     #[arg(long, value_name = "SECONDS", default_value_t = 60)]
     wait: u64,
 
@@ -58,19 +58,19 @@ pub(crate) struct StartArgs {
 const AFTER_HELP: &str = "\
 Plans: development (1 broker, 1 partition), production-s (3 brokers, 3 partitions, 2 gateways),
 production-m (3 brokers, 6 partitions, 2 gateways), production-l (6 brokers, 12 partitions,
-3 gateways); three replicas of each partition but in development.
+3 gateways); the replication factor is 3, except in development.
 
 Examples:
   skep cluster start --plan production-s
   skep cluster start --plan production-s --base-port 26500
   skep cluster start --chaos --evidence
-  skep cluster start --netns --dir /tmp/trouble -- --memory 256MB --log-level debug";
+  skep cluster start --netns --dir /tmp/faults -- --memory 256MB --log-level debug";
 
 impl StartArgs {
     pub(crate) fn run(self, format: Format) -> Result<(), Failure> {
         let began = Instant::now();
         let dir = &self.folder.dir;
-        fs::create_dir_all(dir).map_err(|error| Failure::file("make", dir, error))?;
+        fs::create_dir_all(dir).map_err(|error| Failure::file("create", dir, error))?;
         let folder = admin::full_path(dir)?;
         let lock = admin::lock(&folder)?;
         let mut admin = match ClusterState::load(&folder)? {
@@ -116,14 +116,14 @@ impl StartArgs {
         let state = &admin.state;
         if state.nodes.iter().any(|node| node.state() != NodeState::Down) {
             let unfinished = if state.phase == Phase::Starting {
-                ", of a start that did not finish"
+                ", from a start that did not finish"
             } else {
                 ""
             };
             return Err(Failure::guided(
                 5,
                 format!("there are running nodes in {}{unfinished}", admin.folder.display()),
-                "See `skep cluster status`; end them with `skep cluster stop`, or use another \
+                "See `skep cluster status`; stop them with `skep cluster stop`, or use another \
                  --dir.",
             ));
         }
@@ -131,12 +131,14 @@ impl StartArgs {
             Failure::guided(
                 5,
                 format!("the cluster in {} {what}", admin.folder.display()),
-                "It keeps what it was made with. `skep cluster stop --wipe` deletes it and its \
+                "This is fixed when a cluster is created. `skep cluster stop --wipe` deletes it and its \
                  data; or use another --dir.",
             )
         };
         if self.evidence && state.evidence.is_none() {
-            return Err(other("was started without --evidence: what it has done is not known"));
+            return Err(other(
+                "was started without --evidence, so its earlier entries were not recorded",
+            ));
         }
         if self.plan.is_some_and(|plan| plan != state.plan) {
             return Err(other(&format!("has the plan {}", state.plan.text())));
@@ -145,7 +147,7 @@ impl StartArgs {
             return Err(other("has no network namespaces"));
         }
         if self.base_port.is_some() {
-            return Err(other("has its ports already"));
+            return Err(other("already has its ports assigned"));
         }
         if !self.broker_options.is_empty() {
             admin.state.broker_options.clone_from(&self.broker_options);
@@ -209,7 +211,7 @@ fn console_url(state: &ClusterState) -> Option<String> {
 }
 
 fn summary(folder: &Path, state: &ClusterState, took: Duration, waited: bool) -> String {
-    let done = if waited { "serves" } else { "is starting" };
+    let done = if waited { "is ready" } else { "is starting" };
     let mut text = format!(
         "The cluster {} {done} after {} ms: {} brokers, {} partitions, {} gateways, in {}\n",
         state.cluster_id,

@@ -33,7 +33,7 @@ impl StatusArgs {
         let led = topology.as_ref().map_or(0, |topology| topology.led().len());
         let (partitions, replication_factor) = shape(&state, topology.as_ref());
         print_line(&format!(
-            "{} in {}: {led} of {partitions} partitions led, replication factor {replication_factor}\n",
+            "{} in {}: {led} of {partitions} partitions have a leader, replication factor {replication_factor}\n",
             state.cluster_id,
             folder.display(),
         ))?;

@@ -22,7 +22,7 @@ pub(crate) struct StopArgs {
     #[arg(long)]
     wipe: bool,
 
-    /// How long the nodes may take to finish what is under way, before they are killed
+    /// Time for a graceful shutdown, after which the nodes are killed
     #[arg(long, value_name = "DURATION", default_value = "10s", value_parser = duration::parse)]
     grace: Duration,
 }
@@ -40,15 +40,14 @@ impl StopArgs {
             admin.delete_everything()?;
         }
         let mut sentence = if self.wipe {
-            format!("Stopped, and deleted what was in {}.", folder.display())
+            format!("Stopped the cluster and deleted it from {}.", folder.display())
         } else {
-            "Stopped. The data is there; `skep cluster start` goes on with it, `skep cluster stop \
+            "Stopped. The data is kept: `skep cluster start` reuses it, `skep cluster stop \
              --wipe` deletes it."
                 .to_owned()
         };
         if !killed.is_empty() && !self.grace.is_zero() {
-            sentence
-                .push_str(&format!("\nNot done in time, and so killed: {}.", killed.join(", ")));
+            sentence.push_str(&format!("\nKilled after the grace period: {}.", killed.join(", ")));
         }
         format.done(&sentence, &json!({"stopped": true, "wiped": self.wipe, "killed": killed}))
     }

@@ -118,10 +118,10 @@ fn ended(cluster: &ClusterState, node: &Node) -> Failure {
     let others = cluster.nodes.iter().filter(|node| node.state() != NodeState::Down).count();
     Failure::guided(
         7,
-        format!("{} has ended. The end of {}:\n{tail}", node.name, node.log_file.display()),
+        format!("{} has exited. Last lines of {}:\n{tail}", node.name, node.log_file.display()),
         &format!(
             "{others} other node(s) are still up: `skep cluster restart {}` tries again, `skep \
-             cluster stop` ends them all.",
+             cluster stop` stops them all.",
             node.name
         ),
     )

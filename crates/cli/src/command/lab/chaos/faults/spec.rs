@@ -19,27 +19,27 @@ pub(crate) struct SpecArgs {
     #[arg(value_name = "FAULT", value_parser = what)]
     what: What,
 
-    /// How it is called [default: a name with a number]
+    /// Fault ID [default: generated]
     #[arg(long, value_name = "NAME")]
     id: Option<String>,
 
-    /// It ends by itself after this, at most an hour; a pause lasts this long
+    /// Time until the fault expires, at most 1h; also the length of a pause
     #[arg(long, value_name = "DURATION", default_value = TTL_DEFAULT, value_parser = duration::parse)]
     pub(super) ttl: Duration,
 
-    /// Where: the node whose disk, clock or process it is
+    /// Target node of a disk, clock or process fault
     #[arg(long, value_name = "NODE")]
     pub(super) node: Option<String>,
 
-    /// Messages: the node that sends them; any for all others. block takes several, with commas
+    /// Messages: the sender, or any; block takes a comma-separated list
     #[arg(long, value_name = "NODE")]
     from: Option<String>,
 
-    /// Messages: the node that is to receive them
+    /// Messages: the receiver
     #[arg(long, value_name = "NODE")]
     to: Option<String>,
 
-    /// block: the other direction too
+    /// block: apply in both directions
     #[arg(long)]
     pub(super) both: bool,
 
@@ -47,7 +47,7 @@ pub(crate) struct SpecArgs {
     #[arg(long, value_name = "KIND", value_parser = named::<MessageKind>)]
     message: Option<MessageKind>,
 
-    /// Messages: only this command between partitions; `points` lists them
+    /// Messages: only this inter-partition command; see `skep chaos faults points`
     #[arg(long, value_name = "COMMAND")]
     name: Option<String>,
 
@@ -55,31 +55,31 @@ pub(crate) struct SpecArgs {
     #[arg(long, value_name = "NUMBER")]
     partition: Option<u32>,
 
-    /// How probable it is each time, above 0 and at most 1 [default: always]
+    /// Probability of each occurrence, above 0 and at most 1 [default: 1]
     #[arg(long, value_name = "SHARE")]
     probability: Option<f64>,
 
-    /// It acts so many times, and is spent [default: as long as it lasts]
+    /// Maximum number of times the fault triggers [default: unlimited]
     #[arg(long, value_name = "NUMBER")]
     count: Option<u64>,
 
-    /// It leaves so many alone first
+    /// Number of occurrences to skip before the fault triggers
     #[arg(long, value_name = "NUMBER")]
     skip: Option<u64>,
 
-    /// Decides what is left to chance
+    /// Random seed
     #[arg(long, value_name = "NUMBER")]
     seed: Option<u64>,
 
-    /// delay, reorder, slow-fsync: by how much
+    /// delay, reorder, slow-fsync: added latency
     #[arg(long, value_name = "DURATION", value_parser = duration::parse)]
     delay: Option<Duration>,
 
-    /// delay, slow-fsync: up to so much more
+    /// delay, slow-fsync: maximum random extra latency
     #[arg(long, value_name = "DURATION", value_parser = duration::parse)]
     jitter: Option<Duration>,
 
-    /// disk-full: room that is left [default: none]
+    /// disk-full: remaining free space [default: 0]
     #[arg(long, value_name = "BYTES")]
     room_bytes: Option<u64>,
 
@@ -87,15 +87,15 @@ pub(crate) struct SpecArgs {
     #[arg(long, value_name = "ACTION", value_parser = named::<DiskAction>)]
     operation: Option<DiskAction>,
 
-    /// clock: how far it jumps ahead; it jumps back at the end
+    /// clock: offset in milliseconds, reverted when the fault ends
     #[arg(long, value_name = "MS", allow_negative_numbers = true)]
     offset_ms: Option<i64>,
 
-    /// clock: how much too fast it runs, parts per million
+    /// clock: drift in parts per million
     #[arg(long, value_name = "PPM", allow_negative_numbers = true)]
     drift_ppm: Option<i64>,
 
-    /// crash: where; `points` lists the places
+    /// crash: the crash point; see `skep chaos faults points`
     #[arg(long, value_name = "PLACE")]
     point: Option<String>,
 }
@@ -123,7 +123,7 @@ impl SpecArgs {
     /// The nodes on both sides.
     pub(super) fn ends(&self) -> Result<(Vec<String>, Vec<String>), Failure> {
         let of = |nodes: &Option<String>, flag: &str| {
-            let missing = || Failure::Usage(format!("block needs {flag}"));
+            let missing = || Failure::Usage(format!("block requires {flag}"));
             nodes.as_deref().map(names).ok_or_else(missing)
         };
         Ok((of(&self.from, "--from")?, of(&self.to, "--to")?))
@@ -133,11 +133,11 @@ impl SpecArgs {
     pub(super) fn read(&self) -> Result<FaultSpec, Failure> {
         check_ttl(self.ttl)?;
         let What::Fault(fault) = self.what else {
-            return Err(Failure::Usage("block is no document of a node".to_owned()));
+            return Err(Failure::Usage("block cannot be injected into a single node".to_owned()));
         };
         if self.both {
             return Err(Failure::Usage(
-                "--both is for block; add one fault for each direction".to_owned(),
+                "--both applies only to block; add one fault for each direction".to_owned(),
             ));
         }
         let spec = FaultSpec {
