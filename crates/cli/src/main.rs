@@ -14,6 +14,8 @@ mod hints;
 mod limits;
 mod models;
 mod output;
+#[cfg(all(test, feature = "lab", target_os = "linux"))]
+mod reference;
 mod rest;
 mod search;
 
