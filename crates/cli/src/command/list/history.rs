@@ -19,6 +19,7 @@ const DEFINITIONS_MAX: usize = 10_000;
 #[command(after_help = "Examples:
   skep list instances --process order --where orderId=4711
   skep list instances --state incident --where 'total>=30' --where customer.id=C7
+  skep list instances --business-id A-17
   skep list jobs --state failed --watch
   skep list variables --instance 2251799813685251 --csv
   skep list decisions --name discount --process order
@@ -29,14 +30,14 @@ pub(crate) struct HistoryArgs {
     #[command(flatten)]
     place: PlaceArgs,
 
-    /// Only with this name, which is the type of a job and the id of a decision; * stands for any characters
+    /// Filter by name, job type or decision ID; * matches any characters
     #[arg(long, value_name = "NAME")]
     name: Option<String>,
 
     #[command(flatten)]
     narrow: NarrowArgs,
 
-    /// Most rows to list, newest first
+    /// Maximum number of rows, newest first
     #[arg(long, value_name = "N", default_value_t = 100, value_parser = most)]
     max: usize,
 }
@@ -115,6 +116,15 @@ impl HistoryArgs {
                 filter[field] = state;
             }
         }
+        if let Some(business_id) = self.narrow.business_id() {
+            if !kind.is_of_instances {
+                return Err(unknown("--business-id", kind));
+            }
+            // Other kinds look up their process instances first.
+            if kind.variables.is_some() {
+                filter["businessId"] = business_id;
+            }
+        }
         if let Some(variables) = self.narrow.variables() {
             if !kind.is_of_instances {
                 return Err(unknown("--where", kind));
@@ -150,10 +160,7 @@ impl HistoryArgs {
 }
 
 fn unknown(option: &str, kind: &Kind) -> Failure {
-    Failure::Usage(format!(
-        "{} have nothing that {option} could choose by; leave it out",
-        kind.plural
-    ))
+    Failure::Usage(format!("{} cannot be filtered by {option}", kind.plural))
 }
 
 /// A value for people: a mark instead of true, and nothing instead of false or the key -1.

@@ -4,7 +4,7 @@ use clap::Args;
 use serde_json::{Value, json};
 use skep_client::Client;
 
-use super::narrow::NarrowArgs;
+use super::narrow::{NarrowArgs, keys};
 use super::place::PlaceArgs;
 use crate::connection::ConnectionArgs;
 use crate::failure::Failure;
@@ -31,14 +31,14 @@ pub(crate) struct UserTasksArgs {
     #[command(flatten)]
     place: PlaceArgs,
 
-    /// Only of this user
+    /// Filter by assignee
     #[arg(long, value_name = "USER")]
     assignee: Option<String>,
 
     #[command(flatten)]
     narrow: NarrowArgs,
 
-    /// Most tasks to list, oldest first; with --state newest first
+    /// Maximum number of tasks, oldest first; newest first with --state
     #[arg(long, value_name = "N", default_value_t = 100, value_parser = most)]
     max: usize,
 }
@@ -63,12 +63,22 @@ impl UserTasksArgs {
     async fn find(&self, client: &Client) -> Result<Found, Failure> {
         let mut filter = self.place.filter("assignee", self.assignee.as_deref());
         filter["processInstanceVariables"] = self.narrow.variables().unwrap_or_default();
-        let Some(state) = self.narrow.state() else {
-            return search(client, "user-tasks", &filter, "creationDate", self.max).await;
+        let mut missing = Vec::new();
+        if self.narrow.business_id().is_some()
+            && let Some(instances) = self.narrow.instances(client, &self.place, None).await?
+        {
+            filter["processInstanceKey"] = keys(&instances, "processInstanceKey");
+            missing = instances.missing;
+        }
+        let found = match self.narrow.state() {
+            None => search(client, "user-tasks", &filter, "creationDate", self.max).await?,
+            Some(state) => {
+                filter["state"] = state;
+                let newest = json!([{"field": "userTaskKey", "order": "DESC"}]);
+                search_history(client, "user-tasks", &filter, newest, self.max).await?
+            }
         };
-        filter["state"] = state;
-        let newest = json!([{"field": "userTaskKey", "order": "DESC"}]);
-        search_history(client, "user-tasks", &filter, newest, self.max).await
+        Ok(found.also_missing(missing))
     }
 }
 

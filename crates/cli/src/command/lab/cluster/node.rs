@@ -6,7 +6,8 @@ use clap::Args;
 use serde_json::json;
 use skep_env::process::{ProcessState, Signal};
 
-use super::{FolderArgs, wait};
+use super::FolderArgs;
+use super::wait::{self, Restarted};
 use crate::duration;
 use crate::failure::Failure;
 use crate::output::Format;
@@ -17,7 +18,7 @@ use skep_lab::cluster::state::NodeState;
 /// One node of one cluster.
 #[derive(Debug, Args)]
 pub(crate) struct NodeArgs {
-    /// Name of the node, as in `skep cluster status`
+    /// Node name, as shown by `skep cluster status`
     #[arg(value_name = "NODE")]
     node: String,
 
@@ -43,36 +44,36 @@ impl NodeArgs {
 /// How long to wait until everything serves again.
 #[derive(Debug, Args)]
 pub(crate) struct WaitArgs {
-    /// How long to wait until the cluster serves again, seconds; 0 does not wait
+    /// Seconds to wait until the cluster is ready; 0 does not wait
     #[arg(long, value_name = "SECONDS", default_value_t = 60)]
     wait: u64,
 }
 
 impl WaitArgs {
-    /// Lets go of the cluster and waits.
-    fn after(&self, admin: Admin) -> Result<String, Failure> {
+    /// Releases the cluster's lock, waits for the node, and describes the outcome.
+    fn after(&self, admin: Admin, restarted: Restarted<'_>) -> Result<String, Failure> {
         let (folder, _) = admin.release();
         if self.wait == 0 {
             return Ok(String::new());
         }
-        let took = wait::until_it_serves(&folder, Duration::from_secs(self.wait))?;
-        Ok(format!("; the cluster serves after {} ms", took.as_millis()))
+        let ready = wait::until_ready(&folder, Some(restarted), Duration::from_secs(self.wait))?;
+        Ok(format!("; {ready}"))
     }
 }
 
 #[derive(Debug, Args)]
 #[command(
-    after_help = "Examples:\n  skep cluster restart broker-0\n  skep cluster restart gateway-1 --kill --wait 0"
+    after_help = "Other nodes that are down or paused are not waited for. If so many brokers are down that partitions\nmay lack a quorum, the command returns as soon as the node responds.\nExit code 7: the node exited again, or the cluster was not ready in time.\n\nExamples:\n  skep cluster restart broker-0\n  skep cluster restart gateway-1 --kill --wait 0"
 )]
 pub(crate) struct RestartArgs {
     #[command(flatten)]
     node: NodeArgs,
 
-    /// How long it may take to finish what is under way, before it is killed
+    /// Time for a graceful shutdown, after which the node is killed
     #[arg(long, value_name = "DURATION", default_value = "10s", value_parser = duration::parse)]
     grace: Duration,
 
-    /// Kill it at once
+    /// Kill the node instead of shutting it down gracefully
     #[arg(long, conflicts_with = "grace")]
     kill: bool,
 
@@ -86,8 +87,9 @@ impl RestartArgs {
         let grace = if self.kill { Duration::ZERO } else { self.grace };
         let killed = admin.stop_nodes(std::slice::from_ref(&self.node.node), grace)?;
         admin.start_node(&self.node.node)?;
-        let how = if killed.is_empty() { "has started" } else { "was killed and has started" };
-        let waited = self.wait.after(admin)?;
+        let how = if killed.is_empty() { "was restarted" } else { "was killed and restarted" };
+        let waited =
+            self.wait.after(admin, Restarted { name: &self.node.node, is_wiped: false })?;
         self.node.done(format, true, &format!("{how}{waited}"))
     }
 }
@@ -103,7 +105,7 @@ impl KillArgs {
     pub(crate) fn run(self, format: Format) -> Result<(), Failure> {
         let admin = self.node.open()?;
         let did = admin.kill_node(&self.node.node)?;
-        let now = if did { "is killed" } else { "was down already" };
+        let now = if did { "was killed" } else { "was already down" };
         let next = format!("{now}; `skep cluster restart {}` starts it again", self.node.node);
         self.node.done(format, did, &next)
     }
@@ -121,8 +123,8 @@ impl PauseArgs {
         let admin = self.node.open()?;
         let did = admin.state.node(&self.node.node)?.state() == NodeState::Running;
         send(&admin, &self.node.node, Signal::Pause, ProcessState::Paused)?;
-        let now = if did { "is paused" } else { "was paused already" };
-        let next = format!("{now}; `skep cluster resume {}` lets it go on", self.node.node);
+        let now = if did { "is paused" } else { "was already paused" };
+        let next = format!("{now}; `skep cluster resume {}` resumes it", self.node.node);
         self.node.done(format, did, &next)
     }
 }
@@ -139,7 +141,7 @@ impl ResumeArgs {
         let admin = self.node.open()?;
         let did = admin.state.node(&self.node.node)?.state() == NodeState::Paused;
         send(&admin, &self.node.node, Signal::Resume, ProcessState::Running)?;
-        self.node.done(format, did, if did { "goes on" } else { "was not paused" })
+        self.node.done(format, did, if did { "was resumed" } else { "was not paused" })
     }
 }
 
@@ -156,7 +158,7 @@ fn send(admin: &Admin, node: &str, signal: Signal, effect: ProcessState) -> Resu
     };
     wait_until(&format!("{node} does not react to the signal"), || {
         match process.identity().state() {
-            ProcessState::Ended => Err(Failure::Local(format!("{node} has ended"))),
+            ProcessState::Ended => Err(Failure::Local(format!("{node} has exited"))),
             state => Ok(state == effect),
         }
     })
@@ -179,13 +181,13 @@ impl WipeArgs {
             return Err(Failure::guided(
                 2,
                 format!("{} has no data", self.node.node),
-                "Gateways store nothing; name a broker.",
+                "Gateways are stateless; name a broker.",
             ));
         }
         admin.kill_node(&self.node.node)?;
         admin.delete_data(&self.node.node)?;
         admin.start_node(&self.node.node)?;
-        let waited = self.wait.after(admin)?;
-        self.node.done(format, true, &format!("has lost its data and was started again{waited}"))
+        let waited = self.wait.after(admin, Restarted { name: &self.node.node, is_wiped: true })?;
+        self.node.done(format, true, &format!("was wiped and restarted{waited}"))
     }
 }
