@@ -9,8 +9,18 @@ use crate::Cli;
 const PLACES: [&str; 4] = ["dir", "management", "address", "rest-address"];
 
 /// Commands that do not ask a gateway, although every command takes `--address`.
-const WITHOUT_ADDRESS: [&str; 9] =
-    ["serve", "gateway", "demo", "lint", "cluster", "chaos", "backup", "restore", "completion"];
+const WITHOUT_ADDRESS: [&str; 10] = [
+    "serve",
+    "gateway",
+    "demo",
+    "lint",
+    "cluster",
+    "chaos",
+    "backup",
+    "restore",
+    "completion",
+    "config",
+];
 
 /// The text, with the places of this call in each recommended command.
 pub(crate) fn placed(text: &str) -> String {

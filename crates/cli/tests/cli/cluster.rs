@@ -177,7 +177,7 @@ fn namespaces_leave_no_trace() {
     let said = String::from_utf8_lossy(&output.stderr);
     if !output.status.success() {
         assert!(said.contains("loopback"), "a refusal names the other way: {said}");
-        eprintln!("SKIPPED: {said}");
+        skep_testing::skip(format_args!("needs network namespaces: {said}"));
         return;
     }
     let node = cluster.node();

@@ -116,7 +116,13 @@ impl Scope {
     ) -> Result<(), GatewayError> {
         let record = HistoryDeletionRecord::default();
         let payload = |_| Payload::HistoryDeletion(HistoryDeletionIntent::Delete, record);
-        self.execute_by_key(key, operation_reference, payload).await.map(drop)
+        // Only the view knows ended instances. The command is sent regardless: another replica may still have it.
+        let found = self.get(&skep_view::entity::PROCESS_INSTANCES, key).await;
+        self.execute_by_key(key, operation_reference, payload).await?;
+        match found {
+            Err(error) if error.kind == ErrorKind::NotFound => Err(error),
+            _ => Ok(()),
+        }
     }
 
     /// Assigns a business id to an instance that has none.

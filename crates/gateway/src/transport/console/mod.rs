@@ -33,7 +33,7 @@ pub struct Console {
 }
 
 impl Console {
-    /// Reads what `cargo xtask console` made.
+    /// Reads the pack that the console's build writes.
     ///
     /// # Errors
     /// What is wrong with it.

@@ -19,6 +19,9 @@ use crate::transport::http::{Body, OptionalBody, json_response};
 /// The default number of job retries.
 const RETRIES_DEFAULT: i32 = 3;
 
+/// The documented default priority.
+const PRIORITY_DEFAULT: i32 = 50;
+
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub(super) struct Creation {
@@ -73,7 +76,7 @@ fn record(listener: Creation) -> Result<GlobalListenerRecord, GatewayError> {
         job_type: listener.job_type,
         retries: listener.retries.unwrap_or(RETRIES_DEFAULT),
         after_non_global: listener.after_non_global.unwrap_or_default(),
-        priority: listener.priority.unwrap_or_default(),
+        priority: listener.priority.unwrap_or(PRIORITY_DEFAULT),
         event_types,
     })
 }

@@ -18,6 +18,7 @@ async fn an_instance_that_has_ended_is_deleted() {
     assert_eq!(call(&router, "POST", &cancellation, Some(json!({}))).await.0, 204);
     assert_eq!(call(&router, "POST", &deletion, None).await.0, 204);
     assert_eq!(call(&router, "GET", &path(&instance), None).await.0, 404);
+    assert_eq!(call(&router, "POST", &deletion, None).await.0, 404);
     assert_eq!(call(&router, "GET", &path(&other), None).await.0, 200);
     broker.shutdown().await;
 }

@@ -14,6 +14,7 @@ async fn they_hear_of_every_task_until_they_are_deleted() {
     let listener = json!({"id": "audit", "type": "audit", "eventTypes": ["Creating"]});
     let (status, created) = engine.post("/v2/global-task-listeners", listener.clone()).await;
     assert_eq!((status, &created["retries"], &created["source"]), (201, &json!(3), &json!("API")));
+    assert_eq!(created["priority"], 50);
     assert_eq!(engine.post("/v2/global-task-listeners", listener).await.0, 409);
     engine.create(json!({})).await;
     let (job, _) = engine.job("audit", false).await;
