@@ -177,6 +177,11 @@ fn is_decision_created(record: &Record) -> bool {
     matches!(&record.payload, Payload::Decision(DecisionIntent::Created, decision) if decision.version == 1)
 }
 
+fn is_any_version_created(record: &Record) -> bool {
+    record.record_type == RecordType::Event
+        && matches!(record.payload, Payload::Decision(DecisionIntent::Created, _))
+}
+
 fn is_acknowledged_by(record: &Record, partition: PartitionId) -> bool {
     record.record_type == RecordType::Event
         && matches!(
@@ -242,7 +247,7 @@ async fn a_lost_acknowledgement_brings_a_duplicate_that_changes_nothing() {
     // The partition works: the next version comes after it, once.
     deploy(&cluster, "changed").await;
     cluster.drained(2).await;
-    until_count(log, receiver, is_decision_created, 2).await;
+    until_count(log, receiver, is_any_version_created, 2).await;
     let (sent, known) =
         (count(log, receiver, is_distributed), count(log, receiver, is_known_already));
     assert_eq!(sent - known, 2, "each was taken once");
@@ -266,8 +271,8 @@ async fn a_request_that_is_delayed_repeated_and_overtaken_arrives_once() {
     cluster.drained(4).await;
     let log = &cluster.logs[1];
     until_count(log, receiver, is_known_already, 3).await;
-    until_count(log, receiver, is_decision_created, 4).await;
-    assert_eq!(count(log, receiver, is_decision_created), 4, "four versions");
+    until_count(log, receiver, is_any_version_created, 4).await;
+    assert_eq!(count(log, receiver, is_any_version_created), 4, "four versions");
     cluster.stop().await;
 }
 
