@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use serde_json::{Map, Value};
 use skep_terminal::variables;
-use skep_yaml::{self as yaml, Version};
+use skep_yaml::{self as yaml, Position, Version};
 
 use crate::report::{Origin, Problem, Source};
 
@@ -17,12 +17,18 @@ pub(crate) struct SettingsFile {
     path: PathBuf,
     pub(crate) values: Map<String, Value>,
     lines: Lines,
+    /// One for each repeated key.
+    pub(crate) warnings: Vec<Problem>,
 }
 
 impl SettingsFile {
     pub(crate) fn read(path: &Path) -> Result<Self, Problem> {
         if !path.is_file() {
-            let error = format!("the configuration file {} does not exist", path.display());
+            let error = if path.is_dir() {
+                format!("{} is a folder, not a configuration file", path.display())
+            } else {
+                format!("the configuration file {} does not exist", path.display())
+            };
             return Err(Problem::general(error));
         }
         Self::parse(path, &variables::read_text(path).map_err(|it| Problem::general(it.text()))?)
@@ -31,11 +37,20 @@ impl SettingsFile {
     pub(crate) fn parse(path: &Path, text: &str) -> Result<Self, Problem> {
         let is_properties =
             path.extension().is_some_and(|it| it.eq_ignore_ascii_case("properties"));
-        let parsed = if is_properties { Ok(properties(text)) } else { yaml(text) };
+        let mut duplicates = Vec::new();
+        let parsed = if is_properties { Ok(properties(text)) } else { yaml(text, &mut duplicates) };
         let (values, lines) = parsed.map_err(|(line, error)| {
             Problem::at(&Origin::new(Source::File(path.to_owned(), line), ""), error)
         })?;
-        Ok(Self { path: path.to_owned(), values, lines })
+        let warning = |(key, at): (String, Position)| {
+            let origin = Origin::new(Source::File(path.to_owned(), at.line), &key);
+            Problem::at(
+                &origin,
+                "duplicate key: its earlier value is ignored; merge the two".to_owned(),
+            )
+        };
+        let warnings = duplicates.into_iter().map(warning).collect();
+        Ok(Self { path: path.to_owned(), values, lines, warnings })
     }
 
     /// The file and line of the value at a JSON pointer.
@@ -67,9 +82,13 @@ pub(crate) fn text(value: &Value) -> Option<String> {
     })
 }
 
-fn yaml(text: &str) -> Result<(Map<String, Value>, Lines), (usize, String)> {
+fn yaml(
+    text: &str,
+    duplicates: &mut Vec<(String, Position)>,
+) -> Result<(Map<String, Value>, Lines), (usize, String)> {
     let mut parsed =
         yaml::read(text, Version::V1_2).map_err(|(position, message)| (position.line, message))?;
+    duplicates.append(&mut parsed.duplicates);
     // If a setting has two spellings in one file, their order must not decide which wins.
     parsed.value.sort_all_objects();
     let lines = parsed.names.into_iter().map(|(name, position)| (name, position.line)).collect();

@@ -81,6 +81,7 @@ impl Resolver {
         for (path, is_own) in file.map(|path| (path, true)).into_iter().chain(others) {
             match SettingsFile::read(path) {
                 Ok(mut file) => {
+                    this.report.warnings.append(&mut file.warnings);
                     spring = spring.over(spring::take_from(&mut file));
                     if is_own && role == Role::Broker {
                         spring = spring::take_section(&mut file, exporters::SECTION).over(spring);

@@ -41,4 +41,6 @@ pub struct Parsed {
     pub positions: Positions,
     /// Where the name of each entry begins.
     pub names: Positions,
+    /// Keys that repeat an earlier key of their mapping, and so replace its value.
+    pub duplicates: Vec<(String, Position)>,
 }

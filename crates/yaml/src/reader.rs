@@ -1,7 +1,7 @@
 //! The events of the parser to values: anchors, merges, tags, and the place of everything.
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use saphyr_parser::{Event, Marker, Parser, ScalarStyle, Span, Tag};
 use serde_json::{Map, Value};
@@ -30,7 +30,12 @@ pub fn read(text: &str, version: Version) -> Result<Parsed, Failure> {
     let root = reader.root.unwrap_or(Node { value: Kind::Scalar(Value::Null), at: START });
     let mut places = Places::default();
     let value = places.flatten(&root, 0)?;
-    Ok(Parsed { value, positions: places.positions, names: places.names })
+    Ok(Parsed {
+        value,
+        positions: places.positions,
+        names: places.names,
+        duplicates: places.duplicates,
+    })
 }
 
 /// The text with spaces for tabs between a colon and its value: the parser refuses some of them, YAML 1.2 does not.
@@ -214,6 +219,7 @@ fn scalar_value(
 struct Places {
     positions: Positions,
     names: Positions,
+    duplicates: Vec<(String, Position)>,
     path: String,
     /// How many more values there may be.
     budget: usize,
@@ -224,6 +230,7 @@ impl Default for Places {
         Self {
             positions: Positions::new(),
             names: Positions::new(),
+            duplicates: Vec::new(),
             path: String::new(),
             budget: ALIASED_NODES_MAX,
         }
@@ -251,6 +258,14 @@ impl Places {
                 Value::Array(list)
             }
             Kind::Map(entries) => {
+                // Not among the merged entries, which are meant to be overridden.
+                let mut seen = BTreeSet::new();
+                for (key, _) in entries {
+                    let name = name_of(key);
+                    if name != "<<" && !seen.insert(name.clone()) {
+                        self.duplicates.push((name, key.at));
+                    }
+                }
                 let mut map = Map::new();
                 for (name, value) in merged(entries, depth)? {
                     let at = name.at;

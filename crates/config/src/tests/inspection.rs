@@ -133,3 +133,12 @@ exporters:
     }
     assert!(!output.contains("hush"), "{output}");
 }
+
+#[test]
+fn a_duplicate_key_is_a_warning_with_its_line() {
+    let text = "exporters:\n  a: {type: file, path: a.jsonl}\nexporters:\n  b: {type: file, path: b.jsonl}\n";
+    let report = report(Role::Broker, "--in-memory", &[], text);
+    let lines: Vec<_> =
+        report.warnings.iter().filter_map(|it| it.origin.as_ref().map(location)).collect();
+    assert_eq!(lines, ["line 3"], "{:#?}", report.warnings);
+}
