@@ -169,6 +169,12 @@ fn a_backup_waits_for_replicas_that_may_have_more_history() {
 }
 
 #[test]
+#[ignore = "a known failure: see docs/reliability.md"]
+fn two_empty_replicas_do_not_wait_for_each_other() {
+    holds("two-empty-replicas-wait-for-each-other");
+}
+
+#[test]
 fn every_file_is_read() {
     let folder = format!("{}/scenarios", env!("CARGO_MANIFEST_DIR"));
     let mut count = 0;
