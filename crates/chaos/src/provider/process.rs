@@ -259,6 +259,7 @@ mod tests {
     }
 
     #[tokio::test]
+    #[cfg(target_os = "linux")]
     async fn too_long_is_a_failure_and_nothing_stays_behind() {
         let folder = tempfile::tempdir().expect("a folder");
         let file = folder.path().join("id");
