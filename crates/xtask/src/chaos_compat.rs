@@ -3,8 +3,9 @@
 //! That Skep does what they say is a test of `skep-cli`, and so is that the Chaos Toolkit does. Here it is installed, in
 //! the version that `crates/chaos/tests/toolkit/requirements.txt` names and in a virtual environment of its own.
 
+use crate::compat::toolchains;
 use crate::shell::{self, Outcome};
-use crate::{compat, workspace};
+use crate::workspace;
 
 /// Runs every case, or those with `only` in their name; with `write` the golden files are made anew.
 pub(crate) fn run(only: Option<&str>, write: bool) -> Outcome {
@@ -15,7 +16,7 @@ pub(crate) fn run(only: Option<&str>, write: bool) -> Outcome {
     let made = workspace::metadata(false)?.target_directory.join("compat/chaos-toolkit");
     std::fs::create_dir_all(&made)
         .map_err(|error| format!("cannot create {}: {error}", made.display()))?;
-    compat::install_python(&root.join("crates/chaos/tests/toolkit/requirements.txt"), &made)?;
+    toolchains::install_python(&root.join("crates/chaos/tests/toolkit/requirements.txt"), &made)?;
     let mut command = shell::cargo(&root);
     command
         .args(["test", "--locked", "--workspace", "--test", "chaos"])

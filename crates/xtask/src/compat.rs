@@ -6,6 +6,7 @@
 mod cluster;
 mod options;
 mod process_test;
+pub(crate) mod toolchains;
 pub(crate) mod workers;
 
 use crate::server::{Ports, Server};
@@ -17,6 +18,9 @@ use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
 pub(crate) use options::Options;
+use toolchains::{
+    go_build, go_run, maven_compile, maven_run, node_install, node_run, python_install, python_run,
+};
 
 /// A client of the field: where its program is, what it needs, how it runs.
 #[derive(Clone, Copy)]
@@ -388,113 +392,6 @@ fn report(verdicts: &[(&str, Verdict)]) -> Outcome {
         }
     }
     if wrong.is_empty() { Ok(()) } else { Err(format!("{} failed", wrong.join(", "))) }
-}
-
-/// Runs a preparing command quietly; what it said is in the message when it fails.
-pub(crate) fn prepare(command: &mut Command) -> Outcome {
-    let text = shell::shown(command);
-    let output = command
-        .stdin(Stdio::null())
-        .output()
-        .map_err(|error| format!("cannot start `{text}`: {error}"))?;
-    if output.status.success() {
-        return Ok(());
-    }
-    let (out, err) =
-        (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
-    Err(format!("`{text}` failed ({}):\n{out}{err}", output.status))
-}
-
-/// Whether what was installed from `recipe` is still that; `remember` is called after installing.
-fn is_installed_from(recipe: &Path, made: &Path) -> bool {
-    let stamp = made.join("installed-from");
-    matches!((std::fs::read(recipe), std::fs::read(stamp)), (Ok(now), Ok(then)) if now == then)
-}
-
-fn remember(recipe: &Path, made: &Path) -> Outcome {
-    std::fs::copy(recipe, made.join("installed-from"))
-        .map(|_| ())
-        .map_err(|error| format!("cannot write to {}: {error}", made.display()))
-}
-
-fn maven(places: &Places, goal: &str) -> Command {
-    let mut command = Command::new("mvn");
-    command
-        .args(["-q", "-B", "-f"])
-        .arg(places.sources.join("pom.xml"))
-        .arg(format!("-Dcompat.directory={}", places.made.join("target").display()))
-        .arg(goal);
-    command
-}
-
-fn maven_compile(places: &Places) -> Outcome {
-    prepare(&mut maven(places, "compile"))
-}
-
-fn maven_run(places: &Places) -> Command {
-    maven(places, "exec:java")
-}
-
-/// npm installs beside the sources only, so they are copied to where things are made.
-fn node_install(places: &Places) -> Outcome {
-    let failed = |error| format!("cannot copy {}: {error}", places.sources.display());
-    for entry in std::fs::read_dir(&places.sources).map_err(failed)? {
-        let path = entry.map_err(failed)?.path();
-        if let Some(name) = path.file_name().filter(|_| path.is_file()) {
-            std::fs::copy(&path, places.made.join(name)).map_err(failed)?;
-        }
-    }
-    let lock = places.sources.join("package-lock.json");
-    if is_installed_from(&lock, &places.made) {
-        return Ok(());
-    }
-    prepare(
-        Command::new("npm")
-            .args(["ci", "--silent", "--no-audit", "--no-fund"])
-            .current_dir(&places.made),
-    )?;
-    remember(&lock, &places.made)
-}
-
-fn node_run(places: &Places) -> Command {
-    let mut command = Command::new("node");
-    command.arg("main.mjs").current_dir(&places.made);
-    command
-}
-
-fn python_install(places: &Places) -> Outcome {
-    install_python(&places.sources.join("requirements.txt"), &places.made)
-}
-
-/// Makes a virtual environment in `made`, unless it was made from the same requirements before.
-pub(crate) fn install_python(requirements: &Path, made: &Path) -> Outcome {
-    if is_installed_from(requirements, made) {
-        return Ok(());
-    }
-    prepare(Command::new("python3").args(["-m", "venv", "--clear"]).arg(made.join("venv")))?;
-    prepare(
-        Command::new(made.join("venv/bin/pip"))
-            .args(["install", "--quiet", "--disable-pip-version-check", "-r"])
-            .arg(requirements),
-    )?;
-    remember(requirements, made)
-}
-
-fn python_run(places: &Places) -> Command {
-    let mut command = Command::new(places.made.join("venv/bin/python"));
-    command.arg(places.sources.join("main.py")).env("PYTHONDONTWRITEBYTECODE", "1");
-    command
-}
-
-fn go_build(places: &Places) -> Outcome {
-    let program = places.made.join("suite");
-    prepare(
-        Command::new("go").args(["build", "-o"]).arg(program).arg(".").current_dir(&places.sources),
-    )
-}
-
-fn go_run(places: &Places) -> Command {
-    Command::new(places.made.join("suite"))
 }
 
 #[cfg(test)]

@@ -5,8 +5,8 @@
 
 use std::process::Command;
 
-use crate::compat::{self, Places, Suite, prepare, workers};
-use crate::shell::{self, Outcome};
+use crate::compat::{Places, Suite, toolchains, workers};
+use crate::shell::{self, Outcome, run_quietly};
 use crate::workspace;
 
 /// An example, the names of its checks, and those of them that its build does not run.
@@ -51,15 +51,15 @@ pub(crate) fn run() -> Outcome {
 
 fn python(places: &Places) -> Outcome {
     let tools = places.target.join("lint/python");
-    compat::install_python(&places.sources.join("requirements-lint.txt"), &tools)?;
+    toolchains::install_python(&places.sources.join("requirements-lint.txt"), &tools)?;
     let tool = |name: &str| {
         let mut command = Command::new(tools.join("venv/bin").join(name));
         command.current_dir(&places.sources);
         command
     };
-    prepare(tool("ruff").args(["check", "--no-cache"]))?;
-    prepare(tool("ruff").args(["format", "--diff", "--no-cache"]))?;
-    prepare(
+    run_quietly(tool("ruff").args(["check", "--no-cache"]))?;
+    run_quietly(tool("ruff").args(["format", "--diff", "--no-cache"]))?;
+    run_quietly(
         tool("mypy")
             .arg("--python-executable")
             .arg(places.made.join("venv/bin/python"))
@@ -71,11 +71,13 @@ fn python(places: &Places) -> Outcome {
 
 fn typescript(places: &Places) -> Outcome {
     let biome = places.made.join("node_modules/.bin/biome");
-    prepare(Command::new(biome).args(["ci", "--error-on-warnings"]).current_dir(&places.sources))
+    run_quietly(
+        Command::new(biome).args(["ci", "--error-on-warnings"]).current_dir(&places.sources),
+    )
 }
 
 fn go(places: &Places) -> Outcome {
-    prepare(Command::new("go").args(["vet", "./..."]).current_dir(&places.sources))?;
+    run_quietly(Command::new("go").args(["vet", "./..."]).current_dir(&places.sources))?;
     // With `-l`, gofmt lists unformatted files and still exits with 0.
     let files = shell::output(Command::new("gofmt").arg("-l").arg(&places.sources))?;
     if files.is_empty() { Ok(()) } else { Err(format!("run `gofmt -w` on:\n{files}")) }

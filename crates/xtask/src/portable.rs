@@ -16,14 +16,9 @@ pub(crate) fn run() -> Outcome {
             .args(["--", "-D", "warnings"]),
     )?;
     // Its summary is kept from the output: CI reads only that of `cargo xtask test`.
-    let output = shell::cargo(&root)
-        .args(["test", "--lib", "--package", "skep-env", "--package", "skep-storage"])
-        .args(portable)
-        .output()
-        .map_err(|error| format!("cannot start cargo test: {error}"))?;
-    if output.status.success() {
-        return Ok(());
-    }
-    let [out, err] = [&output.stdout, &output.stderr].map(|bytes| String::from_utf8_lossy(bytes));
-    Err(format!("the portable tests failed:\n{out}{err}"))
+    shell::run_quietly(
+        shell::cargo(&root)
+            .args(["test", "--lib", "--package", "skep-env", "--package", "skep-storage"])
+            .args(portable),
+    )
 }

@@ -82,3 +82,18 @@ pub(crate) fn skip_missing(check: &str, reason: &str) -> Outcome {
     println!("SKIPPED {check}: {reason}");
     Ok(())
 }
+
+/// Runs a command without showing its output, which is in the message when it fails.
+pub(crate) fn run_quietly(command: &mut Command) -> Outcome {
+    let text = shown(command);
+    let output = command
+        .stdin(Stdio::null())
+        .output()
+        .map_err(|error| format!("cannot start `{text}`: {error}"))?;
+    if output.status.success() {
+        return Ok(());
+    }
+    let (out, err) =
+        (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
+    Err(format!("`{text}` failed ({}):\n{out}{err}", output.status))
+}

@@ -2,13 +2,14 @@
 
 use std::process::Command;
 
-use super::{Places, Suite, prepare};
+use super::{Places, Suite, toolchains};
+use crate::shell::run_quietly;
 
 pub(super) const SUITE: Suite = Suite {
     name: "spring-boot",
     tools: &[("java", "-version"), ("mvn", "-v")],
     // The compiler is the linter: the POM has `-Xlint:all -Werror`.
-    prepare: |places| prepare(&mut super::maven(places, "test-compile")),
+    prepare: |places| run_quietly(&mut toolchains::maven(places, "test-compile")),
     run,
     searches: None,
     server_flags: &["--virtual-time"],

@@ -9,8 +9,8 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
-use super::{Against, Places, Session, Suite, prepare};
-use crate::shell::{self, Outcome};
+use super::{Against, Places, Session, Suite, toolchains};
+use crate::shell::{self, Outcome, run_quietly};
 use crate::workspace;
 
 /// Longest wait for a result. It includes the start of a JVM on a busy machine.
@@ -30,12 +30,12 @@ const RUST_EXAMPLE: &str = "payment_worker";
 pub(crate) const JAVA: Suite = worker(
     "java-worker",
     &[("java", "-version"), ("mvn", "-v")],
-    super::maven_compile,
-    super::maven_run,
+    toolchains::maven_compile,
+    toolchains::maven_run,
 );
 
 pub(crate) const PYTHON: Suite =
-    worker("python-worker", &[("python3", "-V")], super::python_install, |places| {
+    worker("python-worker", &[("python3", "-V")], toolchains::python_install, |places| {
         let mut command = Command::new(places.made.join("venv/bin/python"));
         command.arg(places.sources.join("worker.py"));
         command
@@ -45,8 +45,8 @@ pub(crate) const NODE: Suite = worker(
     "node-worker",
     &[("node", "-v"), ("npm", "-v")],
     |places| {
-        super::node_install(places)?;
-        prepare(Command::new("npm").args(["run", "build"]).current_dir(&places.made))
+        toolchains::node_install(places)?;
+        run_quietly(Command::new("npm").args(["run", "build"]).current_dir(&places.made))
     },
     |places| {
         let mut command = Command::new("node");
@@ -56,7 +56,7 @@ pub(crate) const NODE: Suite = worker(
 );
 
 pub(crate) const GO: Suite =
-    worker("go-worker", &[("go", "version")], super::go_build, super::go_run);
+    worker("go-worker", &[("go", "version")], toolchains::go_build, toolchains::go_run);
 
 const RUST: Suite = worker(
     "rust-worker",
@@ -64,7 +64,7 @@ const RUST: Suite = worker(
     // `--workspace` selects the features of `cargo xtask test`, so both share their dependencies.
     |_| {
         let arguments = ["build", "--locked", "--workspace", "--example", RUST_EXAMPLE];
-        prepare(shell::cargo(&workspace::root()).args(arguments))
+        run_quietly(shell::cargo(&workspace::root()).args(arguments))
     },
     |places| Command::new(places.target.join("debug/examples").join(RUST_EXAMPLE)),
 );
