@@ -1,7 +1,7 @@
-//! What is not to be known any more.
+//! Deletion of history.
 //!
-//! An instance goes at once: by retention with those that it called, by a delete command alone. What they had is found by their keys only; it goes a little at a
-//! time, so that the log does not wait.
+//! Retention deletes an instance with those that it called; a delete command deletes it alone. Its row is removed at once.
+//! Its other rows are then reachable only by key, and are removed in small batches so that the log does not wait.
 
 use rusqlite::{Connection, OptionalExtension, Transaction};
 use skep_protocol::Key;

@@ -27,8 +27,10 @@ pub(crate) struct Repair {
     audited: BTreeSet<u32>,
     /// Replicas whose copy lacked something of this one.
     rejected: BTreeSet<u32>,
-    /// Replicas that cannot fill the gaps, as of when the view had these.
-    without_more: (Vec<Gap>, BTreeSet<u32>),
+    /// The view's gaps at the last query.
+    gaps: Vec<Gap>,
+    /// Replicas that have responded and cannot fill those gaps.
+    without_more: BTreeSet<u32>,
     /// The last donor that failed, and when.
     failed: Option<(u32, Instant)>,
 }
@@ -43,8 +45,8 @@ pub(crate) struct Donor {
 
 impl Repair {
     pub(crate) fn new(view: View, partition: Arc<Partition>, unaudited: Option<i64>) -> Self {
-        let (audited, rejected, without_more) = Default::default();
-        Self { view, partition, unaudited, audited, rejected, without_more, failed: None }
+        let (audited, rejected, gaps, without_more) = Default::default();
+        Self { view, partition, unaudited, audited, rejected, gaps, without_more, failed: None }
     }
 
     /// A copy did not arrive, or was rejected by the audit.
@@ -81,8 +83,9 @@ impl Repair {
         }
         let nodes = others.nodes(self.partition.number());
         let gaps = self.partition.coverage().gaps;
-        if self.without_more.0 != gaps {
-            self.without_more = (gaps, BTreeSet::new());
+        if self.gaps != gaps {
+            self.gaps = gaps;
+            self.without_more.clear();
         }
         for &node in &nodes {
             let asked = Asked { position: 0, question: Some(Question::Inventory(())) };
@@ -91,7 +94,7 @@ impl Repair {
             if let Some(problem) = answer.problem {
                 // It has no view, or runs a release that cannot send one.
                 if problem.kind() != ProblemKind::Unavailable {
-                    self.without_more.1.insert(node);
+                    self.without_more.insert(node);
                 }
                 continue;
             }
@@ -105,14 +108,13 @@ impl Repair {
                 && (!by_audit || self.has_counted_more(others, node).await == Some(true))
             {
                 donors.push((Donor { node, by_audit }, bytes));
-                self.without_more.1.remove(&node);
+                self.without_more.remove(&node);
             } else {
-                self.without_more.1.insert(node);
+                self.without_more.insert(node);
             }
         }
-        let (gaps, without_more) = &self.without_more;
-        let is_confirmed = nodes.iter().all(|it| without_more.contains(it));
-        self.partition.confirm_gaps(if is_confirmed { gaps.clone() } else { Vec::new() });
+        let is_confirmed = nodes.iter().all(|it| self.without_more.contains(it));
+        self.partition.confirm_gaps(if is_confirmed { self.gaps.clone() } else { Vec::new() });
         let is_audited = !nodes.is_empty() && nodes.iter().all(|it| self.audited.contains(it));
         if is_audited
             && self.unaudited.is_some()
