@@ -24,7 +24,8 @@
 //! `skep_view::entity` declares each searchable entity. Request parsing, searches of the engine's
 //! state and the OpenAPI document all take their fields from there. A search goes to every
 //! partition that can hold a match, and `service/query/merge.rs` merges the results into one page.
-//! It sees every command that this gateway has acknowledged (read-your-writes).
+//! It sees every command that any gateway has acknowledged (read-your-writes): the backend gets the
+//! commit position from the leader. Without a leader, it sees those that this gateway acknowledged.
 //!
 //! # Routes and OpenAPI
 //!

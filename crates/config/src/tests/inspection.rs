@@ -1,4 +1,4 @@
-//! What `skep config check` and `skep config show` report.
+//! Reports of `skep config check` and `skep config show`.
 
 use super::*;
 

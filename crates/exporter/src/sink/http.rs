@@ -1,4 +1,4 @@
-//! What the HTTP sinks share: their settings, failover between URLs, and `Retry-After`.
+//! Shared code of the HTTP sinks: settings, failover between URLs, and `Retry-After`.
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! What the HTTP transports share: routes, strict extractors, problem details and OpenAPI.
+//! Shared code of the HTTP transports: routes, strict extractors, problem details and OpenAPI.
 
 mod extract;
 pub(crate) mod openapi;
