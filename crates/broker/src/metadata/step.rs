@@ -184,7 +184,7 @@ async fn leave(
         if status.is_changing {
             return go_on(config, partition, status.voters, host).await;
         }
-        // Even when it does not learn: from here on the leader refuses what was asked before.
+        // Even if it is no learner: this confirms the removal in the log, and fences off earlier requests.
         reconfigure(Reconfiguration::RemoveLearner(node)).await?;
         return done();
     }

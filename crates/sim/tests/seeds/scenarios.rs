@@ -169,7 +169,6 @@ fn a_backup_waits_for_replicas_that_may_have_more_history() {
 }
 
 #[test]
-#[ignore = "a known failure: see docs/reliability.md"]
 fn two_empty_replicas_do_not_wait_for_each_other() {
     holds("two-empty-replicas-wait-for-each-other");
 }

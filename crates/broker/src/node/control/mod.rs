@@ -307,10 +307,7 @@ impl Inner {
         let raft = self.leading_raft(partition)?;
         let done = match change {
             Reconfiguration::AddLearner(node) => raft.add_learner(u64::from(node)).await,
-            Reconfiguration::RemoveLearner(node) if is_known(&raft, node) => {
-                raft.remove_learner(u64::from(node)).await
-            }
-            Reconfiguration::RemoveLearner(_) => Ok(()),
+            Reconfiguration::RemoveLearner(node) => raft.remove_learner(u64::from(node)).await,
             Reconfiguration::ChangeVoters(voters) => {
                 let voters = voters.into_iter().map(u64::from).collect();
                 self.check_export_backlog(partition, &raft, &voters).await?;
@@ -375,10 +372,6 @@ impl Inner {
             )),
         }
     }
-}
-
-fn is_known(raft: &RaftReplication, node: u32) -> bool {
-    raft.look().learners.contains(&u64::from(node))
 }
 
 fn narrow(node: u64) -> u32 {

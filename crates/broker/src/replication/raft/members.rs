@@ -26,7 +26,10 @@ impl RaftReplication {
         added.map(|_| ()).map_err(stopped)
     }
 
-    /// Lets a node follow no longer; a node with a vote has to lose that first.
+    /// Removes a learner; a voter has to be demoted first.
+    ///
+    /// This commits a membership entry even if the node is no member. The entry before it is then known to be
+    /// committed after any restart, so no recovering replica waits for the node that left (ADR 12).
     ///
     /// # Errors
     /// As for [`RaftReplication::add_learner`].
