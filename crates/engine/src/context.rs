@@ -160,7 +160,7 @@ impl<'a> Context<'a> {
             now_ms,
             request,
             operation_reference: command.operation_reference,
-            caller: command.caller.clone(),
+            caller: command.caller.with_rights(None),
             steps: VecDeque::new(),
             parked: BTreeMap::new(),
             callers: BTreeMap::new(),

@@ -17,6 +17,8 @@ pub enum ErrorKind {
     AlreadyExists,
     /// It exists in a state that does not allow the request.
     InvalidState,
+    /// The credentials are missing, wrong or expired.
+    Unauthenticated,
     /// The caller may not do that.
     Forbidden,
     /// Too much at once, nothing was done: retry after a pause.
@@ -42,6 +44,7 @@ impl ErrorKind {
             Self::NotFound => Code::NotFound,
             Self::AlreadyExists => Code::AlreadyExists,
             Self::InvalidState => Code::FailedPrecondition,
+            Self::Unauthenticated => Code::Unauthenticated,
             Self::Forbidden => Code::PermissionDenied,
             Self::ResourceExhausted => Code::ResourceExhausted,
             Self::Unavailable => Code::Unavailable,
@@ -58,6 +61,7 @@ impl ErrorKind {
             Self::InvalidArgument => StatusCode::BAD_REQUEST,
             Self::NotFound => StatusCode::NOT_FOUND,
             Self::AlreadyExists | Self::InvalidState => StatusCode::CONFLICT,
+            Self::Unauthenticated => StatusCode::UNAUTHORIZED,
             Self::Forbidden => StatusCode::FORBIDDEN,
             Self::ResourceExhausted | Self::Unavailable => StatusCode::SERVICE_UNAVAILABLE,
             Self::DeadlineExceeded => StatusCode::GATEWAY_TIMEOUT,
@@ -74,6 +78,7 @@ impl ErrorKind {
             Self::NotFound => "NOT_FOUND",
             Self::AlreadyExists => "ALREADY_EXISTS",
             Self::InvalidState => "INVALID_STATE",
+            Self::Unauthenticated => "UNAUTHORIZED",
             Self::Forbidden => "FORBIDDEN",
             Self::ResourceExhausted => "RESOURCE_EXHAUSTED",
             Self::Unavailable => "UNAVAILABLE",

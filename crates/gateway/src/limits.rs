@@ -2,6 +2,9 @@
 
 use std::time::Duration;
 
+/// Password hashes that run at once. Each takes a core and 19 MB, so logins cannot starve other requests.
+pub const PASSWORD_HASHES_MAX: usize = 1;
+
 /// Largest request that a server takes, in bytes: the 4 MB that Zeebe clients and brokers agree on.
 pub const REQUEST_BYTES_MAX: usize = 4 * 1024 * 1024;
 

@@ -25,9 +25,11 @@ use skep_view::{Answer, Asked};
 use tokio::sync::Notify;
 
 mod conformance;
+mod identity;
 mod real;
 
 pub(crate) use conformance::conforming;
+pub(crate) use identity::{FakeIdentity, user};
 pub(crate) use real::{real, real_with};
 
 use crate::backend::{

@@ -1,39 +1,82 @@
-//! Who asks.
+//! The sender of a command.
 
+use std::net::IpAddr;
 use std::sync::Arc;
 
 use bytes::{Buf, Bytes};
 use prost::Message;
 
-/// Who asks for something: nobody in particular, or somebody whose name is known. Cheap to clone.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Caller(Option<Arc<Identity>>);
+use crate::access::Rights;
 
-/// What is known of a caller. As a message, so that more can be known later.
+/// The user or client that sent a command; by default anonymous and unrestricted. Cheap to clone.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Caller {
+    identity: Option<Arc<Identity>>,
+    rights: Option<Arc<Rights>>,
+}
+
+/// What the log stores of a caller.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 struct Identity {
     /// The name of the user or client.
     #[prost(string, tag = "1")]
     name: String,
+    #[prost(bool, tag = "2")]
+    is_client: bool,
+    /// The IP address of its connection; empty if unknown.
+    #[prost(string, tag = "3")]
+    address: String,
 }
 
 impl Caller {
-    /// Somebody of this name.
+    /// The user of this name.
     #[must_use]
     pub fn named(name: &str) -> Self {
-        Self(Some(Arc::new(Identity { name: name.to_owned() })))
+        Self::authenticated(name, false, None)
+    }
+
+    /// A user or client, and the address that it connected from.
+    #[must_use]
+    pub fn authenticated(name: &str, is_client: bool, address: Option<IpAddr>) -> Self {
+        let address = address.map(|it| it.to_string()).unwrap_or_default();
+        let identity = Identity { name: name.to_owned(), is_client, address };
+        Self { identity: Some(Arc::new(identity)), rights: None }
+    }
+
+    /// The same caller, restricted to these rights.
+    #[must_use]
+    pub fn with_rights(&self, rights: Option<Arc<Rights>>) -> Self {
+        Self { identity: self.identity.clone(), rights }
     }
 
     /// The name, when it is known.
     #[must_use]
     pub fn name(&self) -> Option<&str> {
-        self.0.as_deref().map(|identity| identity.name.as_str())
+        self.identity.as_deref().map(|identity| identity.name.as_str())
     }
 
-    /// How entries and commands carry it: the length of what is known as u16, little-endian, and what is known. No
-    /// bytes for an anonymous caller, whom their layout does not mention.
+    /// Whether the name is a client id and not a username.
+    #[must_use]
+    pub fn is_client(&self) -> bool {
+        self.identity.as_deref().is_some_and(|identity| identity.is_client)
+    }
+
+    /// The IP address of the caller's connection, when it is known.
+    #[must_use]
+    pub fn address(&self) -> Option<&str> {
+        self.identity.as_deref().map(|it| it.address.as_str()).filter(|it| !it.is_empty())
+    }
+
+    /// The rights that the engine must check. `None` for Skep's own commands, and if the API is unprotected.
+    #[must_use]
+    pub fn rights(&self) -> Option<&Arc<Rights>> {
+        self.rights.as_ref()
+    }
+
+    /// How entries and commands carry the identity: its length as u16, little-endian, and its bytes. No bytes for an
+    /// anonymous caller, whom their layout does not mention.
     pub(crate) fn encode(&self) -> Vec<u8> {
-        let known = self.0.as_deref().map(Message::encode_to_vec).unwrap_or_default();
+        let known = self.identity.as_deref().map(Message::encode_to_vec).unwrap_or_default();
         match u16::try_from(known.len()) {
             Ok(length @ 1..) => [&length.to_le_bytes()[..], &known].concat(),
             _ => Vec::new(),
@@ -50,6 +93,6 @@ impl Caller {
         if known.is_empty() {
             return Some(Self::default());
         }
-        Some(Self(Some(Arc::new(Identity::decode(known).ok()?))))
+        Some(Self { identity: Some(Arc::new(Identity::decode(known).ok()?)), rights: None })
     }
 }

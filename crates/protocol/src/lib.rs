@@ -21,6 +21,7 @@
 #![forbid(unsafe_code)]
 #![deny(clippy::indexing_slicing)]
 
+pub mod access;
 mod caller;
 pub mod codec;
 pub mod fields;

@@ -3,26 +3,24 @@
 //! Layout, all integers little-endian:
 //!
 //! ```text
-//! command = version u8, value_type u8, intent u8, key u64, operation_reference u64,
-//!           checkpoint_id u64, predecessor u64, [purge_id u64, in versions 3 and 4],
-//!           [length u16, caller (protobuf), in versions 2 and 4], value (protobuf, to the end)
+//! command = layout u8, value_type u8, intent u8, key u64, operation_reference u64,
+//!           checkpoint_id u64, predecessor u64, [purge_id u64], [length u16, caller (protobuf)],
+//!           [length u32, rights (protobuf)], value (protobuf, to the end)
 //! ```
+//!
+//! `layout` is 1 plus a flag for each optional part. A release rejects layouts that it does not know, so a broker
+//! that cannot check rights never executes a command that carries them.
+
+use std::sync::Arc;
 
 use bytes::{Buf, Bytes};
 
+use crate::access::Rights;
 use crate::{Caller, Command, Payload};
 
-/// Version of the layout of commands whose caller is anonymous.
-pub const COMMAND_VERSION: u8 = 1;
-
-/// Version of the layout of commands that name their caller.
-pub const COMMAND_VERSION_CALLER: u8 = 2;
-
-/// Version of the layout of anonymous commands that are sent after a purge.
-const COMMAND_VERSION_PURGED: u8 = 3;
-
-/// The same with a caller.
-const COMMAND_VERSION_PURGED_CALLER: u8 = 4;
+const HAS_CALLER: u8 = 1;
+const HAS_PURGE: u8 = 2;
+const HAS_RIGHTS: u8 = 4;
 
 /// Bytes in front of the value.
 const HEADER_BYTES: usize = 35;
@@ -43,12 +41,13 @@ impl std::error::Error for WireError {}
 pub fn encode_command(command: &Command, out: &mut Vec<u8>) {
     let caller = command.caller.encode();
     let has_purge = command.purge_id != 0;
-    out.push(match (has_purge, !caller.is_empty()) {
-        (false, false) => COMMAND_VERSION,
-        (false, true) => COMMAND_VERSION_CALLER,
-        (true, false) => COMMAND_VERSION_PURGED,
-        (true, true) => COMMAND_VERSION_PURGED_CALLER,
-    });
+    let rights = command.caller.rights().map(|rights| rights.to_bytes());
+    let flag = |is_set: bool, flag: u8| if is_set { flag } else { 0 };
+    out.push(
+        1 + flag(!caller.is_empty(), HAS_CALLER)
+            + flag(has_purge, HAS_PURGE)
+            + flag(rights.is_some(), HAS_RIGHTS),
+    );
     out.push(command.payload.value_type() as u8);
     out.push(command.payload.intent_number());
     out.extend_from_slice(&command.key.to_le_bytes());
@@ -59,6 +58,10 @@ pub fn encode_command(command: &Command, out: &mut Vec<u8>) {
         out.extend_from_slice(&command.purge_id.to_le_bytes());
     }
     out.extend_from_slice(&caller);
+    if let Some(rights) = rights {
+        out.extend_from_slice(&u32::try_from(rights.len()).unwrap_or(u32::MAX).to_le_bytes());
+        out.extend_from_slice(&rights);
+    }
     command.payload.encode_value(out);
 }
 
@@ -71,29 +74,38 @@ pub fn decode_command(mut bytes: Bytes) -> Result<Command, WireError> {
     if bytes.remaining() < HEADER_BYTES {
         return Err(cut_off());
     }
-    let (has_purge, has_caller) = match bytes.get_u8() {
-        COMMAND_VERSION => (false, false),
-        COMMAND_VERSION_CALLER => (false, true),
-        COMMAND_VERSION_PURGED => (true, false),
-        COMMAND_VERSION_PURGED_CALLER => (true, true),
-        version => return Err(WireError(format!("format version {version} is unknown"))),
-    };
+    let layout = bytes.get_u8();
+    let flags = layout.wrapping_sub(1);
+    if flags > HAS_CALLER + HAS_PURGE + HAS_RIGHTS {
+        return Err(WireError(format!("format version {layout} is unknown")));
+    }
+    let (has_purge, has_caller) = (flags & HAS_PURGE != 0, flags & HAS_CALLER != 0);
     let (value_type, intent) = (bytes.get_u8(), bytes.get_u8());
     let key = bytes.get_u64_le();
     let operation_reference = bytes.get_u64_le();
     let checkpoint_id = bytes.get_u64_le();
     let predecessor = bytes.get_u64_le();
     let purge_id = if has_purge { bytes.try_get_u64_le().map_err(|_| cut_off())? } else { 0 };
-    let caller = if has_caller {
+    let mut caller = if has_caller {
         Caller::decode(&mut bytes)
             .ok_or_else(|| WireError("its caller cannot be read".to_owned()))?
     } else {
         Caller::default()
     };
+    if flags & HAS_RIGHTS != 0 {
+        let rights = decode_rights(&mut bytes)
+            .ok_or_else(|| WireError("its rights cannot be read".to_owned()))?;
+        caller = caller.with_rights(Some(Arc::new(rights)));
+    }
     let payload = Payload::decode(value_type, intent, bytes)
         .map_err(|error| WireError(error.to_string()))?
         .ok_or_else(|| WireError(format!("value type {value_type}, intent {intent} is unknown")))?;
     Ok(Command { key, operation_reference, caller, checkpoint_id, purge_id, predecessor, payload })
+}
+
+fn decode_rights(bytes: &mut Bytes) -> Option<Rights> {
+    let length = usize::try_from(bytes.try_get_u32_le().ok()?).ok()?;
+    (bytes.remaining() >= length).then(|| Rights::from_bytes(&bytes.split_to(length)))?
 }
 
 #[cfg(test)]
@@ -122,13 +134,15 @@ mod tests {
     }
 
     #[test]
-    fn only_commands_after_a_purge_have_a_layout_that_earlier_releases_lack() {
+    fn only_commands_with_a_purge_or_rights_have_a_layout_that_earlier_releases_lack() {
         let named = Caller::named("alice");
         for (purge_id, caller, version) in [
             (0, Caller::default(), 1),
             (0, named.clone(), 2),
             (9, Caller::default(), 3),
-            (9, named, 4),
+            (9, named.clone(), 4),
+            (0, named.with_rights(Some(Arc::default())), 6),
+            (9, named.with_rights(Some(Arc::new(Rights::unrestricted()))), 8),
         ] {
             let command = Command { purge_id, caller, ..sample() };
             let mut bytes = Vec::new();

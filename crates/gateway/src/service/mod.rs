@@ -1,6 +1,6 @@
 //! The service layer: everything that does not depend on the wire format.
 
-mod access;
+pub(crate) mod access;
 pub(crate) mod activation;
 mod clock;
 pub(crate) mod command;
@@ -9,8 +9,8 @@ pub(crate) mod query;
 pub(crate) mod validate;
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
+use std::sync::{Arc, OnceLock};
 
 use parking_lot::Mutex;
 use skep_broker::BrokerStatus;
@@ -18,8 +18,9 @@ use skep_env::Clock;
 use skep_protocol::{Key, PartitionId, key};
 use tokio_util::sync::CancellationToken;
 
-use self::access::Node;
+pub use self::access::AccessPolicy;
 pub(crate) use self::access::{Call, Operation, Protocol, Scope};
+use self::access::{IdentitySource, Node};
 pub use self::command::Accepted;
 use self::metrics::Metrics;
 use crate::backend::Backend;
@@ -40,6 +41,8 @@ struct Inner {
     acknowledged: Mutex<BTreeMap<PartitionId, u64>>,
     stop: CancellationToken,
     address: Address,
+    policy: AccessPolicy,
+    identity: OnceLock<Arc<dyn IdentitySource>>,
 }
 
 /// The address that a node advertises to clients.
@@ -62,9 +65,20 @@ impl Address {
 }
 
 impl Gateway {
-    /// A gateway in front of `backend`. `clock` measures request latency.
+    /// An unprotected gateway in front of `backend`. `clock` measures request latency and the age of credentials.
     #[must_use]
     pub fn new(backend: Arc<dyn Backend>, clock: Arc<dyn Clock>, address: Address) -> Self {
+        Self::with_policy(backend, clock, address, AccessPolicy::default())
+    }
+
+    /// Like [`Gateway::new`], with access control.
+    #[must_use]
+    pub fn with_policy(
+        backend: Arc<dyn Backend>,
+        clock: Arc<dyn Clock>,
+        address: Address,
+        policy: AccessPolicy,
+    ) -> Self {
         let inner = Inner {
             node: Node::new(backend),
             clock,
@@ -73,6 +87,8 @@ impl Gateway {
             acknowledged: Mutex::default(),
             stop: CancellationToken::new(),
             address,
+            policy,
+            identity: OnceLock::new(),
         };
         Self { inner: Arc::new(inner) }
     }
@@ -95,6 +111,25 @@ impl Gateway {
     #[must_use]
     pub fn address(&self) -> &Address {
         &self.inner.address
+    }
+
+    /// The access checks of this gateway.
+    #[must_use]
+    pub fn policy(&self) -> AccessPolicy {
+        self.inner.policy
+    }
+
+    /// Sets the source of rights, once.
+    pub(crate) fn set_identity(&self, identity: Arc<dyn IdentitySource>) {
+        let _ = self.inner.identity.set(identity);
+    }
+
+    pub(crate) fn identity(&self) -> Result<&Arc<dyn IdentitySource>, GatewayError> {
+        self.inner.identity.get().ok_or_else(|| {
+            let reason =
+                "This gateway has not loaded the users and authorizations yet; retry with backoff";
+            GatewayError::new(ErrorKind::Unavailable, reason)
+        })
     }
 
     pub(crate) fn node(&self) -> &Node {

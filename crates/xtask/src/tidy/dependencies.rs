@@ -30,7 +30,7 @@ const LAW: [(&str, &[&str]); 29] = [
             "view",
         ],
     ),
-    ("gateway", &["text", "feel", "broker", "view", "search", "protocol", "env"]),
+    ("gateway", &["text", "feel", "broker", "view", "search", "protocol", "env", "http"]),
     ("client", &[]),
     ("chaos", &["text", "yaml", "http", "client", "env"]),
     ("check", &["protocol", "engine"]),

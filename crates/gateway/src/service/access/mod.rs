@@ -1,20 +1,31 @@
 //! Access control: a request becomes a [`Call`], and an authorized call becomes a [`Scope`].
 //!
-//! Only this module can reach the backend. Authentication belongs in front of [`Call::new`], the
-//! permission check in [`Call::authorize`], and row filters in the reads of `node.rs`.
+//! Only this module can reach the backend. [`Call::authorize`] checks what is known before a request runs: the login,
+//! the tenants that it names, and global permissions. The rest depends on the resource: commands carry the caller's
+//! rights to the engine, and the reads of `node.rs` filter rows.
 
 mod node;
 mod operation;
+pub(crate) mod password;
+mod policy;
+mod principal;
+
+use std::sync::Arc;
 
 use http::Extensions;
+use skep_protocol::access::{Ids, Permission, Rights};
 use skep_protocol::{Caller, DEFAULT_TENANT};
 
 pub(crate) use self::node::Node;
 pub(crate) use self::operation::Operation;
+use self::operation::Rule;
+pub use self::policy::AccessPolicy;
+pub(crate) use self::policy::IdentitySource;
+pub(crate) use self::principal::{Peer, Principal};
 use super::Gateway;
 use super::command::outcome;
 use super::validate::excerpt;
-use crate::error::GatewayError;
+use crate::error::{ErrorKind, GatewayError};
 
 /// The transport of a request, as labelled in metrics.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -24,32 +35,43 @@ pub(crate) enum Protocol {
 }
 
 /// A request and its caller, before authorization.
+#[derive(Clone)]
 pub(crate) struct Call {
     gateway: Gateway,
     protocol: Protocol,
+    principal: Option<Arc<Principal>>,
     caller: Caller,
-    /// The tenants that the request names.
+    /// The tenants that the request names, the default one as `<default>`.
     tenant_ids: Vec<String>,
 }
 
 /// A caller that is authorized for one operation. All commands and queries are its methods.
 #[derive(Clone)]
 pub(crate) struct Scope {
-    gateway: Gateway,
-    caller: Caller,
+    call: Call,
     operation: Operation,
+    /// `None` if the API is unprotected.
+    rights: Option<Arc<Rights>>,
 }
 
 impl Call {
-    /// The call of the [`Caller`] in a request's extensions; anonymous if there is none.
+    /// The call of the [`Principal`] in a request's extensions; anonymous if there is none.
     pub(crate) fn new(gateway: &Gateway, protocol: Protocol, request: &Extensions) -> Self {
-        let caller = request.get().cloned().unwrap_or_default();
-        Self { gateway: gateway.clone(), protocol, caller, tenant_ids: Vec::new() }
+        let principal = request.get::<Arc<Principal>>().cloned();
+        let caller = principal.as_ref().map(|it| {
+            Caller::authenticated(&it.id, it.is_client, request.get().map(|it: &Peer| it.address))
+        });
+        let caller = caller.unwrap_or_default();
+        Self { gateway: gateway.clone(), protocol, principal, caller, tenant_ids: Vec::new() }
     }
 
-    /// Adds tenants that the request names. An empty id means the default tenant.
+    /// Sets the tenants that the request names. An empty id, or none at all, means the default tenant.
     pub(crate) fn for_tenants(mut self, tenant_ids: impl IntoIterator<Item = String>) -> Self {
-        self.tenant_ids.extend(tenant_ids.into_iter().filter(|id| !id.is_empty()));
+        let named = |id: String| if id.is_empty() { DEFAULT_TENANT.to_owned() } else { id };
+        self.tenant_ids = tenant_ids.into_iter().map(named).collect();
+        if self.tenant_ids.is_empty() {
+            self.tenant_ids.push(DEFAULT_TENANT.to_owned());
+        }
         self
     }
 
@@ -71,39 +93,117 @@ impl Call {
     }
 
     /// The scope for a long poll or a job stream, whose duration is no latency.
-    ///
-    /// The API is unprotected: every caller may do everything, in the default tenant only.
     pub(crate) fn authorize(self, operation: Operation) -> Result<Scope, GatewayError> {
-        let Self { gateway, protocol, caller, tenant_ids } = self;
-        tracing::trace!(
-            ?protocol,
-            operation = operation.label(),
-            permission = operation.permission(),
-            caller = caller.name(),
-            "authorizing request"
-        );
-        match tenant_ids.iter().find(|id| *id != DEFAULT_TENANT) {
-            None => Ok(Scope { gateway, caller, operation }),
-            Some(id) => Err(GatewayError::invalid(format!(
-                "Expected the tenant '{DEFAULT_TENANT}' or none, because multi-tenancy is off, but found '{}'",
-                excerpt(id)
-            ))),
+        let rights = self.current_rights()?;
+        let scope = Scope { call: self, operation, rights };
+        scope.check_tenants()?;
+        scope.check_global_permission()?;
+        Ok(scope)
+    }
+
+    /// The caller's rights, if its credentials are still valid; `None` if the API is unprotected.
+    fn current_rights(&self) -> Result<Option<Arc<Rights>>, GatewayError> {
+        if !self.gateway.policy().authenticates {
+            return Ok(None);
         }
+        let unauthenticated = |reason| GatewayError::new(ErrorKind::Unauthenticated, reason);
+        let principal = self.principal.as_ref();
+        let principal = principal
+            .ok_or_else(|| unauthenticated("Expected credentials, but the request has none"))?;
+        if principal.expires_ms.is_some_and(|end| end <= self.gateway.inner.clock.now_ms()) {
+            return Err(unauthenticated("The credentials have expired: authenticate again"));
+        }
+        let identity = self.gateway.identity()?;
+        if principal.password_hash.is_some()
+            && identity.password_hash(&principal.id)? != principal.password_hash
+        {
+            return Err(unauthenticated(
+                "The password has changed, or the user was deleted: authenticate again",
+            ));
+        }
+        identity.rights(principal).map(Some)
     }
 }
 
 impl Scope {
     pub(crate) fn gateway(&self) -> &Gateway {
-        &self.gateway
+        &self.call.gateway
+    }
+
+    /// The authenticated caller.
+    pub(crate) fn principal(&self) -> Option<&Arc<Principal>> {
+        self.call.principal.as_ref()
+    }
+
+    /// The caller's rights when the scope was made; `None` if the API is unprotected.
+    pub(crate) fn rights(&self) -> Option<&Arc<Rights>> {
+        self.rights.as_ref()
+    }
+
+    /// The tenants that the request names, the default one as `<default>`.
+    pub(crate) fn tenant_ids(&self) -> &[String] {
+        &self.call.tenant_ids
+    }
+
+    /// The tenant that the request names, as records store it: empty for the default tenant.
+    pub(crate) fn record_tenant(&self) -> String {
+        self.tenant_ids().first().filter(|id| *id != DEFAULT_TENANT).cloned().unwrap_or_default()
+    }
+
+    /// Authorizes the call again, with the caller's current rights: for long polls and streams.
+    pub(crate) fn renewed(&self) -> Result<Self, GatewayError> {
+        self.call.clone().authorize(self.operation)
+    }
+
+    /// Checks a permission on a resource that the request names.
+    pub(crate) fn require(&self, permission: Permission, id: &str) -> Result<(), GatewayError> {
+        if self.rights().is_none_or(|rights| rights.allows(permission, id)) {
+            return Ok(());
+        }
+        Err(GatewayError::new(ErrorKind::Forbidden, permission.denial(Some(&excerpt(id)))))
+    }
+
+    /// The caller of this operation's commands, with the rights that the engine has to check.
+    fn caller(&self) -> Caller {
+        let needed = |rights: &Arc<Rights>| Arc::new(rights.only(self.operation.permissions()));
+        self.call.caller.with_rights(self.rights().map(needed))
+    }
+
+    fn check_tenants(&self) -> Result<(), GatewayError> {
+        for id in self.tenant_ids() {
+            if !self.gateway().policy().has_tenants && id != DEFAULT_TENANT {
+                return Err(GatewayError::invalid(format!(
+                    "Expected the tenant '{DEFAULT_TENANT}' or none, because multi-tenancy is off, but found '{}'",
+                    excerpt(id)
+                )));
+            }
+            if self.rights().is_some_and(|rights| !rights.has_tenant(id)) {
+                let reason = format!(
+                    "Expected to perform the operation for tenant '{}', but the caller is not assigned to this tenant",
+                    excerpt(id)
+                );
+                return Err(GatewayError::new(ErrorKind::Forbidden, reason));
+            }
+        }
+        Ok(())
+    }
+
+    fn check_global_permission(&self) -> Result<(), GatewayError> {
+        let (Some(rights), Rule::Global) = (self.rights(), self.operation.rule()) else {
+            return Ok(());
+        };
+        let permissions = self.operation.permissions();
+        if permissions.iter().any(|it| *rights.ids(*it) == Ids::All) {
+            return Ok(());
+        }
+        let reason = permissions.first().map(|it| it.denial(None));
+        Err(GatewayError::new(ErrorKind::Forbidden, reason.unwrap_or_default()))
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use std::sync::Arc;
-
     use super::*;
-    use crate::error::ErrorKind;
     use crate::testing::FakeBroker;
 
     #[test]

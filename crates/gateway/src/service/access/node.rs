@@ -75,7 +75,7 @@ impl Node {
 
 impl Scope {
     fn backend(&self) -> &dyn Backend {
-        &*self.gateway.node().0
+        &*self.gateway().node().0
     }
 
     /// Submits a command in the caller's name.
@@ -85,11 +85,7 @@ impl Scope {
         command: Command,
         timeout: Duration,
     ) -> BoxFuture<'_, Result<Response, SubmitError>> {
-        self.backend().submit(
-            partition,
-            Command { caller: self.caller.clone(), ..command },
-            timeout,
-        )
+        self.backend().submit(partition, Command { caller: self.caller(), ..command }, timeout)
     }
 
     /// Like [`Scope::submit`], but fails at once if the partition has no known leader.
@@ -99,7 +95,7 @@ impl Scope {
         command: Command,
         timeout: Duration,
     ) -> BoxFuture<'_, Result<Response, SubmitError>> {
-        self.backend().offer(partition, Command { caller: self.caller.clone(), ..command }, timeout)
+        self.backend().offer(partition, Command { caller: self.caller(), ..command }, timeout)
     }
 
     pub(in crate::service) fn activate_jobs(
@@ -135,7 +131,8 @@ impl Scope {
         query: ViewQuery,
     ) -> Result<ViewResult, GatewayError> {
         self.trace(partition, "view");
-        let query = Asked { position: self.gateway.acknowledged(partition), question: Some(query) };
+        let query =
+            Asked { position: self.gateway().acknowledged(partition), question: Some(query) };
         let result = self.backend().search(partition, query, REQUEST_TIMEOUT_DEFAULT).await?;
         let Some(problem) = result.problem else { return Ok(result) };
         let kind = match problem.kind() {
@@ -148,7 +145,7 @@ impl Scope {
     }
 
     fn trace(&self, partition: PartitionId, source: &str) {
-        let (operation, caller) = (self.operation.label(), self.caller.name());
+        let (operation, caller) = (self.operation.label(), self.call.caller.name());
         tracing::trace!(operation, caller, partition, source, "query");
     }
 }

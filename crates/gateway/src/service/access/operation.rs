@@ -1,7 +1,21 @@
-//! The operations of the API, each with its metric label and the permission that it requires.
+//! The operations of the API, each with its metric label and its access rule.
+
+use skep_protocol::access::Permission;
+use skep_protocol::permission;
+
+/// How an operation is authorized.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Rule {
+    /// Any authenticated caller may.
+    Login,
+    /// The caller needs one of the permissions on `*`. This is checked before the request runs.
+    Global,
+    /// It depends on the resource: the engine checks a command, and a query returns only permitted rows.
+    PerResource,
+}
 
 macro_rules! operations {
-    ($($name:ident $label:literal $permission:literal,)*) => {
+    ($($name:ident $label:literal $rule:ident($($resource:ident: $permission:ident),*),)*) => {
         /// What a request does.
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]
         pub(crate) enum Operation { $($name,)* }
@@ -15,87 +29,94 @@ macro_rules! operations {
                 match self { $(Self::$name => $label,)* }
             }
 
-            /// The required `RESOURCE_TYPE:PERMISSION`; empty if none is required.
-            pub(crate) fn permission(self) -> &'static str {
-                match self { $(Self::$name => $permission,)* }
+            pub(crate) fn rule(self) -> Rule {
+                match self { $(Self::$name => Rule::$rule,)* }
+            }
+
+            /// The permissions that its rule is about.
+            pub(crate) fn permissions(self) -> &'static [Permission] {
+                match self { $(Self::$name => &[$(permission!($resource: $permission)),*],)* }
             }
         }
     };
 }
 
 operations! {
-    Topology "topology" "",
-    Deploy "deploy" "RESOURCE:CREATE",
-    CreateInstance "create_instance" "PROCESS_DEFINITION:CREATE_PROCESS_INSTANCE",
-    CreateInstanceWithResult "create_instance_with_result" "PROCESS_DEFINITION:CREATE_PROCESS_INSTANCE",
-    CancelInstance "cancel_instance" "PROCESS_DEFINITION:CANCEL_PROCESS_INSTANCE",
-    ChangeGlobalListener "change_global_listener" "GLOBAL_LISTENER:UPDATE_TASK_LISTENER",
-    AssignBusinessId "assign_business_id" "PROCESS_DEFINITION:UPDATE_PROCESS_INSTANCE",
-    GetGlobalListener "get_global_listener" "GLOBAL_LISTENER:READ_TASK_LISTENER",
-    SearchGlobalListeners "search_global_listeners" "GLOBAL_LISTENER:READ_TASK_LISTENER",
-    DeleteInstance "delete_instance" "PROCESS_DEFINITION:DELETE_PROCESS_INSTANCE",
-    ModifyInstance "modify_instance" "PROCESS_DEFINITION:MODIFY_PROCESS_INSTANCE",
-    MigrateInstance "migrate_instance" "PROCESS_DEFINITION:UPDATE_PROCESS_INSTANCE",
-    SuspendInstance "suspend_instance" "PROCESS_DEFINITION:SUSPEND_PROCESS_INSTANCE",
-    ResumeInstance "resume_instance" "PROCESS_DEFINITION:SUSPEND_PROCESS_INSTANCE",
-    ActivateJobs "activate_jobs" "PROCESS_DEFINITION:UPDATE_PROCESS_INSTANCE",
-    StreamJobs "stream_jobs" "PROCESS_DEFINITION:UPDATE_PROCESS_INSTANCE",
-    CompleteJob "complete_job" "PROCESS_DEFINITION:UPDATE_PROCESS_INSTANCE",
-    FailJob "fail_job" "PROCESS_DEFINITION:UPDATE_PROCESS_INSTANCE",
-    ThrowError "throw_error" "PROCESS_DEFINITION:UPDATE_PROCESS_INSTANCE",
-    UpdateJob "update_job" "PROCESS_DEFINITION:UPDATE_PROCESS_INSTANCE",
-    CompleteUserTask "complete_user_task" "PROCESS_DEFINITION:COMPLETE_USER_TASK",
-    AssignUserTask "assign_user_task" "PROCESS_DEFINITION:UPDATE_USER_TASK",
-    UpdateUserTask "update_user_task" "PROCESS_DEFINITION:UPDATE_USER_TASK",
-    SetVariables "set_variables" "PROCESS_DEFINITION:UPDATE_PROCESS_INSTANCE",
-    PublishMessage "publish_message" "MESSAGE:CREATE",
-    CorrelateMessage "correlate_message" "PROCESS_DEFINITION:UPDATE_PROCESS_INSTANCE",
-    BroadcastSignal "broadcast_signal" "PROCESS_DEFINITION:UPDATE_PROCESS_INSTANCE",
-    EvaluateConditionals "evaluate_conditionals" "PROCESS_DEFINITION:CREATE_PROCESS_INSTANCE",
-    ActivateAdHocElements "activate_ad_hoc_elements" "PROCESS_DEFINITION:UPDATE_PROCESS_INSTANCE",
-    CreateBatch "create_batch_operation" "BATCH:CREATE",
-    ChangeBatch "change_batch_operation" "BATCH:UPDATE",
-    ResolveIncident "resolve_incident" "PROCESS_DEFINITION:UPDATE_PROCESS_INSTANCE",
-    SearchIncidents "search_incidents" "PROCESS_DEFINITION:READ_PROCESS_INSTANCE",
-    GetIncident "get_incident" "PROCESS_DEFINITION:READ_PROCESS_INSTANCE",
-    SearchElementInstances "search_element_instances" "PROCESS_DEFINITION:READ_PROCESS_INSTANCE",
-    GetElementInstance "get_element_instance" "PROCESS_DEFINITION:READ_PROCESS_INSTANCE",
-    SearchWaitStates "search_wait_states" "PROCESS_DEFINITION:READ_PROCESS_INSTANCE",
-    CountWaitStates "count_wait_states" "PROCESS_DEFINITION:READ_PROCESS_INSTANCE",
-    GetProcessInstance "get_process_instance" "PROCESS_DEFINITION:READ_PROCESS_INSTANCE",
-    SearchProcessInstances "search_process_instances" "PROCESS_DEFINITION:READ_PROCESS_INSTANCE",
-    SearchVariables "search_variables" "PROCESS_DEFINITION:READ_PROCESS_INSTANCE",
-    GetVariable "get_variable" "PROCESS_DEFINITION:READ_PROCESS_INSTANCE",
-    SearchJobs "search_jobs" "PROCESS_DEFINITION:READ_PROCESS_INSTANCE",
-    SearchProcessDefinitions "search_process_definitions" "PROCESS_DEFINITION:READ_PROCESS_DEFINITION",
-    GetProcessDefinition "get_process_definition" "PROCESS_DEFINITION:READ_PROCESS_DEFINITION",
-    SearchUserTasks "search_user_tasks" "PROCESS_DEFINITION:READ_USER_TASK",
-    GetUserTask "get_user_task" "PROCESS_DEFINITION:READ_USER_TASK",
-    GetUserTaskForm "get_user_task_form" "PROCESS_DEFINITION:READ_USER_TASK",
-    SearchUserTaskVariables "search_user_task_variables" "PROCESS_DEFINITION:READ_PROCESS_INSTANCE",
-    GetForm "get_form" "RESOURCE:READ",
-    GetStartForm "get_start_form" "PROCESS_DEFINITION:READ_PROCESS_DEFINITION",
-    GetResource "get_resource" "RESOURCE:READ",
-    EvaluateExpression "evaluate_expression" "EXPRESSION:EVALUATE",
-    SearchBatches "search_batch_operations" "BATCH:READ",
-    GetBatch "get_batch_operation" "BATCH:READ",
-    SearchBatchItems "search_batch_operation_items" "BATCH:READ",
-    SearchResources "search_resources" "RESOURCE:READ",
-    SearchDecisionDefinitions "search_decision_definitions" "DECISION_DEFINITION:READ_DECISION_DEFINITION",
-    GetDecisionDefinition "get_decision_definition" "DECISION_DEFINITION:READ_DECISION_DEFINITION",
-    SearchDecisionRequirements "search_decision_requirements" "DECISION_REQUIREMENTS_DEFINITION:READ",
-    GetDecisionRequirements "get_decision_requirements" "DECISION_REQUIREMENTS_DEFINITION:READ",
-    SearchDecisionInstances "search_decision_instances" "DECISION_DEFINITION:READ_DECISION_INSTANCE",
-    GetDecisionInstance "get_decision_instance" "DECISION_DEFINITION:READ_DECISION_INSTANCE",
-    SearchMessageSubscriptions "search_message_subscriptions" "PROCESS_DEFINITION:READ_PROCESS_INSTANCE",
-    ReadStatistics "read_statistics" "PROCESS_DEFINITION:READ_PROCESS_INSTANCE",
-    ReadJobMetrics "read_job_metrics" "SYSTEM:READ_JOB_METRIC",
-    ReadUsageMetrics "read_usage_metrics" "SYSTEM:READ_USAGE_METRIC",
-    ReadInstancePage "read_instance_page" "PROCESS_DEFINITION:READ_PROCESS_INSTANCE",
-    WatchChanges "watch_changes" "PROCESS_DEFINITION:READ_PROCESS_INSTANCE",
-    ReadCluster "read_cluster" "SYSTEM:READ",
-    DeleteResource "delete_resource" "RESOURCE:DELETE",
-    EvaluateDecision "evaluate_decision" "DECISION_DEFINITION:CREATE_DECISION_INSTANCE",
+    // Commands.
+    Topology "topology" Login(),
+    Deploy "deploy" Global(Resource: Create),
+    CreateInstance "create_instance" PerResource(ProcessDefinition: CreateProcessInstance),
+    CreateInstanceWithResult "create_instance_with_result" PerResource(ProcessDefinition: CreateProcessInstance),
+    CancelInstance "cancel_instance" PerResource(ProcessDefinition: CancelProcessInstance),
+    ChangeGlobalListener "change_global_listener" Global(GlobalListener: UpdateTaskListener),
+    AssignBusinessId "assign_business_id" PerResource(ProcessDefinition: UpdateProcessInstance),
+    DeleteInstance "delete_instance" PerResource(ProcessDefinition: DeleteProcessInstance),
+    ModifyInstance "modify_instance" PerResource(ProcessDefinition: ModifyProcessInstance),
+    MigrateInstance "migrate_instance" PerResource(ProcessDefinition: UpdateProcessInstance),
+    SuspendInstance "suspend_instance" PerResource(ProcessDefinition: SuspendProcessInstance),
+    ResumeInstance "resume_instance" PerResource(ProcessDefinition: SuspendProcessInstance),
+    ActivateJobs "activate_jobs" PerResource(ProcessDefinition: UpdateProcessInstance),
+    StreamJobs "stream_jobs" PerResource(ProcessDefinition: UpdateProcessInstance),
+    CompleteJob "complete_job" PerResource(ProcessDefinition: UpdateProcessInstance),
+    FailJob "fail_job" PerResource(ProcessDefinition: UpdateProcessInstance),
+    ThrowError "throw_error" PerResource(ProcessDefinition: UpdateProcessInstance),
+    UpdateJob "update_job" PerResource(ProcessDefinition: UpdateProcessInstance),
+    CompleteUserTask "complete_user_task" PerResource(ProcessDefinition: CompleteUserTask),
+    AssignUserTask "assign_user_task" PerResource(ProcessDefinition: UpdateUserTask),
+    UpdateUserTask "update_user_task" PerResource(ProcessDefinition: UpdateUserTask),
+    SetVariables "set_variables" PerResource(ProcessDefinition: UpdateProcessInstance),
+    PublishMessage "publish_message" PerResource(Message: Create),
+    CorrelateMessage "correlate_message" PerResource(ProcessDefinition: UpdateProcessInstance),
+    BroadcastSignal "broadcast_signal" PerResource(ProcessDefinition: UpdateProcessInstance),
+    EvaluateConditionals "evaluate_conditionals" PerResource(ProcessDefinition: CreateProcessInstance),
+    ActivateAdHocElements "activate_ad_hoc_elements" PerResource(ProcessDefinition: UpdateProcessInstance),
+    CreateBatch "create_batch_operation" Global(Batch: Create),
+    ChangeBatch "change_batch_operation" Global(Batch: Update),
+    ResolveIncident "resolve_incident" PerResource(ProcessDefinition: UpdateProcessInstance),
+    DeleteResource "delete_resource" PerResource(Resource: DeleteProcess, Resource: DeleteDrd, Resource: DeleteForm, Resource: DeleteResource),
+    EvaluateDecision "evaluate_decision" PerResource(DecisionDefinition: CreateDecisionInstance),
+
+    // Queries.
+    GetGlobalListener "get_global_listener" Global(GlobalListener: ReadTaskListener),
+    SearchGlobalListeners "search_global_listeners" Global(GlobalListener: ReadTaskListener),
+    SearchIncidents "search_incidents" PerResource(ProcessDefinition: ReadProcessInstance),
+    GetIncident "get_incident" PerResource(ProcessDefinition: ReadProcessInstance),
+    SearchElementInstances "search_element_instances" PerResource(ProcessDefinition: ReadProcessInstance),
+    GetElementInstance "get_element_instance" PerResource(ProcessDefinition: ReadProcessInstance),
+    SearchWaitStates "search_wait_states" PerResource(ProcessDefinition: ReadProcessInstance),
+    CountWaitStates "count_wait_states" PerResource(ProcessDefinition: ReadProcessInstance),
+    GetProcessInstance "get_process_instance" PerResource(ProcessDefinition: ReadProcessInstance),
+    SearchProcessInstances "search_process_instances" PerResource(ProcessDefinition: ReadProcessInstance),
+    SearchVariables "search_variables" PerResource(ProcessDefinition: ReadProcessInstance),
+    GetVariable "get_variable" PerResource(ProcessDefinition: ReadProcessInstance),
+    SearchJobs "search_jobs" PerResource(ProcessDefinition: ReadProcessInstance),
+    SearchProcessDefinitions "search_process_definitions" PerResource(ProcessDefinition: ReadProcessDefinition),
+    GetProcessDefinition "get_process_definition" PerResource(ProcessDefinition: ReadProcessDefinition),
+    SearchUserTasks "search_user_tasks" PerResource(ProcessDefinition: ReadUserTask),
+    GetUserTask "get_user_task" PerResource(ProcessDefinition: ReadUserTask),
+    GetUserTaskForm "get_user_task_form" PerResource(ProcessDefinition: ReadUserTask),
+    SearchUserTaskVariables "search_user_task_variables" PerResource(ProcessDefinition: ReadProcessInstance),
+    GetForm "get_form" PerResource(Resource: Read),
+    GetStartForm "get_start_form" PerResource(ProcessDefinition: ReadProcessDefinition),
+    GetResource "get_resource" PerResource(Resource: Read),
+    EvaluateExpression "evaluate_expression" Global(Expression: Evaluate),
+    SearchBatches "search_batch_operations" Global(Batch: Read),
+    GetBatch "get_batch_operation" Global(Batch: Read),
+    SearchBatchItems "search_batch_operation_items" Global(Batch: Read),
+    SearchResources "search_resources" PerResource(Resource: Read),
+    SearchDecisionDefinitions "search_decision_definitions" PerResource(DecisionDefinition: ReadDecisionDefinition),
+    GetDecisionDefinition "get_decision_definition" PerResource(DecisionDefinition: ReadDecisionDefinition),
+    SearchDecisionRequirements "search_decision_requirements" PerResource(DecisionRequirementsDefinition: Read),
+    GetDecisionRequirements "get_decision_requirements" PerResource(DecisionRequirementsDefinition: Read),
+    SearchDecisionInstances "search_decision_instances" PerResource(DecisionDefinition: ReadDecisionInstance),
+    GetDecisionInstance "get_decision_instance" PerResource(DecisionDefinition: ReadDecisionInstance),
+    SearchMessageSubscriptions "search_message_subscriptions" PerResource(ProcessDefinition: ReadProcessInstance),
+    ReadStatistics "read_statistics" PerResource(ProcessDefinition: ReadProcessInstance),
+    ReadJobMetrics "read_job_metrics" Global(System: ReadJobMetric),
+    ReadUsageMetrics "read_usage_metrics" Global(System: ReadUsageMetric),
+    ReadInstancePage "read_instance_page" PerResource(ProcessDefinition: ReadProcessInstance),
+    WatchChanges "watch_changes" PerResource(ProcessDefinition: ReadProcessInstance),
+    ReadCluster "read_cluster" Global(System: Read),
 }
 
 #[cfg(test)]
@@ -106,6 +127,5 @@ mod tests {
     fn labels_are_unique() {
         let labels: std::collections::BTreeSet<_> = Operation::LABELS.iter().collect();
         assert_eq!(labels.len(), Operation::LABELS.len());
-        assert_eq!(Operation::EvaluateDecision.label(), Operation::LABELS[labels.len() - 1]);
     }
 }

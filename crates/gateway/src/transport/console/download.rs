@@ -1,5 +1,7 @@
 //! CSV exports behind a GET link, which a browser can download.
 
+use std::sync::Arc;
+
 use axum::body::Body;
 use axum::extract::Path;
 use axum::response::{IntoResponse, Response};
@@ -7,9 +9,9 @@ use axum::{Extension, Router};
 use http::{Extensions, Request, header};
 use schemars::JsonSchema;
 use serde::Deserialize;
-use skep_protocol::Caller;
 use tower::ServiceExt;
 
+use crate::service::access::{Peer, Principal};
 use crate::transport::http::{Problem, Query, problem};
 
 #[derive(Deserialize, JsonSchema)]
@@ -27,12 +29,16 @@ pub(super) async fn csv(
     Query(Search { search }): Query<Search>,
     extensions: Extensions,
 ) -> Result<Response, Problem> {
-    let request = Request::post(format!("/v2/{list}/search"))
+    let mut request = Request::post(format!("/v2/{list}/search"))
         .header(header::CONTENT_TYPE, "application/json")
-        .header(header::ACCEPT, "text/csv")
-        .extension(extensions.get::<Caller>().cloned().unwrap_or_default())
-        .body(Body::from(search));
-    match request {
+        .header(header::ACCEPT, "text/csv");
+    if let Some(principal) = extensions.get::<Arc<Principal>>() {
+        request = request.extension(principal.clone());
+    }
+    if let Some(peer) = extensions.get::<Peer>() {
+        request = request.extension(peer.clone());
+    }
+    match request.body(Body::from(search)) {
         // A decoded `?` or `#` would end the path early and select another route.
         Ok(request) if !list.contains(['?', '#']) => Ok(api.oneshot(request).await.into_response()),
         _ => Err(problem::not_found().await),

@@ -30,9 +30,8 @@ use http::{Request, StatusCode};
 use http_body_util::BodyExt;
 use serde_json::{Value, json};
 use skep_protocol::{
-    Caller, DeploymentRecord, JobIntent, MessageCorrelationRecord, Payload,
-    ProcessInstanceCreationRecord, ProcessInstanceResultRecord, ProcessMetadata, RejectionType,
-    key,
+    DeploymentRecord, JobIntent, MessageCorrelationRecord, Payload, ProcessInstanceCreationRecord,
+    ProcessInstanceResultRecord, ProcessMetadata, RejectionType, key,
 };
 use tower::ServiceExt;
 
@@ -91,7 +90,7 @@ async fn whoever_the_connection_was_found_to_be_is_named_in_the_command() {
     for name in [None, Some("alice")] {
         let mut request = Request::post(format!("{JOB}/completion"));
         if let Some(name) = name {
-            request = request.extension(Caller::named(name));
+            request = request.extension(crate::testing::user(name));
         }
         let (status, _) = send(&router, request.body(axum::body::Body::empty()).unwrap()).await;
         assert_eq!(status, 204);

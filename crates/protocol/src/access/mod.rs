@@ -1,0 +1,10 @@
+//! The vocabulary of access control: permissions, and the rights of one caller.
+//!
+//! The gateway resolves a principal to its [`Rights`]. A command carries the relevant part of them to the engine,
+//! which knows the process and the tenant behind a key. Rights are never written to the log (ADR 29).
+
+mod permission;
+mod rights;
+
+pub use permission::{Permission, PermissionType, ResourceType};
+pub use rights::{Ids, Rights, TaskProperty};
