@@ -17,7 +17,7 @@ use crate::engine::Settings;
 use crate::limits::{RunawayLimits, SLICE_STEPS_MAX};
 use crate::outcome::{Effect, Outcome, RequestId, Response};
 use crate::problem::Problem;
-use crate::state::State;
+use crate::state::{State, TenantName};
 use crate::step::{Path, Queued, Step};
 use crate::trigger::Change;
 
@@ -190,7 +190,9 @@ impl<'a> Context<'a> {
     pub(crate) fn process_inside(&mut self, command: &Command) -> Option<String> {
         let (source_position, intent) = (self.source_position, self.intent);
         let before = self.outcome.records.len();
-        crate::command::process(self, command);
+        let mut command = command.clone();
+        crate::tenant::inherit(&self.state, &mut command);
+        crate::command::process(self, &command);
         (self.source_position, self.intent) = (source_position, intent);
         let records = self.outcome.records.get(before..).unwrap_or_default();
         let rejection = records.iter().find_map(|record| record.rejection.as_ref());
@@ -333,8 +335,8 @@ impl<'a> Context<'a> {
     /// waits for its turn is written once, however many are before it.
     /// Steps of different root processes go to different lanes.
     pub(crate) fn spill(&mut self) {
-        let mut lanes: BTreeMap<String, Vec<Queued>> = BTreeMap::new();
-        let mut lane = String::new();
+        let mut lanes: BTreeMap<TenantName, Vec<Queued>> = BTreeMap::new();
+        let mut lane = self.unnamed_lane();
         for queued in std::mem::take(&mut self.steps) {
             if let Step::SpreadSignal { name, .. } = &queued.step {
                 lane.clone_from(name);
@@ -351,12 +353,18 @@ impl<'a> Context<'a> {
     /// Writes the steps that wait behind the incident of an element. They are due when that incident is gone.
     pub(crate) fn spill_parked(&mut self) {
         for (element, steps) in std::mem::take(&mut self.parked) {
-            let lane = self.state.lane_of(element).unwrap_or_default();
+            let lane = self.state.lane_of(element).unwrap_or_else(|| self.unnamed_lane());
             self.enqueue(steps, &lane, element);
         }
     }
 
-    fn enqueue(&mut self, steps: Vec<Queued>, lane: &str, parked_by: Key) {
+    /// The lane for steps whose element instance has ended: in the tenant of the latest record.
+    fn unnamed_lane(&self) -> TenantName {
+        let tenant_id = self.outcome.records.iter().rev().find_map(|it| it.payload.tenant_id());
+        TenantName::new(tenant_id.unwrap_or_default(), "")
+    }
+
+    fn enqueue(&mut self, steps: Vec<Queued>, lane: &TenantName, parked_by: Key) {
         let mut rest = steps.into_iter().peekable();
         while let Some(first) = rest.peek() {
             let process_instance_key = self
@@ -364,9 +372,15 @@ impl<'a> Context<'a> {
                 .element_instances
                 .read(&first.step.key(), |instance| instance.record.process_instance_key)
                 .unwrap_or_default();
-            let steps = Queued::encode_all(rest.by_ref().take(SLICE_STEPS_MAX), lane, parked_by);
+            let steps =
+                Queued::encode_all(rest.by_ref().take(SLICE_STEPS_MAX), lane.name(), parked_by);
             let key = self.next_key();
-            let record = ProcessInstanceBatchRecord { process_instance_key, steps, is_held: false };
+            let record = ProcessInstanceBatchRecord {
+                process_instance_key,
+                steps,
+                is_held: false,
+                tenant_id: lane.tenant_id().to_owned(),
+            };
             self.event(
                 key,
                 Payload::ProcessInstanceBatch(ProcessInstanceBatchIntent::Enqueued, record),

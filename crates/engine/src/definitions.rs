@@ -9,7 +9,7 @@ use skep_protocol::Key;
 
 use crate::decision_graphs::DecisionGraphs;
 use crate::parsed::{Parsed, stored_text_of};
-use crate::state::State;
+use crate::state::{State, TenantName};
 
 /// A process definition that can be executed.
 #[derive(Debug)]
@@ -19,6 +19,18 @@ pub(crate) struct Definition {
     pub(crate) deployment_key: Key,
     pub(crate) tenant_id: String,
     pub(crate) process: Process,
+}
+
+impl Definition {
+    /// Its process id within its tenant.
+    pub(crate) fn id(&self) -> TenantName {
+        self.name(&self.process.id)
+    }
+
+    /// A name that its model refers to, which is always within its tenant.
+    pub(crate) fn name(&self, name: &str) -> TenantName {
+        TenantName::new(&self.tenant_id, name)
+    }
 }
 
 /// Parsed definitions; parsing happens once, at deployment or at first use after a start.

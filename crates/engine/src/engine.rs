@@ -91,12 +91,13 @@ impl Engine {
     /// later command.
     pub fn process(
         &mut self,
-        command: Command,
+        mut command: Command,
         request: Option<RequestId>,
         now_ms: i64,
         outcome: &mut Outcome,
     ) {
         assert!(outcome.records.is_empty(), "the outcome has records of another command");
+        crate::tenant::inherit(&self.state, &mut command);
         let effects_before = outcome.effects.len();
         let mut attempt = self.attempt(&command, request, now_ms, outcome, SLICE_STEPS_MAX);
         if matches!(attempt, Attempt::TooLarge { steps: 1.., .. }) {

@@ -22,6 +22,7 @@
 //! | `schedule` | due work; of a backlog, the oldest entries of each process |
 //! | `resend` | retries of message subscription commands until the other partition acknowledges them |
 //! | `retell` | the state as synthetic events, for log readers that start late |
+//! | `tenant` | the tenant of a command that names its subject by key |
 //! | `step` | follow-up work inside a command, encoded into a record when a slice is full |
 //!
 //! # Execution
@@ -61,6 +62,12 @@
 //! A table has three layers: changes since the last [`Checkpoint`], changes that a checkpoint is
 //! currently writing, and the backing store. A row that is created and deleted between two
 //! checkpoints never reaches the store (ADR 1).
+//!
+//! # Tenants
+//!
+//! Every record about something of a tenant carries that tenant; the default one is the empty string.
+//! Tables that are keyed by a name take a `TenantName`, so no lookup can leave its tenant. Keys are
+//! unique across tenants: a command that combines a key with a tenant or another key compares the tenants.
 //!
 //! # Between partitions
 //!
@@ -105,6 +112,7 @@ mod schedule;
 pub mod state;
 mod step;
 mod subject;
+mod tenant;
 mod trigger;
 
 pub use command::deployment::{Trial, try_deployment};

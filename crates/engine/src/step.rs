@@ -10,6 +10,8 @@ use bytes::Bytes;
 use prost::Message;
 use skep_protocol::{Key, NO_KEY};
 
+use crate::state::TenantName;
+
 /// One piece of follow-up work.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Step {
@@ -120,7 +122,7 @@ pub(crate) enum Step {
     /// Bring a signal to those who wait for it and have not had it yet.
     SpreadSignal {
         /// Its name.
-        name: String,
+        name: TenantName,
         /// Variables, MessagePack; empty for none.
         variables: Bytes,
         /// The last subscription that has it, 0 to start.
@@ -243,6 +245,8 @@ struct StepRecord {
     parked_by: Key,
     #[prost(bool, tag = "15")]
     is_modification: bool,
+    #[prost(string, tag = "16")]
+    tenant_id: String,
 }
 
 /// The fields of an encoded step that the scheduler reads.
@@ -251,7 +255,7 @@ pub(crate) struct Scheduling {
     /// See [`Path::hops`].
     #[prost(uint32, tag = "12")]
     pub(crate) hops: u32,
-    /// The queue of the batch: the id of the root process, or the name of a signal.
+    /// The queue of the batch: the id of the root process, or the name of a signal. The tenant is the batch's.
     #[prost(string, tag = "13")]
     pub(crate) lane: String,
     /// The element instance whose incident blocks the batch, 0 when none.
@@ -338,7 +342,8 @@ impl Step {
             },
             Self::SpreadSignal { name, variables, after, newest, starts } => StepRecord {
                 kind: 15,
-                text: name,
+                text: name.name().to_owned(),
+                tenant_id: name.tenant_id().to_owned(),
                 variables: Some(variables),
                 other_key: after,
                 time_ms: newest.cast_signed(),
@@ -409,7 +414,7 @@ impl Step {
             }
             14 => Self::CheckConditions { key, name: record.text, created: record.count > 0 },
             15 => Self::SpreadSignal {
-                name: record.text,
+                name: TenantName::new(&record.tenant_id, &record.text),
                 variables: record.variables.unwrap_or_default(),
                 after: record.other_key,
                 newest: record.time_ms.cast_unsigned(),
@@ -469,7 +474,7 @@ mod tests {
             Step::FireCondition { key: 15, element_id: "high".into() },
             Step::CheckConditions { key: 15, name: "x".into(), created: true },
             Step::SpreadSignal {
-                name: "x".into(),
+                name: TenantName::new("red", "x"),
                 variables: variables.clone(),
                 after: 16,
                 newest: Key::MAX,

@@ -4,6 +4,7 @@
 //! a line `---`, and the records and answers that came out (docs in `harness/commands.rs`). Each script runs
 //! three times: plainly, with a checkpoint after each command, and with an engine that replays the log after
 //! each command. All three give the same, and after each command the replayed state equals the processed one.
+//! Most run a fourth time, in another tenant than the default.
 //!
 //! `UPDATE_SCRIPTS=1 cargo test -p skep-engine --test scripts` writes what comes out; the diff is the review.
 #![allow(clippy::unwrap_used, reason = "a test: what is unexpected fails it")]
@@ -15,7 +16,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use harness::script::{parse, render, run, runs_once};
+use harness::script::{parse, render, run, runs_in_any_tenant, runs_once};
 use harness::world::Mode;
 
 fn main() -> ExitCode {
@@ -81,7 +82,8 @@ fn check(path: &Path) -> Result<(), String> {
     let outputs = run(&blocks, Mode::Plain);
     let rendered = render(&blocks, &outputs);
     let other_modes = [Mode::Checkpoint, Mode::Replay];
-    for mode in other_modes.into_iter().filter(|_| !runs_once(&blocks)) {
+    let in_tenant = runs_in_any_tenant(&blocks).then_some(Mode::Tenant);
+    for mode in other_modes.into_iter().chain(in_tenant).filter(|_| !runs_once(&blocks)) {
         let other = render(&blocks, &run(&blocks, mode));
         if other != rendered {
             return Err(format!(

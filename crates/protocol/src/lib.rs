@@ -31,6 +31,7 @@ pub mod key;
 pub mod limits;
 mod payload;
 mod record;
+mod tenant;
 pub mod value;
 pub mod wire;
 

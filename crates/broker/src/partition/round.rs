@@ -265,7 +265,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         let is_heavy = spent_us >= limits::HEAVY_COMMAND_US;
         let is_asked = is_heavy || self.turns.knows_heavy();
         let subject = if is_asked { skep_engine::subject(&outcome.records) } else { None };
-        if self.turns.spent(spent_us, subject, now_us) {
+        if self.turns.spent(spent_us, subject.as_deref(), now_us) {
             let engine = &self.engine;
             let refused = self.turns.sort(&|command| engine.subject_of(command));
             self.refuse_all(refused);

@@ -7,21 +7,19 @@ use skep_protocol::{
     DecisionIntent, DecisionRecord, DecisionRequirementsIntent, DecisionRequirementsRecord, Key,
 };
 
-use crate::state::State;
+use crate::state::{State, TenantName};
 
 pub(crate) fn apply(state: &mut State, key: Key, intent: DecisionIntent, value: &DecisionRecord) {
-    let version = (value.decision_id.clone(), value.version);
+    let id = TenantName::new(&value.tenant_id, &value.decision_id);
+    let version = (id.clone(), value.version);
     let deployment = (value.deployment_key, value.decision_id.clone());
     let graph = (value.decision_requirements_key, key);
     match intent {
         DecisionIntent::Created => {
             state.decisions.insert(key, value.clone());
             state.decision_versions.insert(version, key);
-            let highest =
-                state.decision_versions_highest.get(&value.decision_id).unwrap_or_default();
-            state
-                .decision_versions_highest
-                .insert(value.decision_id.clone(), highest.max(value.version));
+            let highest = state.decision_versions_highest.get(&id).unwrap_or_default();
+            state.decision_versions_highest.insert(id.clone(), highest.max(value.version));
             state.decisions_by_deployment.insert(deployment, key);
             state.decisions_by_requirements.insert(graph, ());
         }
@@ -33,17 +31,17 @@ pub(crate) fn apply(state: &mut State, key: Key, intent: DecisionIntent, value: 
         }
     }
     if !value.version_tag.is_empty() {
-        update_version_tag(state, value);
+        update_version_tag(state, &id, value);
     }
 }
 
 /// The tag names the latest of the decisions that carry it, if there is one.
-fn update_version_tag(state: &mut State, value: &DecisionRecord) {
-    let id = (value.decision_id.clone(), value.version_tag.clone());
+fn update_version_tag(state: &mut State, decision: &TenantName, value: &DecisionRecord) {
+    let id = (decision.clone(), value.version_tag.clone());
     let mut latest = None;
     state.decision_versions.scan(
-        &(value.decision_id.clone(), 0),
-        Some(&(value.decision_id.clone(), u32::MAX)),
+        &(decision.clone(), 0),
+        Some(&(decision.clone(), u32::MAX)),
         &mut |_, key| {
             let tagged = state.decisions.get(key);
             if tagged.is_some_and(|decision| decision.version_tag == value.version_tag) {
@@ -64,7 +62,7 @@ pub(crate) fn apply_requirements(
     intent: DecisionRequirementsIntent,
     value: &DecisionRequirementsRecord,
 ) {
-    let id = &value.decision_requirements_id;
+    let id = &TenantName::new(&value.tenant_id, &value.decision_requirements_id);
     let version = (id.clone(), value.version);
     match intent {
         DecisionRequirementsIntent::Created => {
@@ -123,9 +121,9 @@ mod tests {
         deployed(&mut state, 2);
         deployed(&mut state, 1);
         assert_eq!(state.dump(), once);
-        assert_eq!(state.latest_decision("fee"), Some(22));
+        assert_eq!(state.latest_decision(&TenantName::new("", "fee")), Some(22));
         assert_eq!(
-            state.decision_version_tags.get(&("fee".to_owned(), "stable".to_owned())),
+            state.decision_version_tags.get(&(TenantName::new("", "fee"), "stable".to_owned())),
             Some(22)
         );
     }

@@ -2,27 +2,25 @@
 
 use skep_protocol::{Key, ProcessIntent, ProcessRecord};
 
-use crate::state::State;
+use crate::state::{State, TenantName};
 
 pub(crate) fn apply(state: &mut State, key: Key, intent: ProcessIntent, value: &ProcessRecord) {
+    let id = TenantName::new(&value.tenant_id, &value.bpmn_process_id);
     match intent {
         ProcessIntent::Created => {
             state.processes.insert(key, value.clone());
-            state.process_versions.insert((value.bpmn_process_id.clone(), value.version), key);
-            let highest =
-                state.process_versions_highest.get(&value.bpmn_process_id).unwrap_or_default();
-            state
-                .process_versions_highest
-                .insert(value.bpmn_process_id.clone(), highest.max(value.version));
+            state.process_versions.insert((id.clone(), value.version), key);
+            let highest = state.process_versions_highest.get(&id).unwrap_or_default();
+            state.process_versions_highest.insert(id, highest.max(value.version));
         }
         // No new instances: the version is not found any more, but what runs can go on.
         ProcessIntent::Deleting => {
-            state.process_versions.remove(&(value.bpmn_process_id.clone(), value.version));
+            state.process_versions.remove(&(id, value.version));
         }
         ProcessIntent::Deleted => {
             // DELETING took the version already.
-            let version = (value.bpmn_process_id.clone(), value.version);
-            state.process_versions.remove_if_there(&version);
+
+            state.process_versions.remove_if_there(&(id, value.version));
             state.processes.remove(&key);
         }
     }

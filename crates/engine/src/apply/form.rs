@@ -2,27 +2,26 @@
 
 use skep_protocol::{DeployedResourceRecord, FormIntent, FormRecord, Key, ResourceIntent};
 
-use crate::state::{State, Table, TableValue};
+use crate::state::{State, Table, TableValue, TenantName};
 
 /// The tables of something that has versions.
 struct Versions<'a, V> {
     rows: &'a mut Table<Key, V>,
-    keys: &'a mut Table<(String, u32), Key>,
-    highest: &'a mut Table<String, u32>,
+    keys: &'a mut Table<(TenantName, u32), Key>,
+    highest: &'a mut Table<TenantName, u32>,
 }
 
 impl<V: TableValue> Versions<'_, V> {
-    fn create(&mut self, key: Key, id: &str, version: u32, value: V) {
-        let id = id.to_owned();
+    fn create(&mut self, key: Key, id: TenantName, version: u32, value: V) {
         self.rows.insert(key, value);
         self.keys.insert((id.clone(), version), key);
         let highest = self.highest.get(&id).unwrap_or_default();
         self.highest.insert(id, highest.max(version));
     }
 
-    fn delete(&mut self, key: Key, id: &str, version: u32) {
+    fn delete(&mut self, key: Key, id: TenantName, version: u32) {
         self.rows.remove(&key);
-        self.keys.remove(&(id.to_owned(), version));
+        self.keys.remove(&(id, version));
     }
 }
 
@@ -32,9 +31,10 @@ pub(crate) fn apply(state: &mut State, key: Key, intent: FormIntent, value: &For
         keys: &mut state.form_versions,
         highest: &mut state.form_versions_highest,
     };
+    let id = TenantName::new(&value.tenant_id, &value.form_id);
     match intent {
-        FormIntent::Created => versions.create(key, &value.form_id, value.version, value.clone()),
-        FormIntent::Deleted => versions.delete(key, &value.form_id, value.version),
+        FormIntent::Created => versions.create(key, id, value.version, value.clone()),
+        FormIntent::Deleted => versions.delete(key, id, value.version),
     }
 }
 
@@ -49,10 +49,11 @@ pub(crate) fn apply_resource(
         keys: &mut state.resource_versions,
         highest: &mut state.resource_versions_highest,
     };
+    let id = TenantName::new(&value.tenant_id, &value.resource_id);
     match intent {
         ResourceIntent::Created => {
-            versions.create(key, &value.resource_id, value.version, value.clone());
+            versions.create(key, id, value.version, value.clone());
         }
-        ResourceIntent::Deleted => versions.delete(key, &value.resource_id, value.version),
+        ResourceIntent::Deleted => versions.delete(key, id, value.version),
     }
 }

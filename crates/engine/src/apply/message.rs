@@ -4,15 +4,20 @@ use std::ops::ControlFlow;
 
 use skep_protocol::{Key, MessageIntent, MessageRecord};
 
-use crate::state::State;
+use crate::state::{State, TenantName};
 
 pub(crate) fn apply(state: &mut State, key: Key, intent: MessageIntent, value: &MessageRecord) {
     match intent {
         MessageIntent::Published => {
             state.messages.insert_new(key, value.clone());
-            state
-                .messages_by_name
-                .insert((value.name.clone(), value.correlation_key.clone(), key), ());
+            state.messages_by_name.insert(
+                (
+                    TenantName::new(&value.tenant_id, &value.name),
+                    value.correlation_key.clone(),
+                    key,
+                ),
+                (),
+            );
             state.message_deadlines.insert((value.deadline_ms, key), ());
             if !value.message_id.is_empty() {
                 state.message_ids.insert(id_of(value), key);
@@ -21,7 +26,7 @@ pub(crate) fn apply(state: &mut State, key: Key, intent: MessageIntent, value: &
         MessageIntent::Expired => {
             let message = state.messages.take(&key, MessageRecord::clone);
             state.messages_by_name.remove(&(
-                message.name.clone(),
+                TenantName::new(&message.tenant_id, &message.name),
                 message.correlation_key.clone(),
                 key,
             ));
@@ -35,8 +40,12 @@ pub(crate) fn apply(state: &mut State, key: Key, intent: MessageIntent, value: &
     }
 }
 
-fn id_of(message: &MessageRecord) -> (String, String, String) {
-    (message.name.clone(), message.correlation_key.clone(), message.message_id.clone())
+fn id_of(message: &MessageRecord) -> (TenantName, String, String) {
+    (
+        TenantName::new(&message.tenant_id, &message.name),
+        message.correlation_key.clone(),
+        message.message_id.clone(),
+    )
 }
 
 fn forget_correlations(state: &mut State, key: Key) {

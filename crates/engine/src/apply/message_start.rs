@@ -2,15 +2,18 @@
 
 use skep_protocol::{MessageStartEventSubscriptionIntent, MessageStartEventSubscriptionRecord};
 
-use crate::state::{MessageLock, State};
+use crate::state::{MessageLock, State, TenantName};
 
 pub(crate) fn apply(
     state: &mut State,
     intent: MessageStartEventSubscriptionIntent,
     value: &MessageStartEventSubscriptionRecord,
 ) {
-    let id =
-        (value.message_name.clone(), value.process_definition_key, value.start_event_id.clone());
+    let id = (
+        TenantName::new(&value.tenant_id, &value.message_name),
+        value.process_definition_key,
+        value.start_event_id.clone(),
+    );
     match intent {
         MessageStartEventSubscriptionIntent::Created => {
             state.message_start_subscriptions.insert(id, value.clone());
@@ -32,8 +35,11 @@ pub(crate) fn apply(
         MessageStartEventSubscriptionIntent::Migrated => {
             let old = state.message_locks_held.expect(&value.process_instance_key);
             state.message_locks_held.remove(&value.process_instance_key);
-            state.message_locks.remove(&(old.bpmn_process_id, old.correlation_key));
-            let id = (value.bpmn_process_id.clone(), value.correlation_key.clone());
+            state.message_locks.remove(&old.id());
+            let id = (
+                TenantName::new(&value.tenant_id, &value.bpmn_process_id),
+                value.correlation_key.clone(),
+            );
             if !state.message_locks.contains(&id) {
                 lock(state, value);
             }
@@ -46,8 +52,9 @@ fn lock(state: &mut State, value: &MessageStartEventSubscriptionRecord) {
         bpmn_process_id: value.bpmn_process_id.clone(),
         correlation_key: value.correlation_key.clone(),
         message_key: value.message_key,
+        tenant_id: value.tenant_id.clone(),
     };
-    let id = (lock.bpmn_process_id.clone(), lock.correlation_key.clone());
+    let id = lock.id();
     let holder = state.message_locks.get(&id);
     assert!(holder.is_none(), "{holder:?} holds the lock {id:?} already");
     state.message_locks.insert(id, value.process_instance_key);

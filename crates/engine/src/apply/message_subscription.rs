@@ -8,7 +8,7 @@ use skep_protocol::{
 };
 
 use crate::limits::{CLOSED_FORGOTTEN_MAX, CLOSED_KEYS_REMEMBERED};
-use crate::state::{CorrelatingMessage, MessageSubscription, State};
+use crate::state::{CorrelatingMessage, MessageSubscription, State, TenantName};
 
 pub(crate) fn apply(
     state: &mut State,
@@ -21,9 +21,14 @@ pub(crate) fn apply(
             let row =
                 MessageSubscription { record: value.clone(), correlating: Vec::new(), sequence: 0 };
             state.message_subscriptions.insert_new(key, row);
-            state
-                .message_subscriptions_by_name
-                .insert((value.message_name.clone(), value.correlation_key.clone(), key), ());
+            state.message_subscriptions_by_name.insert(
+                (
+                    TenantName::new(&value.tenant_id, &value.message_name),
+                    value.correlation_key.clone(),
+                    key,
+                ),
+                (),
+            );
             state
                 .message_subscriptions_by_element
                 .insert((value.element_instance_key, value.message_name.clone()), key);
@@ -113,7 +118,7 @@ fn remove(state: &mut State, key: Key, value: &MessageSubscriptionRecord) {
     // It is pending only while a message is on its way.
     state.message_subscriptions_pending.remove_if_there(&key);
     state.message_subscriptions_by_name.remove(&(
-        value.message_name.clone(),
+        TenantName::new(&value.tenant_id, &value.message_name),
         value.correlation_key.clone(),
         key,
     ));

@@ -11,7 +11,7 @@ use skep_protocol::{
 
 use super::suspension;
 use crate::limits::OPERATION_REFERENCE_WINDOW_MS;
-use crate::state::{Count, Creation, ElementInstance, Lifecycle, State};
+use crate::state::{Count, Creation, ElementInstance, Lifecycle, State, TenantName};
 
 pub(crate) fn apply(
     state: &mut State,
@@ -118,7 +118,7 @@ fn activating(state: &mut State, key: Key, value: &ProcessInstanceRecord, now_ms
             .update(&value.parent_element_instance_key, |caller| caller.called_instance_key = key);
     }
     if !value.business_id.is_empty() && value.parent_element_instance_key == NO_KEY {
-        state.business_ids.insert((value.bpmn_process_id.clone(), value.business_id.clone()), key);
+        state.business_ids.insert(business_id_of(value), key);
     }
 }
 
@@ -188,10 +188,11 @@ fn migrated(state: &mut State, key: Key, value: &ProcessInstanceRecord) {
     state.adjust_count(Count::Instances(before.process_definition_key), 0, 1);
     state.process_instances_by_definition.insert((value.process_definition_key, key), ());
     state.adjust_count(Count::Instances(value.process_definition_key), 1, 0);
-    let business_id = (before.bpmn_process_id, value.business_id.clone());
+    let business_id =
+        (TenantName::new(&before.tenant_id, &before.bpmn_process_id), value.business_id.clone());
     if state.business_ids.get(&business_id) == Some(key) {
         state.business_ids.remove(&business_id);
-        state.business_ids.insert((value.bpmn_process_id.clone(), value.business_id.clone()), key);
+        state.business_ids.insert(business_id_of(value), key);
     }
 }
 
@@ -230,7 +231,7 @@ fn ended(state: &mut State, key: Key, value: &ProcessInstanceRecord, last: Lifec
         });
     }
     if !value.business_id.is_empty() {
-        let id = (value.bpmn_process_id.clone(), value.business_id.clone());
+        let id = business_id_of(value);
         if state.business_ids.get(&id) == Some(key) {
             state.business_ids.remove(&id);
         }
@@ -243,8 +244,13 @@ fn ended(state: &mut State, key: Key, value: &ProcessInstanceRecord, last: Lifec
     }
     if let Some(lock) = state.message_locks_held.get(&key) {
         state.message_locks_held.remove(&key);
-        state.message_locks.remove(&(lock.bpmn_process_id, lock.correlation_key));
+        state.message_locks.remove(&lock.id());
     }
+}
+
+/// The key of an instance in `business_ids`.
+fn business_id_of(value: &ProcessInstanceRecord) -> (TenantName, String) {
+    (TenantName::new(&value.tenant_id, &value.bpmn_process_id), value.business_id.clone())
 }
 
 fn forget_ends(state: &mut State, key: Key) {
@@ -339,7 +345,8 @@ pub(crate) fn apply_creation(
     if record.operation_reference == 0 {
         return;
     }
-    let id = (record.operation_reference, value.bpmn_process_id.clone());
+    let id =
+        (record.operation_reference, TenantName::new(&value.tenant_id, &value.bpmn_process_id));
     let creation = Creation {
         process_instance_key: value.process_instance_key,
         process_definition_key: value.process_definition_key,
@@ -358,8 +365,8 @@ const CREATIONS_FORGOTTEN_MAX: usize = 4;
 fn forget_old_creations(state: &mut State, now_ms: i64) {
     let mut old = Vec::new();
     state.creation_expiries.scan(
-        &(i64::MIN, 0, String::new()),
-        Some(&(now_ms, 0, String::new())),
+        &(i64::MIN, 0, TenantName::default()),
+        Some(&(now_ms, 0, TenantName::default())),
         &mut |key, ()| {
             old.push(key.clone());
             if old.len() < CREATIONS_FORGOTTEN_MAX {

@@ -10,6 +10,7 @@ use skep_protocol::{
 
 use crate::context::Context;
 use crate::definitions::Definition;
+use crate::state::TenantName;
 
 /// What a new instance starts with.
 #[derive(Default)]
@@ -31,9 +32,8 @@ pub(crate) struct NewInstance {
 
 impl Context<'_> {
     /// The latest version of a process.
-    pub(crate) fn latest_definition_key(&self, bpmn_process_id: &str) -> Option<Key> {
-        let id = bpmn_process_id.to_owned();
-        let highest = self.state.process_versions_highest.get(&id)?;
+    pub(crate) fn latest_definition_key(&self, id: &TenantName) -> Option<Key> {
+        let highest = self.state.process_versions_highest.get(id)?;
         (1..=highest)
             .rev()
             .find_map(|version| self.state.process_versions.get(&(id.clone(), version)))
@@ -43,9 +43,17 @@ impl Context<'_> {
     /// the stored one has its whole file.
     pub(crate) fn is_alive(&mut self, key: Key) -> bool {
         self.definition(key).is_some_and(|definition| {
-            let id = (definition.process.id.to_string(), definition.version);
-            self.state.process_versions.get(&id) == Some(key)
+            self.state.process_versions.get(&(definition.id(), definition.version)) == Some(key)
         })
+    }
+
+    /// The definition with this key, unless it was deleted or belongs to another tenant.
+    pub(crate) fn deployed_definition(
+        &mut self,
+        tenant_id: &str,
+        key: Key,
+    ) -> Option<Arc<Definition>> {
+        self.definition(key).filter(|it| it.tenant_id == tenant_id && self.is_alive(key))
     }
 
     /// Starts an instance under the given new key.

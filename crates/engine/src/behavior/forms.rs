@@ -31,7 +31,7 @@ impl Context<'_> {
             Form::Deployed { id, binding } => (self.evaluate_string(id, current.key)?, binding),
         };
         let deployment = current.definition.deployment_key;
-        let found = self.state.form_where(&id, |form| {
+        let found = self.state.form_where(&current.definition.name(&id), |form| {
             is_bound(binding, deployment, form.deployment_key, &form.version_tag)
         });
         found.map(|form| FoundForm::Deployed(form.form_key)).ok_or_else(|| {
@@ -53,7 +53,8 @@ impl Context<'_> {
         let deployment = current.definition.deployment_key;
         let mut list = Vec::new();
         for resource in linked {
-            let found = self.state.resource_where(&resource.id, |found| {
+            let id = current.definition.name(&resource.id);
+            let found = self.state.resource_where(&id, |found| {
                 is_bound(&resource.binding, deployment, found.deployment_key, &found.version_tag)
             });
             let Some(found) = found else {

@@ -11,7 +11,7 @@ use skep_protocol::{
 
 use super::creation::NewInstance;
 use crate::context::Context;
-use crate::state::MessageLock;
+use crate::state::{MessageLock, TenantName};
 
 /// What a message found.
 #[derive(Default)]
@@ -35,8 +35,9 @@ impl Context<'_> {
     pub(crate) fn correlate_message(&mut self, key: Key, message: &MessageRecord) -> Correlated {
         let mut processes: Vec<String> = Vec::new();
         let mut subscriptions = Vec::new();
-        let from = (message.name.clone(), message.correlation_key.clone(), NO_KEY);
-        let to = (message.name.clone(), message.correlation_key.clone(), Key::MAX);
+        let name = TenantName::new(&message.tenant_id, &message.name);
+        let from = (name.clone(), message.correlation_key.clone(), NO_KEY);
+        let to = (name, message.correlation_key.clone(), Key::MAX);
         self.state.message_subscriptions_by_name.scan(
             &from,
             Some(&to),
@@ -92,12 +93,10 @@ impl Context<'_> {
         value: &MessageSubscriptionRecord,
     ) -> bool {
         let mut correlated = false;
-        while let Some((message_key, message)) = self.oldest_message(
-            &value.message_name,
-            &value.correlation_key,
-            &value.bpmn_process_id,
-            NO_KEY,
-        ) {
+        let name = TenantName::new(&value.tenant_id, &value.message_name);
+        while let Some((message_key, message)) =
+            self.oldest_message(&name, &value.correlation_key, &value.bpmn_process_id, NO_KEY)
+        {
             self.correlate_to_subscription(subscription_key, value, message_key, &message);
             correlated = true;
             if value.interrupting {
@@ -124,7 +123,8 @@ impl Context<'_> {
         mut processes: Vec<String>,
         correlated: &mut Correlated,
     ) {
-        for subscription in self.start_subscriptions(&message.name) {
+        let name = TenantName::new(&message.tenant_id, &message.name);
+        for subscription in self.start_subscriptions(&name) {
             if processes.contains(&subscription.bpmn_process_id) {
                 continue;
             }
@@ -148,16 +148,19 @@ impl Context<'_> {
         if correlation_key.is_empty() {
             return None;
         }
-        let bpmn_process_id = subscription.bpmn_process_id.clone();
-        let lock = (bpmn_process_id, correlation_key.to_owned());
+        let process = TenantName::new(&subscription.tenant_id, &subscription.bpmn_process_id);
+        let lock = (process, correlation_key.to_owned());
         let key = self.state.message_locks.get(&lock)?;
-        Some(RunningInstance { key, bpmn_process_id: lock.0 })
+        Some(RunningInstance { key, bpmn_process_id: subscription.bpmn_process_id.clone() })
     }
 
-    fn start_subscriptions(&self, message_name: &str) -> Vec<MessageStartEventSubscriptionRecord> {
+    fn start_subscriptions(
+        &self,
+        message_name: &TenantName,
+    ) -> Vec<MessageStartEventSubscriptionRecord> {
         let mut subscriptions = Vec::new();
-        let from = (message_name.to_owned(), NO_KEY, String::new());
-        let to = (message_name.to_owned(), Key::MAX, String::new());
+        let from = (message_name.clone(), NO_KEY, String::new());
+        let to = (message_name.clone(), Key::MAX, String::new());
         self.state.message_start_subscriptions.scan(&from, Some(&to), &mut |_, subscription| {
             subscriptions.push(subscription.clone());
             ControlFlow::Continue(())
@@ -202,11 +205,13 @@ impl Context<'_> {
     /// starts the next instance. Messages from before the one that took the lock did not wait for it: they
     /// were published before the start event was deployed.
     pub(crate) fn start_next_by_message(&mut self, lock: &MessageLock) {
-        let MessageLock { bpmn_process_id, correlation_key, message_key } = lock;
-        let Some(definition_key) = self.latest_definition_key(bpmn_process_id) else { return };
+        let MessageLock { bpmn_process_id, correlation_key, message_key, tenant_id } = lock;
+        let process = TenantName::new(tenant_id, bpmn_process_id);
+        let Some(definition_key) = self.latest_definition_key(&process) else { return };
         let Some(definition) = self.definition(definition_key) else { return };
         let mut oldest: Option<(Key, MessageRecord, MessageStartEventSubscriptionRecord)> = None;
         for name in super::super::command::deployment::message_start_names(&definition) {
+            let name = definition.name(&name);
             let Some(subscription) = self
                 .start_subscriptions(&name)
                 .into_iter()
@@ -229,14 +234,14 @@ impl Context<'_> {
     /// The oldest buffered message after a key that has not been correlated to the process yet.
     pub(crate) fn oldest_message(
         &self,
-        name: &str,
+        name: &TenantName,
         correlation_key: &str,
         bpmn_process_id: &str,
         after: Key,
     ) -> Option<(Key, MessageRecord)> {
         let mut found = None;
-        let from = (name.to_owned(), correlation_key.to_owned(), after + 1);
-        let to = (name.to_owned(), correlation_key.to_owned(), Key::MAX);
+        let from = (name.clone(), correlation_key.to_owned(), after + 1);
+        let to = (name.clone(), correlation_key.to_owned(), Key::MAX);
         self.state.messages_by_name.scan(&from, Some(&to), &mut |(_, _, key), ()| {
             let correlated =
                 self.state.message_correlations.contains(&(*key, bpmn_process_id.to_owned()));

@@ -131,6 +131,7 @@ struct Scope {
     process_definition_key: Key,
     root_process_instance_key: Key,
     bpmn_process_id: String,
+    tenant_id: String,
 }
 
 impl Scope {
@@ -141,6 +142,7 @@ impl Scope {
             process_definition_key: scope.record.process_definition_key,
             root_process_instance_key: scope.record.root_process_instance_key,
             bpmn_process_id: scope.record.bpmn_process_id.clone(),
+            tenant_id: scope.record.tenant_id.clone(),
         });
         scope.unwrap_or(Self { key, ..Self::default() })
     }
@@ -195,6 +197,7 @@ impl Context<'_> {
             process_definition_key: scope.process_definition_key,
             root_process_instance_key: scope.root_process_instance_key,
             bpmn_process_id: scope.bpmn_process_id.clone(),
+            tenant_id: scope.tenant_id.clone(),
         };
         let (scope_key, name) = (record.scope_key, record.name.clone());
         self.event(key, Payload::Variable(intent, record));

@@ -23,7 +23,7 @@ pub(super) fn evaluate(
         return context.reject(command, RejectionType::InvalidArgument, reason);
     };
     let wanted = value.process_definition_key;
-    if wanted != NO_KEY && !context.is_alive(wanted) {
+    if wanted != NO_KEY && context.deployed_definition(&value.tenant_id, wanted).is_none() {
         let reason = format!(
             "Expected to evaluate conditional start events of process definition '{wanted}', but no such process \
              definition was found"
@@ -37,7 +37,7 @@ pub(super) fn evaluate(
     let mut starts = Vec::new();
     for (_, waiting) in who_waits(context) {
         let definition_key = waiting.process_definition_key;
-        if wanted != NO_KEY && wanted != definition_key {
+        if waiting.tenant_id != value.tenant_id || wanted != NO_KEY && wanted != definition_key {
             continue;
         }
         let Some(definition) = context.definition(definition_key) else { continue };

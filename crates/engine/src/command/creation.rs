@@ -14,6 +14,7 @@ use crate::context::{AwaitedResult, Context};
 use crate::definitions::Definition;
 use crate::document;
 use crate::element::{closed_between, startable};
+use crate::state::TenantName;
 
 pub(super) fn create(
     context: &mut Context<'_>,
@@ -75,21 +76,22 @@ fn find_definition(
     value: &ProcessInstanceCreationRecord,
 ) -> Result<Arc<Definition>, Rejection> {
     let id = &value.bpmn_process_id;
+    let name = TenantName::new(&value.tenant_id, id);
     let (key, missing) = if !id.is_empty() && value.version >= 0 {
         let version = value.version.unsigned_abs();
         let missing = format!(
             "Expected to find process definition with process ID '{id}' and version '{version}', but none found"
         );
-        (context.state.process_versions.get(&(id.clone(), version)), missing)
+        (context.state.process_versions.get(&(name, version)), missing)
     } else if !id.is_empty() {
         let missing =
             format!("Expected to find process definition with process ID '{id}', but none found");
-        (context.latest_definition_key(id), missing)
+        (context.latest_definition_key(&name), missing)
     } else if value.process_definition_key != NO_KEY {
         let key = value.process_definition_key;
         let missing =
             format!("Expected to find process definition with key '{key}', but none found");
-        (Some(key).filter(|key| context.is_alive(*key)), missing)
+        (context.deployed_definition(&value.tenant_id, key).map(|_| key), missing)
     } else {
         let reason = "Expected at least a bpmnProcessId or a key greater than -1, but none given";
         return Err(Rejection::new(RejectionType::InvalidArgument, reason));
@@ -109,7 +111,7 @@ fn check(
         return Err(Rejection::new(RejectionType::InvalidState, reason));
     }
     if !value.business_id.is_empty() {
-        let id = (definition.process.id.to_string(), value.business_id.clone());
+        let id = (definition.id(), value.business_id.clone());
         if let Some(key) = context.state.business_ids.get(&id) {
             let reason = format!(
                 "Expected to create a process instance with business id '{}', but the active instance '{key}' \
@@ -179,11 +181,11 @@ fn created_before(
     if context.operation_reference == 0 {
         return None;
     }
-    let id = (context.operation_reference, definition.process.id.to_string());
+    let id = (context.operation_reference, definition.id());
     let creation =
         context.state.creations.get(&id).filter(|creation| creation.fingerprint == fingerprint)?;
     Some(ProcessInstanceCreationRecord {
-        bpmn_process_id: id.1,
+        bpmn_process_id: definition.process.id.to_string(),
         version: i32::try_from(creation.version).unwrap_or(i32::MAX),
         process_definition_key: creation.process_definition_key,
         process_instance_key: creation.process_instance_key,

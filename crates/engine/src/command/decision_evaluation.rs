@@ -9,6 +9,7 @@ use skep_protocol::{
 };
 
 use crate::context::Context;
+use crate::state::TenantName;
 
 /// Variables of a command.
 pub(super) struct Document(pub(super) FeelContext);
@@ -61,7 +62,9 @@ fn asked(
     let decisions = &context.state.decisions;
     if key != NO_KEY {
         // Clients may name both; then both have to fit.
-        let fits = |decision: &DecisionRecord| id.is_empty() || decision.decision_id == *id;
+        let fits = |decision: &DecisionRecord| {
+            decision.tenant_id == value.tenant_id && (id.is_empty() || decision.decision_id == *id)
+        };
         return decisions.get(&key).filter(fits).ok_or_else(|| {
             let reason = format!(
                 "Expected to evaluate decision '{key}', but no decision found for key '{key}'"
@@ -74,7 +77,8 @@ fn asked(
             "Expected either a decision id or a valid decision key, but none provided".to_owned();
         return Err((RejectionType::InvalidArgument, reason));
     }
-    let latest = context.state.latest_decision(id).and_then(|key| decisions.get(&key));
+    let name = TenantName::new(&value.tenant_id, id);
+    let latest = context.state.latest_decision(&name).and_then(|key| decisions.get(&key));
     latest.ok_or_else(|| {
         let reason =
             format!("Expected to evaluate decision '{id}', but no decision found for id '{id}'");

@@ -8,7 +8,7 @@ use skep_protocol::{
 
 use crate::context::Context;
 
-pub(super) fn delete(context: &mut Context<'_>, command: &Command) {
+pub(super) fn delete(context: &mut Context<'_>, command: &Command, value: &HistoryDeletionRecord) {
     let key = command.key;
     if let Some(reason) = still_runs(context, key) {
         return context.reject(command, RejectionType::InvalidState, reason);
@@ -22,6 +22,8 @@ pub(super) fn delete(context: &mut Context<'_>, command: &Command) {
     let record = HistoryDeletionRecord {
         resource_key: key,
         resource_type: HistoryType::ProcessInstance as i32,
+        // The state has nothing of an ended instance: the gateway found the tenant in its history.
+        tenant_id: value.tenant_id.clone(),
     };
     let payload = Payload::HistoryDeletion(HistoryDeletionIntent::Deleted, record);
     context.event(key, payload.clone());

@@ -7,13 +7,15 @@ use skep_protocol::{Command, Key, MessageIntent, MessageRecord, NO_KEY, Payload,
 use crate::context::Context;
 use crate::document;
 use crate::limits::MESSAGE_EXPIRY_BATCH_MAX;
+use crate::state::TenantName;
 
 pub(super) fn publish(context: &mut Context<'_>, command: &Command, value: &MessageRecord) {
     if document::entries(&value.variables).is_none() {
         let reason = "Expected the variables to be one MessagePack map, but they are not";
         return context.reject(command, RejectionType::InvalidArgument, reason);
     }
-    let id = (value.name.clone(), value.correlation_key.clone(), value.message_id.clone());
+    let name = TenantName::new(&value.tenant_id, &value.name);
+    let id = (name, value.correlation_key.clone(), value.message_id.clone());
     let known = !value.message_id.is_empty() && context.state.message_ids.contains(&id);
     #[cfg(feature = "mutation")]
     let known = known && !crate::mutation::is("message is published again");

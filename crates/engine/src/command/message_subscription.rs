@@ -6,7 +6,7 @@ use skep_protocol::{
 };
 
 use crate::context::Context;
-use crate::state::MessageSubscription;
+use crate::state::{MessageSubscription, TenantName};
 
 pub(super) fn process(
     context: &mut Context<'_>,
@@ -192,8 +192,9 @@ impl Context<'_> {
         value: &MessageSubscriptionRecord,
     ) -> Option<(Key, MessageSubscription)> {
         let mut found = None;
-        let from = (value.message_name.clone(), value.correlation_key.clone(), NO_KEY);
-        let to = (value.message_name.clone(), value.correlation_key.clone(), Key::MAX);
+        let name = TenantName::new(&value.tenant_id, &value.message_name);
+        let from = (name.clone(), value.correlation_key.clone(), NO_KEY);
+        let to = (name, value.correlation_key.clone(), Key::MAX);
         self.state.message_subscriptions_by_name.scan(&from, Some(&to), &mut |(_, _, key), ()| {
             let free = self.state.message_subscriptions.get(key).filter(|row| {
                 let busy = row.record.interrupting && !row.correlating.is_empty();

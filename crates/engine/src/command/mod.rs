@@ -84,8 +84,8 @@ pub(crate) fn process(context: &mut Context<'_>, command: &Command) {
         Payload::ProcessInstanceBusinessId(ProcessInstanceBusinessIdIntent::Assign, value) => {
             business_id::assign(context, command, value);
         }
-        Payload::HistoryDeletion(HistoryDeletionIntent::Delete, _) => {
-            history_deletion::delete(context, command);
+        Payload::HistoryDeletion(HistoryDeletionIntent::Delete, value) => {
+            history_deletion::delete(context, command, value);
         }
         Payload::GlobalListener(intent, value) => {
             global_listener::change(context, command, *intent, value);

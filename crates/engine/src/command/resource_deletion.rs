@@ -6,14 +6,15 @@ use std::ops::ControlFlow;
 
 use skep_protocol::{
     Command, DecisionIntent, DecisionRequirementsIntent, DeployedResourceRecord, FormIntent,
-    FormRecord, Key, NO_KEY, Payload, ProcessIntent, ProcessRecord, RejectionType,
-    ResourceDeletionIntent, ResourceDeletionRecord, ResourceIntent, key::partition_of,
+    FormRecord, Key, NO_KEY, Payload, ProcessIntent, RejectionType, ResourceDeletionIntent,
+    ResourceDeletionRecord, ResourceIntent, key::partition_of,
 };
 
 use super::deployment;
 use crate::context::Context;
 use crate::decision_graphs::decisions_of;
 use crate::distribute;
+use crate::state::TenantName;
 
 pub(super) fn delete(context: &mut Context<'_>, command: &Command, value: &ResourceDeletionRecord) {
     if command.key != NO_KEY && partition_of(command.key) != context.settings.partition_id {
@@ -22,7 +23,7 @@ pub(super) fn delete(context: &mut Context<'_>, command: &Command, value: &Resou
     }
     let key = value.resource_key;
     let process = context.state.processes.get(&key);
-    let is_process = process.is_some_and(|process| is_alive(context, &process));
+    let is_process = process.is_some_and(|process| context.state.is_deployed(&process));
     let state = &context.state;
     let is_file = state.decision_requirements.contains(&key)
         || state.forms.contains(&key)
@@ -68,20 +69,16 @@ fn delete_decision_requirements(context: &mut Context<'_>, key: Key) {
     context.definitions.graphs.forget(key);
 }
 
-fn is_alive(context: &Context<'_>, process: &ProcessRecord) -> bool {
-    let id = (process.bpmn_process_id.clone(), process.version);
-    context.state.process_versions.get(&id) == Some(process.process_definition_key)
-}
-
 fn delete_definition(context: &mut Context<'_>, key: Key) {
     let Some(mut process) = context.state.processes.get(&key) else { return };
     process.resource = bytes::Bytes::new();
-    let was_latest = context.latest_definition_key(&process.bpmn_process_id) == Some(key);
+    let id = TenantName::new(&process.tenant_id, &process.bpmn_process_id);
+    let was_latest = context.latest_definition_key(&id) == Some(key);
     if was_latest {
         deployment::close_start_events(context, key);
     }
     context.event(key, Payload::Process(ProcessIntent::Deleting, process.clone()));
-    if was_latest && let Some(previous) = context.latest_definition_key(&process.bpmn_process_id) {
+    if was_latest && let Some(previous) = context.latest_definition_key(&id) {
         deployment::open_start_events(context, previous);
     }
     context.forget_drained_definition(key);
@@ -96,7 +93,7 @@ impl Context<'_> {
             return;
         }
         let Some(mut process) = self.state.processes.get(&key) else { return };
-        if is_alive(self, &process) {
+        if self.state.is_deployed(&process) {
             return;
         }
         let mut in_use = false;

@@ -110,8 +110,13 @@ impl Context<'_> {
             .read(&step.key(), |instance| instance.record.process_instance_key)
             .unwrap_or_default();
         let lane = self.state.lane_of(process_instance_key).unwrap_or_default();
-        let steps = Queued::encode_all([Queued { step, path: self.path }], &lane, NO_KEY);
-        let record = ProcessInstanceBatchRecord { process_instance_key, steps, is_held: true };
+        let steps = Queued::encode_all([Queued { step, path: self.path }], lane.name(), NO_KEY);
+        let record = ProcessInstanceBatchRecord {
+            process_instance_key,
+            steps,
+            is_held: true,
+            tenant_id: lane.tenant_id().to_owned(),
+        };
         let key = self.next_key();
         let intent = ProcessInstanceBatchIntent::Enqueued;
         self.event(key, Payload::ProcessInstanceBatch(intent, record));

@@ -53,15 +53,15 @@ impl Context<'_> {
         decision_id: &str,
         binding: &Binding,
     ) -> Outcome<DecisionRecord> {
-        let id = || decision_id.to_owned();
+        let name = current.definition.name(decision_id);
         let key = match binding {
-            Binding::Latest => self.state.latest_decision(decision_id),
+            Binding::Latest => self.state.latest_decision(&name),
             Binding::Deployment => {
-                let id = (current.definition.deployment_key, id());
+                let id = (current.definition.deployment_key, decision_id.to_owned());
                 self.state.decisions_by_deployment.get(&id)
             }
             Binding::VersionTag(tag) => {
-                self.state.decision_version_tags.get(&(id(), tag.to_string()))
+                self.state.decision_version_tags.get(&(name, tag.to_string()))
             }
         };
         let decision = key.and_then(|key| self.state.decisions.get(&key));

@@ -10,6 +10,7 @@ use crate::behavior::creation::{NewInstance, none_start};
 use crate::behavior::variables;
 use crate::context::Context;
 use crate::problem::{Outcome, Problem};
+use crate::state::TenantName;
 
 fn called_element_error(message: String) -> Problem {
     Problem::new(ErrorType::CalledElementError, message)
@@ -86,13 +87,14 @@ impl Context<'_> {
         process_id: &str,
         binding: &Binding,
     ) -> Outcome<Key> {
+        let id = current.definition.name(process_id);
         let found = match binding {
-            Binding::Latest => self.latest_definition_key(process_id),
-            Binding::Deployment => self.definition_key_where(process_id, |deployment_key, _| {
+            Binding::Latest => self.latest_definition_key(&id),
+            Binding::Deployment => self.definition_key_where(&id, |deployment_key, _| {
                 deployment_key == current.definition.deployment_key
             }),
             Binding::VersionTag(tag) => {
-                self.definition_key_where(process_id, |_, version_tag| *version_tag == **tag)
+                self.definition_key_where(&id, |_, version_tag| *version_tag == **tag)
             }
         };
         found.ok_or_else(|| {
@@ -111,11 +113,10 @@ impl Context<'_> {
     /// The latest version whose deployment and version tag fit.
     fn definition_key_where(
         &mut self,
-        process_id: &str,
+        id: &TenantName,
         wanted: impl Fn(Key, &str) -> bool,
     ) -> Option<Key> {
-        let id = process_id.to_owned();
-        let highest = self.state.process_versions_highest.get(&id)?;
+        let highest = self.state.process_versions_highest.get(id)?;
         (1..=highest).rev().find_map(|version| {
             let key = self.state.process_versions.get(&(id.clone(), version))?;
             // The stored one has its whole file.

@@ -79,6 +79,7 @@ impl Context<'_> {
             process_instance_key,
             process_definition_key: definition.key,
             target_element_id: definition.process.element(target).id.to_string(),
+            tenant_id: definition.tenant_id.clone(),
             ..ProcessEventRecord::default()
         }
     }

@@ -34,7 +34,7 @@ use bytes::Bytes;
 use skep_bpmn::model::{Element, ElementIndex, ElementKind};
 use skep_protocol::{
     ElementType, Key, ListenerEvent, NO_KEY, Payload, ProcessInstanceIntent, ProcessInstanceRecord,
-    SignalRecord, TimerRecord,
+    TimerRecord,
 };
 
 use crate::context::Context;
@@ -208,9 +208,7 @@ impl Context<'_> {
                 Ok(())
             }
             Step::SpreadSignal { name, variables, after, newest, starts } => {
-                let signal =
-                    SignalRecord { signal_name: name, variables, ..SignalRecord::default() };
-                self.spread_signal_behind(&signal, after, newest, starts);
+                self.spread_signal_behind(name, &variables, after, newest, starts);
                 Ok(())
             }
             Step::RepeatTimer { key, element_id, due_date_ms, repetitions, counted_from_ms } => {

@@ -33,6 +33,7 @@ fn record(body: &Current) -> MultiInstanceRecord {
     MultiInstanceRecord {
         element_instance_key: body.key,
         process_instance_key: body.instance.record.process_instance_key,
+        tenant_id: body.instance.record.tenant_id.clone(),
         ..MultiInstanceRecord::default()
     }
 }
@@ -167,6 +168,7 @@ impl Context<'_> {
                 process_instance_key: current.instance.record.process_instance_key,
                 loop_counter: current.instance.record.loop_counter,
                 output: expression::encode(&value),
+                tenant_id: current.instance.record.tenant_id.clone(),
                 ..MultiInstanceRecord::default()
             };
             let payload = Payload::MultiInstance(MultiInstanceIntent::OutputCollected, value);

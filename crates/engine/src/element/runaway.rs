@@ -124,10 +124,10 @@ element.id, scope.definition.process.id))
         let (lane, max) = (self.state.lane_of(scope.key)?, self.limits.signal_backlog);
         let backlog = self.state.chained_steps(&lane) + self.state.count(Count::Distributions);
         (backlog > max as usize).then(|| format!(
-                "Signals that trigger further signals have queued more than {max} steps for process '{lane}'; the \
+                "Signals that trigger further signals have queued more than {max} steps for process '{}'; the \
                  instance was stopped before '{}'. Cancel it and look for a signal loop. If this is intended, \
                  raise --max-signal-backlog and resolve this incident.",
-element.id))
+lane.name(), element.id))
     }
 
     /// Stops instances that multiply by starting each other with signals, whether or not they wait in between.
@@ -146,8 +146,10 @@ element.id))
         }
         let may_throw =
             |it: &Element| throws_signal(it) || matches!(it.kind, ElementKind::CallActivity(_));
-        let mut started =
-            self.started_by_signal(name).into_iter().filter_map(|key| self.definition(key));
+        let mut started = self
+            .started_by_signal(&definition.name(name))
+            .into_iter()
+            .filter_map(|key| self.definition(key));
         if !started.any(|started| started.process.elements.iter().any(may_throw)) {
             return Ok(());
         }

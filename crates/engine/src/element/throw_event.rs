@@ -77,6 +77,7 @@ impl Context<'_> {
             escalation_code: code,
             throw_element_id: current.element().id.to_string(),
             catch_element_id: catch.as_ref().map(|it| it.event_id.clone()).unwrap_or_default(),
+            tenant_id: current.instance.record.tenant_id.clone(),
         };
         let intent = match catch {
             Some(_) => EscalationIntent::Escalated,

@@ -30,7 +30,7 @@ pub(super) fn start_form(lookup: &mut Lookup<'_>, process_definition_key: Key) -
     else {
         return StartForm { process_definition_key, ..StartForm::default() };
     };
-    let form = lookup.state.form_where(id, |form| {
+    let form = lookup.state.form_where(&definition.name(id), |form| {
         is_bound(binding, definition.deployment_key, form.deployment_key, &form.version_tag)
     });
     StartForm { process_definition_key, form_id: id.to_string(), form }

@@ -152,7 +152,7 @@ pub(super) fn waits_of(state: &State, key: Key) -> Vec<Wait> {
         let element_id =
             state.signal_subscriptions.read(&subscription, |it| it.catch_event_id.clone());
         waits.push(Wait {
-            name: name.clone(),
+            name: name.name().to_owned(),
             element_id: element_id.unwrap_or_default(),
             ..Wait::of(WaitKind::Signal)
         });

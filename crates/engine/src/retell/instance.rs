@@ -48,6 +48,7 @@ fn tell_variables(
             process_definition_key: scope.process_definition_key,
             root_process_instance_key: scope.root_process_instance_key,
             bpmn_process_id: scope.bpmn_process_id.clone(),
+            tenant_id: scope.tenant_id.clone(),
         };
         page.event(variable.key, since_ms, Payload::Variable(VariableIntent::Created, value));
         ControlFlow::Continue(())

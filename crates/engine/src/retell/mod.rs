@@ -106,8 +106,8 @@ impl Retelling {
         match subject {
             Subject::Processes => some(&state.processes, from, page, |page, key, value| {
                 page.event(key, 0, Payload::Process(ProcessIntent::Created, value.clone()));
-                let version = (value.bpmn_process_id.clone(), value.version);
-                if state.process_versions.get(&version) != Some(key) {
+
+                if !state.is_deployed(value) {
                     page.event(key, 0, Payload::Process(ProcessIntent::Deleting, value.clone()));
                 }
             }),

@@ -7,7 +7,7 @@ use skep_protocol::Key;
 
 use super::first_rows;
 use crate::limits::{DUE_COMMANDS_MAX, DUE_SCAN_MAX};
-use crate::state::{Table, TableValue};
+use crate::state::{Table, TableValue, TenantName};
 
 /// Due date and key.
 type Id = (i64, Key);
@@ -15,7 +15,7 @@ type Id = (i64, Key);
 /// An index that exists only while more is due than one call returns. It may list rows that are gone.
 #[derive(Default)]
 pub(super) struct Backlog {
-    lanes: BTreeMap<String, BTreeSet<Id>>,
+    lanes: BTreeMap<TenantName, BTreeSet<Id>>,
     indexed: BTreeSet<Id>,
     /// The last row that the scan has seen.
     cursor: Option<Id>,
@@ -27,7 +27,7 @@ impl Backlog {
         &mut self,
         table: &Table<Id, V>,
         now_ms: i64,
-        lane_of: impl Fn(Key, &V) -> Option<String>,
+        lane_of: impl Fn(Key, &V) -> Option<TenantName>,
     ) -> Vec<(Id, V)> {
         // The head is read each time: a row with a date in the past may appear behind the cursor.
         let mut rows = first_rows(table, |(due_ms, _)| *due_ms <= now_ms);

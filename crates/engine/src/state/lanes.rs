@@ -6,7 +6,7 @@ use std::ops::ControlFlow;
 
 use skep_protocol::{Key, NO_KEY, ProcessInstanceBatchRecord};
 
-use super::{State, Table};
+use super::{State, Table, TenantName};
 use crate::limits::{DUE_COMMANDS_MAX, DUE_SLICES_MAX, SIGNAL_CHAIN_HOPS};
 use crate::step::Scheduling;
 
@@ -15,15 +15,15 @@ use crate::step::Scheduling;
 pub(super) struct Lanes {
     batches: BTreeMap<Key, Batch>,
     /// Batches that can run, by lane. No lane is empty.
-    due: BTreeMap<String, BTreeSet<Key>>,
+    due: BTreeMap<TenantName, BTreeSet<Key>>,
     /// (root process instance, batch): blocked by the incident of the root.
     parked: BTreeSet<(Key, Key)>,
     /// Steps that chained signals caused, by lane; parked ones count.
-    chained: BTreeMap<String, usize>,
+    chained: BTreeMap<TenantName, usize>,
 }
 
 struct Batch {
-    lane: String,
+    lane: TenantName,
     parked_by: Key,
     chained: usize,
 }
@@ -36,6 +36,7 @@ impl Lanes {
         incidents: &Table<Key, Key>,
     ) {
         let Scheduling { lane, parked_by, .. } = Scheduling::of(&record.steps);
+        let lane = TenantName::new(&record.tenant_id, &lane);
         let chained = record
             .steps
             .chunks(1)
@@ -124,15 +125,16 @@ impl State {
     }
 
     /// Queued steps of a lane that chained signals caused.
-    pub(crate) fn chained_steps(&self, lane: &str) -> usize {
+    pub(crate) fn chained_steps(&self, lane: &TenantName) -> usize {
         self.lanes().chained.get(lane).copied().unwrap_or_default()
     }
 
     /// The lane of an element instance: the id of its root process, so that work in one call tree keeps its order.
-    pub(crate) fn lane_of(&self, key: Key) -> Option<String> {
+    pub(crate) fn lane_of(&self, key: Key) -> Option<TenantName> {
         let of = |key| {
             self.element_instances.read(&key, |it| {
-                (it.record.bpmn_process_id.clone(), it.record.root_process_instance_key)
+                let id = TenantName::new(&it.record.tenant_id, &it.record.bpmn_process_id);
+                (id, it.record.root_process_instance_key)
             })
         };
         match of(key)? {
@@ -141,15 +143,15 @@ impl State {
         }
     }
 
-    pub(crate) fn lane_of_batch(&self, key: Key) -> Option<String> {
+    pub(crate) fn lane_of_batch(&self, key: Key) -> Option<TenantName> {
         self.lanes().batches.get(&key).map(|batch| batch.lane.clone())
     }
 
-    pub(crate) fn lane_of_timer(&self, element_instance_key: Key, key: Key) -> Option<String> {
+    pub(crate) fn lane_of_timer(&self, element_instance_key: Key, key: Key) -> Option<TenantName> {
         if element_instance_key != NO_KEY {
             return self.lane_of(element_instance_key);
         }
         let definition = self.timers.read(&(NO_KEY, key), |timer| timer.process_definition_key)?;
-        self.processes.read(&definition, |process| process.bpmn_process_id.clone())
+        self.processes.read(&definition, |it| TenantName::new(&it.tenant_id, &it.bpmn_process_id))
     }
 }

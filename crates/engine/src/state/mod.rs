@@ -17,6 +17,7 @@ mod outputs;
 mod purge;
 mod rows;
 mod table;
+mod tenant_name;
 mod tree;
 
 use std::cell::RefCell;
@@ -44,6 +45,7 @@ pub(crate) use outputs::Outputs;
 pub(crate) use purge::LastPurge;
 pub(crate) use rows::*;
 pub(crate) use table::{Table, TableValue};
+pub(crate) use tenant_name::TenantName;
 
 /// Sees rows as bytes: table, key, value.
 pub type RowVisitor<'a> = dyn FnMut(u8, &[u8], &[u8]) + 'a;
@@ -202,29 +204,29 @@ tables! {
     /// Process definitions.
     10 processes: Key => ProcessRecord,
     /// (process id, version) to definition.
-    11 process_versions: (String, u32) => Key,
+    11 process_versions: (TenantName, u32) => Key,
     /// Process id to the highest version ever, deleted ones included.
-    12 process_versions_highest: String => u32,
+    12 process_versions_highest: TenantName => u32,
     /// (message name, definition, start event).
-    13 message_start_subscriptions: (String, Key, String) => MessageStartEventSubscriptionRecord,
+    13 message_start_subscriptions: (TenantName, Key, String) => MessageStartEventSubscriptionRecord,
     /// Buffered messages.
     14 messages: Key => MessageRecord,
     /// (name, correlation key, message).
-    15 messages_by_name: (String, String, Key) => (),
+    15 messages_by_name: (TenantName, String, Key) => (),
     /// (name, correlation key, message id) to message.
-    16 message_ids: (String, String, String) => Key,
+    16 message_ids: (TenantName, String, String) => Key,
     /// (deadline, message).
     17 message_deadlines: (i64, Key) => (),
     /// (message, process id): where a message was correlated already.
     18 message_correlations: (Key, String) => (),
     /// (process id, correlation key) to the one instance that a message started.
-    19 message_locks: (String, String) => Key,
+    19 message_locks: (TenantName, String) => Key,
     /// Process instance to the lock it holds.
     20 message_locks_held: Key => MessageLock,
     /// Subscriptions on the message's side.
     21 message_subscriptions: Key => MessageSubscription,
     /// (name, correlation key, subscription).
-    22 message_subscriptions_by_name: (String, String, Key) => (),
+    22 message_subscriptions_by_name: (TenantName, String, Key) => (),
     /// (element instance, name) to subscription.
     23 message_subscriptions_by_element: (Key, String) => Key,
     /// Subscriptions that wait for an answer of the instance's side.
@@ -254,21 +256,21 @@ tables! {
     /// Work that goes on in the next slice.
     36 batches: Key => ProcessInstanceBatchRecord,
     /// (operation reference, process id) to the instance that it created.
-    37 creations: (u64, String) => Creation,
+    37 creations: (u64, TenantName) => Creation,
     /// (end of the window, operation reference, process id).
-    38 creation_expiries: (i64, u64, String) => (),
+    38 creation_expiries: (i64, u64, TenantName) => (),
     /// (process id, business id) to its active root instance.
-    39 business_ids: (String, String) => Key,
+    39 business_ids: (TenantName, String) => Key,
     /// (process definition, process instance).
     40 process_instances_by_definition: (Key, Key) => (),
     /// Decisions.
     41 decisions: Key => DecisionRecord,
     /// (decision id, version) to decision.
-    42 decision_versions: (String, u32) => Key,
+    42 decision_versions: (TenantName, u32) => Key,
     /// Decision id to the highest version ever, deleted ones included.
-    43 decision_versions_highest: String => u32,
+    43 decision_versions_highest: TenantName => u32,
     /// (decision id, version tag) to the latest decision that carries it.
-    44 decision_version_tags: (String, String) => Key,
+    44 decision_version_tags: (TenantName, String) => Key,
     /// (deployment, decision id) to the decision that it made.
     45 decisions_by_deployment: (Key, String) => Key,
     /// (decision requirements graph, decision).
@@ -276,9 +278,9 @@ tables! {
     /// Decision requirements graphs.
     47 decision_requirements: Key => DecisionRequirementsRecord,
     /// (decision requirements id, version) to graph.
-    48 decision_requirements_versions: (String, u32) => Key,
+    48 decision_requirements_versions: (TenantName, u32) => Key,
     /// Decision requirements id to the highest version ever, deleted ones included.
-    49 decision_requirements_versions_highest: String => u32,
+    49 decision_requirements_versions_highest: TenantName => u32,
     /// Partition to the last distribution that was begun for it.
     50 distributions_last: PartitionId => Key,
     /// Subscriptions of instances on other partitions that were closed here lately, by their keys
@@ -287,9 +289,9 @@ tables! {
     /// New partitions that do not have everything yet.
     52 bootstraps: PartitionId => Bootstrap,
     /// (signal name, subscription).
-    53 signal_subscriptions: (String, Key) => SignalSubscriptionRecord,
+    53 signal_subscriptions: (TenantName, Key) => SignalSubscriptionRecord,
     /// (element instance, or definition for its start events; subscription) to signal name.
-    54 signals_awaited: (Key, Key) => String,
+    54 signals_awaited: (Key, Key) => TenantName,
     /// Name of a reader of the log to how far it has read, for those that run on leaders.
     55 readers: String => ReaderRecord,
     /// Body of a multi-instance activity to how far it is.
@@ -303,15 +305,15 @@ tables! {
     /// Forms.
     60 forms: Key => FormRecord,
     /// (form id, version) to form.
-    61 form_versions: (String, u32) => Key,
+    61 form_versions: (TenantName, u32) => Key,
     /// Form id to the highest version ever, deleted ones included.
-    62 form_versions_highest: String => u32,
+    62 form_versions_highest: TenantName => u32,
     /// Deployed files that are neither process, decision nor form.
     63 resources: Key => DeployedResourceRecord,
     /// (resource id, version) to resource.
-    64 resource_versions: (String, u32) => Key,
+    64 resource_versions: (TenantName, u32) => Key,
     /// Resource id to the highest version ever, deleted ones included.
-    65 resource_versions_highest: String => u32,
+    65 resource_versions_highest: TenantName => u32,
     /// (process instance, subscription): completed activities that can be compensated.
     66 compensation_subscriptions: (Key, Key) => CompensationSubscriptionRecord,
     /// (process instance, subscription): events that wait for a condition.

@@ -7,6 +7,8 @@ use skep_protocol::{
     VariableDocumentRecord,
 };
 
+use super::TenantName;
+
 /// Counters of a partition.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub(crate) struct Meta {
@@ -271,6 +273,15 @@ pub(crate) struct MessageLock {
     /// The message that started the instance; 0 after a migration, or when an earlier release wrote the lock.
     #[prost(uint64, tag = "3")]
     pub(crate) message_key: Key,
+    #[prost(string, tag = "4")]
+    pub(crate) tenant_id: String,
+}
+
+impl MessageLock {
+    /// Its key in `message_locks`.
+    pub(crate) fn id(&self) -> (TenantName, String) {
+        (TenantName::new(&self.tenant_id, &self.bpmn_process_id), self.correlation_key.clone())
+    }
 }
 
 /// A subscription on the message's side.

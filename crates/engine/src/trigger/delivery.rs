@@ -175,5 +175,6 @@ fn trigger_record(
         variables,
         interrupts_scope: false,
         scope_variables: Vec::new(),
+        tenant_id: current.instance.record.tenant_id.clone(),
     }
 }

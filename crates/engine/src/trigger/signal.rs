@@ -16,6 +16,7 @@ use crate::distribute;
 use crate::element::Current;
 use crate::limits::SIGNALLED_MAX;
 use crate::problem::{Outcome, Problem};
+use crate::state::TenantName;
 use crate::step::Step;
 
 /// A signal that an element will wait for.
@@ -102,23 +103,25 @@ impl Context<'_> {
     /// `starts`.
     pub(crate) fn spread_signal(&mut self, signal: &SignalRecord, starts: bool) {
         let newest = key::compose(self.settings.partition_id, self.state.meta.key_counter);
-        self.spread_signal_behind(signal, NO_KEY, newest, starts);
+        let name = TenantName::new(&signal.tenant_id, &signal.signal_name);
+        self.spread_signal_behind(name, &signal.variables, NO_KEY, newest, starts);
     }
 
     /// The same for those who waited when `newest` was the newest key and have not had it: some at a time.
     pub(crate) fn spread_signal_behind(
         &mut self,
-        signal: &SignalRecord,
+        name: TenantName,
+        variables: &Bytes,
         after: Key,
         newest: Key,
         starts: bool,
     ) {
-        let waiting = self.who_waits_for(&signal.signal_name, after, newest);
+        let waiting = self.who_waits_for(&name, after, newest);
         let is_full = waiting.len() == SIGNALLED_MAX;
         let last = waiting.last().filter(|_| is_full).map(|last| last.subscription_key);
         for waiting in waiting {
             match waiting.catch_event_instance_key {
-                NO_KEY if starts => self.start_by_signal(&waiting, signal.variables.clone()),
+                NO_KEY if starts => self.start_by_signal(&waiting, variables.clone()),
                 NO_KEY => {}
                 // Whoever is suspended does not hear it.
                 _ if self.state.is_suspended(waiting.process_instance_key) => {}
@@ -126,20 +129,20 @@ impl Context<'_> {
                 key => self.step(Step::Trigger {
                     key,
                     element_id: waiting.catch_event_id,
-                    variables: signal.variables.clone(),
+                    variables: variables.clone(),
                 }),
             }
         }
         if let Some(after) = last {
-            let (name, variables) = (signal.signal_name.clone(), signal.variables.clone());
+            let variables = variables.clone();
             self.step(Step::SpreadSignal { name, variables, after, newest, starts });
         }
     }
 
     /// The process definitions that a signal starts.
-    pub(crate) fn started_by_signal(&self, signal_name: &str) -> Vec<Key> {
+    pub(crate) fn started_by_signal(&self, signal_name: &TenantName) -> Vec<Key> {
         let mut started = Vec::new();
-        let (from, to) = ((signal_name.to_owned(), NO_KEY), (signal_name.to_owned(), Key::MAX));
+        let (from, to) = ((signal_name.clone(), NO_KEY), (signal_name.clone(), Key::MAX));
         self.state.signal_subscriptions.scan(&from, Some(&to), &mut |_, subscription| {
             self.work.set(self.work.get() + 1);
             if subscription.catch_event_instance_key == NO_KEY {
@@ -152,13 +155,13 @@ impl Context<'_> {
 
     fn who_waits_for(
         &self,
-        signal_name: &str,
+        signal_name: &TenantName,
         after: Key,
         newest: Key,
     ) -> Vec<SignalSubscriptionRecord> {
         let mut waiting = Vec::new();
-        let from = (signal_name.to_owned(), after + 1);
-        let to = (signal_name.to_owned(), newest + 1);
+        let from = (signal_name.clone(), after + 1);
+        let to = (signal_name.clone(), newest + 1);
         self.state.signal_subscriptions.scan(&from, Some(&to), &mut |_, subscription| {
             waiting.push(subscription.clone());
             if waiting.len() < SIGNALLED_MAX {

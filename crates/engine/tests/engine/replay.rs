@@ -105,7 +105,7 @@ fn a_step_that_cannot_be_read_becomes_an_incident() {
     let batch = ProcessInstanceBatchRecord {
         process_instance_key,
         steps: vec!["no step".into()],
-        is_held: false,
+        ..ProcessInstanceBatchRecord::default()
     };
     let payload = Payload::ProcessInstanceBatch(ProcessInstanceBatchIntent::Enqueued, batch);
     let position = log.last().unwrap().position + 1;

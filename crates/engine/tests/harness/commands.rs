@@ -29,6 +29,8 @@
 //!
 //! Commands that change running instances are in `changes.rs`.
 //!
+//! `tenant=ID` sends a command for a tenant. Its records are shown behind `[ID]`, its definitions are `ID/order v1`.
+//!
 //! `given COMMAND` does it without showing anything; it must not be refused. Things are named after their
 //! element, job type or process: `pay`, the second one `pay#2`.
 
@@ -338,7 +340,7 @@ pub(super) fn send(world: &mut World, arguments: &Arguments<'_>, command: Comman
         partition if (1..=world.partitions()).contains(&partition) => partition,
         _ => 1,
     };
-    world.request(partition, command, &arguments.words[0].text);
+    world.request(partition, for_tenant(command, arguments), &arguments.words[0].text);
 }
 
 fn run_request(world: &mut World, arguments: &Arguments<'_>) {
@@ -357,7 +359,7 @@ fn run_request(world: &mut World, arguments: &Arguments<'_>) {
                 NO_KEY,
                 Payload::ResourceDeletion(
                     ResourceDeletionIntent::Delete,
-                    ResourceDeletionRecord { resource_key },
+                    ResourceDeletionRecord { resource_key, ..Default::default() },
                 ),
             )
         }
@@ -372,6 +374,7 @@ fn run_request(world: &mut World, arguments: &Arguments<'_>) {
                 scope_key,
                 update_semantics: semantics as i32,
                 variables: arguments.variables(),
+                ..VariableDocumentRecord::default()
             };
             let command = Command::new(
                 NO_KEY,
@@ -464,7 +467,12 @@ fn run_on_a_partition(world: &mut World, arguments: &Arguments<'_>, label: &str)
     };
     let mut command = Command::new(NO_KEY, payload);
     command.operation_reference = arguments.number("ref", 0);
-    world.request(partition, command, label);
+    world.request(partition, for_tenant(command, arguments), label);
+}
+
+fn for_tenant(mut command: Command, arguments: &Arguments<'_>) -> Command {
+    command.payload.set_tenant_id(arguments.text("tenant"));
+    command
 }
 
 fn creation(world: &World, arguments: &Arguments<'_>) -> Payload {

@@ -11,6 +11,7 @@ mod roots;
 pub(crate) mod script;
 mod store;
 mod summary;
+mod tenants;
 mod text;
 mod trace;
 pub(crate) mod world;

@@ -64,6 +64,8 @@ impl Names {
         if record.record_type != RecordType::Event {
             return;
         }
+        let tenant = record.payload.tenant_id().filter(|id| !id.is_empty());
+        let tenant = tenant.map(|id| format!("{id}/")).unwrap_or_default();
         match &record.payload {
             Payload::ProcessInstance(ProcessInstanceIntent::ElementActivating, value) => {
                 self.add(Kind::Element, key, &value.element_id);
@@ -82,28 +84,28 @@ impl Names {
             }
             Payload::UserTask(_, value) => self.add(Kind::UserTask, key, &value.element_id),
             Payload::Form(_, value) => {
-                let name = format!("{} v{}", value.form_id, value.version);
+                let name = format!("{tenant}{} v{}", value.form_id, value.version);
                 self.add(Kind::Definition, key, &name);
             }
             Payload::Resource(_, value) => {
-                let name = format!("{} v{}", value.resource_id, value.version);
+                let name = format!("{tenant}{} v{}", value.resource_id, value.version);
                 self.add(Kind::Definition, key, &name);
             }
             Payload::Incident(..) => self.add(Kind::Incident, key, "incident"),
             Payload::Message(_, value) => self.add(Kind::Message, key, &value.name),
             Payload::Process(_, value) => {
-                let name = format!("{} v{}", value.bpmn_process_id, value.version);
+                let name = format!("{tenant}{} v{}", value.bpmn_process_id, value.version);
                 self.add(Kind::Definition, key, &name);
             }
             Payload::Decision(_, value) => {
                 self.add(
                     Kind::Definition,
                     key,
-                    &format!("{} v{}", value.decision_id, value.version),
+                    &format!("{tenant}{} v{}", value.decision_id, value.version),
                 );
             }
             Payload::DecisionRequirements(_, value) => {
-                let name = format!("{} v{}", value.decision_requirements_id, value.version);
+                let name = format!("{tenant}{} v{}", value.decision_requirements_id, value.version);
                 self.add(Kind::Definition, key, &name);
             }
             Payload::DecisionEvaluation(..) => self.add(Kind::Other, key, "evaluation"),
@@ -199,10 +201,12 @@ fn optional(name: &str, text: &str) -> String {
 pub(crate) fn line(names: &Names, record: &Record, answered: bool) -> Option<Line> {
     let (value_type, intent) = (record.payload.value_type().name(), record.payload.intent_name());
     let reference = record.operation_reference;
+    let tenant = record.payload.tenant_id().filter(|id| !id.is_empty());
     let make = |head: String, intent: &str, mut tail: String| {
         if reference != 0 {
             tail += &format!(" ref={reference}");
         }
+        let head = tenant.map(|id| format!("[{id}] ")).unwrap_or_default() + &head;
         Some(Line { head, intent: intent.to_owned(), tail, key: record.key })
     };
     match record.record_type {

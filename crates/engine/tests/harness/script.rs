@@ -1,7 +1,9 @@
 //! A script: blocks of commands, `---`, and what came out.
 
-use super::commands;
+use skep_protocol::DEFAULT_TENANT;
+
 use super::world::{Mode, World};
+use super::{commands, tenants};
 
 /// Commands and what they gave.
 pub(crate) struct Block {
@@ -63,6 +65,17 @@ pub(crate) fn runs_once(blocks: &[Block]) -> bool {
     blocks.iter().flat_map(|block| &block.input).any(|line| line == "once")
 }
 
+/// Whether a script can be moved to another tenant: it names none, activates no jobs (an activation
+/// lists its tenants) and does not come from a release without tenants.
+pub(crate) fn runs_in_any_tenant(blocks: &[Block]) -> bool {
+    let mut words = blocks
+        .iter()
+        .flat_map(|block| &block.input)
+        .filter(|line| !line.starts_with('#'))
+        .flat_map(|line| line.split(' '));
+    !words.any(|word| ["activate", "upgrade"].contains(&word) || word.starts_with("tenant="))
+}
+
 /// Runs all blocks in one world and gives what came out of each.
 pub(crate) fn run(blocks: &[Block], mode: Mode) -> Vec<Vec<String>> {
     let mut world = World::new(mode);
@@ -72,7 +85,8 @@ pub(crate) fn run(blocks: &[Block], mode: Mode) -> Vec<Vec<String>> {
             for command in commands::parse(&block.input) {
                 commands::run(&mut world, &command);
             }
-            world.take_output()
+            let output = world.take_output().into_iter();
+            output.map(|line| line.replace(tenants::TENANT, DEFAULT_TENANT)).collect()
         })
         .collect()
 }

@@ -13,6 +13,7 @@ use super::print::{self, Line, Names};
 use super::released;
 use super::roots::Roots;
 use super::store::Store;
+use super::tenants;
 
 /// How a script runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -22,6 +23,8 @@ pub(crate) enum Mode {
     Checkpoint,
     /// A new engine that replays the log, after each command.
     Replay,
+    /// In another tenant than the default (`tenants.rs`).
+    Tenant,
 }
 
 /// 2026-01-01T00:00:00Z.
@@ -168,7 +171,10 @@ impl World {
     }
 
     /// Sends a request to a partition and goes on until nothing is left to do now.
-    pub(crate) fn request(&mut self, partition: PartitionId, command: Command, label: &str) {
+    pub(crate) fn request(&mut self, partition: PartitionId, mut command: Command, label: &str) {
+        if self.mode == Mode::Tenant {
+            tenants::name_tenant(&mut command);
+        }
         self.requests += 1;
         let request = RequestId(self.requests);
         self.waiting.insert(request, label.to_owned());
@@ -200,6 +206,9 @@ impl World {
         node.replica.replay(&outcome.records).unwrap();
         let (processed, replayed) = (node.engine.dump(), node.replica.dump());
         assert!(processed == replayed, "the replayed state is another one");
+        if self.mode == Mode::Tenant {
+            tenants::check_and_remove(&mut outcome.records);
+        }
         for record in &outcome.records {
             self.names.note(record);
             if let Some(roots) = &mut self.roots {
@@ -219,7 +228,7 @@ impl World {
         self.disturbed |= !self.cut_off.is_empty();
         let can_replace = self.waiting.is_empty() && self.sent.is_empty() && !self.disturbed;
         match self.mode {
-            Mode::Plain => {}
+            Mode::Plain | Mode::Tenant => {}
             Mode::Checkpoint => {
                 self.recover(partition);
                 let node = self.nodes.get_mut(&partition).unwrap();

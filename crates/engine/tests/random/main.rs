@@ -13,6 +13,7 @@ mod oracle;
 mod path;
 #[path = "../harness/store.rs"]
 mod store;
+mod tenants;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
@@ -101,6 +102,12 @@ fn suspension_migration_and_resolved_failures_leave_the_outcome_unchanged() {
 fn messages_reach_each_process_once_over_a_bad_network() {
     let correlated: u64 = (0..60).map(|seed| messages::run(seed, false)).sum();
     assert!(correlated > 60, "messages are correlated");
+}
+
+#[test]
+fn a_tenant_has_the_outcome_that_it_has_alone() {
+    let events: usize = (0..24).map(tenants::run).sum();
+    assert!(events > 20_000, "only {events} events were compared");
 }
 
 /// Exactly the run of `SKEP_MESSAGES_SEED`.

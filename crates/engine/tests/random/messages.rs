@@ -131,7 +131,7 @@ impl Run {
     fn delete(&mut self) {
         let definitions = &self.network.nodes[0].history.definitions;
         let Some(resource_key) = self.chance.pick_any(definitions.keys()).copied() else { return };
-        let record = ResourceDeletionRecord { resource_key };
+        let record = ResourceDeletionRecord { resource_key, ..Default::default() };
         let payload = Payload::ResourceDeletion(ResourceDeletionIntent::Delete, record);
         self.request(1, NO_KEY, payload);
     }

@@ -525,8 +525,12 @@ impl Path<'_> {
     }
 
     fn set(&mut self, scope_key: Key, semantics: UpdateSemantics, variables: bytes::Bytes) {
-        let record =
-            VariableDocumentRecord { scope_key, update_semantics: semantics as i32, variables };
+        let record = VariableDocumentRecord {
+            scope_key,
+            update_semantics: semantics as i32,
+            variables,
+            ..VariableDocumentRecord::default()
+        };
         let partition = key::partition_of(scope_key);
         let payload = Payload::VariableDocument(VariableDocumentIntent::Update, record);
         self.request(partition, NO_KEY, payload);
@@ -618,7 +622,7 @@ impl Path<'_> {
     fn delete(&mut self) {
         let definitions = &self.network.nodes[0].history.definitions;
         let Some(resource_key) = self.chance.pick_any(definitions.keys().copied()) else { return };
-        let record = ResourceDeletionRecord { resource_key };
+        let record = ResourceDeletionRecord { resource_key, ..Default::default() };
         self.request(1, NO_KEY, Payload::ResourceDeletion(ResourceDeletionIntent::Delete, record));
     }
 }

@@ -3,7 +3,7 @@
 use bytes::Bytes;
 
 use crate::fields::Field;
-use crate::{DEFAULT_TENANT, JobRecord, Key};
+use crate::{JobRecord, Key};
 
 /// Variables for one scope of an activated element.
 #[derive(Clone, PartialEq, prost::Message)]
@@ -156,6 +156,9 @@ pub struct HistoryDeletionRecord {
     /// What it is.
     #[prost(enumeration = "HistoryType", tag = "2")]
     pub resource_type: i32,
+    /// Tenant; empty for the default one.
+    #[prost(string, tag = "3")]
+    pub tenant_id: String,
 }
 
 /// What is done to many process instances; names and numbers are those of the contract.
@@ -315,7 +318,7 @@ crate::fields::fields! {
         resource_type "resourceType": HistoryType,
         + "processId" Field::Text(""),
         + "decisionDefinitionId" Field::Text(""),
-        + "tenantId" Field::Text(DEFAULT_TENANT),
+        tenant_id "tenantId": Tenant,
     }
     StartedInstance {
         process_definition_key "processDefinitionKey",

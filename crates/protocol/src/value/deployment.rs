@@ -5,7 +5,7 @@ use bytes::Bytes;
 use crate::fields::Field;
 use crate::payload::names_of;
 use crate::{
-    DEFAULT_TENANT, DecisionMetadata, DecisionRequirementsMetadata, FormMetadata, Key, PartitionId,
+    DecisionMetadata, DecisionRequirementsMetadata, FormMetadata, Key, PartitionId,
     ResourceMetadata,
 };
 
@@ -119,6 +119,9 @@ pub struct ResourceDeletionRecord {
     /// The definition to delete.
     #[prost(uint64, tag = "1")]
     pub resource_key: Key,
+    /// Tenant; empty for the default one.
+    #[prost(string, tag = "2")]
+    pub tenant_id: String,
 }
 
 /// Value of COMMAND_DISTRIBUTION: a command on its way to the other partitions. The key of the
@@ -186,7 +189,7 @@ crate::fields::fields! {
     }
     ResourceDeletionRecord {
         resource_key "resourceKey",
-        + "tenantId" Field::Text(DEFAULT_TENANT),
+        tenant_id "tenantId": Tenant,
     }
     CommandDistributionRecord {
         partition_id "partitionId",

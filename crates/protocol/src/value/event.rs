@@ -2,8 +2,8 @@
 
 use bytes::Bytes;
 
-use crate::fields::{Field, root};
-use crate::{DEFAULT_TENANT, Key};
+use crate::Key;
+use crate::fields::root;
 
 /// Value of ESCALATION.
 #[derive(Clone, PartialEq, prost::Message)]
@@ -20,6 +20,9 @@ pub struct EscalationRecord {
     /// Event that caught it, empty when none did.
     #[prost(string, tag = "4")]
     pub catch_element_id: String,
+    /// Tenant; empty for the default one.
+    #[prost(string, tag = "5")]
+    pub tenant_id: String,
 }
 
 /// Value of COMPENSATION_SUBSCRIPTION: an activity that has completed and can be compensated.
@@ -98,7 +101,7 @@ crate::fields::fields! {
         escalation_code "escalationCode",
         throw_element_id "throwElementId",
         catch_element_id "catchElementId",
-        + "tenantId" Field::Text(DEFAULT_TENANT),
+        tenant_id "tenantId": Tenant,
     }
     CompensationSubscriptionRecord {
         process_instance_key "processInstanceKey",

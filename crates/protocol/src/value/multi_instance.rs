@@ -2,8 +2,7 @@
 
 use bytes::Bytes;
 
-use crate::fields::Field;
-use crate::{DEFAULT_TENANT, Key};
+use crate::Key;
 
 /// Value of MULTI_INSTANCE.
 #[derive(Clone, PartialEq, prost::Message)]
@@ -26,6 +25,9 @@ pub struct MultiInstanceRecord {
     /// OUTPUT_COLLECTED: what it gave.
     #[prost(bytes = "bytes", tag = "6")]
     pub output: Bytes,
+    /// Tenant; empty for the default one.
+    #[prost(string, tag = "7")]
+    pub tenant_id: String,
 }
 
 crate::fields::fields! {
@@ -33,7 +35,7 @@ crate::fields::fields! {
         element_instance_key "elementInstanceKey",
         process_instance_key "processInstanceKey",
         input_collection "inputCollection": Value,
-        + "tenantId" Field::Text(DEFAULT_TENANT),
+        tenant_id "tenantId": Tenant,
     } {
         instances "instances",
         loop_counter "loopCounter",

@@ -3,7 +3,7 @@
 use bytes::Bytes;
 
 use crate::fields::{Field, root};
-use crate::{DEFAULT_TENANT, Key, PathRecord, VariableInstruction};
+use crate::{Key, PathRecord, VariableInstruction};
 
 /// What an element is, by the names that exporters show.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, prost::Enumeration)]
@@ -295,6 +295,9 @@ pub struct ProcessInstanceBatchRecord {
     /// They wait until the process instance, which is suspended, goes on.
     #[prost(bool, tag = "4")]
     pub is_held: bool,
+    /// Tenant; empty for the default one.
+    #[prost(string, tag = "5")]
+    pub tenant_id: String,
 }
 
 /// Value of PROCESS_EVENT: a trigger on its way to an element of a scope.
@@ -321,6 +324,9 @@ pub struct ProcessEventRecord {
     /// Variables of scopes that are made on the way to the target.
     #[prost(message, repeated, tag = "7")]
     pub scope_variables: Vec<VariableInstruction>,
+    /// Tenant; empty for the default one.
+    #[prost(string, tag = "8")]
+    pub tenant_id: String,
 }
 
 crate::fields::fields! {
@@ -380,7 +386,7 @@ crate::fields::fields! {
     }
     ProcessInstanceBatchRecord {
         process_instance_key "processInstanceKey",
-        + "tenantId" Field::Text(DEFAULT_TENANT),
+        tenant_id "tenantId": Tenant,
     } {
         steps "steps",
         is_held "isHeld",
@@ -391,7 +397,7 @@ crate::fields::fields! {
         process_definition_key "processDefinitionKey",
         target_element_id "targetElementId",
         variables "variables": Document,
-        + "tenantId" Field::Text(DEFAULT_TENANT),
+        tenant_id "tenantId": Tenant,
     } {
         interrupts_scope "interruptsScope",
         scope_variables "scopeVariables",

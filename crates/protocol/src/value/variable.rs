@@ -2,8 +2,8 @@
 
 use bytes::Bytes;
 
-use crate::fields::{Field, root};
-use crate::{DEFAULT_TENANT, Key};
+use crate::Key;
+use crate::fields::root;
 
 /// Value of VARIABLE. The record's key is the variable's and never changes.
 #[derive(Clone, PartialEq, prost::Message)]
@@ -30,6 +30,9 @@ pub struct VariableRecord {
     /// Process id; empty in records of released versions.
     #[prost(string, tag = "7")]
     pub bpmn_process_id: String,
+    /// Tenant; empty for the default one.
+    #[prost(string, tag = "8")]
+    pub tenant_id: String,
 }
 
 /// How a document is merged.
@@ -65,6 +68,9 @@ pub struct VariableDocumentRecord {
     /// The document (UPDATE only).
     #[prost(bytes = "bytes", tag = "3")]
     pub variables: Bytes,
+    /// Tenant; empty for the default one.
+    #[prost(string, tag = "4")]
+    pub tenant_id: String,
 }
 
 crate::fields::fields! {
@@ -75,7 +81,7 @@ crate::fields::fields! {
         process_instance_key "processInstanceKey",
         process_definition_key "processDefinitionKey",
         bpmn_process_id "bpmnProcessId",
-        + "tenantId" Field::Text(DEFAULT_TENANT),
+        tenant_id "tenantId": Tenant,
         root_process_instance_key "rootProcessInstanceKey": Apart,
         + "rootProcessInstanceKey" root(*root_process_instance_key, *process_instance_key),
     }
@@ -83,6 +89,6 @@ crate::fields::fields! {
         scope_key "scopeKey",
         update_semantics "updateSemantics": UpdateSemantics,
         variables "variables": Document,
-        + "tenantId" Field::Text(DEFAULT_TENANT),
+        tenant_id "tenantId": Tenant,
     }
 }

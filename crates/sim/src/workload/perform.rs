@@ -275,6 +275,7 @@ pub(super) async fn set(
         scope_key,
         update_semantics: semantics as i32,
         variables: document(variables),
+        ..VariableDocumentRecord::default()
     };
     let payload = Payload::VariableDocument(VariableDocumentIntent::Update, record);
     client.submit(chance, Ask::other(key::partition_of(scope_key), NO_KEY, payload)).await;

@@ -23,6 +23,8 @@ use crate::outcome::Response;
 use refusal::Refusal;
 use resources::Resources;
 
+use crate::state::TenantName;
+
 pub(crate) use start_events::message_start_names;
 pub(super) use start_events::{close_start_events, open_start_events};
 pub use trial::{Trial, try_deployment};
@@ -47,8 +49,7 @@ pub(super) fn create(context: &mut Context<'_>, command: &Command, value: &Deplo
     let deployment_key = context.next_key();
     let record = DeploymentRecord {
         deployment_key,
-        tenant_id: value.tenant_id.clone(),
-        ..versions::assign(context, &resources)
+        ..versions::assign(context, &value.tenant_id, &resources)
     };
     let created = DeploymentRecord { warnings: resources.warnings(), ..record.clone() };
     let payload = Payload::Deployment(DeploymentIntent::Created, created);
@@ -121,7 +122,8 @@ pub(super) fn receive(context: &mut Context<'_>, value: &DeploymentRecord) {
     receive_files(context, value);
     for metadata in value.processes.iter().filter(|process| !process.duplicate) {
         let Some(resource) = resource_of(value, &metadata.resource_name) else { continue };
-        let previous = context.latest_definition_key(&metadata.bpmn_process_id);
+        let id = TenantName::new(&value.tenant_id, &metadata.bpmn_process_id);
+        let previous = context.latest_definition_key(&id);
         let record = ProcessRecord {
             bpmn_process_id: metadata.bpmn_process_id.clone(),
             version: metadata.version,

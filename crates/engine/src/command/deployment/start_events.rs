@@ -150,7 +150,7 @@ pub(in crate::command) fn open_start_events(context: &mut Context<'_>, definitio
 pub(in crate::command) fn close_start_events(context: &mut Context<'_>, definition_key: Key) {
     let Some(definition) = context.definition(definition_key) else { return };
     for (start_event_id, message_name) in start_messages(&definition.process) {
-        let id = (message_name, definition_key, start_event_id.to_owned());
+        let id = (definition.name(&message_name), definition_key, start_event_id.to_owned());
         if let Some(record) = context.state.message_start_subscriptions.get(&id) {
             let key = context.next_key();
             context.event(

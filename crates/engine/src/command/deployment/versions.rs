@@ -14,18 +14,25 @@ use super::references;
 use super::resources::{Named, Resources};
 use crate::context::Context;
 use crate::decision_graphs::decisions_of;
+use crate::state::TenantName;
 
 /// The metadata of everything that the resources define.
-pub(super) fn assign(context: &mut Context<'_>, resources: &Resources<'_>) -> DeploymentRecord {
+pub(super) fn assign(
+    context: &mut Context<'_>,
+    tenant_id: &str,
+    resources: &Resources<'_>,
+) -> DeploymentRecord {
     let processes: Vec<Option<ProcessRecord>> = resources
         .processes
         .iter()
-        .map(|(resource, process)| known_process(context, resource, process))
+        .map(|(resource, process)| known_process(context, tenant_id, resource, process))
         .collect();
     let graphs: Vec<Option<DecisionRequirementsRecord>> =
-        resources.graphs.iter().map(|graph| known_graph(context, graph)).collect();
-    let forms: Vec<_> = resources.forms.iter().map(|form| known_form(context, form)).collect();
-    let others: Vec<_> = resources.others.iter().map(|it| known_resource(context, it)).collect();
+        resources.graphs.iter().map(|graph| known_graph(context, tenant_id, graph)).collect();
+    let forms: Vec<_> =
+        resources.forms.iter().map(|form| known_form(context, tenant_id, form)).collect();
+    let others: Vec<_> =
+        resources.others.iter().map(|it| known_resource(context, tenant_id, it)).collect();
     let any_new = processes.iter().any(Option::is_none)
         || graphs.iter().any(Option::is_none)
         || forms.iter().any(Option::is_none)
@@ -34,18 +41,21 @@ pub(super) fn assign(context: &mut Context<'_>, resources: &Resources<'_>) -> De
     // may refer to.
     let renew =
         any_new && resources.processes.iter().any(|(_, process)| binds_to_deployment(process));
-    let mut record = DeploymentRecord::default();
+    let mut record =
+        DeploymentRecord { tenant_id: tenant_id.to_owned(), ..DeploymentRecord::default() };
     for ((resource, process), known) in resources.processes.iter().zip(processes) {
-        let metadata = process_metadata(context, resource, process, known.filter(|_| !renew));
+        let metadata =
+            process_metadata(context, tenant_id, resource, process, known.filter(|_| !renew));
         record.processes.push(metadata);
     }
     for (graph, known) in resources.graphs.iter().zip(graphs) {
-        add_graph(context, graph, known.filter(|_| !renew), &mut record);
+        add_graph(context, tenant_id, graph, known.filter(|_| !renew), &mut record);
     }
     for (form, known) in resources.forms.iter().zip(forms) {
         let known = known.filter(|_| !renew).map(|known| (known.version, known.form_key));
         let duplicate = known.is_some();
-        let highest = context.state.form_versions_highest.get(&form.id).unwrap_or_default();
+        let id = TenantName::new(tenant_id, &form.id);
+        let highest = context.state.form_versions_highest.get(&id).unwrap_or_default();
         let (version, form_key) = known.unwrap_or_else(|| (highest + 1, context.next_key()));
         record.forms.push(FormMetadata {
             form_id: form.id.clone(),
@@ -60,7 +70,8 @@ pub(super) fn assign(context: &mut Context<'_>, resources: &Resources<'_>) -> De
     for (other, known) in resources.others.iter().zip(others) {
         let known = known.filter(|_| !renew).map(|known| (known.version, known.resource_key));
         let duplicate = known.is_some();
-        let highest = context.state.resource_versions_highest.get(&other.id).unwrap_or_default();
+        let id = TenantName::new(tenant_id, &other.id);
+        let highest = context.state.resource_versions_highest.get(&id).unwrap_or_default();
         let (version, resource_key) = known.unwrap_or_else(|| (highest + 1, context.next_key()));
         record.other_resources.push(ResourceMetadata {
             resource_id: other.id.clone(),
@@ -76,16 +87,20 @@ pub(super) fn assign(context: &mut Context<'_>, resources: &Resources<'_>) -> De
 }
 
 /// The latest version of a form, if it is from this file.
-fn known_form(context: &Context<'_>, form: &Named<'_>) -> Option<FormRecord> {
-    let latest = context.state.form_where(&form.id, |_| true)?;
+fn known_form(context: &Context<'_>, tenant_id: &str, form: &Named<'_>) -> Option<FormRecord> {
+    let latest = context.state.form_where(&TenantName::new(tenant_id, &form.id), |_| true)?;
     let same =
         latest.resource == form.resource.content && latest.resource_name == form.resource.name;
     same.then_some(latest)
 }
 
 /// The same for another file.
-fn known_resource(context: &Context<'_>, other: &Named<'_>) -> Option<DeployedResourceRecord> {
-    let latest = context.state.resource_where(&other.id, |_| true)?;
+fn known_resource(
+    context: &Context<'_>,
+    tenant_id: &str,
+    other: &Named<'_>,
+) -> Option<DeployedResourceRecord> {
+    let latest = context.state.resource_where(&TenantName::new(tenant_id, &other.id), |_| true)?;
     let file = other.resource;
     (latest.resource == file.content && latest.resource_name == file.name).then_some(latest)
 }
@@ -93,10 +108,11 @@ fn known_resource(context: &Context<'_>, other: &Named<'_>) -> Option<DeployedRe
 /// The latest version of a process, if it is from this file.
 fn known_process(
     context: &Context<'_>,
+    tenant_id: &str,
     resource: &ResourceRecord,
     process: &Process,
 ) -> Option<ProcessRecord> {
-    let key = context.latest_definition_key(&process.id)?;
+    let key = context.latest_definition_key(&TenantName::new(tenant_id, &process.id))?;
     let latest = context.state.processes.get(&key)?;
     let same = latest.resource == resource.content && latest.resource_name == resource.name;
     same.then_some(latest)
@@ -104,6 +120,7 @@ fn known_process(
 
 fn process_metadata(
     context: &mut Context<'_>,
+    tenant_id: &str,
     resource: &ResourceRecord,
     process: &Process,
     known: Option<ProcessRecord>,
@@ -112,7 +129,7 @@ fn process_metadata(
     let (version, process_definition_key) = match known {
         Some(known) => (known.version, known.process_definition_key),
         None => {
-            let id = process.id.to_string();
+            let id = TenantName::new(tenant_id, &process.id);
             let highest = context.state.process_versions_highest.get(&id).unwrap_or_default();
             (highest + 1, context.next_key())
         }
@@ -133,15 +150,21 @@ fn binds_to_deployment(process: &Process) -> bool {
 }
 
 /// The latest version of a graph, if it is from these files.
-fn known_graph(context: &Context<'_>, graph: &Graph<'_>) -> Option<DecisionRequirementsRecord> {
-    let key = context.state.latest_decision_requirements(graph.model.id())?;
+fn known_graph(
+    context: &Context<'_>,
+    tenant_id: &str,
+    graph: &Graph<'_>,
+) -> Option<DecisionRequirementsRecord> {
+    let id = TenantName::new(tenant_id, graph.model.id());
+    let key = context.state.latest_decision_requirements(&id)?;
     let latest = context.state.decision_requirements.get(&key)?;
     let same = latest.resource == graph.resource.content
         && latest.resource_name == graph.resource.name
         && latest.imports.iter().eq(graph.imports.iter().copied());
     // A graph takes back the decisions that another one has defined since.
     let is_latest = |decision: &DecisionMetadata| {
-        context.state.latest_decision(&decision.decision_id) == Some(decision.decision_key)
+        let id = TenantName::new(tenant_id, &decision.decision_id);
+        context.state.latest_decision(&id) == Some(decision.decision_key)
     };
     (same && known_decisions(context, key).iter().all(is_latest)).then_some(latest)
 }
@@ -149,12 +172,13 @@ fn known_graph(context: &Context<'_>, graph: &Graph<'_>) -> Option<DecisionRequi
 /// A changed graph is a new version of itself and of all its decisions.
 fn add_graph(
     context: &mut Context<'_>,
+    tenant_id: &str,
     graph: &Graph<'_>,
     known: Option<DecisionRequirementsRecord>,
     record: &mut DeploymentRecord,
 ) {
     let duplicate = known.is_some();
-    let id = graph.model.id().to_owned();
+    let id = TenantName::new(tenant_id, graph.model.id());
     let (version, decision_requirements_key) = match known {
         Some(known) => (known.version, known.decision_requirements_key),
         None => {
@@ -163,7 +187,7 @@ fn add_graph(
         }
     };
     record.decision_requirements.push(DecisionRequirementsMetadata {
-        decision_requirements_id: id.clone(),
+        decision_requirements_id: graph.model.id().to_owned(),
         decision_requirements_name: graph.model.name().to_owned(),
         version,
         decision_requirements_key,
@@ -176,7 +200,7 @@ fn add_graph(
     let decisions = if duplicate {
         known_decisions(context, decision_requirements_key)
     } else {
-        new_decisions(context, graph, decision_requirements_key)
+        new_decisions(context, tenant_id, graph, decision_requirements_key)
     };
     record.decisions.extend(decisions);
 }
@@ -200,15 +224,16 @@ fn known_decisions(context: &Context<'_>, requirements_key: u64) -> Vec<Decision
 
 fn new_decisions(
     context: &mut Context<'_>,
+    tenant_id: &str,
     graph: &Graph<'_>,
     requirements_key: u64,
 ) -> Vec<DecisionMetadata> {
     let mut decisions = Vec::with_capacity(graph.model.decisions().len());
     for decision in graph.model.decisions() {
-        let id = decision.id.to_string();
+        let id = TenantName::new(tenant_id, &decision.id);
         let highest = context.state.decision_versions_highest.get(&id).unwrap_or_default();
         decisions.push(DecisionMetadata {
-            decision_id: id,
+            decision_id: decision.id.to_string(),
             decision_name: decision.name.to_string(),
             version: highest + 1,
             decision_key: context.next_key(),

@@ -7,6 +7,7 @@ use std::ops::ControlFlow;
 use skep_protocol::{Key, NO_KEY};
 
 use super::plan::{Moved, Planner};
+use crate::state::TenantName;
 use crate::step::{Scheduling, Step};
 
 impl Planner<'_, '_> {
@@ -31,6 +32,7 @@ impl Planner<'_, '_> {
         let (mut works, mut is_parked) = (false, false);
         state.batches.scan(&NO_KEY, None, &mut |_, batch| {
             let Scheduling { lane, parked_by, .. } = Scheduling::of(&batch.steps);
+            let lane = TenantName::new(&batch.tenant_id, &lane);
             is_parked = state.incidents_by_element.contains(&parked_by);
             works = batch.process_instance_key == key
                 || (lane == own_lane || signals.contains(&lane))

@@ -38,7 +38,7 @@ pub(super) fn migrate(
         return context.reject(command, RejectionType::NotFound, reason);
     };
     let target_key = value.target_process_definition_key;
-    let target = if context.is_alive(target_key) { context.definition(target_key) } else { None };
+    let target = context.deployed_definition(&instance.record.tenant_id, target_key);
     let Some(target) = target else {
         let reason = format!(
             "Expected to migrate process instance '{key}' to process definition '{target_key}', but no such \

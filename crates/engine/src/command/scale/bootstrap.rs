@@ -137,9 +137,8 @@ fn next_deployment(context: &Context<'_>, after: Key) -> Option<(DeploymentRecor
 /// The living processes of the first deployment above a key.
 fn processes_from(context: &Context<'_>, from: Key) -> Vec<ProcessRecord> {
     let mut found: Vec<ProcessRecord> = Vec::new();
-    context.state.processes.scan(&from, None, &mut |key, process| {
-        let id = (process.bpmn_process_id.clone(), process.version);
-        if context.state.process_versions.get(&id) != Some(*key) {
+    context.state.processes.scan(&from, None, &mut |_, process| {
+        if !context.state.is_deployed(process) {
             return ControlFlow::Continue(());
         }
         if found.first().is_some_and(|first| first.deployment_key != process.deployment_key) {

@@ -32,6 +32,7 @@ impl Scope {
             decision_id,
             decision_key,
             variables,
+            tenant_id: self.record_tenant(),
             ..DecisionEvaluationRecord::default()
         };
         let payload = Payload::DecisionEvaluation(DecisionEvaluationIntent::Evaluate, record);
@@ -53,6 +54,7 @@ impl Scope {
         let record = ConditionalEvaluationRecord {
             process_definition_key,
             variables,
+            tenant_id: self.record_tenant(),
             ..ConditionalEvaluationRecord::default()
         };
         let payload = Payload::ConditionalEvaluation(ConditionalEvaluationIntent::Evaluate, record);

@@ -73,6 +73,7 @@ impl Scope {
         mut record: ProcessInstanceCreationRecord,
         timeout: Duration,
     ) -> Result<Accepted, GatewayError> {
+        record.tenant_id = self.record_tenant();
         record.tags = validate::tags(&record.tags)?;
         validate::text("a process id", &record.bpmn_process_id)?;
         validate::texts("the name of a variable", &record.fetch_variables)?;
@@ -114,10 +115,11 @@ impl Scope {
         key: i64,
         operation_reference: u64,
     ) -> Result<(), GatewayError> {
-        let record = HistoryDeletionRecord::default();
-        let payload = |_| Payload::HistoryDeletion(HistoryDeletionIntent::Delete, record);
         // Only the view knows ended instances. The command is sent regardless: another replica may still have it.
         let found = self.get(&skep_view::entity::PROCESS_INSTANCES, key).await;
+        let tenant_id = found.as_deref().ok().and_then(tenant_of_row).unwrap_or_default();
+        let record = HistoryDeletionRecord { tenant_id, ..HistoryDeletionRecord::default() };
+        let payload = |_| Payload::HistoryDeletion(HistoryDeletionIntent::Delete, record);
         self.execute_by_key(key, operation_reference, payload).await?;
         match found {
             Err(error) if error.kind == ErrorKind::NotFound => Err(error),
@@ -162,7 +164,12 @@ impl Scope {
         let update_semantics =
             if local { UpdateSemantics::Local } else { UpdateSemantics::Propagate } as i32;
         let payload = |scope_key| {
-            let record = VariableDocumentRecord { scope_key, update_semantics, variables };
+            let record = VariableDocumentRecord {
+                scope_key,
+                update_semantics,
+                variables,
+                ..Default::default()
+            };
             Payload::VariableDocument(VariableDocumentIntent::Update, record)
         };
         Ok(self.execute_by_key(element_instance_key, operation_reference, payload).await?.key)
@@ -176,6 +183,15 @@ impl Scope {
         let payload = |_| Payload::Incident(IncidentIntent::Resolve, IncidentRecord::default());
         self.execute_by_key(key, operation_reference, payload).await.map(drop)
     }
+}
+
+/// The tenant of a row of the view, unless it is the default one.
+fn tenant_of_row(json: &str) -> Option<String> {
+    let row: serde_json::Value = serde_json::from_str(json).ok()?;
+    row.get("tenantId")?
+        .as_str()
+        .filter(|id| *id != skep_protocol::DEFAULT_TENANT)
+        .map(str::to_owned)
 }
 
 /// The partition for an idempotent creation, so that a retry reaches the partition of the first
@@ -200,6 +216,12 @@ fn partition_of_creation(
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_row_names_its_tenant_as_records_do() {
+        assert_eq!(tenant_of_row(r#"{"tenantId":"red"}"#).as_deref(), Some("red"));
+        assert_eq!(tenant_of_row(r#"{"tenantId":"<default>"}"#), None);
+    }
 
     #[test]
     fn idempotent_creations_have_a_fixed_partition() {

@@ -16,6 +16,7 @@ impl Scope {
         validate::text("a correlation key", &record.correlation_key)?;
         validate::text("the id of a message", &record.message_id)?;
         let partition = self.partition_of_message(&record.correlation_key)?;
+        let record = MessageRecord { tenant_id: self.record_tenant(), ..record };
         let payload = Payload::Message(MessageIntent::Publish, record);
         Ok(self.execute(partition, 0, payload).await?.key)
     }
@@ -28,6 +29,7 @@ impl Scope {
         validate::name("the name of a message", &record.name)?;
         validate::text("a correlation key", &record.correlation_key)?;
         let partition = self.partition_of_message(&record.correlation_key)?;
+        let record = MessageCorrelationRecord { tenant_id: self.record_tenant(), ..record };
         let payload = Payload::MessageCorrelation(MessageCorrelationIntent::Correlate, record);
         let accepted = self.execute(partition, 0, payload).await?;
         match accepted.payload {
@@ -48,6 +50,7 @@ impl Scope {
     /// Broadcasts a signal and returns its key.
     pub(crate) async fn broadcast_signal(&self, record: SignalRecord) -> Result<Key, GatewayError> {
         validate::name("the name of a signal", &record.signal_name)?;
+        let record = SignalRecord { tenant_id: self.record_tenant(), ..record };
         let payload = Payload::Signal(SignalIntent::Broadcast, record);
         let command = Command::new(NO_KEY, payload);
         Ok(self.execute_anywhere(command, REQUEST_TIMEOUT_DEFAULT).await?.key)

@@ -62,6 +62,7 @@ impl Scope {
         let record = DeploymentRecord {
             resources,
             awaits_all_partitions: wait_for == WaitFor::AllPartitions,
+            tenant_id: self.record_tenant(),
             ..DeploymentRecord::default()
         };
         let payload = Payload::Deployment(DeploymentIntent::Create, record);
@@ -84,7 +85,7 @@ impl Scope {
         operation_reference: u64,
     ) -> Result<(), GatewayError> {
         let (_, resource_key) = self.gateway().locate(resource_key)?;
-        let record = ResourceDeletionRecord { resource_key };
+        let record = ResourceDeletionRecord { resource_key, ..Default::default() };
         let payload = Payload::ResourceDeletion(ResourceDeletionIntent::Delete, record);
         self.execute(FIRST_PARTITION, operation_reference, payload).await?;
         Ok(())

@@ -11,17 +11,20 @@ use crate::proto;
 use crate::proto::deployment::Metadata;
 use crate::service::command::{Evaluated, value_out};
 
-pub(super) fn process_metadata(process: skep_protocol::ProcessMetadata) -> proto::ProcessMetadata {
+pub(super) fn process_metadata(
+    process: skep_protocol::ProcessMetadata,
+    tenant_id: &str,
+) -> proto::ProcessMetadata {
     proto::ProcessMetadata {
         bpmn_process_id: process.bpmn_process_id,
         version: version_out(process.version),
         process_definition_key: key_out(process.process_definition_key),
         resource_name: process.resource_name,
-        tenant_id: tenant_out(String::new()),
+        tenant_id: tenant_out(tenant_id.to_owned()),
     }
 }
 
-fn decision_metadata(decision: DecisionMetadata) -> proto::DecisionMetadata {
+fn decision_metadata(decision: DecisionMetadata, tenant_id: &str) -> proto::DecisionMetadata {
     proto::DecisionMetadata {
         dmn_decision_id: decision.decision_id,
         dmn_decision_name: decision.decision_name,
@@ -29,12 +32,13 @@ fn decision_metadata(decision: DecisionMetadata) -> proto::DecisionMetadata {
         decision_key: key_out(decision.decision_key),
         dmn_decision_requirements_id: decision.decision_requirements_id,
         decision_requirements_key: key_out(decision.decision_requirements_key),
-        tenant_id: tenant_out(String::new()),
+        tenant_id: tenant_out(tenant_id.to_owned()),
     }
 }
 
 fn requirements_metadata(
     graph: DecisionRequirementsMetadata,
+    tenant_id: &str,
 ) -> proto::DecisionRequirementsMetadata {
     proto::DecisionRequirementsMetadata {
         dmn_decision_requirements_id: graph.decision_requirements_id,
@@ -42,27 +46,27 @@ fn requirements_metadata(
         version: version_out(graph.version),
         decision_requirements_key: key_out(graph.decision_requirements_key),
         resource_name: graph.resource_name,
-        tenant_id: tenant_out(String::new()),
+        tenant_id: tenant_out(tenant_id.to_owned()),
     }
 }
 
-fn form_metadata(form: FormMetadata) -> proto::FormMetadata {
+fn form_metadata(form: FormMetadata, tenant_id: &str) -> proto::FormMetadata {
     proto::FormMetadata {
         form_id: form.form_id,
         version: version_out(form.version),
         form_key: key_out(form.form_key),
         resource_name: form.resource_name,
-        tenant_id: tenant_out(String::new()),
+        tenant_id: tenant_out(tenant_id.to_owned()),
     }
 }
 
-fn resource_metadata(resource: ResourceMetadata) -> proto::ResourceMetadata {
+fn resource_metadata(resource: ResourceMetadata, tenant_id: &str) -> proto::ResourceMetadata {
     proto::ResourceMetadata {
         resource_id: resource.resource_id,
         version: version_out(resource.version),
         resource_key: key_out(resource.resource_key),
         resource_name: resource.resource_name,
-        tenant_id: tenant_out(String::new()),
+        tenant_id: tenant_out(tenant_id.to_owned()),
     }
 }
 
@@ -71,20 +75,26 @@ pub(super) fn deployed(mut record: DeploymentRecord) -> proto::DeployResourceRes
     let resources = std::mem::take(&mut record.other_resources).into_iter();
     proto::DeployResourceResponse {
         key: key_out(record.deployment_key),
-        tenant_id: tenant_out(std::mem::take(&mut record.tenant_id)),
+        tenant_id: tenant_out(record.tenant_id.clone()),
         warnings: std::mem::take(&mut record.warnings),
-        resources: resources.map(resource_metadata).collect(),
+        resources: resources.map(|it| resource_metadata(it, &record.tenant_id)).collect(),
         deployments: deployments(record),
     }
 }
 
 /// The metadata of a deployment: processes, decisions, graphs, then forms.
 fn deployments(deployed: DeploymentRecord) -> Vec<proto::Deployment> {
-    let processes = deployed.processes.into_iter().map(process_metadata).map(Metadata::Process);
-    let decisions = deployed.decisions.into_iter().map(decision_metadata).map(Metadata::Decision);
+    let tenant_id = &deployed.tenant_id;
+    let processes =
+        deployed.processes.into_iter().map(|it| Metadata::Process(process_metadata(it, tenant_id)));
+    let decisions = deployed
+        .decisions
+        .into_iter()
+        .map(|it| Metadata::Decision(decision_metadata(it, tenant_id)));
     let graphs = deployed.decision_requirements.into_iter();
-    let graphs = graphs.map(requirements_metadata).map(Metadata::DecisionRequirements);
-    let forms = deployed.forms.into_iter().map(form_metadata).map(Metadata::Form);
+    let graphs =
+        graphs.map(|it| Metadata::DecisionRequirements(requirements_metadata(it, tenant_id)));
+    let forms = deployed.forms.into_iter().map(|it| Metadata::Form(form_metadata(it, tenant_id)));
     processes
         .chain(decisions)
         .chain(graphs)
@@ -100,7 +110,9 @@ pub(super) fn evaluation(
     let record = &evaluated.record;
     let decisions = record.evaluated_decisions.iter().enumerate();
     let evaluated_decisions = decisions
-        .map(|(index, decision)| evaluated_decision(decision, evaluated.instance_key(index)))
+        .map(|(index, decision)| {
+            evaluated_decision(decision, evaluated.instance_key(index), &record.tenant_id)
+        })
         .collect::<Result<_, _>>()?;
     let decision_output = value_out(&record.decision_output)?;
     let warnings = record.evaluated_decisions.iter().flat_map(|decision| &decision.warnings);
@@ -129,6 +141,7 @@ pub(super) fn evaluation(
 fn evaluated_decision(
     decision: &EvaluatedDecisionRecord,
     decision_evaluation_instance_key: String,
+    tenant_id: &str,
 ) -> Result<proto::EvaluatedDecision, GatewayError> {
     Ok(proto::EvaluatedDecision {
         decision_key: key_out(decision.decision_key),
@@ -139,7 +152,7 @@ fn evaluated_decision(
         decision_output: value_out(&decision.decision_output)?,
         matched_rules: decision.matched_rules.iter().map(rule).collect::<Result<_, _>>()?,
         evaluated_inputs: decision.evaluated_inputs.iter().map(input).collect::<Result<_, _>>()?,
-        tenant_id: tenant_out(String::new()),
+        tenant_id: tenant_out(tenant_id.to_owned()),
         decision_evaluation_instance_key,
     })
 }

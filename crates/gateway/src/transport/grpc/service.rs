@@ -108,7 +108,11 @@ impl proto::gateway_server::Gateway for GrpcService {
         let deployed = deploy(call, resources.collect(), wait_for, limit).await?;
         Ok(Response::new(proto::DeployProcessResponse {
             key: key_out(deployed.deployment_key),
-            processes: deployed.processes.into_iter().map(process_metadata).collect(),
+            processes: deployed
+                .processes
+                .into_iter()
+                .map(|it| process_metadata(it, &deployed.tenant_id))
+                .collect(),
         }))
     }
 
@@ -395,7 +399,7 @@ impl proto::gateway_server::Gateway for GrpcService {
                 ..MessageRecord::default()
             };
             let key = scope.publish_message(record).await?;
-            let tenant_id = tenant_out(String::new());
+            let tenant_id = tenant_out(scope.record_tenant());
             Ok(proto::PublishMessageResponse { key: key_out(key), tenant_id })
         })
         .await
@@ -414,7 +418,7 @@ impl proto::gateway_server::Gateway for GrpcService {
                 ..SignalRecord::default()
             };
             let key = scope.broadcast_signal(record).await?;
-            let tenant_id = tenant_out(String::new());
+            let tenant_id = tenant_out(scope.record_tenant());
             Ok(proto::BroadcastSignalResponse { key: key_out(key), tenant_id })
         })
         .await
@@ -468,7 +472,7 @@ impl proto::gateway_server::Gateway for GrpcService {
                 Ok(proto::EvaluateConditionalResponse {
                     process_instances: started.into_iter().map(reference).collect(),
                     conditional_evaluation_key: key_out(key),
-                    tenant_id: tenant_out(String::new()),
+                    tenant_id: tenant_out(scope.record_tenant()),
                 })
             },
         )

@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::value::RawValue;
-use skep_protocol::{DEFAULT_TENANT, Key, NO_KEY, StartedInstance};
+use skep_protocol::{Key, NO_KEY, StartedInstance};
 
 use crate::error::GatewayError;
 use crate::json::Json;
@@ -34,7 +34,7 @@ pub(super) async fn evaluate(
             let (key, started) = scope.evaluate_conditionals(definition, variables).await?;
             let mut json = Json::object();
             json.key("conditionalEvaluationKey", key);
-            json.string("tenantId", DEFAULT_TENANT);
+            json.tenant(&scope.record_tenant());
             json.list("processInstances", started.iter().map(reference));
             Ok(json)
         })

@@ -60,7 +60,9 @@ fn evaluation_json(evaluated: &Evaluated) -> Result<Json, GatewayError> {
     json.key("decisionRequirementsKey", record.decision_requirements_key);
     let decisions = record.evaluated_decisions.iter().enumerate();
     let decisions = decisions
-        .map(|(index, decision)| evaluated_decision(decision, &evaluated.instance_key(index)))
+        .map(|(index, decision)| {
+            evaluated_decision(decision, &evaluated.instance_key(index), &record.tenant_id)
+        })
         .collect::<Result<Vec<_>, _>>()?;
     json.list("evaluatedDecisions", decisions);
     json.string_or_null("failedDecisionDefinitionId", &record.failed_decision_id);
@@ -73,6 +75,7 @@ fn evaluation_json(evaluated: &Evaluated) -> Result<Json, GatewayError> {
 fn evaluated_decision(
     decision: &EvaluatedDecisionRecord,
     instance_key: &str,
+    tenant_id: &str,
 ) -> Result<String, GatewayError> {
     let mut json = Json::object();
     json.string("decisionDefinitionId", &decision.decision_id);
@@ -80,7 +83,7 @@ fn evaluated_decision(
     json.integer("decisionDefinitionVersion", i64::from(decision.decision_version));
     json.string("decisionDefinitionType", &decision.decision_type);
     json.string("output", &value_out(&decision.decision_output)?);
-    json.string("tenantId", tenant(""));
+    json.string("tenantId", tenant(tenant_id));
     let broken = |error: MsgpackError| GatewayError::new(ErrorKind::Internal, error.to_string());
     json.raw("matchedRules", &trace::rules(&decision.matched_rules).map_err(broken)?);
     json.raw("evaluatedInputs", &trace::inputs(&decision.evaluated_inputs).map_err(broken)?);

@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::value::RawValue;
-use skep_protocol::{DEFAULT_TENANT, MessageCorrelationRecord, MessageRecord, SignalRecord};
+use skep_protocol::{MessageCorrelationRecord, MessageRecord, SignalRecord};
 
 use crate::error::GatewayError;
 use crate::json::Json;
@@ -43,7 +43,7 @@ pub(super) async fn publish(
             };
             let key = scope.publish_message(record).await?;
             let mut json = Json::object();
-            json.string("tenantId", DEFAULT_TENANT);
+            json.tenant(&scope.record_tenant());
             json.key("messageKey", key);
             Ok(json)
         })
@@ -77,7 +77,7 @@ pub(super) async fn correlate(
             };
             let correlated = scope.correlate_message(record).await?;
             let mut json = Json::object();
-            json.string("tenantId", DEFAULT_TENANT);
+            json.tenant(&scope.record_tenant());
             json.key("messageKey", correlated.message_key);
             json.key("processInstanceKey", correlated.process_instance_key);
             Ok(json)
@@ -108,7 +108,7 @@ pub(super) async fn broadcast(
             };
             let key = scope.broadcast_signal(record).await?;
             let mut json = Json::object();
-            json.string("tenantId", DEFAULT_TENANT);
+            json.tenant(&scope.record_tenant());
             json.key("signalKey", key);
             Ok(json)
         })

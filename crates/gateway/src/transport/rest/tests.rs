@@ -20,6 +20,7 @@ mod searches;
 mod starts;
 mod statistics;
 mod suspension;
+mod tenants;
 mod user_tasks;
 mod wait_states;
 

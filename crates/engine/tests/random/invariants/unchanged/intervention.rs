@@ -190,6 +190,7 @@ impl Run<'_> {
                 scope_key,
                 update_semantics: UpdateSemantics::Local as i32,
                 variables: document(&format!(r#"{{"{}":{value}}}"#, gates::VARIABLE)),
+                ..VariableDocumentRecord::default()
             };
             let update = Payload::VariableDocument(VariableDocumentIntent::Update, record);
             let result = self.send(NO_KEY, update);
