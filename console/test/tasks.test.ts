@@ -2,7 +2,7 @@
 import { expect, it } from "vitest";
 import { forEach, jobUserTask, line, task, userTask } from "./models.ts";
 import type { Person } from "./person.ts";
-import { deploy, search, start, startWithJson, stateOf, variablesOf } from "./server.ts";
+import { api, deploy, search, start, startWithJson, stateOf, variablesOf } from "./server.ts";
 import { session } from "./session.ts";
 
 const at = session("ut-");
@@ -151,9 +151,16 @@ it("pages through 260 tasks", async () => {
     userTask("sign", "Sign", group("ut-many")),
   );
   await deploy({ "many.bpmn": line("ut-many", "Many", [each]) });
-  await start("ut-many");
+  const { processInstanceKey: key } = await start("ut-many");
   const me = await at("/tasks?group=ut-many");
   await me.sees("100 of 260 tasks");
+  // A live refresh cancels the request for the next page, which must then be repeated.
+  let isHeld = false;
+  await me.page.route("**/user-tasks/search", async (route) => {
+    if (isHeld || !route.request().postDataJSON().page.after) return route.continue();
+    isHeld = true;
+    await api(`/v2/element-instances/${key}/variables`, { variables: { a: 1 } }, "PUT");
+  });
   await me.press("Show more");
   await me.sees("200 of 260 tasks");
   await me.press("Show more");

@@ -1,4 +1,5 @@
 /** Footer of a list that shows only some of its rows. */
+import { useEffect, useState } from "preact/hooks";
 import type { Found, Page } from "../api/types.ts";
 import { count } from "../format.ts";
 
@@ -29,13 +30,27 @@ export function More({ shown, page, onMore, what = "" }: Props) {
 
 interface Paged {
   data: Found<unknown> | undefined;
+  error: unknown;
+  isFetching: boolean;
   hasNextPage: boolean;
   fetchNextPage: () => unknown;
 }
 
 /** The footer for a result of `usePaged`. */
 export function MorePages({ list, what = "" }: { list: Paged; what?: string }) {
-  if (!list.data || !list.hasNextPage) return null;
-  const { items, page } = list.data;
-  return <More shown={items.length} page={page} what={what} onMore={() => list.fetchNextPage()} />;
+  const { data, error, isFetching, hasNextPage, fetchNextPage } = list;
+  // A live refresh cancels a request for the next page, so it is repeated until the list has grown.
+  const [requestedAt, setRequestedAt] = useState<number>();
+  useEffect(() => {
+    if (requestedAt === undefined || isFetching) return;
+    if (data?.items.length === requestedAt && hasNextPage && !error) fetchNextPage();
+    else setRequestedAt(undefined);
+  }, [requestedAt, data, error, isFetching, hasNextPage, fetchNextPage]);
+  if (!data || !hasNextPage) return null;
+  const { items, page } = data;
+  const more = () => {
+    setRequestedAt(items.length);
+    fetchNextPage();
+  };
+  return <More shown={items.length} page={page} what={what} onMore={more} />;
 }
