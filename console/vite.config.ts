@@ -25,5 +25,9 @@ export default defineConfig({
     chunkSizeWarningLimit: 1000,
   },
   plugins: [licences(), pack],
-  server: { proxy: { "/v2": SERVER, "/console/api": SERVER } },
+  server: {
+    proxy: Object.fromEntries(
+      ["/v2", "/console/api", "/login", "/logout", "/oauth2"].map((path) => [path, SERVER]),
+    ),
+  },
 });

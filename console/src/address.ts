@@ -66,10 +66,13 @@ export function change(changes: Query, how: "push" | "replace" = "replace"): voi
 /** The place, always current. */
 export function usePlace(): Place {
   const [place, setPlace] = useState(here);
+  const [initial] = useState(location.href);
   useEffect(() => {
     const moved = () => setPlace(here());
     moves.addEventListener("move", moved);
     addEventListener("popstate", moved);
+    // A child's effect runs first and may have redirected already.
+    if (location.href !== initial) moved();
     return () => {
       moves.removeEventListener("move", moved);
       removeEventListener("popstate", moved);

@@ -2,7 +2,13 @@
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useErrorBoundary, useState } from "preact/hooks";
+import type { Access } from "./access/access.ts";
+import { useAccess } from "./access/context.ts";
+import { lacking } from "./access/denial.ts";
+import { canOpen, isPageId, missingFor } from "./access/pages.ts";
+import { CurrentUser, ExposedBanner } from "./access/user.tsx";
 import { address, go, type Place, usePlace } from "./address.ts";
+import { LazyAdminPage } from "./admin/lazy.tsx";
 import { reach } from "./api/client.ts";
 import { useIsLive } from "./api/live.ts";
 import { HealthBanner } from "./cluster/health.tsx";
@@ -25,7 +31,12 @@ const PLACES = [
   { path: "tasks", title: "Tasks", keys: "g t" },
   { path: "processes", title: "Processes", keys: "g p" },
   { path: "cluster", title: "Cluster", keys: "g c" },
+  { path: "admin", title: "Admin", keys: "g a" },
 ] as const;
+
+/** The navigation entries of this user. Without authentication, Admin is reached only by its URL. */
+const placesOf = (access: Access) =>
+  PLACES.filter(({ path }) => canOpen(access, path) && (path !== "admin" || access.session.user));
 
 /** Pages by the first part of their path, alone and with a key behind it. */
 const PAGES: Record<
@@ -46,16 +57,28 @@ const PAGES: Record<
     one: (key) => <OperationPage operation={key} />,
   },
   cluster: { title: "Cluster", list: () => <ClusterPage /> },
+  admin: {
+    title: "Admin",
+    list: () => <LazyAdminPage />,
+    one: (section) => <LazyAdminPage section={section} />,
+  },
+  "logged-in": {
+    title: "Logged in",
+    list: () => <Nothing>You are logged in. Close this tab and continue in the other.</Nothing>,
+  },
 };
 
 export function App() {
   const place = usePlace();
   const [showsKeys, setShowsKeys] = useState(false);
+  const places = placesOf(useAccess());
+  const isOffered = (keys: string) =>
+    places.some((it) => it.keys === keys) || !PLACES.some((it) => it.keys === keys);
   const to = (path: string) => () => go(address([path]));
   useKeys({
     "?": () => setShowsKeys(true),
     "g h": () => go(address([])),
-    ...Object.fromEntries(PLACES.map(({ keys, path }) => [keys, to(path)])),
+    ...Object.fromEntries(places.map(({ keys, path }) => [keys, to(path)])),
   });
   return (
     <>
@@ -63,6 +86,7 @@ export function App() {
         To the page
       </a>
       <Bar place={place} onKeys={() => setShowsKeys(true)} />
+      <ExposedBanner />
       <Lost />
       <HealthBanner />
       <main id="main" tabIndex={-1}>
@@ -73,7 +97,7 @@ export function App() {
       {showsKeys && (
         <Dialog title="Keys" onClose={() => setShowsKeys(false)}>
           <dl class="pairs">
-            {KEYS.map(([keys, what]) => (
+            {KEYS.filter(([keys]) => isOffered(keys)).map(([keys, what]) => (
               <div key={keys}>
                 <dt>
                   <kbd>{keys}</kbd>
@@ -93,12 +117,13 @@ export function App() {
 
 function Page({ place: { path } }: { place: Place }) {
   const [first, key, ...rest] = path;
+  const access = useAccess();
   const page = PAGES[first ?? ""];
   const show = key === undefined ? page?.list : page?.one;
   useEffect(() => {
     document.title = page ? `${page.title}${key === undefined ? "" : ` ${key}`} – Skep` : "Skep";
   }, [page, key]);
-  if (first === undefined) return <HomePage />;
+  if (first === undefined) return canOpen(access, "instances") ? <HomePage /> : <Landing />;
   if (!show || rest.length > 0) {
     return (
       <Nothing>
@@ -106,11 +131,29 @@ function Page({ place: { path } }: { place: Place }) {
       </Nothing>
     );
   }
+  const missing = isPageId(first) && missingFor(access, first);
+  if (missing) return <Nothing>{lacking(missing)}</Nothing>;
   return <>{key === undefined ? page?.list?.() : page?.one?.(key)}</>;
+}
+
+/** Redirects a user who may not see the start page to their first page. */
+function Landing() {
+  const first = placesOf(useAccess())[0]?.path;
+  useEffect(() => {
+    if (first) go(address([first]), "replace");
+  }, [first]);
+  if (first) return null;
+  return (
+    <Nothing>
+      You have no access to any page. An administrator can give you a role, or the permission ACCESS
+      on COMPONENT "operate", "tasklist" or "admin" together with a permission to read.
+    </Nothing>
+  );
 }
 
 function Bar({ place, onKeys }: { place: Place; onKeys: () => void }) {
   const isLive = useIsLive();
+  const access = useAccess();
   return (
     <header class="bar">
       <a
@@ -121,7 +164,7 @@ function Bar({ place, onKeys }: { place: Place; onKeys: () => void }) {
         <img src="/console/skep.svg" alt="" width="22" height="22" /> Skep
       </a>
       <nav aria-label="Places">
-        {PLACES.map(({ path, title }) => (
+        {placesOf(access).map(({ path, title }) => (
           <a
             key={path}
             href={address([path])}
@@ -131,7 +174,7 @@ function Bar({ place, onKeys }: { place: Place; onKeys: () => void }) {
           </a>
         ))}
       </nav>
-      <SearchField />
+      {canOpen(access, "instances") && <SearchField />}
       {!isLive && (
         <span class="quiet" title="Changes are not told at once; the page asks every five seconds.">
           ○ not live
@@ -140,6 +183,7 @@ function Bar({ place, onKeys }: { place: Place; onKeys: () => void }) {
       <button type="button" class="bare" aria-label="Keys" title="Keys (?)" onClick={onKeys}>
         ?
       </button>
+      <CurrentUser />
     </header>
   );
 }

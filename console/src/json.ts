@@ -61,6 +61,10 @@ export function meant(text: string): string {
 export const object = (members: Iterable<readonly [name: string, json: string]>): string =>
   `{${[...members].map(([name, json]) => `${JSON.stringify(name)}:${json}`).join(",")}}`;
 
+/** A further string member for the text of an object, with its comma; empty without a value. */
+export const member = (name: string, value: string | undefined): string =>
+  value ? `,${JSON.stringify(name)}:${JSON.stringify(value)}` : "";
+
 /** The members of an object or the items of an array, each as JSON text. Empty for a scalar. */
 export function children(json: string): Map<string, string> {
   const found = new Map<string, string>();

@@ -48,5 +48,6 @@ export const KEYS: readonly [keys: string, what: string][] = [
   ["g t", "go to tasks"],
   ["g p", "go to processes"],
   ["g c", "go to the cluster"],
+  ["g a", "go to admin"],
   ["?", "this list"],
 ];

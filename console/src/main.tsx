@@ -1,7 +1,8 @@
 import { QueryClient, QueryClientProvider } from "@tanstack/preact-query";
 import { render } from "preact";
+import { SessionProvider } from "./access/provider.tsx";
 import { followLinks } from "./address.ts";
-import { Unreachable } from "./api/client.ts";
+import { Refusal, Unreachable } from "./api/client.ts";
 import { App } from "./app.tsx";
 import "./styles/colours.css";
 import "./styles/base.css";
@@ -15,7 +16,9 @@ const queries = new QueryClient({
     queries: {
       staleTime: FRESH_MS,
       // Whoever says no will say it a second time; whoever is away may be back.
-      retry: (_, error) => error instanceof Unreachable,
+      // After a 401, the retry waits for the login.
+      retry: (_, error) =>
+        error instanceof Unreachable || (error instanceof Refusal && error.status === 401),
       retryDelay: 2_000,
       networkMode: "always",
     },
@@ -28,7 +31,9 @@ if (root) {
   followLinks(document.body);
   render(
     <QueryClientProvider client={queries}>
-      <App />
+      <SessionProvider>
+        <App />
+      </SessionProvider>
     </QueryClientProvider>,
     root,
   );

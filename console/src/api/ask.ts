@@ -1,5 +1,7 @@
 /** What several pages ask for. */
+
 import { useQuery } from "@tanstack/preact-query";
+import { useAccess } from "../access/context.ts";
 import { readModel } from "../model/model.ts";
 import { callForText, get, post } from "./client.ts";
 import { searchAll } from "./paging.ts";
@@ -8,48 +10,60 @@ import type { Definition, ElementCount, VersionCount } from "./types.ts";
 /** The file of a definition never changes. */
 const FOR_EVER = { staleTime: Number.POSITIVE_INFINITY, gcTime: 600_000 };
 
-/** The XML of a process definition, and what it says. */
-export function useModel(definition: string | undefined) {
+/** Whether the user may read the definitions of this process. */
+function useCanRead(process: string | undefined): boolean {
+  const access = useAccess();
+  return Boolean(process) && access.canProcess("READ_PROCESS_DEFINITION", process);
+}
+
+/** The XML of a definition of this process, and what it says. Not loaded without the permission. */
+export function useModel(definition: string | undefined, process: string | undefined) {
+  const canRead = useCanRead(process);
   return useQuery({
     queryKey: ["model", definition],
     queryFn: async ({ signal }) => {
       const xml = await callForText("GET", `/v2/process-definitions/${definition}/xml`, { signal });
       return readModel(xml);
     },
-    enabled: definition !== undefined,
+    enabled: definition !== undefined && canRead,
     ...FOR_EVER,
   });
 }
 
-/** All versions of a process, the newest first. */
-export function useVersions(process: string | undefined) {
+/** All versions of a process, the newest first. Without a tenant, those of all tenants. */
+export function useVersions(process: string | undefined, tenant: string | undefined) {
   return useQuery({
-    queryKey: ["versions", process],
+    queryKey: ["versions", process, tenant],
     queryFn: ({ signal }) =>
       searchAll<Definition>(
         "/v2/process-definitions/search",
         {
-          filter: { processDefinitionId: process },
+          filter: { processDefinitionId: process, tenantId: tenant },
           sort: [{ field: "version", order: "DESC" }],
         },
         { signal },
       ),
-    enabled: process !== undefined && process !== "",
+    enabled: useCanRead(process),
     select: (found) => found.items,
   });
 }
 
+/** Whether the versions are of unrelated processes that share an id. */
+export const spansTenants = (versions: readonly Definition[] | undefined): boolean =>
+  new Set(versions?.map((it) => it.tenantId)).size > 1;
+
 /** How many instances run in each version of a process. */
-export function useVersionCounts(process: string | undefined) {
+export function useVersionCounts(process: string | undefined, tenant: string | undefined) {
+  const access = useAccess();
   return useQuery({
-    queryKey: ["changing", "version-counts", process],
+    queryKey: ["changing", "version-counts", process, tenant],
     queryFn: ({ signal }) =>
       searchAll<VersionCount>(
         "/v2/process-definitions/statistics/process-instances-by-version",
-        { filter: { processDefinitionId: process } },
+        { filter: { processDefinitionId: process, tenantId: tenant } },
         { signal },
       ),
-    enabled: process !== undefined && process !== "",
+    enabled: Boolean(process) && access.canProcess("READ_PROCESS_INSTANCE", process),
     select: (found) => found.items,
   });
 }
@@ -69,11 +83,11 @@ export function useElementCounts(definition: string | undefined, filter: object)
   });
 }
 
-export function useDefinition(key: string | undefined) {
+export function useDefinition(key: string, process: string) {
   return useQuery({
     queryKey: ["definition", key],
     queryFn: ({ signal }) => get<Definition>(`/v2/process-definitions/${key}`, signal),
-    enabled: key !== undefined,
+    enabled: useCanRead(process),
     ...FOR_EVER,
   });
 }

@@ -31,6 +31,26 @@ export const reach = new (class extends EventTarget {
   }
 })();
 
+/**
+ * Holds requests back while there is no session. A 401 closes it; a 401 or 403 dispatches `denied`, so that the
+ * session is read again.
+ */
+export const gate = new (class extends EventTarget {
+  opened: Promise<void> | undefined;
+  private release: (() => void) | undefined;
+
+  close(): void {
+    this.opened ??= new Promise((resolve) => {
+      this.release = resolve;
+    });
+  }
+
+  open(): void {
+    this.release?.();
+    this.opened = undefined;
+  }
+})();
+
 /** JSON that is sent as it is: numbers in variables may have more digits than JavaScript's. */
 export class Raw {
   constructor(readonly text: string) {}
@@ -38,16 +58,14 @@ export class Raw {
 
 interface Options {
   body?: unknown;
-  signal?: AbortSignal;
+  signal?: AbortSignal | undefined;
+  /** Reads, starts or ends the session, and so bypasses the gate. */
+  isSessionRequest?: boolean;
 }
 
 /** Sends a request and reads its answer. */
-export async function call<T>(
-  method: string,
-  path: string,
-  { body, signal }: Options = {},
-): Promise<T> {
-  const text = await callForText(method, path, { body, ...(signal && { signal }) });
+export async function call<T>(method: string, path: string, options: Options = {}): Promise<T> {
+  const text = await callForText(method, path, options);
   return (text === "" ? undefined : JSON.parse(text)) as T;
 }
 
@@ -55,26 +73,34 @@ export async function call<T>(
 export async function callForText(
   method: string,
   path: string,
-  { body, signal }: Options = {},
+  options: Options = {},
 ): Promise<string> {
-  const response = await send(method, path, body, signal);
-  const text = await response.text();
-  if (response.ok) return text;
-  throw refusal(response, text);
+  return (await request(method, path, options)).text();
 }
 
-async function send(
-  method: string,
-  path: string,
-  body: unknown,
-  signal?: AbortSignal,
-): Promise<Response> {
+/** Returns a successful response with its body unread. */
+export async function request(method: string, path: string, options: Options): Promise<Response> {
+  if (gate.opened && !options.isSessionRequest) await gate.opened;
+  const response = await send(method, path, options);
+  if (response.ok) return response;
+  if (!options.isSessionRequest && (response.status === 401 || response.status === 403)) {
+    if (response.status === 401) gate.close();
+    gate.dispatchEvent(new Event("denied"));
+  }
+  throw refusal(response, await response.text());
+}
+
+async function send(method: string, path: string, { body, signal }: Options): Promise<Response> {
   const request: RequestInit = {
     method,
-    headers: { accept: "application/json, text/xml;q=0.9, */*;q=0.1" },
+    headers: {
+      accept: "application/json, text/xml;q=0.9, */*;q=0.1",
+      // The server then omits the Basic challenge, which would open the browser's own login prompt.
+      "x-requested-with": "fetch",
+    },
   };
   if (signal) request.signal = signal;
-  if (body instanceof FormData) {
+  if (body instanceof FormData || body instanceof URLSearchParams) {
     request.body = body;
   } else if (body !== undefined) {
     request.headers = { ...request.headers, "content-type": "application/json" };

@@ -30,6 +30,7 @@ export interface ProcessInstance {
   hasIncident: boolean;
   businessId: string | null;
   tags: string[];
+  tenantId: string;
 }
 
 export interface ElementInstance {
@@ -58,6 +59,7 @@ export interface Incident {
   creationTime: string;
   state: "ACTIVE" | "MIGRATED" | "RESOLVED" | "PENDING" | "UNKNOWN";
   jobKey: string | null;
+  tenantId: string;
 }
 
 export interface Variable {
@@ -90,6 +92,7 @@ export interface Job {
   creationTime: string | null;
   endTime: string | null;
   customHeaders: Record<string, string>;
+  tenantId: string;
 }
 
 export interface UserTask {
@@ -115,6 +118,7 @@ export interface UserTask {
   businessId: string | null;
   formKey: string | null;
   customHeaders: Record<string, string>;
+  tenantId: string;
 }
 
 export interface MessageSubscription {
@@ -170,6 +174,7 @@ export interface DecisionInstance {
   businessId: string | null;
   /** JSON text. */
   result: string;
+  tenantId: string;
 }
 
 export interface DecisionInput {
@@ -196,6 +201,7 @@ export interface Definition {
   version: number;
   versionTag: string | null;
   processDefinitionId: string;
+  tenantId: string;
 }
 
 export interface DecisionDefinition {
@@ -206,6 +212,7 @@ export interface DecisionDefinition {
   decisionRequirementsId: string;
   decisionRequirementsKey: string;
   decisionRequirementsName: string;
+  tenantId: string;
 }
 
 export interface ElementCount {
@@ -222,6 +229,7 @@ export interface ProcessCount {
   hasMultipleVersions: boolean;
   activeInstancesWithoutIncidentCount: number;
   activeInstancesWithIncidentCount: number;
+  tenantId: string;
 }
 
 export interface VersionCount {

@@ -1,6 +1,9 @@
 /** Whether the data on a page can be trusted. Without a leader, searches still succeed, from a replica that may be stale. */
+
 import { type Query, useQuery, useQueryClient } from "@tanstack/preact-query";
 import { useEffect, useState } from "preact/hooks";
+import { useAccess } from "../access/context.ts";
+import { canOpen } from "../access/pages.ts";
 import { address } from "../address.ts";
 import { get, Refusal } from "../api/client.ts";
 import { Icon } from "../parts/icon.tsx";
@@ -47,6 +50,7 @@ const hasServerError = ({ state: { error } }: Query): boolean =>
 /** A banner for every page: missing leaders, and requests that the server failed. Repeats the failed requests. */
 export function HealthBanner() {
   const client = useQueryClient();
+  const access = useAccess();
   const { data: outage, dataUpdatedAt } = useOutage(POLL_MS);
   const [failure, setFailure] = useState<string>();
   useEffect(() => {
@@ -76,7 +80,7 @@ export function HealthBanner() {
           <b>This page is incomplete or out of date.</b> A request failed: {failure}
         </>
       )}{" "}
-      <a href={address(["cluster"])}>Cluster status</a>
+      {canOpen(access, "cluster") && <a href={address(["cluster"])}>Cluster status</a>}
     </p>
   );
 }

@@ -1,6 +1,8 @@
 /** "Is the cluster well?": brokers, partitions, disks, views, exporters and workers. */
 
 import { useQuery } from "@tanstack/preact-query";
+import { useAccess } from "../access/context.ts";
+import { canOpen } from "../access/pages.ts";
 import { address } from "../address.ts";
 import { get } from "../api/client.ts";
 import type { ClusterPage as Page } from "../api/types.ts";
@@ -201,6 +203,8 @@ const Rules = () => (
   <p class="quiet">
     This page only shows. Change the cluster with <code>skep cluster</code>, exporters with{" "}
     <code>skep exporters</code>, run experiments with <code>skep chaos</code>.{" "}
-    <a href={address(["operations"])}>Operations on many instances</a>
+    {canOpen(useAccess(), "operations") && (
+      <a href={address(["operations"])}>Operations on many instances</a>
+    )}
   </p>
 );

@@ -1,5 +1,7 @@
 /** Tests of builds that this engine runs: `skep testbench`. */
+
 import { useQuery } from "@tanstack/preact-query";
+import { useAccess } from "../access/context.ts";
 import { address, changed, usePlace } from "../address.ts";
 import { duration } from "../format.ts";
 import { Time } from "../parts/small.tsx";
@@ -48,6 +50,7 @@ export function Tests() {
   const found = useQuery({
     queryKey: ["changing", "tests"],
     queryFn: ({ signal }) => tests(signal),
+    enabled: useAccess().canProcess("READ_PROCESS_INSTANCE", "testbench"),
     refetchInterval: 5_000,
   });
   if (!found.data || found.data.length === 0) return null;

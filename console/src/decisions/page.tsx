@@ -2,6 +2,9 @@
 
 import { useMutation, useQuery } from "@tanstack/preact-query";
 import { useMemo, useState } from "preact/hooks";
+import { useAccess } from "../access/context.ts";
+import { PageLink } from "../access/link.tsx";
+import { TenantLabel } from "../access/tenants.tsx";
 import { address } from "../address.ts";
 import { callForText, get, post, Raw } from "../api/client.ts";
 import { searchAll } from "../api/paging.ts";
@@ -11,7 +14,7 @@ import type {
   DecisionTrace,
   Variable,
 } from "../api/types.ts";
-import { fault, object, pretty } from "../json.ts";
+import { fault, member, object, pretty } from "../json.ts";
 import { Failed, Loading, Time } from "../parts/small.tsx";
 import { State } from "../parts/state.tsx";
 import { Graph, hasGraph } from "./graph.tsx";
@@ -20,6 +23,7 @@ import "./decisions.css";
 
 /** The process instance of a decision that was evaluated by itself. */
 const NO_KEY = "-1";
+const READ_GRAPH = "DECISION_REQUIREMENTS_DEFINITION:READ";
 
 export function DecisionPage({ decision }: { decision: string }) {
   const trace = useQuery({
@@ -33,6 +37,7 @@ export function DecisionPage({ decision }: { decision: string }) {
 
 /** The file that the decision stands in, and the other decisions of the same evaluation. */
 function useSurroundings(trace: DecisionTrace) {
+  const access = useAccess();
   const file = useQuery({
     queryKey: ["decision-file", trace.decisionDefinitionKey],
     queryFn: async ({ signal }) => {
@@ -40,12 +45,16 @@ function useSurroundings(trace: DecisionTrace) {
         `/v2/decision-definitions/${trace.decisionDefinitionKey}`,
         signal,
       );
+      if (!access.can(READ_GRAPH, definition.decisionRequirementsId)) return null;
       return callForText(
         "GET",
         `/v2/decision-requirements/${definition.decisionRequirementsKey}/xml`,
         { signal },
       );
     },
+    enabled:
+      access.canAny(READ_GRAPH) &&
+      access.can("DECISION_DEFINITION:READ_DECISION_DEFINITION", trace.decisionDefinitionId),
     staleTime: Number.POSITIVE_INFINITY,
   });
   const others = useQuery({
@@ -61,6 +70,7 @@ function useSurroundings(trace: DecisionTrace) {
 }
 
 function Shown({ trace }: { trace: DecisionTrace }) {
+  const access = useAccess();
   const { xml, error, others } = useSurroundings(trace);
   const decisions = useMemo(() => (xml ? readDecisions(xml) : undefined), [xml]);
   const decision = decisions?.get(trace.decisionDefinitionId);
@@ -70,14 +80,15 @@ function Shown({ trace }: { trace: DecisionTrace }) {
         <h1>
           {trace.decisionDefinitionName} = <span class="value">{trace.result || "nothing"}</span>
         </h1>
+        <TenantLabel of={trace} />
         <State state={trace.state} />
         <span class="quiet">
           version {trace.decisionDefinitionVersion}, decided <Time at={trace.evaluationDate} />
         </span>
         {trace.processInstanceKey !== NO_KEY && (
-          <a href={address(["instances", trace.processInstanceKey], { tab: "decisions" })}>
+          <PageLink to={["instances", trace.processInstanceKey]} query={{ tab: "decisions" }}>
             for {trace.businessId ?? trace.processInstanceKey}
-          </a>
+          </PageLink>
         )}
       </header>
       {trace.evaluationFailure && <Failed error={new Error(trace.evaluationFailure)} />}
@@ -101,11 +112,15 @@ function Shown({ trace }: { trace: DecisionTrace }) {
         </nav>
       )}
       {xml && hasGraph(xml) && <Graph xml={xml} evaluated={others} />}
-      <section class="sheet">
-        <h2>{trace.decisionDefinitionName}</h2>
-        {decision && <Rules decision={decision} trace={trace} />}
-      </section>
-      <WhatIf key={trace.decisionEvaluationInstanceKey} trace={trace} />
+      {decision && (
+        <section class="sheet">
+          <h2>{trace.decisionDefinitionName}</h2>
+          <Rules decision={decision} trace={trace} />
+        </section>
+      )}
+      {access.can("DECISION_DEFINITION:CREATE_DECISION_INSTANCE", trace.decisionDefinitionId) && (
+        <WhatIf key={trace.decisionEvaluationInstanceKey} trace={trace} />
+      )}
     </>
   );
 }
@@ -172,7 +187,9 @@ interface Evaluated {
 
 /** The same decision with other inputs: those of the process, where it was one that asked. */
 function WhatIf({ trace }: { trace: DecisionTrace }) {
-  const instance = trace.processInstanceKey === NO_KEY ? null : trace.processInstanceKey;
+  const canRead = useAccess().canProcess("READ_PROCESS_INSTANCE");
+  const instance =
+    trace.processInstanceKey === NO_KEY || !canRead ? null : trace.processInstanceKey;
   const variables = useQuery({
     queryKey: ["decided-with", instance],
     queryFn: ({ signal }) =>
@@ -196,11 +213,14 @@ function WhatIf({ trace }: { trace: DecisionTrace }) {
 function Evaluation({ trace, inputs }: { trace: DecisionTrace; inputs: string }) {
   const [text, setText] = useState(inputs);
   const wrong = fault(text);
+  const tenant = member("tenantId", useAccess().tenantOf(trace));
   const evaluate = useMutation({
     mutationFn: () =>
       post<Evaluated>(
         "/v2/decision-definitions/evaluation",
-        new Raw(`{"decisionDefinitionKey":"${trace.decisionDefinitionKey}","variables":${text}}`),
+        new Raw(
+          `{"decisionDefinitionKey":"${trace.decisionDefinitionKey}","variables":${text}${tenant}}`,
+        ),
       ),
   });
   const own = evaluate.data?.evaluatedDecisions.find(

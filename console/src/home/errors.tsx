@@ -1,6 +1,8 @@
 /** Open incidents on the home page: grouped by cause, or by message when there are too many to load. */
+
 import { useMutation, useQuery } from "@tanstack/preact-query";
 import { useState } from "preact/hooks";
+import { useAccess } from "../access/context.ts";
 import { address, type Query } from "../address.ts";
 import { useDefinition, useModel } from "../api/ask.ts";
 import { post } from "../api/client.ts";
@@ -9,7 +11,7 @@ import type { ErrorCount, Found, Incident } from "../api/types.ts";
 import { Empty } from "../cluster/health.tsx";
 import { count } from "../format.ts";
 import { allKeys } from "../instances/list.ts";
-import { ACTIONS } from "../operations/actions.ts";
+import { ACTIONS, isOffered } from "../operations/actions.ts";
 import { PlanDialog } from "../operations/plan.tsx";
 import { More, MorePages } from "../parts/more.tsx";
 import { Failed, Loading, Time } from "../parts/small.tsx";
@@ -73,9 +75,12 @@ export function Errors() {
 
 function OneCause({ group, onRetry }: { group: Group; onRetry: OnRetry }) {
   const { oldest, instances } = group;
-  const version = useDefinition(oldest.processDefinitionKey).data?.version;
+  const access = useAccess();
+  const version = useDefinition(oldest.processDefinitionKey, oldest.processDefinitionId).data
+    ?.version;
   const filter = {
     process: oldest.processDefinitionId,
+    tenant: access.tenantOf(oldest),
     version: version?.toString(),
     element: oldest.elementId,
     error: group.errorHashCode?.toString(),
@@ -85,6 +90,7 @@ function OneCause({ group, onRetry }: { group: Group; onRetry: OnRetry }) {
       title={group.title}
       instances={instances.size}
       filter={filter}
+      process={oldest.processDefinitionId}
       oldest={oldest}
       onRetry={() => onRetry([...instances])}
     />
@@ -151,12 +157,16 @@ interface RowProps {
   instances: number;
   /** The filter of the instance list that the title links to. */
   filter: Query;
+  /** Set if all incidents are of one process. */
+  process?: string;
   oldest: Incident | undefined;
   onRetry: () => void;
 }
 
-function Row({ title, instances, filter, oldest, onRetry }: RowProps) {
-  const elements = useModel(oldest?.processDefinitionKey).data?.elements;
+function Row({ title, instances, filter, process, oldest, onRetry }: RowProps) {
+  const access = useAccess();
+  const elements = useModel(oldest?.processDefinitionKey, oldest?.processDefinitionId).data
+    ?.elements;
   const name = (id: string) => elements?.get(id)?.name ?? id;
   return (
     <li>
@@ -170,14 +180,17 @@ function Row({ title, instances, filter, oldest, onRetry }: RowProps) {
           </p>
           {oldest && (
             <p class="quiet">
+              {filter.tenant && `${filter.tenant} · `}
               {name(oldest.processDefinitionId)} · {name(oldest.elementId)} · since{" "}
               <Time at={oldest.creationTime} />
             </p>
           )}
         </div>
-        <button type="button" onClick={onRetry}>
-          Retry all
-        </button>
+        {isOffered(access, ACTIONS.repair, process, instances) && (
+          <button type="button" onClick={onRetry}>
+            Retry all
+          </button>
+        )}
       </article>
     </li>
   );

@@ -1,6 +1,10 @@
 /** "Is anything wrong?": what runs, and incidents by error. */
 
 import { useQuery, useQueryClient } from "@tanstack/preact-query";
+import type { Access } from "../access/access.ts";
+import { useAccess } from "../access/context.ts";
+import { canOpen } from "../access/pages.ts";
+import { tenantColumns } from "../access/tenants.tsx";
 import { address } from "../address.ts";
 import { useLive } from "../api/live.ts";
 import { searchAll } from "../api/paging.ts";
@@ -34,10 +38,12 @@ function useCounts() {
 }
 
 export function HomePage() {
+  const access = useAccess();
   const client = useQueryClient();
   useLive({ pauseMs: PAUSE_MS }, () => client.invalidateQueries({ queryKey: ["changing"] }));
   const counts = useCounts();
   const isCurrent = useIsCurrent() && !counts.error;
+  const canBegin = access.can("RESOURCE:CREATE") || access.canProcess("CREATE_PROCESS_INSTANCE");
   const processes = counts.data?.items ?? [];
   const failing = processes.reduce((sum, it) => sum + it.activeInstancesWithIncidentCount, 0);
   const running = processes.reduce(
@@ -60,7 +66,7 @@ export function HomePage() {
           >
             <b>{isCurrent || failing > 0 ? count(failing) : "?"}</b> with incidents
           </a>
-          {isCurrent && <Rates />}
+          {isCurrent && access.can("SYSTEM:READ_USAGE_METRIC") && <Rates />}
         </div>
       )}
       <div class="columns">
@@ -71,13 +77,15 @@ export function HomePage() {
             <Table
               label="Processes"
               rows={processes}
-              columns={PROCESSES}
-              keyOf={(it) => it.processDefinitionId}
+              columns={processColumns(access)}
+              keyOf={(it) => `${it.tenantId} ${it.processDefinitionId}`}
             />
           )}
           {counts.isSuccess && processes.length === 0 && (
             <Empty what="active instances">
-              <a href={address(["processes"])}>Deploy or start a process</a>
+              {canOpen(access, "processes") && canBegin && (
+                <a href={address(["processes"])}>Deploy or start a process</a>
+              )}
             </Empty>
           )}
         </section>
@@ -86,19 +94,23 @@ export function HomePage() {
   );
 }
 
-const PROCESSES: readonly Column<ProcessCount>[] = [
+const processColumns = (access: Access): Column<ProcessCount>[] => [
   {
     title: "Process",
     kind: "wide",
     cell: (it) => (
       <a
-        href={address(["instances"], { process: it.processDefinitionId })}
+        href={address(["instances"], {
+          process: it.processDefinitionId,
+          tenant: access.tenantOf(it),
+        })}
         title={it.processDefinitionId}
       >
         {it.latestProcessDefinitionName ?? it.processDefinitionId}
       </a>
     ),
   },
+  ...tenantColumns(access),
   {
     title: "Running",
     kind: "number",
@@ -112,7 +124,11 @@ const PROCESSES: readonly Column<ProcessCount>[] = [
       it.activeInstancesWithIncidentCount > 0 ? (
         <a
           class="bad"
-          href={address(["instances"], { process: it.processDefinitionId, state: "incident" })}
+          href={address(["instances"], {
+            process: it.processDefinitionId,
+            tenant: access.tenantOf(it),
+            state: "incident",
+          })}
         >
           {count(it.activeInstancesWithIncidentCount)}
         </a>

@@ -54,9 +54,11 @@ function searches(key: string) {
 
 async function readInstance(key: string, max: number, signal: AbortSignal): Promise<InstancePage> {
   const page = await get<InstancePage>(`/console/api/instances/${key}`, signal);
+  page.workers ??= {};
   await Promise.all(
     searches(key).map(async ([name, path, search]) => {
-      const loaded: Found<unknown> = page[name];
+      // The server omits a list that the user may not read.
+      const loaded: Found<unknown> = page[name] ?? { items: [], page: { totalItems: 0 } };
       Object.assign(page, { [name]: await searchAll(path, search, { loaded, max, signal }) });
     }),
   );

@@ -49,7 +49,10 @@ export function modification(steps: readonly Step[]): string {
 export function ModifyDialog({ page, onClose }: { page: InstancePage; onClose: () => void }) {
   const key = page.instance.processInstanceKey;
   const client = useQueryClient();
-  const model = useModel(page.instance.processDefinitionKey).data;
+  const model = useModel(
+    page.instance.processDefinitionKey,
+    page.instance.processDefinitionId,
+  ).data;
   const [steps, setSteps] = useDraft(`modify ${key}`);
   const send = (dryRun: boolean) =>
     post(

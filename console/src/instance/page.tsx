@@ -2,6 +2,8 @@
 
 import { useQueryClient } from "@tanstack/preact-query";
 import { useMemo, useState } from "preact/hooks";
+import { useAccess } from "../access/context.ts";
+import { TenantLabel } from "../access/tenants.tsx";
 import { address, change, usePlace } from "../address.ts";
 import { useModel } from "../api/ask.ts";
 import { Refusal } from "../api/client.ts";
@@ -11,7 +13,7 @@ import type { Incident, InstancePage as Page } from "../api/types.ts";
 import { Diagram } from "../diagram/diagram.tsx";
 import { duration } from "../format.ts";
 import { useKeys } from "../keys.ts";
-import { ACTIONS, type Action } from "../operations/actions.ts";
+import { ACTIONS, type Action, isOffered } from "../operations/actions.ts";
 import { PlanDialog } from "../operations/plan.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { More } from "../parts/more.tsx";
@@ -47,7 +49,10 @@ const isOpen = (it: Incident): boolean => it.state === "ACTIVE" || it.state === 
 
 function Shown({ page, error, onMore }: { page: Page; error: unknown; onMore: () => void }) {
   const { query } = usePlace();
-  const model = useModel(page.instance.processDefinitionKey);
+  const access = useAccess();
+  const process = page.instance.processDefinitionId;
+  const model = useModel(page.instance.processDefinitionKey, process);
+  const canRepair = isOffered(access, ACTIONS.repair, process);
   const element = query.get("element") || undefined;
   const incidents = page.incidents.items.filter(isOpen);
   const repaired = page.incidents.items.find((it) => it.incidentKey === query.get("repair"));
@@ -55,32 +60,39 @@ function Shown({ page, error, onMore }: { page: Page; error: unknown; onMore: ()
   const taken = useMemo(() => new Set(page.sequenceFlows.map((it) => it.elementId)), [page]);
   const repair = (incident: Incident | undefined) =>
     change({ repair: incident?.incidentKey ?? "" }, "push");
-  useKeys({ r: () => repair(incidents[0]) });
+  useKeys({ r: () => canRepair && repair(incidents[0]) });
   return (
     <>
       <Head page={page} />
       <Failed error={error} />
-      <Incidents page={page} incidents={incidents} onRepair={repair} onMore={onMore} />
+      <Incidents
+        page={page}
+        incidents={incidents}
+        onRepair={canRepair ? repair : undefined}
+        onMore={onMore}
+      />
       <Waits page={page} model={model.data} />
       <div class="columns">
-        <div class="sheet">
-          <Failed error={model.error} />
-          {model.data && (
-            <Diagram
-              xml={model.data.xml}
-              process={page.instance.processDefinitionId}
-              label="Diagram; the timeline beside it tells the same in words"
-              badges={badges}
-              taken={taken}
-              selected={element}
-              onSelect={(id) => change({ element: id === element ? "" : id }, "push")}
-            />
-          )}
-        </div>
+        {access.canProcess("READ_PROCESS_DEFINITION", process) && (
+          <div class="sheet">
+            <Failed error={model.error} />
+            {model.data && (
+              <Diagram
+                xml={model.data.xml}
+                process={process}
+                label="Diagram; the timeline beside it tells the same in words"
+                badges={badges}
+                taken={taken}
+                selected={element}
+                onSelect={(id) => change({ element: id === element ? "" : id }, "push")}
+              />
+            )}
+          </div>
+        )}
         <Timeline page={page} element={element} onMore={onMore} />
       </div>
       <Details page={page} model={model.data} element={element} onMore={onMore} />
-      {repaired && (
+      {repaired && canRepair && (
         <RepairDrawer
           key={repaired.incidentKey}
           page={page}
@@ -95,6 +107,8 @@ function Shown({ page, error, onMore }: { page: Page; error: unknown; onMore: ()
 
 function Head({ page }: { page: Page }) {
   const { instance } = page;
+  const access = useAccess();
+  const offers = (it: Action) => isOffered(access, it, instance.processDefinitionId);
   const [action, setAction] = useState<Action>();
   const [isModifying, setIsModifying] = useState(false);
   const isRunning = instance.endDate === null;
@@ -109,12 +123,14 @@ function Head({ page }: { page: Page }) {
         <a
           href={address(["instances"], {
             process: instance.processDefinitionId,
+            tenant: access.tenantOf(instance),
             version: String(instance.processDefinitionVersion),
           })}
         >
           {instance.processDefinitionName ?? instance.processDefinitionId} v
           {instance.processDefinitionVersion}
         </a>
+        <TenantLabel of={instance} />
         <State state={instance.state} hasIncident={instance.hasIncident} />
         <span class="quiet">
           {isRunning ? "for" : "took"} {duration(lasted)}, started <Time at={instance.startDate} />
@@ -125,13 +141,13 @@ function Head({ page }: { page: Page }) {
           <Copy text={instance.processInstanceKey} what="the key" />
         )}
         <span class="end row">
-          {isRunning && (
+          {isRunning && offers(ACTIONS.move) && (
             <button type="button" onClick={() => setIsModifying(true)}>
               Modify
             </button>
           )}
           {others
-            .filter((one) => one.refusal(instance) === undefined)
+            .filter((one) => offers(one) && one.refusal(instance) === undefined)
             .map((one) => (
               <button
                 type="button"
@@ -200,7 +216,7 @@ function Incidents({
 }: {
   page: Page;
   incidents: readonly Incident[];
-  onRepair: (it: Incident) => void;
+  onRepair: ((it: Incident) => void) | undefined;
   onMore: () => void;
 }) {
   const [shown, setShown] = useState(INCIDENTS_SHOWN);
@@ -229,7 +245,7 @@ function Incidents({
             )}
             : {it.errorMessage}
           </span>
-          {it.processInstanceKey === page.instance.processInstanceKey && (
+          {onRepair && it.processInstanceKey === page.instance.processInstanceKey && (
             <button type="button" class="main" onClick={() => onRepair(it)}>
               Repair
             </button>

@@ -1,5 +1,6 @@
 /** What stands below diagram and timeline, a part at a time. */
 
+import { useAccess } from "../access/context.ts";
 import { address } from "../address.ts";
 import { isPartial } from "../api/paging.ts";
 import type {
@@ -30,7 +31,12 @@ export function Details({ page, model, element, onMore }: Props & { onMore: () =
     element ? items.filter((it) => it.elementId === element) : items;
   const jobs = at(page.jobs.items);
   const messages = at(page.messageSubscriptions.items);
-  const tabs = [
+  const access = useAccess();
+  const isReadable: Partial<Record<string, boolean>> = {
+    decisions: access.canAny("DECISION_DEFINITION:READ_DECISION_INSTANCE"),
+    model: access.canProcess("READ_PROCESS_DEFINITION", page.instance.processDefinitionId),
+  };
+  const all = [
     { id: "variables", title: "Variables", count: page.variables.items.length },
     { id: "jobs", title: "Jobs", count: jobs.length },
     { id: "messages", title: "Messages", count: messages.length },
@@ -38,6 +44,7 @@ export function Details({ page, model, element, onMore }: Props & { onMore: () =
     { id: "called", title: "Called instances", count: page.called.items.length },
     { id: "model", title: element ? "Element" : "Model" },
   ] as const;
+  const tabs = all.filter(({ id }) => isReadable[id] ?? true);
   const open = useTab(tabs) ?? "variables";
   const loaded = {
     variables: page.variables,

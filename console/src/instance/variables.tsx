@@ -2,6 +2,7 @@
 
 import { useMutation, useQuery, useQueryClient } from "@tanstack/preact-query";
 import { useState } from "preact/hooks";
+import { useAccess } from "../access/context.ts";
 import { address } from "../address.ts";
 import { call, get, Raw } from "../api/client.ts";
 import type { InstancePage, Variable } from "../api/types.ts";
@@ -32,8 +33,9 @@ export function Variables({ page, element }: Props) {
     .filter((it) => !element || scopes.get(it.scopeKey)?.elementId === element)
     .sort((one, other) => Number(isRoot(other)) - Number(isRoot(one)));
   const shown = all.slice(0, rows);
-  const isRunning = instance.endDate === null;
-  useKeys({ e: () => isRunning && setEdited(shown[0] ?? "new") });
+  const canUpdate = useAccess().canProcess("UPDATE_PROCESS_INSTANCE", instance.processDefinitionId);
+  const isEditable = canUpdate && instance.endDate === null;
+  useKeys({ e: () => isEditable && setEdited(shown[0] ?? "new") });
   return (
     <>
       {shown.length > 0 && (
@@ -60,7 +62,7 @@ export function Variables({ page, element }: Props) {
                   {isRoot(it) ? "process" : (scopes.get(it.scopeKey)?.elementName ?? it.scopeKey)}
                 </td>
                 <td class="actions">
-                  {isRunning && (
+                  {isEditable && (
                     <button
                       type="button"
                       class="bare"
@@ -102,7 +104,7 @@ export function Variables({ page, element }: Props) {
           {element ? "This element has no variables of its own." : "It has no variables."}
         </Nothing>
       )}
-      {isRunning && (
+      {isEditable && (
         <p class="padded">
           <button type="button" onClick={() => setEdited("new")}>
             Add a variable

@@ -1,7 +1,8 @@
 /** What an instance waits for, in a line. */
 
 import type { ComponentChildren } from "preact";
-import { address } from "../address.ts";
+import { PageLink } from "../access/link.tsx";
+import type { Query } from "../address.ts";
 import type { InstancePage, WaitState } from "../api/types.ts";
 import { duration, many, moment } from "../format.ts";
 import type { Model } from "../model/model.ts";
@@ -55,8 +56,7 @@ function what({ details }: WaitState, name: string, { workers }: InstancePage): 
   switch (details.waitStateType) {
     case "JOB": {
       const type = details.jobType ?? "";
-      if (type === USER_TASK_JOB)
-        return userTask(address(["tasks", details.jobKey ?? ""], { kind: "job" }), name);
+      if (type === USER_TASK_JOB) return userTask(details.jobKey, name, { kind: "job" });
       const known = workers[type];
       return (
         <>
@@ -84,7 +84,7 @@ function what({ details }: WaitState, name: string, { workers }: InstancePage): 
         </>
       );
     case "USER_TASK":
-      return userTask(address(["tasks", details.taskKey ?? ""]), name);
+      return userTask(details.taskKey, name);
     case "TIMER":
       return <>{until(details.dueDate)}</>;
     case "SIGNAL":
@@ -108,9 +108,12 @@ function what({ details }: WaitState, name: string, { workers }: InstancePage): 
   }
 }
 
-const userTask = (href: string, name: string): ComponentChildren => (
+const userTask = (key: string | undefined, name: string, query: Query = {}): ComponentChildren => (
   <>
-    the user task <a href={href}>{name}</a>
+    the user task{" "}
+    <PageLink to={["tasks", key ?? ""]} query={query}>
+      {name}
+    </PageLink>
   </>
 );
 

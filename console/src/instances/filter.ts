@@ -14,6 +14,7 @@ export const STATES = {
 export type State = keyof typeof STATES;
 
 export interface Filter {
+  tenant: string;
   process: string;
   version: string;
   state: State;
@@ -37,6 +38,7 @@ export function readFilter(query: URLSearchParams): Filter {
   const text = (name: string) => query.get(name)?.trim() ?? "";
   const state = text("state");
   return {
+    tenant: text("tenant"),
     process: text("process"),
     version: text("version"),
     state: isState(state) ? state : "running",
@@ -90,6 +92,7 @@ export function faults(filter: Filter): string[] {
 /** The filter as `POST /v2/process-instances/search` takes it. */
 export function apiFilter(filter: Filter): Record<string, unknown> {
   const wanted: Record<string, unknown> = { ...stateFilter(filter) };
+  if (filter.tenant) wanted.tenantId = filter.tenant;
   if (filter.process) wanted.processDefinitionId = filter.process;
   if (filter.version) wanted.processDefinitionVersion = Number(filter.version);
   if (filter.business) {

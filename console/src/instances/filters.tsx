@@ -1,6 +1,9 @@
 /** The row of filters above the list. */
+
 import { useQuery } from "@tanstack/preact-query";
 import { useId, useState } from "preact/hooks";
+import { useAccess } from "../access/context.ts";
+import { TenantFilter } from "../access/tenants.tsx";
 import { change } from "../address.ts";
 import { useVersions } from "../api/ask.ts";
 import { post } from "../api/client.ts";
@@ -16,11 +19,15 @@ export function Filters({
   filter: Filter;
   elementName: (id: string) => string;
 }) {
-  const versions = useVersions(filter.process);
+  const versions = useVersions(filter.process, filter.tenant || undefined).data ?? [];
+  // Tenants count versions separately, so a number may occur several times.
+  const byNumber = Map.groupBy(versions, (it) => it.version);
+  const canList = useAccess().canProcess("READ_PROCESS_DEFINITION", filter.process);
   return (
     <form class="row filters" aria-label="Filter" onSubmit={(event) => event.preventDefault()}>
-      <ProcessField value={filter.process} />
-      {filter.process !== "" && (
+      <TenantFilter resets={{ version: "", element: "" }} />
+      <ProcessField value={filter.process} tenant={filter.tenant} />
+      {filter.process !== "" && (canList || filter.version !== "") && (
         <label class="field">
           Version
           <select
@@ -28,10 +35,11 @@ export function Filters({
             onChange={(event) => change({ version: event.currentTarget.value })}
           >
             <option value="">all</option>
-            {versions.data?.map((it) => (
-              <option key={it.processDefinitionKey} value={String(it.version)}>
-                {it.version}
-                {it.versionTag ? ` (${it.versionTag})` : ""}
+            {!canList && <option>{filter.version}</option>}
+            {[...byNumber].map(([version, [it, other]]) => (
+              <option key={version} value={String(version)}>
+                {version}
+                {it?.versionTag && !other ? ` (${it.versionTag})` : ""}
               </option>
             ))}
           </select>
@@ -57,17 +65,18 @@ export function Filters({
 }
 
 /** A process by its id; the names of those that are deployed are offered while one types. */
-function ProcessField({ value }: { value: string }) {
+function ProcessField({ value, tenant }: { value: string; tenant: string }) {
   const list = useId();
   const [typed, setTyped] = useState(value);
   const offered = useQuery({
-    queryKey: ["processes-named", typed],
+    queryKey: ["processes-named", typed, tenant],
     queryFn: ({ signal }) =>
       post<Found<Definition>>(
         "/v2/process-definitions/search",
         {
           filter: {
             isLatestVersion: true,
+            ...(tenant && { tenantId: tenant }),
             ...(typed && { processDefinitionId: { $like: `*${escaped(typed)}*` } }),
           },
           sort: [{ field: "processDefinitionId", order: "ASC" }],
@@ -75,6 +84,7 @@ function ProcessField({ value }: { value: string }) {
         },
         signal,
       ),
+    enabled: useAccess().canProcess("READ_PROCESS_DEFINITION"),
     placeholderData: (before) => before,
   });
   const apply = (process: string) => change({ process, version: "", element: "" });
@@ -98,11 +108,13 @@ function ProcessField({ value }: { value: string }) {
         }
       />
       <datalist id={list}>
-        {offered.data?.items.map((it) => (
-          <option key={it.processDefinitionKey} value={it.processDefinitionId}>
-            {it.name ?? ""}
-          </option>
-        ))}
+        {[...new Map(offered.data?.items.map((it) => [it.processDefinitionId, it.name]))].map(
+          ([id, name]) => (
+            <option key={id} value={id}>
+              {name ?? ""}
+            </option>
+          ),
+        )}
       </datalist>
     </label>
   );

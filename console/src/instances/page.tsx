@@ -2,12 +2,19 @@
 
 import { useQueryClient } from "@tanstack/preact-query";
 import { useMemo, useState } from "preact/hooks";
+import { useAccess } from "../access/context.ts";
 import { change, usePlace } from "../address.ts";
-import { useElementCounts, useModel, useVersionCounts, useVersions } from "../api/ask.ts";
+import {
+  spansTenants,
+  useElementCounts,
+  useModel,
+  useVersionCounts,
+  useVersions,
+} from "../api/ask.ts";
 import { useLive } from "../api/live.ts";
 import { Diagram } from "../diagram/diagram.tsx";
 import { count } from "../format.ts";
-import { ACTIONS, type Action } from "../operations/actions.ts";
+import { ACTIONS, type Action, isOffered } from "../operations/actions.ts";
 import { PlanDialog } from "../operations/plan.tsx";
 import { Csv } from "../parts/csv.tsx";
 import { Failed, Loading } from "../parts/small.tsx";
@@ -40,10 +47,10 @@ export function InstancesPage() {
   const problems = faults(filter);
   const found = useInstances(filter, problems.length === 0);
   const definition = useShownDefinition(filter);
-  const model = useModel(definition);
+  const model = useModel(definition, filter.process);
   const client = useQueryClient();
-  const versions = useVersions(filter.process).data?.map((it) => it.processDefinitionKey);
-  useLive(versions ? { definitions: versions } : {}, () =>
+  const versions = useVersions(filter.process, filter.tenant || undefined).data;
+  useLive(versions ? { definitions: versions.map((it) => it.processDefinitionKey) } : {}, () =>
     client.invalidateQueries({ queryKey: ["changing"], predicate: isShort }),
   );
   // The list of the filter before stays while the next one loads, but not under a wrong one.
@@ -67,6 +74,9 @@ export function InstancesPage() {
         <Failed key={problem} error={new Error(problem)} />
       ))}
       <Failed error={found.error} />
+      {spansTenants(versions) && (
+        <p class="quiet">Several tenants have this process. Choose one to see its diagram.</p>
+      )}
       {definition && model.data && problems.length === 0 && (
         <Standing definition={definition} filter={filter} xml={model.data.xml} />
       )}
@@ -95,9 +105,10 @@ export function InstancesPage() {
 }
 
 /** The definition whose diagram is shown: the version of the filter, else the newest with something running. */
-function useShownDefinition({ process, version }: Filter): string | undefined {
-  const versions = useVersions(process).data;
-  const counts = useVersionCounts(process).data;
+function useShownDefinition({ process, tenant, version }: Filter): string | undefined {
+  const versions = useVersions(process, tenant || undefined).data;
+  const counts = useVersionCounts(process, tenant || undefined).data;
+  if (!versions || spansTenants(versions)) return undefined;
   if (version) return versions?.find((it) => String(it.version) === version)?.processDefinitionKey;
   const running = counts?.toSorted(
     (one, other) => other.processDefinitionVersion - one.processDefinitionVersion,
@@ -114,12 +125,12 @@ function Standing({
   filter: Filter;
   xml: string;
 }) {
-  // The definition implies process and version. Without the element, the other elements keep their badges.
+  // The definition implies tenant, process and version. Without the element, the other elements keep their badges.
   const counts = useElementCounts(
     definition,
-    apiFilter({ ...filter, process: "", version: "", element: "" }),
+    apiFilter({ ...filter, tenant: "", process: "", version: "", element: "" }),
   );
-  const version = useVersions(filter.process).data?.find(
+  const version = useVersions(filter.process, filter.tenant || undefined).data?.find(
     (it) => it.processDefinitionKey === definition,
   )?.version;
   const badges = useMemo(
@@ -156,7 +167,7 @@ interface SelectionProps {
   hasMore: boolean;
   children: (
     selected: ReadonlySet<string>,
-    onSelect: (keys: ReadonlySet<string>) => void,
+    onSelect: ((keys: ReadonlySet<string>) => void) | undefined,
   ) => preact.ComponentChildren;
 }
 
@@ -165,6 +176,9 @@ function Selection({ filter, total, hasMore, children }: SelectionProps) {
   const [selected, setSelected] = useState<ReadonlySet<string>>(new Set());
   const [plan, setPlan] = useState<Action>();
   const [error, setError] = useState<unknown>();
+  const access = useAccess();
+  const actionsFor = (instances: number) =>
+    Object.values(ACTIONS).filter((it) => isOffered(access, it, filter.process, instances));
   const selectAll = () =>
     allKeys(searchOf(filter), PLAN_MAX).then((keys) => setSelected(new Set(keys)), setError);
   return (
@@ -178,7 +192,7 @@ function Selection({ filter, total, hasMore, children }: SelectionProps) {
         {selected.size === PLAN_MAX && (
           <span class="warned">This is the limit of one operation; more may match.</span>
         )}
-        {total > 0 && selected.size < total && (
+        {total > 0 && selected.size < total && actionsFor(total).length > 0 && (
           <button type="button" onClick={selectAll}>
             Select all {hasMore ? "" : count(total)}
           </button>
@@ -189,7 +203,10 @@ function Selection({ filter, total, hasMore, children }: SelectionProps) {
               Select none
             </button>
             <span class="end" />
-            {Object.values(ACTIONS).map((action) => (
+            {actionsFor(selected.size).length === 0 && (
+              <span class="quiet">Several at once need the permission CREATE on BATCH.</span>
+            )}
+            {actionsFor(selected.size).map((action) => (
               <button
                 type="button"
                 key={action.id}
@@ -204,7 +221,7 @@ function Selection({ filter, total, hasMore, children }: SelectionProps) {
         )}
       </div>
       <Failed error={error} />
-      {children(selected, setSelected)}
+      {children(selected, actionsFor(1).length > 0 ? setSelected : undefined)}
       {plan && <PlanDialog action={plan} keys={[...selected]} onClose={() => setPlan(undefined)} />}
     </>
   );

@@ -1,6 +1,8 @@
 /** The rows of the list. They stay in their places while somebody points at them or has selected some. */
 
 import { useMemo, useReducer, useState } from "preact/hooks";
+import { useAccess } from "../access/context.ts";
+import { tenantColumns } from "../access/tenants.tsx";
 import { change } from "../address.ts";
 import type { ProcessInstance } from "../api/types.ts";
 import { Empty } from "../cluster/health.tsx";
@@ -23,12 +25,13 @@ interface Props {
   filter: Filter;
   shown: Shown;
   selected: ReadonlySet<string>;
-  onSelect: (keys: ReadonlySet<string>) => void;
+  onSelect: ((keys: ReadonlySet<string>) => void) | undefined;
 }
 
 const keyOf = (it: ProcessInstance): string => it.processInstanceKey;
 
 export function Rows({ found, list, filter, shown, selected, onSelect }: Props) {
+  const access = useAccess();
   const [isPointed, setIsPointed] = useState(false);
   const [, redraw] = useReducer((times: number) => times + 1, 0);
   const all = useMemo(() => found.data?.pages.flatMap((page) => page.items) ?? [], [found.data]);
@@ -57,7 +60,11 @@ export function Rows({ found, list, filter, shown, selected, onSelect }: Props) 
       <Table
         label="Instances"
         rows={rows}
-        columns={columns(shown, standings.data, values.data)}
+        columns={columns(shown, standings.data, values.data).toSpliced(
+          1,
+          0,
+          ...tenantColumns(access),
+        )}
         keyOf={keyOf}
         sort={filter.sort}
         selected={selected}

@@ -1,4 +1,6 @@
 /** What can be done with one instance or with many: the same, by the same names. */
+import type { Access, ProcessPermission } from "../access/access.ts";
+import type { PermissionType } from "../access/permissions.ts";
 import { call, post } from "../api/client.ts";
 import type { ProcessInstance } from "../api/types.ts";
 
@@ -70,6 +72,43 @@ export const ACTIONS: Record<ActionId, Action> = {
           : undefined,
   },
 };
+
+/** The permissions on the process, and the one that starts a batch. Moving and migrating read the model. */
+const PERMISSIONS: Record<ActionId, [readonly ProcessPermission[], PermissionType<"BATCH">]> = {
+  repair: [["UPDATE_PROCESS_INSTANCE"], "CREATE_BATCH_OPERATION_RESOLVE_INCIDENT"],
+  move: [
+    ["MODIFY_PROCESS_INSTANCE", "READ_PROCESS_DEFINITION"],
+    "CREATE_BATCH_OPERATION_MODIFY_PROCESS_INSTANCE",
+  ],
+  migrate: [
+    ["UPDATE_PROCESS_INSTANCE", "READ_PROCESS_DEFINITION"],
+    "CREATE_BATCH_OPERATION_MIGRATE_PROCESS_INSTANCE",
+  ],
+  suspend: [["SUSPEND_PROCESS_INSTANCE"], "CREATE_BATCH_OPERATION_SUSPEND_PROCESS_INSTANCE"],
+  resume: [["SUSPEND_PROCESS_INSTANCE"], "CREATE_BATCH_OPERATION_SUSPEND_PROCESS_INSTANCE"],
+  cancel: [["CANCEL_PROCESS_INSTANCE"], "CREATE_BATCH_OPERATION_CANCEL_PROCESS_INSTANCE"],
+  delete: [["DELETE_PROCESS_INSTANCE"], "CREATE_BATCH_OPERATION_DELETE_PROCESS_INSTANCE"],
+};
+
+/** The permission that the user lacks on this process, or without an id, on every process. */
+export const missingPermission = (
+  access: Access,
+  action: Action,
+  process?: string,
+): ProcessPermission | undefined =>
+  PERMISSIONS[action.id][0].find((it) => !access.canProcess(it, process));
+
+/** Whether the user may apply the action to this many instances. More than one need a batch operation. */
+export const isOffered = (
+  access: Access,
+  action: Action,
+  process?: string,
+  instances = 1,
+): boolean =>
+  missingPermission(access, action, process) === undefined &&
+  (instances <= 1 ||
+    access.can("BATCH:CREATE") ||
+    access.can(`BATCH:${PERMISSIONS[action.id][1]}`));
 
 export interface Mapped {
   sourceElementId: string;

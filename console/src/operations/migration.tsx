@@ -1,5 +1,7 @@
 /** To which version instances go, and which element becomes which. */
+
 import { useEffect, useMemo, useState } from "preact/hooks";
+import { useAccess } from "../access/context.ts";
 import { useModel, useVersions } from "../api/ask.ts";
 import type { ProcessInstance } from "../api/types.ts";
 import { many } from "../format.ts";
@@ -32,12 +34,13 @@ export function MigrationFields({ instances, onChange }: Props) {
 }
 
 function OfOneVersion({ first, instances, onChange }: Props & { first: ProcessInstance }) {
-  const versions = useVersions(first.processDefinitionId);
+  const versions = useVersions(first.processDefinitionId, useAccess().tenantOf(first));
   const others =
     versions.data?.filter((it) => it.processDefinitionKey !== first.processDefinitionKey) ?? [];
   const [wanted, setWanted] = useState("");
   const target = wanted || others[0]?.processDefinitionKey;
-  const [from, to] = [useModel(first.processDefinitionKey), useModel(target)];
+  const from = useModel(first.processDefinitionKey, first.processDefinitionId);
+  const to = useModel(target, first.processDefinitionId);
   const waiting = useStanding(instances);
   const [chosen, setChosen] = useState<ReadonlyMap<string, string>>(new Map());
   const rows = useMemo(

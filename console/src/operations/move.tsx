@@ -15,7 +15,7 @@ interface Props {
 export function MoveFields({ instances, from, onChange }: Props) {
   const [first] = instances;
   const isOne = instances.every((it) => it.processDefinitionKey === first?.processDefinitionKey);
-  const model = useModel(first?.processDefinitionKey);
+  const model = useModel(first?.processDefinitionKey, first?.processDefinitionId);
   const counts = useStanding(instances);
   const standing = counts && [...counts.keys()];
   const [source, setSource] = useState(from ?? "");

@@ -1,6 +1,8 @@
 /** A plan for one or many instances: who can, try with one, run, and what came of it. */
+
 import { useMutation, useQuery, useQueryClient } from "@tanstack/preact-query";
 import { useMemo, useState } from "preact/hooks";
+import { useAccess } from "../access/context.ts";
 import { address } from "../address.ts";
 import { get, Refusal } from "../api/client.ts";
 import type { ProcessInstance } from "../api/types.ts";
@@ -27,10 +29,11 @@ interface Props {
 }
 
 export function PlanDialog({ action, keys, from, onClose }: Props) {
+  const access = useAccess();
   const client = useQueryClient();
   const found = useQuery({
     queryKey: ["preview", action.id, keys],
-    queryFn: () => preview(action, keys),
+    queryFn: () => preview(action, keys, access),
     staleTime: 0,
     gcTime: 0,
     refetchOnWindowFocus: false,

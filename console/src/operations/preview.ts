@@ -1,7 +1,9 @@
 /** What an action would do: who can, who cannot and why. Asked before anything is changed. */
+import type { Access } from "../access/access.ts";
+import { permissionText } from "../access/denial.ts";
 import { post, Refusal } from "../api/client.ts";
 import type { Found, ProcessInstance } from "../api/types.ts";
-import { type Action, type Details, doWithOne } from "./actions.ts";
+import { type Action, type Details, doWithOne, missingPermission } from "./actions.ts";
 
 const CHUNK = 1000;
 /** Instances that the server is asked about one by one; what is refused in one is refused in most. */
@@ -14,7 +16,11 @@ export interface Preview {
   refused: Map<string, ProcessInstance[]>;
 }
 
-export async function preview(action: Action, keys: readonly string[]): Promise<Preview> {
+export async function preview(
+  action: Action,
+  keys: readonly string[],
+  access: Access,
+): Promise<Preview> {
   const result: Preview = { able: [], refused: new Map() };
   const missing = new Set(keys);
   for (let at = 0; at < keys.length; at += CHUNK) {
@@ -25,7 +31,11 @@ export async function preview(action: Action, keys: readonly string[]): Promise<
     });
     for (const instance of found.items) {
       missing.delete(instance.processInstanceKey);
-      const reason = action.refusal(instance);
+      const process = instance.processDefinitionId;
+      const lacks = missingPermission(access, action, process);
+      const reason = lacks
+        ? `needs the permission ${permissionText(`PROCESS_DEFINITION:${lacks}`, process)}`
+        : action.refusal(instance);
       if (reason === undefined) result.able.push(instance);
       else refuse(result, reason, instance);
     }

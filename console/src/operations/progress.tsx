@@ -1,5 +1,7 @@
 /** How far an operation is, and what came of each of its items. */
+
 import { useMutation, useQuery } from "@tanstack/preact-query";
+import { useAccess } from "../access/context.ts";
 import { address } from "../address.ts";
 import { get, post } from "../api/client.ts";
 import { usePaged } from "../api/paging.ts";
@@ -31,6 +33,18 @@ export function useOperation(key: string) {
 }
 
 export function Progress({ operation }: { operation: string }) {
+  if (useAccess().can("BATCH:READ")) return <BatchProgress operation={operation} />;
+  return (
+    <p class="told" role="status">
+      <Icon name="done" /> The batch operation has started. Its progress needs the permission READ
+      on BATCH.
+    </p>
+  );
+}
+
+function BatchProgress({ operation }: { operation: string }) {
+  const access = useAccess();
+  const canSteer = access.can("BATCH:UPDATE");
   const asked = useOperation(operation);
   const it = asked.data;
   const steer = useMutation({
@@ -58,18 +72,19 @@ export function Progress({ operation }: { operation: string }) {
         <a href={address(["operations", operation])}>Batch operation</a>
         {isOpen(it) && <span class="quiet">It continues if you close this page.</span>}
         <span class="end" />
-        {it.state === "SUSPENDED" ? (
+        {canSteer && it.state === "SUSPENDED" ? (
           <button type="button" onClick={() => steer.mutate("resumption")}>
             Resume
           </button>
         ) : (
+          canSteer &&
           isOpen(it) && (
             <button type="button" onClick={() => steer.mutate("suspension")}>
               Pause
             </button>
           )
         )}
-        {isOpen(it) && (
+        {canSteer && isOpen(it) && (
           <button type="button" class="danger" onClick={() => steer.mutate("cancellation")}>
             Skip remaining items
           </button>
@@ -77,7 +92,9 @@ export function Progress({ operation }: { operation: string }) {
       </div>
       <Failed error={steer.error ?? asked.error} />
       {it.operationsFailedCount > 0 && <FailedItems operation={operation} />}
-      {!isOpen(it) && isRetry && <StillOpen operation={operation} />}
+      {!isOpen(it) && isRetry && access.canProcess("READ_PROCESS_INSTANCE") && (
+        <StillOpen operation={operation} />
+      )}
     </div>
   );
 }

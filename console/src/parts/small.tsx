@@ -1,6 +1,8 @@
 /** What pages are full of: times, keys, errors. */
+
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
+import { denialText } from "../access/denial.ts";
 import { Refusal } from "../api/client.ts";
 import { moment } from "../format.ts";
 import { Icon } from "./icon.tsx";
@@ -62,16 +64,23 @@ export function Key({ value }: { value: string }) {
 /** Why something did not work, in the server's words. */
 export function Failed({ error, children }: { error: unknown; children?: ComponentChildren }) {
   if (!error) return null;
-  const title = error instanceof Refusal && error.title !== "" ? `${error.title}: ` : "";
+  const [title, message] = describe(error as Error);
   return (
     <p class="failed" role="alert">
       <Icon name="incident" />{" "}
       <span>
-        <b>{title}</b>
-        {(error as Error).message} {children}
+        <b>{title && `${title}: `}</b>
+        {message} {children}
       </span>
     </p>
   );
+}
+
+function describe(error: Error): [title: string, message: string] {
+  if (!(error instanceof Refusal)) return ["", error.message];
+  if (error.status === 401) return ["Not done", "Your session had ended. Try again."];
+  if (error.status === 403) return ["Not permitted", denialText(error.message)];
+  return [error.title, error.message];
 }
 
 export const Loading = () => (

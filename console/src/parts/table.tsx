@@ -24,7 +24,7 @@ interface Props<T> {
   /** `name`, or `-name` for the largest first. */
   sort?: string;
   selected?: ReadonlySet<string>;
-  onSelect?: (keys: ReadonlySet<string>) => void;
+  onSelect?: ((keys: ReadonlySet<string>) => void) | undefined;
   /** Called when the end comes into sight. */
   onEnd?: () => void;
   /** Called with the index of the first rendered row. */

@@ -1,4 +1,5 @@
 /** Files that somebody dropped: what they would change, and what the server says of them. */
+import type { Access } from "../access/access.ts";
 import { call, callForText, post } from "../api/client.ts";
 import type { Definition, Found } from "../api/types.ts";
 import { type Model, readModel } from "../model/model.ts";
@@ -15,11 +16,17 @@ export interface Dropped {
   model?: Model;
 }
 
-export async function look(file: File): Promise<Dropped> {
+export async function look(
+  file: File,
+  tenant: string | undefined,
+  access: Access,
+): Promise<Dropped> {
   if (!/\.(bpmn|xml)$/i.test(file.name)) return { file, changes: [] };
   const model = readModel(await textOf(file));
-  const processes = [...model.elements.values()].filter((it) => it.kind === "process");
-  const changes = await Promise.all(processes.map(({ id }) => changesOf(id, model)));
+  const processes = [...model.elements.values()].filter(
+    (it) => it.kind === "process" && access.canProcess("READ_PROCESS_DEFINITION", it.id),
+  );
+  const changes = await Promise.all(processes.map(({ id }) => changesOf(id, tenant, model)));
   return { file, model, changes: changes.flat() };
 }
 
@@ -31,9 +38,13 @@ async function textOf(file: File): Promise<string> {
   return new TextDecoder(isWide ? "utf-16le" : isWideBig ? "utf-16be" : "utf-8").decode(bytes);
 }
 
-async function changesOf(process: string, model: Model): Promise<string[]> {
+async function changesOf(
+  process: string,
+  tenant: string | undefined,
+  model: Model,
+): Promise<string[]> {
   const { items } = await post<Found<Definition>>("/v2/process-definitions/search", {
-    filter: { processDefinitionId: process, isLatestVersion: true },
+    filter: { processDefinitionId: process, tenantId: tenant, isLatestVersion: true },
   });
   const [newest] = items;
   if (!newest) return [`${process} is new`];
@@ -78,9 +89,10 @@ export interface Deployment {
   warnings?: string[];
 }
 
-export function deploy(files: readonly File[]): Promise<Deployment> {
+export function deploy(files: readonly File[], tenant: string | undefined): Promise<Deployment> {
   const form = new FormData();
   for (const file of files) form.append("resources", file, file.name);
+  if (tenant) form.append("tenantId", tenant);
   return call<Deployment>("POST", "/v2/deployments", { body: form });
 }
 

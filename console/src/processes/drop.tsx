@@ -1,6 +1,9 @@
 /** Deploys what is dropped, after it said what changes. */
+
 import { useMutation, useQueryClient } from "@tanstack/preact-query";
 import { useEffect, useRef, useState } from "preact/hooks";
+import { useAccess } from "../access/context.ts";
+import { TenantSelect, useTenantFilter, useTenants } from "../access/tenants.tsx";
 import { address } from "../address.ts";
 import { Refusal } from "../api/client.ts";
 import { Diagram } from "../diagram/diagram.tsx";
@@ -69,16 +72,33 @@ function DeployDialog({ files, onClose }: { files: File[]; onClose: () => void }
   const client = useQueryClient();
   const [looked, setLooked] = useState<Dropped[]>();
   const [failure, setFailure] = useState<unknown>();
+  const access = useAccess();
+  const [chosen, setChosen] = useState(useTenantFilter());
+  const [only, other] = useTenants();
+  const { multiTenancy } = access.session;
+  const tenant = multiTenancy ? chosen || (other ? undefined : only) : undefined;
+  const needsTenant = multiTenancy && tenant === undefined;
   useEffect(() => {
-    Promise.all(files.map(look)).then(setLooked, setFailure);
-  }, [files]);
+    setLooked(needsTenant ? files.map((file) => ({ file, changes: [] })) : undefined);
+    setFailure(undefined);
+    if (needsTenant) return;
+    let isCurrent = true;
+    Promise.all(files.map((file) => look(file, tenant, access))).then(
+      (it) => isCurrent && setLooked(it),
+      (error) => isCurrent && setFailure(error),
+    );
+    return () => {
+      isCurrent = false;
+    };
+  }, [files, tenant, needsTenant, access]);
   const sent = useMutation({
-    mutationFn: () => deploy(files),
+    mutationFn: () => deploy(files, tenant),
     onSuccess: () => client.invalidateQueries(),
   });
   return (
     <Dialog title="Deploy" onClose={onClose}>
       <div class="stack">
+        {!sent.data && <TenantSelect value={tenant} empty="choose…" onChange={setChosen} />}
         {!looked && !failure && <Loading />}
         <Failed error={failure} />
         {looked?.map((it) => (
@@ -100,7 +120,7 @@ function DeployDialog({ files, onClose }: { files: File[]; onClose: () => void }
         ))}
         <Failed error={sent.error} />
         {sent.data ? (
-          <Deployed deployment={sent.data} onClose={onClose} />
+          <Deployed deployment={sent.data} tenant={tenant} onClose={onClose} />
         ) : (
           <footer class="row">
             <span class="end" />
@@ -110,7 +130,7 @@ function DeployDialog({ files, onClose }: { files: File[]; onClose: () => void }
             <button
               type="button"
               class="main"
-              disabled={sent.isPending}
+              disabled={sent.isPending || needsTenant}
               onClick={() => sent.mutate()}
             >
               Deploy
@@ -130,7 +150,13 @@ function Findings({ dropped: { model, file }, refusal }: { dropped: Dropped; ref
   return <Diagram xml={model.xml} label={`${file.name} with what was refused`} badges={badges} />;
 }
 
-function Deployed({ deployment, onClose }: { deployment: Deployment; onClose: () => void }) {
+interface DeployedProps {
+  deployment: Deployment;
+  tenant: string | undefined;
+  onClose: () => void;
+}
+
+function Deployed({ deployment, tenant, onClose }: DeployedProps) {
   return (
     <>
       <ul class="plain">
@@ -142,7 +168,7 @@ function Deployed({ deployment, onClose }: { deployment: Deployment; onClose: ()
               <Icon name="done" />
               <span>
                 {process ? (
-                  <a href={address(["processes"], { process })} onClick={onClose}>
+                  <a href={address(["processes"], { process, tenant })} onClick={onClose}>
                     {process} version {it?.processDefinitionVersion}
                   </a>
                 ) : (

@@ -2,8 +2,12 @@
 
 import { useMutation, useQueryClient } from "@tanstack/preact-query";
 import { useState } from "preact/hooks";
+import { useAccess } from "../access/context.ts";
+import { lacking, permissionText } from "../access/denial.ts";
+import { canOpen } from "../access/pages.ts";
+import { TenantFilter, TenantLabel, tenantColumns, useTenantFilter } from "../access/tenants.tsx";
 import { address, change, usePlace } from "../address.ts";
-import { useModel, useVersionCounts, useVersions } from "../api/ask.ts";
+import { spansTenants, useModel, useVersionCounts, useVersions } from "../api/ask.ts";
 import { post } from "../api/client.ts";
 import { usePaged } from "../api/paging.ts";
 import type { DecisionDefinition, Definition } from "../api/types.ts";
@@ -22,23 +26,30 @@ import { StartDialog } from "./start.tsx";
 import "./processes.css";
 
 const TABS = [
-  { id: "processes", title: "Processes" },
-  { id: "decisions", title: "Decisions" },
+  { id: "processes", title: "Processes", needs: "PROCESS_DEFINITION:READ_PROCESS_DEFINITION" },
+  { id: "decisions", title: "Decisions", needs: "DECISION_DEFINITION:READ_DECISION_DEFINITION" },
 ] as const;
 
 export function ProcessesPage() {
   const { query } = usePlace();
   const process = query.get("process") ?? "";
-  const open = useTab(TABS);
+  const access = useAccess();
+  const tenant = useTenantFilter();
+  const tabs = TABS.filter((it) => access.canAny(it.needs));
+  const open = useTab(tabs);
   return (
     <>
       <h1>Processes</h1>
-      <DropField />
-      {process !== "" && <OneProcess key={process} process={process} />}
-      <section class="sheet">
-        <Tabs label="Kinds" tabs={TABS} />
-        {open === "decisions" ? <Decisions /> : <Processes chosen={process} />}
-      </section>
+      {access.can("RESOURCE:CREATE") && <DropField />}
+      {process !== "" && (
+        <OneProcess key={`${tenant} ${process}`} process={process} tenant={tenant} />
+      )}
+      {open && (
+        <section class="sheet">
+          <Tabs label="Kinds" tabs={tabs} />
+          {open === "decisions" ? <Decisions /> : <Processes chosen={process} />}
+        </section>
+      )}
     </>
   );
 }
@@ -53,10 +64,11 @@ interface SearchedProps<T> {
 }
 
 function Searched<T>({ label, list, id, columns, keyOf }: SearchedProps<T>) {
+  const canDeploy = useAccess().can("RESOURCE:CREATE");
   const [text, setText] = useState("");
   const like = text.trim() && { [id]: { $like: `*${escaped(text.trim())}*` } };
   const search = {
-    filter: { isLatestVersion: true, ...like },
+    filter: { isLatestVersion: true, tenantId: useTenantFilter(), ...like },
     sort: [{ field: id, order: "ASC" }],
   };
   const found = usePaged<T>(["definitions"], `/v2/${list}/search`, search);
@@ -70,6 +82,7 @@ function Searched<T>({ label, list, id, columns, keyOf }: SearchedProps<T>) {
           value={text}
           onInput={(event) => setText(event.currentTarget.value)}
         />
+        <TenantFilter class="row quiet" />
         <span class="end" />
         <Csv list={list} search={search} />
       </p>
@@ -80,7 +93,7 @@ function Searched<T>({ label, list, id, columns, keyOf }: SearchedProps<T>) {
       )}
       {found.data?.items.length === 0 && (
         <Empty what={`${label.toLowerCase()}${text && " with this id"}`}>
-          Drop a file above to deploy it.
+          {canDeploy && "Drop a file above to deploy it."}
         </Empty>
       )}
       <MorePages list={found} what={label.toLowerCase()} />
@@ -89,13 +102,17 @@ function Searched<T>({ label, list, id, columns, keyOf }: SearchedProps<T>) {
 }
 
 function Processes({ chosen }: { chosen: string }) {
+  const access = useAccess();
   const columns: readonly Column<Definition>[] = [
     {
       title: "Process",
       kind: "wide",
       cell: (it) => (
         <a
-          href={address(["processes"], { process: it.processDefinitionId })}
+          href={address(["processes"], {
+            process: it.processDefinitionId,
+            tenant: access.tenantOf(it),
+          })}
           aria-current={it.processDefinitionId === chosen ? "true" : undefined}
         >
           {it.name ?? it.processDefinitionId}
@@ -103,6 +120,7 @@ function Processes({ chosen }: { chosen: string }) {
       ),
     },
     { title: "Id", kind: "narrow", cell: (it) => it.processDefinitionId },
+    ...tenantColumns(access),
     { title: "Version", kind: "number", cell: (it) => it.version },
     { title: "File", kind: "narrow", cell: (it) => it.resourceName },
   ];
@@ -121,6 +139,7 @@ function Decisions() {
   const columns: readonly Column<DecisionDefinition>[] = [
     { title: "Decision", kind: "wide", cell: (it) => it.name },
     { title: "Id", cell: (it) => it.decisionDefinitionId },
+    ...tenantColumns(useAccess()),
     { title: "Version", kind: "number", cell: (it) => it.version },
     { title: "Graph", kind: "narrow", cell: (it) => it.decisionRequirementsName },
   ];
@@ -136,16 +155,33 @@ function Decisions() {
 }
 
 /** The versions of one process, with what runs in each. */
-function OneProcess({ process }: { process: string }) {
-  const versions = useVersions(process);
-  const counted = useVersionCounts(process).data;
+function OneProcess({ process, tenant }: { process: string; tenant: string | undefined }) {
+  const access = useAccess();
+  const canCount =
+    canOpen(access, "instances") && access.canProcess("READ_PROCESS_INSTANCE", process);
+  const canStart = access.canProcess("CREATE_PROCESS_INSTANCE", process);
+  const canDelete = access.can("RESOURCE:DELETE_PROCESS", process);
+  const versions = useVersions(process, tenant);
+  const counted = useVersionCounts(process, tenant).data;
   const counts = new Map(counted?.map((it) => [it.processDefinitionKey, it]));
   const [shown, setShown] = useState<string>();
   const [started, setStarted] = useState<Definition>();
   const [deleted, setDeleted] = useState<Definition>();
   const newest = versions.data?.[0];
-  const model = useModel(shown ?? newest?.processDefinitionKey);
-  const columns: readonly Column<Definition>[] = [
+  const isAmbiguous = spansTenants(versions.data);
+  const model = useModel(
+    isAmbiguous ? undefined : (shown ?? newest?.processDefinitionKey),
+    process,
+  );
+  if (!access.canProcess("READ_PROCESS_DEFINITION", process)) {
+    return (
+      <Nothing>
+        {lacking(permissionText("PROCESS_DEFINITION:READ_PROCESS_DEFINITION", process))}
+      </Nothing>
+    );
+  }
+  if (isAmbiguous) return <TenantChoice process={process} versions={versions.data ?? []} />;
+  const columns: readonly (Column<Definition> | false)[] = [
     {
       title: "Version",
       cell: (it) => (
@@ -163,7 +199,7 @@ function OneProcess({ process }: { process: string }) {
         </button>
       ),
     },
-    {
+    canCount && {
       title: "Running",
       kind: "number",
       cell: (it) => {
@@ -172,23 +208,33 @@ function OneProcess({ process }: { process: string }) {
           (running?.activeInstancesWithIncidentCount ?? 0) +
           (running?.activeInstancesWithoutIncidentCount ?? 0);
         return (
-          <a href={address(["instances"], { process, version: String(it.version) })}>
+          <a
+            href={address(["instances"], {
+              process,
+              tenant: access.tenantOf(it),
+              version: String(it.version),
+            })}
+          >
             {counted ? count(all) : "?"}
           </a>
         );
       },
     },
     { title: "Key", kind: "narrow", cell: (it) => <Key value={it.processDefinitionKey} /> },
-    {
+    (canStart || canDelete) && {
       title: "Actions",
       cell: (it) => (
         <>
-          <button type="button" class="bare" onClick={() => setStarted(it)}>
-            Start
-          </button>
-          <button type="button" class="bare" onClick={() => setDeleted(it)}>
-            Delete
-          </button>
+          {canStart && (
+            <button type="button" class="bare" onClick={() => setStarted(it)}>
+              Start
+            </button>
+          )}
+          {canDelete && (
+            <button type="button" class="bare" onClick={() => setDeleted(it)}>
+              Delete
+            </button>
+          )}
         </>
       ),
     },
@@ -197,8 +243,9 @@ function OneProcess({ process }: { process: string }) {
     <section class="sheet">
       <header class="row">
         <h2>{newest?.name ?? process}</h2>
+        {newest && <TenantLabel of={newest} />}
         <span class="end" />
-        {newest && (
+        {newest && canStart && (
           <button type="button" class="main" onClick={() => setStarted(newest)}>
             Start one
           </button>
@@ -216,7 +263,7 @@ function OneProcess({ process }: { process: string }) {
         <Table
           label={`Versions of ${process}`}
           rows={versions.data}
-          columns={columns}
+          columns={columns.filter((it) => it !== false)}
           keyOf={(it) => it.processDefinitionKey}
         />
       )}
@@ -226,8 +273,22 @@ function OneProcess({ process }: { process: string }) {
   );
 }
 
+function TenantChoice({ process, versions }: { process: string; versions: readonly Definition[] }) {
+  return (
+    <nav class="sheet padded row" aria-label={`Tenants of ${process}`}>
+      Several tenants have the process {process}. Choose one:
+      {[...new Set(versions.map((it) => it.tenantId))].sort().map((tenant) => (
+        <a key={tenant} class="button" href={address(["processes"], { process, tenant })}>
+          {tenant}
+        </a>
+      ))}
+    </nav>
+  );
+}
+
 function DeleteDialog({ definition, onClose }: { definition: Definition; onClose: () => void }) {
   const client = useQueryClient();
+  const tenant = useAccess().tenantOf(definition);
   const remove = useMutation({
     mutationFn: () => post(`/v2/resources/${definition.processDefinitionKey}/deletion`),
     onSuccess: async () => {
@@ -237,7 +298,7 @@ function DeleteDialog({ definition, onClose }: { definition: Definition; onClose
   });
   return (
     <Dialog
-      title={`Delete version ${definition.version} of ${definition.processDefinitionId}`}
+      title={`Delete version ${definition.version} of ${definition.processDefinitionId}${tenant ? ` in tenant ${tenant}` : ""}`}
       onClose={onClose}
     >
       <div class="stack">

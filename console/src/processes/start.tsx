@@ -1,10 +1,13 @@
 /** Starts an instance, with the start form of the model where it has one. */
+
 import { useMutation, useQuery } from "@tanstack/preact-query";
 import { useRef, useState } from "preact/hooks";
+import { useAccess } from "../access/context.ts";
+import { canOpen } from "../access/pages.ts";
 import { address, go } from "../address.ts";
 import { get, post, Raw } from "../api/client.ts";
 import type { Definition, ProcessInstance } from "../api/types.ts";
-import { objectFault } from "../json.ts";
+import { member, objectFault } from "../json.ts";
 import { Dialog } from "../parts/dialog.tsx";
 import { Failed, Loading } from "../parts/small.tsx";
 import { type FormHandle, type FormSchema, FormView } from "../tasks/form.tsx";
@@ -16,6 +19,11 @@ export function StartDialog({
   definition: Definition;
   onClose: () => void;
 }) {
+  const access = useAccess();
+  const tenant = access.tenantOf(definition);
+  const canFollow =
+    canOpen(access, "instances") &&
+    access.canProcess("READ_PROCESS_INSTANCE", definition.processDefinitionId);
   const key = definition.processDefinitionKey;
   const form = useQuery({
     queryKey: ["start-form", key],
@@ -30,17 +38,17 @@ export function StartDialog({
     mutationFn: async () => {
       const variables = form.data ? handle.current?.submit() : text;
       if (variables === undefined) return undefined;
-      const id = business.trim() ? `,"businessId":${JSON.stringify(business.trim())}` : "";
+      const ids = member("businessId", business.trim()) + member("tenantId", tenant);
       return post<ProcessInstance>(
         "/v2/process-instances",
-        new Raw(`{"processDefinitionKey":"${key}","variables":${variables}${id}}`),
+        new Raw(`{"processDefinitionKey":"${key}","variables":${variables}${ids}}`),
       );
     },
-    onSuccess: (it) => it && go(address(["instances", it.processInstanceKey])),
+    onSuccess: (it) => it && canFollow && go(address(["instances", it.processInstanceKey])),
   });
   return (
     <Dialog
-      title={`Start ${definition.name ?? definition.processDefinitionId}, version ${definition.version}`}
+      title={`Start ${definition.name ?? definition.processDefinitionId}, version ${definition.version}${tenant ? `, in tenant ${tenant}` : ""}`}
       onClose={onClose}
     >
       <form
@@ -74,6 +82,11 @@ export function StartDialog({
         )}
         {!form.data && wrong && <p class="warned">{wrong}</p>}
         <Failed error={start.error} />
+        {start.data && !canFollow && (
+          <p class="told" role="status">
+            Started instance {start.data.processInstanceKey}.
+          </p>
+        )}
         <footer class="row">
           <span class="end" />
           <button

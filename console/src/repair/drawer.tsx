@@ -1,15 +1,17 @@
 /** Cause, fix, retry, and what came of it. */
+
 import { useMutation, useQuery, useQueryClient } from "@tanstack/preact-query";
 import { useMemo, useState } from "preact/hooks";
+import { useAccess } from "../access/context.ts";
 import { address } from "../address.ts";
 import { useVersions } from "../api/ask.ts";
 import { call, callForText, post, Raw } from "../api/client.ts";
 import type { Incident, InstancePage } from "../api/types.ts";
 import { words } from "../format.ts";
 import { setVariables } from "../instance/variables.tsx";
-import { children, object } from "../json.ts";
+import { children, member, object } from "../json.ts";
 import type { Model } from "../model/model.ts";
-import { ACTIONS, type Action } from "../operations/actions.ts";
+import { ACTIONS, type Action, isOffered } from "../operations/actions.ts";
 import { PlanDialog } from "../operations/plan.tsx";
 import { Dialog } from "../parts/dialog.tsx";
 import { Icon } from "../parts/icon.tsx";
@@ -29,6 +31,7 @@ interface Props {
 const RETRIES = 1;
 
 export function RepairDrawer({ page, incident, model, onClose }: Props) {
+  const access = useAccess();
   const client = useQueryClient();
   const cause = useMemo(
     () => causeOf(incident.errorMessage, page.variables.items),
@@ -102,10 +105,11 @@ export function RepairDrawer({ page, incident, model, onClose }: Props) {
               <OtherWays page={page} incident={incident} />
             </Step>
             <Step number={3} title="Try">
-              {cause.expression && (
+              {cause.expression && access.can("EXPRESSION:EVALUATE") && (
                 <Check
                   expression={cause.expression}
                   scope={incident.elementInstanceKey}
+                  tenant={access.tenantOf(page.instance)}
                   variables={variables}
                 />
               )}
@@ -149,12 +153,16 @@ function Step({
 /** What else helps: go on elsewhere, or with another version of the model. */
 function OtherWays({ page, incident }: { page: InstancePage; incident: Incident }) {
   const [action, setAction] = useState<Action>();
-  const newest = useVersions(page.instance.processDefinitionId).data?.[0]?.version ?? 0;
+  const access = useAccess();
+  const process = page.instance.processDefinitionId;
+  const newest = useVersions(process, access.tenantOf(page.instance)).data?.[0]?.version ?? 0;
   return (
     <div class="row">
-      <button type="button" onClick={() => setAction(ACTIONS.move)}>
-        Move to another element
-      </button>
+      {isOffered(access, ACTIONS.move, process) && (
+        <button type="button" onClick={() => setAction(ACTIONS.move)}>
+          Move to another element
+        </button>
+      )}
       {newest > page.instance.processDefinitionVersion && (
         <button type="button" onClick={() => setAction(ACTIONS.migrate)}>
           Use version {newest}
@@ -175,13 +183,14 @@ function OtherWays({ page, incident }: { page: InstancePage; incident: Incident 
 interface CheckProps {
   expression: string;
   scope: string;
+  tenant: string | undefined;
   variables: readonly (readonly [string, string])[];
 }
 
 /** Evaluates the expression where the instance stands, with the values that are typed. */
-function Check({ expression, scope, variables }: CheckProps) {
+function Check({ expression, scope, tenant, variables }: CheckProps) {
   const [asked, setAsked] = useState("");
-  const body = `{"expression":${JSON.stringify(`=${expression}`)},"scopeKey":"${scope}","variables":${object(variables)}}`;
+  const body = `{"expression":${JSON.stringify(`=${expression}`)},"scopeKey":"${scope}","variables":${object(variables)}${member("tenantId", tenant)}}`;
   const answer = useQuery({
     queryKey: ["expression", asked],
     queryFn: async ({ signal }) => {

@@ -1,11 +1,15 @@
 /** The one search field, on every page. */
+
 import { useRef, useState } from "preact/hooks";
+import { useAccess } from "../access/context.ts";
+import { denialText } from "../access/denial.ts";
 import { go } from "../address.ts";
 import { useKeys } from "../keys.ts";
 import { Icon } from "../parts/icon.tsx";
 import { find } from "./find.ts";
 
 export function SearchField() {
+  const access = useAccess();
   const field = useRef<HTMLInputElement>(null);
   const [answer, setAnswer] = useState("");
   useKeys({ "/": () => field.current?.select() });
@@ -15,7 +19,7 @@ export function SearchField() {
     if (text.trim() === "") return;
     setAnswer("");
     try {
-      const place = await find(text);
+      const place = await find(text, access);
       if (place === undefined)
         return setAnswer(
           `Nothing has the key ${text.trim()}. It may have been deleted with its history.`,
@@ -23,7 +27,7 @@ export function SearchField() {
       go(place);
       if (field.current) field.current.value = "";
     } catch (error) {
-      setAnswer((error as Error).message);
+      setAnswer(denialText((error as Error).message));
     }
   };
   return (

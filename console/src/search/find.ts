@@ -1,17 +1,19 @@
 /** Where to go for what was typed. */
+import type { Access } from "../access/access.ts";
+import { canOpen } from "../access/pages.ts";
 import { address } from "../address.ts";
 import { get, post, Refusal } from "../api/client.ts";
-import type { Found, Job, ProcessInstance } from "../api/types.ts";
+import type { Definition, Found, Job, ProcessInstance } from "../api/types.ts";
 import { meaning } from "./meaning.ts";
 
 /** The address that shows it; undefined when nothing has this key. */
-export async function find(text: string): Promise<string | undefined> {
+export async function find(text: string, access: Access): Promise<string | undefined> {
   const what = meaning(text);
   switch (what?.kind) {
     case undefined:
       return undefined;
     case "key":
-      return byKey(what.key);
+      return byKey(what.key, access);
     case "decision":
       return address(["decisions", what.key]);
     case "variable":
@@ -29,10 +31,12 @@ async function byBusinessId(id: string): Promise<string> {
   return address(["instances"], { state: "all", business: only ? id : `*${id}*` });
 }
 
+type Lookup = (key: string) => Promise<string>;
+
 type OfInstance = { processInstanceKey: string; elementId?: string };
 
 /** What can have a key, and the page that shows it. Nobody can tell from a key, so all are asked at once. */
-const KINDS: readonly ((key: string) => Promise<string>)[] = [
+const kinds = (access: Access): readonly (Lookup | false)[] => [
   async (key) => {
     await get(`/v2/process-instances/${key}`);
     return address(["instances", key]);
@@ -41,10 +45,12 @@ const KINDS: readonly ((key: string) => Promise<string>)[] = [
     const it = await get<OfInstance>(`/v2/incidents/${key}`);
     return address(["instances", it.processInstanceKey], { repair: key });
   },
-  async (key) => {
-    await get(`/v2/user-tasks/${key}`);
-    return address(["tasks", key]);
-  },
+  canOpen(access, "tasks") &&
+    access.canReadTasks &&
+    (async (key) => {
+      await get(`/v2/user-tasks/${key}`);
+      return address(["tasks", key]);
+    }),
   async (key) => inside(await get<OfInstance>(`/v2/element-instances/${key}`)),
   async (key) => inside(await get<OfInstance>(`/v2/variables/${key}`)),
   async (key) => {
@@ -55,23 +61,27 @@ const KINDS: readonly ((key: string) => Promise<string>)[] = [
       tab: "jobs",
     });
   },
-  async (key) => {
-    const it = await get<{ processDefinitionId: string; version: number }>(
-      `/v2/process-definitions/${key}`,
-    );
-    return address(["instances"], { process: it.processDefinitionId, version: String(it.version) });
-  },
-  async (key) => {
-    await get(`/v2/batch-operations/${key}`);
-    return address(["operations", key]);
-  },
+  access.canProcess("READ_PROCESS_DEFINITION") &&
+    (async (key) => {
+      const it = await get<Definition>(`/v2/process-definitions/${key}`);
+      return address(["instances"], {
+        process: it.processDefinitionId,
+        version: String(it.version),
+        tenant: access.tenantOf(it),
+      });
+    }),
+  canOpen(access, "operations") &&
+    (async (key) => {
+      await get(`/v2/batch-operations/${key}`);
+      return address(["operations", key]);
+    }),
 ];
 
 const inside = (it: OfInstance): string =>
   address(["instances", it.processInstanceKey], { element: it.elementId ?? "" });
 
-async function byKey(key: string): Promise<string | undefined> {
-  const answers = await Promise.allSettled(KINDS.map((ask) => ask(key)));
+async function byKey(key: string, access: Access): Promise<string | undefined> {
+  const answers = await Promise.allSettled(kinds(access).flatMap((ask) => (ask ? [ask(key)] : [])));
   for (const answer of answers) {
     if (answer.status === "fulfilled") return answer.value;
   }

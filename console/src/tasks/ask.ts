@@ -1,11 +1,19 @@
 /** User tasks: the lists, one of them with its form and variables, and what is done with it. */
+
 import { useQuery } from "@tanstack/preact-query";
+import { useAccess } from "../access/context.ts";
 import { call, get, post, Raw } from "../api/client.ts";
 import { searchAll, usePaged } from "../api/paging.ts";
 import type { UserTask, Variable } from "../api/types.ts";
 import type { FormSchema } from "./form.tsx";
 
-export const LISTS = { open: "Open", mine: "Mine", free: "Unassigned", done: "Completed" } as const;
+export const LISTS = {
+  open: "Open",
+  mine: "Mine",
+  groups: "My groups",
+  free: "Unassigned",
+  done: "Completed",
+} as const;
 export type List = keyof typeof LISTS;
 
 const OPEN = { $in: ["CREATED", "ASSIGNING", "UPDATING", "CREATING", "COMPLETING"] };
@@ -13,24 +21,47 @@ const OPEN = { $in: ["CREATED", "ASSIGNING", "UPDATING", "CREATING", "COMPLETING
 /** A native or job-based user task. For the latter, `userTaskKey` is the job's key. */
 export type Task = Omit<
   UserTask,
-  "creationDate" | "followUpDate" | "processDefinitionVersion" | "customHeaders" | "candidateUsers"
+  "creationDate" | "followUpDate" | "processDefinitionVersion" | "customHeaders"
 > & { isJob?: boolean };
 
-export function listFilter(list: List, me: string, group: string): Record<string, unknown> {
-  const ofGroup = group ? { candidateGroup: group } : {};
+export interface TaskFilter {
+  list: List;
+  /** The user's name and groups. */
+  me: string;
+  myGroups: readonly string[];
+  /** A candidate group; empty for all. */
+  group: string;
+  tenant: string | undefined;
+}
+
+export function listFilter({
+  list,
+  me,
+  myGroups,
+  group,
+  tenant,
+}: TaskFilter): Record<string, unknown> {
+  const common = { ...(group && { candidateGroup: group }), ...(tenant && { tenantId: tenant }) };
   switch (list) {
     case "open":
-      return { state: OPEN, ...ofGroup };
+      return { state: OPEN, ...common };
     case "mine":
-      return { state: OPEN, assignee: me, ...ofGroup };
+      return { state: OPEN, assignee: me, ...common };
+    case "groups":
+      return {
+        state: OPEN,
+        ...common,
+        candidateGroup: { $in: myGroups, ...(group && { $eq: group }) },
+      };
     case "free":
-      return { state: OPEN, assignee: { $exists: false }, ...ofGroup };
+      return { state: OPEN, assignee: { $exists: false }, ...common };
     case "done":
-      return { state: "COMPLETED", ...ofGroup };
+      return { state: "COMPLETED", ...common };
   }
 }
 
-export function useTasks(list: List, me: string, group: string) {
+export function useTasks(filter: TaskFilter) {
+  const { list, me } = filter;
   const sort =
     list === "done"
       ? [{ field: "completionDate", order: "DESC" }]
@@ -41,8 +72,8 @@ export function useTasks(list: List, me: string, group: string) {
   return usePaged<Task>(
     ["changing", "tasks"],
     "/v2/user-tasks/search",
-    { filter: listFilter(list, me, group), sort },
-    { enabled: list !== "mine" || me !== "" },
+    { filter: listFilter(filter), sort },
+    { enabled: useAccess().canReadTasks && (list !== "mine" || me !== "") },
   );
 }
 

@@ -1,8 +1,9 @@
 /** Job-based user tasks: a user task without `zeebe:userTask` is a job, with its attributes in headers. */
+import { useAccess } from "../access/context.ts";
 import { callForText, get, post } from "../api/client.ts";
 import { searchAll, usePaged } from "../api/paging.ts";
 import type { ElementInstance, Found, Job, Variable } from "../api/types.ts";
-import type { List, Task, TaskPage } from "./ask.ts";
+import type { Task, TaskFilter, TaskPage } from "./ask.ts";
 import type { FormSchema } from "./form.tsx";
 
 export const USER_TASK_JOB = "io.camunda.zeebe:userTask";
@@ -22,6 +23,7 @@ function taskOf(job: Job): Task {
     state: job.endTime === null && job.retries > 0 ? "CREATED" : job.state,
     assignee: header("assignee"),
     candidateGroups: JSON.parse(header("candidateGroups") ?? "[]"),
+    candidateUsers: JSON.parse(header("candidateUsers") ?? "[]"),
     dueDate: header("dueDate")?.replace(/\[.*\]$/, "") ?? null,
     completionDate: job.endTime,
     priority: DEFAULT_PRIORITY,
@@ -34,24 +36,27 @@ function taskOf(job: Job): Task {
     processDefinitionId: job.processDefinitionId,
     processName: null,
     businessId: job.businessId,
+    tenantId: job.tenantId,
   };
 }
 
-export function useJobTasks(list: List, me: string, group: string) {
-  const isFiltered = group !== "" || list === "mine" || list === "free";
+export function useJobTasks({ list, me, myGroups, group, tenant }: TaskFilter) {
+  const isFiltered = group !== "" || list === "mine" || list === "groups" || list === "free";
   const search =
     list === "done"
       ? {
-          filter: { type: USER_TASK_JOB, state: "COMPLETED" },
+          filter: { type: USER_TASK_JOB, tenantId: tenant, state: "COMPLETED" },
           sort: [{ field: "endTime", order: "DESC" }],
         }
-      : { filter: { type: USER_TASK_JOB, state: { $in: OPEN } } };
+      : { filter: { type: USER_TASK_JOB, tenantId: tenant, state: { $in: OPEN } } };
   const jobs = usePaged<Job>(["changing", "job-tasks"], "/v2/jobs/search", search, {
+    enabled: useAccess().canProcess("READ_PROCESS_INSTANCE"),
     ...(isFiltered && { size: FILTERED_PAGE }),
   });
   const matches = (it: Task) =>
     (group === "" || it.candidateGroups.includes(group)) &&
     (list !== "mine" || it.assignee === me) &&
+    (list !== "groups" || it.candidateGroups.some((one) => myGroups.includes(one))) &&
     (list !== "free" || it.assignee === null);
   const tasksOf = (found: Found<Job> | undefined) => found?.items.map(taskOf).filter(matches) ?? [];
   return { jobs, isFiltered, tasksOf };

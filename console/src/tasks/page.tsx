@@ -1,7 +1,9 @@
 /** Tasks of people: a list, and the one that is worked on. */
 
 import { useQueryClient } from "@tanstack/preact-query";
-import { useRef, useState } from "preact/hooks";
+import { useId, useRef, useState } from "preact/hooks";
+import { useAccess } from "../access/context.ts";
+import { TenantFilter, useTenantFilter } from "../access/tenants.tsx";
 import { address, change, changed, go, usePlace } from "../address.ts";
 import { useLive } from "../api/live.ts";
 import { Empty } from "../cluster/health.tsx";
@@ -16,17 +18,24 @@ import "./tasks.css";
 /** More native tasks than this push the job-based ones out of view. */
 const ROWS_IN_VIEW = 8;
 
-const isList = (text: string | null): text is List => text !== null && Object.hasOwn(LISTS, text);
-
 export function TasksPage({ task }: { task?: string }) {
   const client = useQueryClient();
   const { query } = usePlace();
-  const list: List = isList(query.get("list")) ? (query.get("list") as List) : "open";
+  const access = useAccess();
+  const { user } = access.session;
+  const lists = Object.entries(LISTS).filter(([id]) => id !== "groups" || access.groups.length > 0);
+  const list = (lists.find(([id]) => id === query.get("list"))?.[0] ?? "open") as List;
   const group = query.get("group") ?? "";
-  const [me, setMe] = useMe();
-  const tasks = useTasks(list, me, group);
-  useLive({ pauseMs: 3_000 }, () => client.invalidateQueries({ queryKey: ["changing"] }));
-  const { jobs, isFiltered, tasksOf } = useJobTasks(list, me, group);
+  const tenant = useTenantFilter();
+  const [chosenName, setChosenName] = useChosenName();
+  const me = user?.id ?? chosenName;
+  const filter = { list, me, myGroups: access.groups, group, tenant };
+  const tasks = useTasks(filter);
+  // The stream reports only the processes whose instances the user may read.
+  const isPolled = !access.can("PROCESS_DEFINITION:READ_PROCESS_INSTANCE");
+  useLive({ pauseMs: 3_000, isPolled }, () => client.invalidateQueries({ queryKey: ["changing"] }));
+  const { jobs, isFiltered, tasksOf } = useJobTasks(filter);
+  const groupList = useId();
   const needsName = list === "mine" && me === "";
   const rows = needsName ? [] : (tasks.data?.items ?? []);
   const jobRows = tasksOf(jobs.data);
@@ -34,13 +43,17 @@ export function TasksPage({ task }: { task?: string }) {
     address(["tasks", it.userTaskKey], {
       list: list === "open" ? "" : list,
       group,
+      tenant,
       kind: it.isJob ? "job" : "",
     });
   const next = async () => {
-    const [native, jobBased] = await Promise.all([tasks.refetch(), jobs.refetch()]);
-    const all = [...(native.data?.items ?? []), ...tasksOf(jobBased.data)];
+    const [native, jobBased] = await Promise.all([
+      tasks.isEnabled ? tasks.refetch() : undefined,
+      jobs.isEnabled ? jobs.refetch() : undefined,
+    ]);
+    const all = [...(native?.data?.items ?? []), ...tasksOf(jobBased?.data)];
     const following = all.find((it) => it.userTaskKey !== task);
-    go(following ? link(following) : address(["tasks"], { list, group }));
+    go(following ? link(following) : address(["tasks"], { list, group, tenant }));
   };
   const lines = (them: readonly Task[]) => (
     <ul class="plain">
@@ -51,6 +64,7 @@ export function TasksPage({ task }: { task?: string }) {
       ))}
     </ul>
   );
+  const isLoaded = [tasks, jobs].every((it) => it.isSuccess || !it.isEnabled);
   const jobsHeading = useRef<HTMLHeadingElement>(null);
   const hasJobs = jobRows.length > 0 || jobs.hasNextPage;
   return (
@@ -58,7 +72,7 @@ export function TasksPage({ task }: { task?: string }) {
       <div class="row">
         <h1>Tasks</h1>
         <nav class="row" aria-label="Lists">
-          {Object.entries(LISTS).map(([id, title]) => (
+          {lists.map(([id, title]) => (
             <a
               key={id}
               href={changed({ list: id === "open" ? "" : id })}
@@ -73,27 +87,36 @@ export function TasksPage({ task }: { task?: string }) {
           Group
           <input
             value={group}
+            list={access.groups.length > 0 ? groupList : undefined}
             size={12}
             placeholder="all"
             onChange={(event) => change({ group: event.currentTarget.value.trim() })}
           />
         </label>
+        <datalist id={groupList}>
+          {access.groups.map((it) => (
+            <option key={it} value={it} />
+          ))}
+        </datalist>
+        <TenantFilter class="row quiet" />
         <span class="end" />
-        <Csv list="user-tasks" search={{ filter: listFilter(list, me, group) }} />
-        <label class="row quiet">
-          I am
-          <input
-            value={me}
-            size={12}
-            placeholder="your name"
-            onChange={(event) => setMe(event.currentTarget.value.trim())}
-          />
-        </label>
+        {access.canReadTasks && <Csv list="user-tasks" search={{ filter: listFilter(filter) }} />}
+        {!user && (
+          <label class="row quiet">
+            I am
+            <input
+              value={me}
+              size={12}
+              placeholder="your name"
+              onChange={(event) => setChosenName(event.currentTarget.value.trim())}
+            />
+          </label>
+        )}
       </div>
       <Failed error={tasks.error ?? jobs.error} />
       <div class={`tasks ${task ? "open" : ""}`}>
         <section class="sheet" aria-label={LISTS[list]}>
-          {tasks.isPending && !tasks.error && !needsName && <Loading />}
+          {tasks.isLoading && <Loading />}
           {hasJobs && rows.length > ROWS_IN_VIEW && (
             <p class="padded">
               <button
@@ -110,9 +133,7 @@ export function TasksPage({ task }: { task?: string }) {
           {lines(jobRows)}
           <MorePages list={jobs} what={isFiltered ? "searched" : "tasks"} />
           {needsName && <Nothing>Enter your name at the top right.</Nothing>}
-          {!needsName && tasks.isSuccess && jobs.isSuccess && rows.length === 0 && !hasJobs && (
-            <Empty what="tasks" />
-          )}
+          {!needsName && isLoaded && rows.length === 0 && !hasJobs && <Empty what="tasks" />}
         </section>
         {task ? (
           <OneTask
@@ -132,6 +153,7 @@ export function TasksPage({ task }: { task?: string }) {
 
 function TaskLine({ it, href, isOpen }: { it: Task; href: string; isOpen: boolean }) {
   const names = useNames(it);
+  const tenant = useAccess().tenantOf(it);
   const isLate =
     it.dueDate !== null && it.completionDate === null && Date.parse(it.dueDate) < Date.now();
   return (
@@ -141,6 +163,7 @@ function TaskLine({ it, href, isOpen }: { it: Task; href: string; isOpen: boolea
       <span class="quiet">
         {it.assignee ?? (it.candidateGroups.join(", ") || "Unassigned")}
         {it.priority > 50 && " · high priority"}
+        {tenant && ` · tenant ${tenant}`}
       </span>
       {it.dueDate && (
         <span class={isLate ? "bad" : "quiet"}>
@@ -152,8 +175,8 @@ function TaskLine({ it, href, isOpen }: { it: Task; href: string; isOpen: boolea
   );
 }
 
-/** Who works here: the server does not ask for it yet, so the browser remembers. */
-function useMe(): [string, (me: string) => void] {
+/** Without authentication, users choose a name, which the browser stores. */
+function useChosenName(): [string, (me: string) => void] {
   const [me, setMe] = useState(() => localStorage.getItem("skep-user") ?? "");
   return [
     me,

@@ -1,7 +1,10 @@
 /** One user task: its form or variables, and the buttons to claim and complete it. */
+
 import { useMutation, useQueryClient } from "@tanstack/preact-query";
 import { useRef, useState } from "preact/hooks";
-import { address } from "../address.ts";
+import { useAccess } from "../access/context.ts";
+import { PageLink } from "../access/link.tsx";
+import { TenantLabel } from "../access/tenants.tsx";
 import { useModel } from "../api/ask.ts";
 import { object, objectFault, pretty } from "../json.ts";
 import { Icon } from "../parts/icon.tsx";
@@ -21,7 +24,10 @@ import { readJobTask } from "./jobs.ts";
 
 /** A job has no names, so they come from its model. */
 export function useNames(task: Task): { name: string; instance: string } {
-  const elements = useModel(task.isJob ? task.processDefinitionKey : undefined).data?.elements;
+  const elements = useModel(
+    task.isJob ? task.processDefinitionKey : undefined,
+    task.processDefinitionId,
+  ).data?.elements;
   const nameOf = (id: string) => elements?.get(id)?.name ?? id;
   return {
     name: task.name ?? nameOf(task.elementId),
@@ -60,6 +66,12 @@ function Work({ page: { task, form, variables }, me, onDone, onChange }: WorkPro
   const handle = useRef<FormHandle>(undefined);
   const names = useNames(task);
   const isOthers = !task.isJob && task.assignee !== null && task.assignee !== me;
+  const access = useAccess();
+  const canAssign =
+    !task.isJob && access.canTask(task.assignee === null ? "CLAIM" : "UPDATE", task);
+  const canComplete = task.isJob
+    ? access.canProcess("UPDATE_PROCESS_INSTANCE", task.processDefinitionId)
+    : access.canTask("COMPLETE", task);
   const [text, setText] = useState("");
   const isOpen =
     task.completionDate === null && !["CANCELED", "CANCELING", "FAILED"].includes(task.state);
@@ -89,9 +101,14 @@ function Work({ page: { task, form, variables }, me, onDone, onChange }: WorkPro
       <header class="row">
         <h2>{names.name}</h2>
         <State state={task.state} />
-        <a href={address(["instances", task.processInstanceKey], { element: task.elementId })}>
-          {names.instance}
-        </a>
+        {access.canProcess("READ_PROCESS_INSTANCE", task.processDefinitionId) ? (
+          <PageLink to={["instances", task.processInstanceKey]} query={{ element: task.elementId }}>
+            {names.instance}
+          </PageLink>
+        ) : (
+          <span>{names.instance}</span>
+        )}
+        <TenantLabel of={task} />
         {task.dueDate && (
           <span class="quiet">
             due <Time at={task.dueDate} />
@@ -104,7 +121,7 @@ function Work({ page: { task, form, variables }, me, onDone, onChange }: WorkPro
             schema={form}
             variables={object(variables.map((it) => [it.name, it.value]))}
             handle={handle}
-            isReadOnly={!isOpen}
+            isReadOnly={!isOpen || !canComplete}
           />
         ) : (
           <>
@@ -119,7 +136,7 @@ function Work({ page: { task, form, variables }, me, onDone, onChange }: WorkPro
                 </div>
               ))}
             </dl>
-            {isOpen && (
+            {isOpen && canComplete && (
               <label class="field">
                 Variables to set, a JSON object; may be empty
                 <textarea
@@ -140,10 +157,10 @@ function Work({ page: { task, form, variables }, me, onDone, onChange }: WorkPro
             <span class="quiet">
               {task.assignee ? `Assigned to ${task.assignee}` : "Unassigned"}
               {task.isJob && ". A job-based user task cannot be claimed."}
-              {isOthers && ". Unassign it to work on it."}
+              {isOthers && canAssign && ". Unassign it to work on it."}
             </span>
             <span class="end" />
-            {!task.isJob && (
+            {canAssign && (
               <button
                 type="button"
                 disabled={(me === "" && task.assignee === null) || own.isPending}
@@ -153,14 +170,16 @@ function Work({ page: { task, form, variables }, me, onDone, onChange }: WorkPro
                 {task.assignee === null ? "Claim" : "Unassign"}
               </button>
             )}
-            <button
-              type="button"
-              class="main"
-              disabled={wrong !== undefined || isOthers || finish.isPending}
-              onClick={() => finish.mutate()}
-            >
-              <Icon name="done" /> Complete and next
-            </button>
+            {canComplete && (
+              <button
+                type="button"
+                class="main"
+                disabled={wrong !== undefined || isOthers || finish.isPending}
+                onClick={() => finish.mutate()}
+              >
+                <Icon name="done" /> Complete and next
+              </button>
+            )}
           </footer>
         )}
       </div>

@@ -1,0 +1,102 @@
+/** One entity with its members and its authorizations. */
+import { useQuery } from "@tanstack/preact-query";
+import { useState } from "preact/hooks";
+import { useAccess } from "../access/context.ts";
+import { address } from "../address.ts";
+import { call, get } from "../api/client.ts";
+import { Failed, Loading } from "../parts/small.tsx";
+import { apiPath, canChange } from "./api.ts";
+import { applicable, ENTITIES, type Entity, OWNERS, type Row, textOf } from "./entities.ts";
+import { EntityDialog, FormDialog } from "./form.tsx";
+import { EntityList } from "./list.tsx";
+import { Members } from "./members.tsx";
+
+export function EntityDetail({ entity, id }: { entity: Entity; id: string }) {
+  const access = useAccess();
+  const [dialog, setDialog] = useState<"edit" | "password" | "delete">();
+  const { data: row, error } = useQuery({
+    queryKey: ["admin", entity.path, id],
+    queryFn: ({ signal }) => get<Row>(apiPath(entity.path, id), signal),
+    gcTime: 0,
+  });
+  if (!row) return error ? <Failed error={error} /> : <Loading />;
+  const canUpdate = canChange(access, entity, row, "UPDATE");
+  const close = () => setDialog(undefined);
+  const remove = async () => {
+    await call("DELETE", apiPath(entity.path, id));
+    return address(["admin", entity.path]);
+  };
+  const facts = (
+    <dl class="pairs">
+      {applicable(entity.fields, row)
+        .filter((it) => it.type !== "password")
+        .map(({ name, title }) => (
+          <div key={name}>
+            <dt>{title}</dt>
+            <dd>{textOf(row[name]) || "–"}</dd>
+          </div>
+        ))}
+    </dl>
+  );
+  return (
+    <>
+      <Failed error={error} />
+      <section class="sheet">
+        <header class="row">
+          <h2>
+            <span class="quiet kind">{entity.singular}</span> {id}
+          </h2>
+          {entity.isBuiltIn?.(row) && (
+            <span class="quiet">
+              Built-in: {entity.members ? "only its members can" : "it cannot"} be changed.
+            </span>
+          )}
+          <span class="end row">
+            {canUpdate && (
+              <button type="button" onClick={() => setDialog("edit")}>
+                Edit
+              </button>
+            )}
+            {canUpdate && entity.fields.some((it) => it.type === "password") && (
+              <button type="button" onClick={() => setDialog("password")}>
+                Change password
+              </button>
+            )}
+            {canChange(access, entity, row, "DELETE") && (
+              <button type="button" class="danger" onClick={() => setDialog("delete")}>
+                Delete
+              </button>
+            )}
+          </span>
+        </header>
+        <div class="padded">{facts}</div>
+      </section>
+      <Members entity={entity} id={id} />
+      {OWNERS[entity.resource] && access.canAny("AUTHORIZATION:READ") && (
+        <section class="sheet" aria-label="Authorizations">
+          <h2>Authorizations that this {entity.singular} owns</h2>
+          <EntityList
+            entity={ENTITIES.authorizations}
+            preset={{ ownerType: entity.resource, ownerId: id }}
+          />
+        </section>
+      )}
+      {dialog === "delete" && (
+        <FormDialog
+          title={`Delete ${entity.singular} ${id}`}
+          fields={[]}
+          action={`Delete ${entity.singular}`}
+          isDangerous
+          send={remove}
+          onClose={close}
+        >
+          {facts}
+          <p class="failed">{entity.onDelete} This cannot be undone.</p>
+        </FormDialog>
+      )}
+      {dialog && dialog !== "delete" && (
+        <EntityDialog entity={entity} mode={dialog} row={row} onClose={close} />
+      )}
+    </>
+  );
+}

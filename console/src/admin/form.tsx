@@ -1,0 +1,137 @@
+/** Dialogs that change identity data. */
+import type { ComponentChildren } from "preact";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { useAccess } from "../access/context.ts";
+import { go } from "../address.ts";
+import { call, post } from "../api/client.ts";
+import { Dialog } from "../parts/dialog.tsx";
+import { Failed } from "../parts/small.tsx";
+import { apiPath, idOf, pageOf, useChange } from "./api.ts";
+import { applicable, bodyOf, type Entity, type Field, type Row } from "./entities.ts";
+import { FieldInput } from "./fields.tsx";
+
+const REPEATED: Field = { name: "repeated", title: "Repeat the password", type: "password" };
+
+interface FormProps {
+  title: string;
+  fields: readonly Field[];
+  initial?: Row | undefined;
+  /** The label of the submit button. */
+  action: string;
+  isDangerous?: boolean;
+  /** Sends the body. May return the URL to go to. */
+  send: (body: Row) => Promise<string | undefined>;
+  onClose: () => void;
+  children?: ComponentChildren;
+}
+
+export function FormDialog(props: FormProps) {
+  const { title, fields, initial = {}, action, isDangerous, send, onClose, children } = props;
+  const [draft, setDraft] = useState(initial);
+  const hasPassword = fields.some((it) => it.type === "password");
+  const submit = useChange(
+    async () => {
+      if (hasPassword && draft.password !== draft.repeated)
+        throw new Error("The passwords differ.");
+      const body = bodyOf(fields, draft);
+      const empty = fields.find((it) => it.type === "checkboxes" && body[it.name]?.length === 0);
+      if (empty) throw new Error(`${empty.title}: choose at least one.`);
+      return send(body);
+    },
+    (next) => {
+      onClose();
+      if (next) go(next);
+    },
+  );
+  const form = useRef<HTMLFormElement>(null);
+  useLayoutEffect(() => {
+    // The dialog focuses this control when it opens, instead of its close button.
+    form.current?.querySelector("input, select, button")?.setAttribute("autofocus", "");
+  }, []);
+  return (
+    <Dialog title={title} onClose={onClose}>
+      <form
+        ref={form}
+        class="stack"
+        onSubmit={(event) => {
+          event.preventDefault();
+          submit.mutate();
+        }}
+      >
+        {children}
+        {applicable(hasPassword ? [...fields, REPEATED] : fields, draft).map((field) => (
+          <FieldInput
+            key={field.name}
+            field={field}
+            draft={draft}
+            onChange={(value) => setDraft((before) => ({ ...before, [field.name]: value }))}
+          />
+        ))}
+        <Failed error={submit.error} />
+        <footer class="row">
+          <span class="end" />
+          <button type="button" onClick={onClose}>
+            Cancel
+          </button>
+          <button
+            type="submit"
+            class={isDangerous ? "main danger" : "main"}
+            disabled={submit.isPending}
+          >
+            {action}
+          </button>
+        </footer>
+      </form>
+    </Dialog>
+  );
+}
+
+interface EntityProps {
+  entity: Entity;
+  mode: "create" | "edit" | "password";
+  /** The entity to change, or the preset values of a new one. */
+  row: Row | undefined;
+  onClose: () => void;
+}
+
+export function EntityDialog({ entity, mode, row, onClose }: EntityProps) {
+  const access = useAccess();
+  if (mode === "create" || !row) {
+    const create = async (body: Row) => {
+      const id = idOf(entity, { ...body, ...(await post<Row>(apiPath(entity.path), body)) });
+      // With a preset, the list on the current page shows the new entity.
+      return !row && access.can(`${entity.resource}:READ`, id)
+        ? pageOf(entity.path, id)
+        : undefined;
+    };
+    return (
+      <FormDialog
+        title={`Create ${entity.singular}`}
+        fields={entity.fields}
+        initial={row}
+        action="Create"
+        send={create}
+        onClose={onClose}
+      />
+    );
+  }
+  const id = idOf(entity, row);
+  const editable = entity.fields.filter((it) => it.name !== entity.id && it.type !== "password");
+  const isPassword = mode === "password";
+  const update = async (body: Row) => {
+    // A PUT replaces the entity, so a new password goes with the other fields.
+    const kept = isPassword && bodyOf(editable, row);
+    await call("PUT", apiPath(entity.path, id), { body: { ...kept, ...body } });
+    return undefined;
+  };
+  return (
+    <FormDialog
+      title={isPassword ? `Change the password of ${id}` : `Edit ${entity.singular} ${id}`}
+      fields={isPassword ? entity.fields.filter((it) => it.type === "password") : editable}
+      initial={row}
+      action="Save"
+      send={update}
+      onClose={onClose}
+    />
+  );
+}

@@ -1,0 +1,130 @@
+/** The members of a group, role or tenant, one tab per member type. */
+import { useState } from "preact/hooks";
+import { useAccess } from "../access/context.ts";
+import { call } from "../api/client.ts";
+import type { Column } from "../parts/table.tsx";
+import { Tabs, useTab } from "../parts/tabs.tsx";
+import { apiPath, pageOf, searchOf } from "./api.ts";
+import {
+  ENTITIES,
+  type Entity,
+  type Field,
+  type MemberType,
+  type Row,
+  textOf,
+} from "./entities.ts";
+import { FormDialog } from "./form.tsx";
+import { cell, SearchableList } from "./list.tsx";
+
+interface Props {
+  entity: Entity;
+  id: string;
+}
+
+export function Members({ entity, id }: Props) {
+  const access = useAccess();
+  // Roles and mapping rules are listed as whole entities, which needs READ on their own type.
+  const tabs = (entity.members ?? [])
+    .filter(
+      ({ path }) =>
+        (path !== "roles" && path !== "mapping-rules") ||
+        access.canAny(`${ENTITIES[path].resource}:READ`),
+    )
+    .map((type) => ({ id: type.path, title: type.title, type }));
+  const open = useTab(tabs, "members");
+  const type = tabs.find((it) => it.id === open)?.type;
+  if (!type) return null;
+  return (
+    <section class="sheet" aria-label="Members">
+      <h2>Members</h2>
+      <Tabs label="Member types" tabs={tabs} name="members" />
+      <MemberList key={type.path} entity={entity} id={id} type={type} />
+    </section>
+  );
+}
+
+function MemberList({ entity, id, type }: Props & { type: MemberType }) {
+  const access = useAccess();
+  const [isAdding, setIsAdding] = useState(false);
+  const [removed, setRemoved] = useState<string>();
+  const canUpdate = access.can(`${entity.resource}:UPDATE`, id);
+  const target = type.path === "clients" ? undefined : ENTITIES[type.path];
+  // Users of an OIDC provider are not stored, so they have no page.
+  const hasPages = type.path !== "users" || access.session.authentication !== "oidc";
+  const field: Field = {
+    name: type.id,
+    title: target?.fields[0].title ?? "Client id",
+    refersTo: () => target?.path,
+  };
+  const keyOf = (row: Row) => textOf(row[type.id]);
+  const send = async (method: "PUT" | "DELETE", member: string) => {
+    if (member === "") throw new Error(`${field.title} is empty.`);
+    await call(method, apiPath(entity.path, id, type.path, member));
+    return undefined;
+  };
+  const name: Column<Row> = {
+    title: field.title,
+    cell: (row) =>
+      target && hasPages && access.can(`${target.resource}:READ`, keyOf(row)) ? (
+        <a href={pageOf(target.path, keyOf(row))}>{cell(keyOf(row))}</a>
+      ) : (
+        cell(keyOf(row))
+      ),
+  };
+  const actions: Column<Row> = {
+    title: "Actions",
+    kind: "number",
+    cell: (row) => (
+      <button
+        type="button"
+        class="bare"
+        aria-label={`Remove ${keyOf(row)}`}
+        onClick={() => setRemoved(keyOf(row))}
+      >
+        Remove
+      </button>
+    ),
+  };
+  const owner = `${entity.singular} ${id}`;
+  return (
+    <>
+      <SearchableList
+        label={type.title}
+        path={apiPath(entity.path, id, type.path, "search")}
+        search={searchOf(type.id)}
+        columns={canUpdate ? [name, actions] : [name]}
+        keyOf={keyOf}
+        parameter="member"
+      >
+        {canUpdate && (
+          <button type="button" onClick={() => setIsAdding(true)}>
+            Add {type.singular}
+          </button>
+        )}
+      </SearchableList>
+      {isAdding && (
+        <FormDialog
+          title={`Add a ${type.singular} to ${owner}`}
+          fields={[field]}
+          action="Add"
+          send={(body) => send("PUT", keyOf(body))}
+          onClose={() => setIsAdding(false)}
+        />
+      )}
+      {removed !== undefined && (
+        <FormDialog
+          title={`Remove ${type.singular} ${removed}`}
+          fields={[]}
+          action="Remove"
+          isDangerous
+          send={() => send("DELETE", removed)}
+          onClose={() => setRemoved(undefined)}
+        >
+          <p>
+            The {type.singular} {removed} loses the access that the {owner} gives.
+          </p>
+        </FormDialog>
+      )}
+    </>
+  );
+}
