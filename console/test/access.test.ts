@@ -1,0 +1,248 @@
+/** The console of a protected server: login, admin pages, and what each kind of user is offered. */
+import type { Browser } from "playwright-core";
+import { afterAll, afterEach, beforeAll, expect, it } from "vitest";
+import { line, needs, task, userTask } from "./models.ts";
+import { browse, Person } from "./person.ts";
+import { PASSWORD, ProtectedServer } from "./protected-server.ts";
+
+let server: ProtectedServer;
+let browser: Browser;
+const people: Person[] = [];
+const forbidden: string[] = [];
+
+beforeAll(async () => {
+  server = await ProtectedServer.start();
+  browser = await browse();
+});
+
+afterAll(async () => {
+  await browser?.close();
+  await server?.stop();
+});
+
+afterEach(async () => {
+  await Promise.all(people.splice(0).map((it) => it.leave()));
+  expect(forbidden.splice(0)).toEqual([]);
+});
+
+/** Opens a page. A forbidden request fails the test. */
+async function at(path: string): Promise<Person> {
+  const me = await Person.at(browser, path, { baseURL: server.url });
+  people.push(me);
+  me.page.on("response", (it) => it.status() === 403 && forbidden.push(it.url()));
+  return me;
+}
+
+async function logIn(me: Person, username: string, password = PASSWORD): Promise<void> {
+  await me.page.getByLabel("Username", { exact: true }).last().fill(username);
+  await me.page.getByLabel("Password", { exact: true }).last().fill(password);
+  await me.press("Log in");
+}
+
+async function as(username: string, path: string): Promise<Person> {
+  const me = await at(path);
+  await logIn(me, username);
+  await button(me, "Log out").waitFor();
+  return me;
+}
+
+const button = (me: Person, name: string | RegExp) =>
+  me.page.getByRole("button", { name, exact: true });
+
+const places = (me: Person) =>
+  me.page.getByRole("navigation", { name: "Places" }).getByRole("link").allTextContents();
+
+it("logs in, returns to the requested page, and logs out", async () => {
+  const me = await at("/instances?state=all");
+  await logIn(me, "admin", "wrong password");
+  await me.sees("The username or password is wrong.");
+  expect(await me.barriers()).toEqual([]);
+  await logIn(me, "admin");
+  await me.page.getByRole("heading", { name: "Instances" }).waitFor();
+  expect(me.page.url()).toBe(`${server.url}/console/instances?state=all`);
+  expect(await me.page.locator("header .user b").textContent()).toBe("admin");
+  expect(await places(me)).toEqual(["Instances", "Tasks", "Processes", "Cluster", "Admin"]);
+  await me.press("Log out");
+  await me.sees("Log in to Skep");
+  const session = await me.page.request.get("/console/api/session");
+  expect((await session.json()).user).toBeNull();
+});
+
+it("creates a user with a role and an authorization, and deletes the user", async () => {
+  const name = "<b>Kim</b> & Co";
+  const me = await as("admin", "/admin");
+  await me.press("Create user");
+  await me.type("Username", "kim.lee");
+  await me.type("Name (optional)", name);
+  await me.type(/^Password/, PASSWORD);
+  await me.type("Repeat the password", PASSWORD);
+  expect(await me.barriers()).toEqual([]);
+  await me.press("Create");
+  await me.sees(name);
+
+  await me.press("Create authorization");
+  await me.page.getByLabel("Resource type").selectOption("COMPONENT");
+  await me.type("Resource id", "operate");
+  expect(await me.page.locator("fieldset label").allTextContents()).toEqual(["ACCESS"]);
+  await me.page.getByLabel("ACCESS", { exact: true }).check();
+  await me.press("Create");
+  await me.page.getByRole("cell", { name: "operate" }).waitFor();
+
+  await me.press("Roles");
+  await me.press("task-worker");
+  await me.sees("Built-in: only its members can be changed.");
+  expect(await button(me, /^(Edit|Delete|Create authorization)$/).count()).toBe(0);
+  await me.press("Add user");
+  await me.type("Username", "kim.lee");
+  await me.press("Add");
+  await button(me, "Remove kim.lee").waitFor();
+  expect(await me.barriers()).toEqual([]);
+  await server.granted("kim.lee", "USER_TASK:CLAIM");
+  await server.granted("kim.lee", "operate");
+
+  await me.press("kim.lee");
+  await me.press("Delete");
+  await me.press("Delete user");
+  await me.type("Find users", "ADMI");
+  await me.sees("1 found");
+  await expect.poll(() => server.search("users", { username: "kim.lee" })).toEqual([]);
+});
+
+it("finds a login in the audit log", async () => {
+  const me = await as("admin", "/admin/audit-log");
+  await me.page.getByLabel("Operation").selectOption("LOGIN");
+  await me.page.getByLabel("Result").selectOption("SUCCESS");
+  const rows = me.page.locator("tbody tr");
+  await expect
+    .poll(
+      async () => {
+        await me.press("Refresh");
+        return rows.first().allTextContents();
+      },
+      { timeout: 10_000, interval: 300 },
+    )
+    .toEqual([expect.stringMatching(/admin.*Login.*Success.*127\.0\.0\.1/)]);
+  expect(await me.barriers()).toEqual([]);
+});
+
+it("keeps what was typed when the session ends", async () => {
+  const me = await as("admin", "/admin/groups");
+  await me.press("Create group");
+  await me.type("Group id", "kept");
+  await me.type(/^Name/, "Typed before");
+  await me.page.context().clearCookies();
+  await me.sees("Your session has ended");
+  await logIn(me, "admin");
+  await me.page.getByText("Your session has ended").waitFor({ state: "detached" });
+  await me.press("Create");
+  await me.sees("Members");
+  expect(await server.api("GET", "/v2/groups/kept")).toMatchObject({ name: "Typed before" });
+});
+
+it("lets a task worker claim and complete the tasks of their group", async () => {
+  const check = (group: string) =>
+    userTask(
+      "check",
+      `Check for ${group}`,
+      `<zeebe:formDefinition formId="note"/><zeebe:assignmentDefinition candidateGroups="${group}"/>`,
+    );
+  const components = [{ type: "textfield", key: "note", label: "Note" }];
+  await server.deploy({
+    "note.form": JSON.stringify({ id: "note", type: "default", schemaVersion: 16, components }),
+    "sales.bpmn": line("sales", "Sales", [check("sales")]),
+    "legal.bpmn": line("legal", "Legal", [check("legal")]),
+  });
+  const processInstanceKey = await server.startInstance("sales", { note: "stored" });
+  await server.startInstance("legal");
+  await server.createUser("worker", "task-worker");
+  await server.api("POST", "/v2/groups", { groupId: "sales", name: "Sales" });
+  await server.api("PUT", "/v2/groups/sales/users/worker");
+  await server.granted("worker", '"sales"');
+
+  const me = await as("worker", "/");
+  await me.page.waitForURL("**/console/tasks");
+  expect(await places(me)).toEqual(["Tasks"]);
+  await me.sees("Check for sales");
+  expect(await me.page.locator(".task").count()).toBe(1);
+  expect(await me.page.getByLabel("I am").count()).toBe(0);
+  await me.press("My groups");
+  await me.press(/Check for sales/);
+  expect(await me.page.getByLabel("Note").inputValue()).toBe("stored");
+  await me.press("Claim");
+  await me.sees("Assigned to worker");
+  expect(await button(me, "Unassign").count()).toBe(0);
+  await me.press("Complete and next");
+  await me.sees("Choose a task.");
+  expect(await server.search("user-tasks", { processInstanceKey })).toMatchObject([
+    { state: "COMPLETED", assignee: "worker" },
+  ]);
+  await me.page.goto("/console/cluster");
+  await me.sees('You need the permission ACCESS on COMPONENT "operate"');
+});
+
+it("offers a reader no actions", async () => {
+  await server.deploy({ "stuck.bpmn": line("stuck", "Stuck", [needs("pay", "Pay", "country")]) });
+  const key = await server.startInstance("stuck", { total: 5 });
+  await server.createUser("reader", "readonly-admin");
+  await server.api("POST", "/v2/authorizations", {
+    ownerType: "USER",
+    ownerId: "reader",
+    resourceType: "COMPONENT",
+    resourceId: "*",
+    permissionTypes: ["ACCESS"],
+  });
+  await server.granted("reader", "COMPONENT:ACCESS");
+
+  const me = await as("reader", "/");
+  const actions =
+    /^(Retry|Repair|Modify|Migrate|Suspend|Cancel|Delete|Edit|Add|Remove|Start|Select|Create|Change|choose)/;
+  for (const [path, content] of [
+    ["/", /Stuck · Pay/],
+    ["/instances", key],
+    [`/instances/${key}`, "total"],
+    ["/processes?process=stuck", "Versions of stuck"],
+    ["/admin/users?id=reader", "COMPONENT"],
+    ["/admin/roles?id=readonly-admin", /^reader$/],
+  ] as const) {
+    await me.page.goto(`/console${path}`);
+    const main = me.page.getByRole("main");
+    await main.getByText(content).or(main.getByLabel(content)).first().waitFor();
+    expect(await button(me, actions).allTextContents(), path).toEqual([]);
+    expect(await me.page.getByRole("checkbox").count(), path).toBe(0);
+  }
+});
+
+it("keeps processes with the same id in two tenants apart", async () => {
+  await server.api("POST", "/v2/tenants", { tenantId: "north", name: "North" });
+  await server.api("PUT", "/v2/tenants/north/users/admin");
+  await server.granted("admin", '"north"');
+  await server.deploy({ "ship.bpmn": line("ship", "Ship by road", [task("road", "Road")]) });
+
+  const me = await as("admin", "/processes");
+  const buffer = Buffer.from(line("ship", "Ship by sea", [task("sea", "Sea")]));
+  await me.page
+    .getByLabel("Files to deploy")
+    .setInputFiles({ name: "ship.bpmn", mimeType: "text/xml", buffer });
+  expect(await button(me, "Deploy").isDisabled()).toBe(true);
+  await me.page.getByRole("dialog").getByLabel("Tenant").selectOption("north");
+  await me.sees("ship is new");
+  await me.press("Deploy");
+  await me.sees(/^ship version/);
+
+  await me.page.goto("/console/processes?process=ship");
+  await me.press("north");
+  await me.press("Start one");
+  await me.page.getByRole("dialog").getByRole("button", { name: "Start" }).click();
+  await me.page.waitForURL("**/instances/*");
+  await me.sees("tenant north");
+  expect(await server.search("process-instances", { processDefinitionId: "ship" })).toMatchObject([
+    { tenantId: "north", processDefinitionName: "Ship by sea" },
+  ]);
+
+  await me.page.goto("/console/instances?process=ship");
+  await me.sees("Several tenants have this process.");
+  await me.page.getByLabel("Tenant").selectOption("<default>");
+  await me.sees("0 found");
+  await me.page.getByLabel("Tenant").selectOption("north");
+  await me.sees("1 found");
+});
