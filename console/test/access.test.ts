@@ -36,7 +36,7 @@ async function at(path: string): Promise<Person> {
 async function logIn(me: Person, username: string, password = PASSWORD): Promise<void> {
   await me.page.getByLabel("Username", { exact: true }).last().fill(username);
   await me.page.getByLabel("Password", { exact: true }).last().fill(password);
-  await me.press("Log in");
+  await me.key("Enter");
 }
 
 async function as(username: string, path: string): Promise<Person> {

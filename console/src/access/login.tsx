@@ -105,8 +105,9 @@ function PasswordForm({ known = "" }: { known?: string | undefined }) {
     queueMicrotask(() => first.current?.focus());
   }, []);
   const submit = useMutation({
-    mutationFn: async () => {
-      await logIn(username.trim(), password);
+    // Passed as variables: the closure is updated only after a paint, and a password manager submits sooner.
+    mutationFn: async (credentials: [username: string, password: string]) => {
+      await logIn(...credentials);
       const state = await readSession();
       if (!state.session.user) {
         throw new Error(
@@ -117,13 +118,14 @@ function PasswordForm({ known = "" }: { known?: string | undefined }) {
       client.setQueryData(SESSION_QUERY, state);
     },
     onError: () => setPassword(""),
+    gcTime: 0,
   });
   return (
     <form
       class="stack"
       onSubmit={(event) => {
         event.preventDefault();
-        submit.mutate();
+        submit.mutate([username.trim(), password]);
       }}
     >
       <label class="field">

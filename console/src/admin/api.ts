@@ -56,7 +56,7 @@ export function useMatches(path: string, search: Search, text: string, enabled: 
 }
 
 /** A change of identity data. It refreshes the admin pages and the user's own rights. */
-export function useChange<T>(send: () => Promise<T>, onDone: (result: T) => void) {
+export function useChange<T>(send: (draft: Row) => Promise<T>, onDone: (result: T) => void) {
   const client = useQueryClient();
   const refresh = () => {
     client.invalidateQueries({ queryKey: ["admin"] });
@@ -64,6 +64,8 @@ export function useChange<T>(send: () => Promise<T>, onDone: (result: T) => void
   };
   return useMutation({
     mutationFn: send,
+    // A draft may hold a password.
+    gcTime: 0,
     onSuccess: (result) => {
       onDone(result);
       // After the render that `onDone` causes, so that a deleted entity is not requested again.

@@ -30,10 +30,10 @@ export function FormDialog(props: FormProps) {
   const [draft, setDraft] = useState(initial);
   const hasPassword = fields.some((it) => it.type === "password");
   const submit = useChange(
-    async () => {
-      if (hasPassword && draft.password !== draft.repeated)
+    async (entered) => {
+      if (hasPassword && entered.password !== entered.repeated)
         throw new Error("The passwords differ.");
-      const body = bodyOf(fields, draft);
+      const body = bodyOf(fields, entered);
       const empty = fields.find((it) => it.type === "checkboxes" && body[it.name]?.length === 0);
       if (empty) throw new Error(`${empty.title}: choose at least one.`);
       return send(body);
@@ -55,7 +55,7 @@ export function FormDialog(props: FormProps) {
         class="stack"
         onSubmit={(event) => {
           event.preventDefault();
-          submit.mutate();
+          submit.mutate(draft);
         }}
       >
         {children}
