@@ -221,6 +221,18 @@ pub const FOUND_ROWS_MAX: usize = 1_000;
 /// that carries it do not wait for long.
 pub const FOUND_BYTES_MAX: usize = 1024 * 1024;
 
+/// Rows of identity data: entities, memberships and authorizations together. Every gateway holds them in memory.
+pub const IDENTITY_ROWS_MAX: u64 = 500_000;
+
+/// Members, memberships and authorizations that are deleted with one entity. Each is an event of the same log entry.
+pub const IDENTITY_CASCADE_ROWS_MAX: usize = 20_000;
+
+/// Changes of identity data that the state remembers. A gateway that is further behind reads all rows again.
+pub const IDENTITY_CHANGES_KEPT: u64 = 10_000;
+
+/// Rows of a page of identity data. A page is read in one slice, during which the partition does nothing else.
+pub const IDENTITY_PAGE_ROWS: usize = 1_000;
+
 /// Characters that are compared with a pattern, times the length of the pattern, that count for as much
 /// as a look at a row: both take about a microsecond.
 pub const LIKE_BYTES_PER_ROW: usize = 1_000;

@@ -18,7 +18,7 @@ pub(crate) static EXAMPLES: LazyLock<Vec<Payload>> = LazyLock::new(|| {
 });
 
 /// Value types that are exported only when the settings say so: what the engine does for itself.
-const NOT_BY_DEFAULT: [ValueType; 8] = [
+const NOT_BY_DEFAULT: [ValueType; 9] = [
     ValueType::JobBatch,
     ValueType::MessageBatch,
     ValueType::ProcessEvent,
@@ -27,6 +27,7 @@ const NOT_BY_DEFAULT: [ValueType; 8] = [
     ValueType::MultiInstance,
     ValueType::Scale,
     ValueType::Purge,
+    ValueType::IdentitySetup,
 ];
 
 /// What Optimize reads.

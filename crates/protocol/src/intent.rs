@@ -156,6 +156,18 @@ intents! {
         Create = 0 "CREATE", Created = 1 "CREATED", Update = 2 "UPDATE", Updated = 3 "UPDATED",
         Delete = 4 "DELETE", Deleted = 5 "DELETED",
     }
+    /// Intents of USER, GROUP, ROLE, MAPPING_RULE, TENANT and AUTHORIZATION, with the numbers of GROUP.
+    IdentityIntent {
+        Create = 0 "CREATE", Created = 1 "CREATED", Update = 2 "UPDATE", Updated = 3 "UPDATED",
+        Delete = 4 "DELETE", Deleted = 5 "DELETED", AddEntity = 6 "ADD_ENTITY", EntityAdded = 7 "ENTITY_ADDED",
+        RemoveEntity = 8 "REMOVE_ENTITY", EntityRemoved = 9 "ENTITY_REMOVED",
+    }
+    /// Intents of IDENTITY_SETUP. SET_UP creates the first administrator for a client, BOOTSTRAP for a broker if there is
+    /// none, and RESET for a broker in any case.
+    IdentitySetupIntent {
+        Initialize = 0 "INITIALIZE", Initialized = 1 "INITIALIZED",
+        SetUp = 20 "SET_UP", Bootstrap = 21 "BOOTSTRAP", Reset = 22 "RESET",
+    }
     /// Intents of HISTORY_DELETION.
     HistoryDeletionIntent { Delete = 0 "DELETE", Deleted = 1 "DELETED", }
     /// Intents of CONDITIONAL_EVALUATION.

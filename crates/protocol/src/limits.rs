@@ -11,6 +11,16 @@ pub const PARTITIONS_MAX: u32 = 8191;
 /// people use.
 pub const NAME_BYTES_MAX: usize = 32 * 1024;
 
+/// Characters of a username, or of the id of a client, group, role or mapping rule, as the REST contract has it.
+pub const IDENTITY_ID_CHARS_MAX: usize = 256;
+
+/// Characters of a tenant id, as the REST contract has it.
+pub const TENANT_ID_CHARS_MAX: usize = 31;
+
+/// Characters of a name, description, email address, claim or resource id in identity data. Every gateway holds all of it
+/// in memory.
+pub const IDENTITY_TEXT_CHARS_MAX: usize = 1024;
+
 /// Variables of one command. Each is a record and a row of the state; whoever has more has a list or an
 /// object whose entries were sent one by one.
 pub const VARIABLES_MAX: usize = 10_000;

@@ -3,6 +3,7 @@
 use prost::Message;
 
 use crate::fields::Fields;
+use crate::identity_payload;
 use crate::intent::*;
 use crate::value::*;
 
@@ -129,7 +130,14 @@ payloads! {
     38 ProcessInstanceMigration "PROCESS_INSTANCE_MIGRATION" ProcessInstanceMigrationIntent ProcessInstanceMigrationRecord,
     39 CompensationSubscription "COMPENSATION_SUBSCRIPTION" CompensationSubscriptionIntent CompensationSubscriptionRecord,
     40 MessageCorrelation "MESSAGE_CORRELATION" MessageCorrelationIntent MessageCorrelationRecord,
+    41 User "USER" IdentityIntent UserRecord,
+    43 Authorization "AUTHORIZATION" IdentityIntent AuthorizationRecord,
     44 Resource "RESOURCE" ResourceIntent DeployedResourceRecord,
+    45 Tenant "TENANT" IdentityIntent TenantRecord,
+    46 Group "GROUP" IdentityIntent GroupRecord,
+    47 MappingRule "MAPPING_RULE" IdentityIntent MappingRuleRecord,
+    48 IdentitySetup "IDENTITY_SETUP" IdentitySetupIntent IdentitySetupRecord,
+    49 Role "ROLE" IdentityIntent RoleRecord,
     50 BatchOperationCreation "BATCH_OPERATION_CREATION" BatchOperationCreationIntent BatchOperationRecord,
     51 BatchOperationExecution "BATCH_OPERATION_EXECUTION" BatchOperationExecutionIntent BatchOperationRecord,
     53 AdHocSubProcessInstruction "AD_HOC_SUB_PROCESS_INSTRUCTION" AdHocSubProcessInstructionIntent AdHocSubProcessInstructionRecord,
@@ -237,6 +245,7 @@ impl Payload {
                 value.error_message.len() + value.retry_step.len() + path
             }
             Self::ProcessInstanceBusinessId(_, value) => value.business_id.len(),
+            identity_payload!() | Self::IdentitySetup(..) => self.encoded_len(),
             Self::Error(_, value) => value.exception_message.len(),
             Self::Decision(..)
             | Self::Timer(..)

@@ -103,9 +103,21 @@ impl Inner {
             let reason = format!("this node has no replica of partition {partition}");
             return Err(BrokerError::unavailable(reason));
         };
+        // Taken before the read, which therefore has everything that was committed at that time.
+        let quorum_age = member.raft().and_then(|raft| raft.quorum_age());
         let (reply, answer) = oneshot::channel();
         member.inbox.control(Control::Read(question, reply));
-        answer.await.unwrap_or_else(|_| Err(BrokerError::unavailable("the partition has stopped")))
+        let stopped = |_| BrokerError::unavailable("the partition has stopped");
+        let mut finding = answer.await.map_err(stopped)??;
+        if let Finding::Identity(page) = &mut finding {
+            let age = quorum_age.ok_or_else(|| {
+                BrokerError::unavailable(format!(
+                    "the leader of partition {partition} has no quorum"
+                ))
+            })?;
+            page.quorum_age_us = u64::try_from(age.as_micros()).unwrap_or(u64::MAX);
+        }
+        Ok(finding)
     }
 
     /// Answers a question that another node brings.

@@ -147,6 +147,7 @@ fn is_exempt(payload: &Payload) -> bool {
             | Payload::Deployment(DeploymentIntent::Create | DeploymentIntent::Distribute, _)
             | Payload::CommandDistribution(..)
             | Payload::Purge(..)
+            | skep_protocol::identity_payload!()
     )
 }
 

@@ -39,6 +39,9 @@ impl Admits {
             | Payload::MessageBatch(MessageBatchIntent::Expire, _)
             | Payload::HistoryDeletion(..)
             | Payload::Purge(..)
+            // Access must be revocable at any time.
+            | skep_protocol::identity_payload!()
+            | Payload::IdentitySetup(..)
             // An operation was admitted when it was created.
             | Payload::BatchOperationExecution(..)
             | Payload::BatchOperationLifecycle(..)

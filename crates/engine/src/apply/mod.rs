@@ -14,6 +14,7 @@ mod deployment;
 mod distribution;
 mod event_subscription;
 mod form;
+mod identity;
 mod incident;
 mod job;
 mod message;
@@ -115,6 +116,8 @@ pub(crate) fn apply(state: &mut State, partition_id: PartitionId, record: &Recor
         }
         Payload::MultiInstance(intent, value) => multi_instance::apply(state, *intent, value),
         Payload::GlobalListener(intent, value) => user_task::apply_listener(state, *intent, value),
+        skep_protocol::identity_payload!() => identity::apply(state, record),
+        Payload::IdentitySetup(_, value) => identity::apply_setup(state, value),
         Payload::UserTask(intent, value) => user_task::apply(state, key, *intent, value),
         Payload::VariableDocument(intent, value) => {
             user_task::apply_document(state, key, *intent, value);

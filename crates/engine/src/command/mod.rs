@@ -11,6 +11,7 @@ mod decision_evaluation;
 pub(crate) mod deployment;
 mod global_listener;
 mod history_deletion;
+mod identity;
 mod incident;
 mod job;
 mod job_batch;
@@ -89,6 +90,9 @@ pub(crate) fn process(context: &mut Context<'_>, command: &Command) {
         }
         Payload::GlobalListener(intent, value) => {
             global_listener::change(context, command, *intent, value);
+        }
+        skep_protocol::identity_payload!() | Payload::IdentitySetup(..) => {
+            identity::process(context, command)
         }
         Payload::Job(intent, value) => job::process(context, command, *intent, value),
         Payload::UserTask(intent, value) => {

@@ -11,6 +11,7 @@ mod deployed;
 mod elements;
 mod evaluation;
 mod global_listeners;
+mod identity;
 mod incidents;
 mod joins;
 mod lookup;
@@ -29,6 +30,7 @@ use skep_protocol::{DeployedResourceRecord, FormRecord, Key};
 use crate::engine::Engine;
 use crate::state::BackingError;
 
+pub use crate::state::IdentityVersion;
 pub use awaited::Awaited;
 pub use batch_items::{BatchItem, BatchItemField};
 pub use batch_operations::{BatchOperation, BatchOperationField};
@@ -36,6 +38,7 @@ pub use deployed::StartForm;
 pub use elements::{Element, ElementField};
 pub use evaluation::{Evaluated, Evaluation};
 pub use global_listeners::{GlobalListener, GlobalListenerField};
+pub use identity::{IdentityPage, IdentityQuery};
 pub use incidents::{Incident, IncidentField};
 pub use page::Page;
 pub use process_instance::{ProcessInstance, ProcessInstanceField};
@@ -100,6 +103,9 @@ pub enum Question {
     /// Some of the task listeners of all processes.
     #[prost(message, tag = "14")]
     GlobalListeners(Search),
+    /// A page of identity data, for a gateway's copy.
+    #[prost(message, tag = "30")]
+    Identity(Box<IdentityQuery>),
     /// Some of what its element instances wait for.
     #[prost(message, tag = "15")]
     WaitStates(Search),
@@ -153,6 +159,9 @@ pub enum Finding {
     /// A page of listeners.
     #[prost(message, tag = "14")]
     GlobalListeners(Page<GlobalListener>),
+    /// A page of identity data.
+    #[prost(message, tag = "30")]
+    Identity(IdentityPage),
     /// A page of waits.
     #[prost(message, tag = "15")]
     WaitStates(Page<WaitState>),
@@ -163,13 +172,16 @@ pub enum Finding {
 
 #[derive(Clone, PartialEq, Message)]
 struct Asked {
-    #[prost(oneof = "Question", tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16")]
+    #[prost(
+        oneof = "Question",
+        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 30"
+    )]
     question: Option<Question>,
 }
 
 #[derive(Clone, PartialEq, Message)]
 struct Told {
-    #[prost(oneof = "Finding", tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16")]
+    #[prost(oneof = "Finding", tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 30")]
     finding: Option<Finding>,
 }
 
@@ -200,6 +212,7 @@ impl Question {
             | Self::StartForm(_)
             | Self::Resource(_)
             | Self::WaitCounts(_)
+            | Self::Identity(_)
             | Self::Evaluation(_) => true,
         };
         is_known.then_some(question)
@@ -238,6 +251,7 @@ enum Progress {
     BatchItems(Box<Items>),
     ProcessInstances(Box<Searching<ProcessInstance>>),
     GlobalListeners(Box<Listeners>),
+    Identity(Box<IdentityQuery>),
     WaitStates(Box<Searching<WaitState>>),
     WaitCounts(Counting),
 }
@@ -267,6 +281,7 @@ impl Reading {
             Question::GlobalListeners(search) => {
                 Progress::GlobalListeners(Box::new(Listeners::new(search)))
             }
+            Question::Identity(query) => Progress::Identity(query),
             Question::WaitStates(search) => Progress::WaitStates(Box::new(Searching::new(search))),
             Question::WaitCounts(key) => Progress::WaitCounts(Counting::new(key)),
         })
@@ -318,6 +333,7 @@ impl Engine {
             Progress::GlobalListeners(listeners) => {
                 listeners.advance(lookup).map(Finding::GlobalListeners)
             }
+            Progress::Identity(query) => Some(Finding::Identity(identity::page(state, query))),
             Progress::WaitStates(searching) => searching.advance(lookup).map(Finding::WaitStates),
             Progress::WaitCounts(counting) => counting.advance(lookup).map(Finding::WaitCounts),
         };

@@ -96,6 +96,9 @@ impl State {
             multi_instances: instances, completed;
             user_tasks: state, record.element_instance_key, record.assignee;
             batch_operations: state, executed, failed;
+            // No new digest version: a release without these tables cannot replay a log that fills them.
+            identities: key, password_hash, member_id, claim_value, resource_type, resource_id;
+            identity_summary: version, rows, is_set_up;
         }
         digest
     }

@@ -9,6 +9,7 @@ mod conditions;
 mod counts;
 mod decisions;
 mod digest;
+mod identity;
 mod incident_counts;
 mod job_heads;
 mod key;
@@ -27,8 +28,8 @@ use prost::Message;
 use skep_protocol::{
     CommandDistributionRecord, CompensationSubscriptionRecord, ConditionalSubscriptionRecord,
     DecisionRecord, DecisionRequirementsRecord, DeployedResourceRecord, FormRecord,
-    GlobalListenerRecord, IncidentRecord, JobRecord, Key, MessageRecord,
-    MessageStartEventSubscriptionRecord, NO_KEY, PartitionId, ProcessEventRecord,
+    GlobalListenerRecord, IdentityKey, IdentityRecord, IncidentRecord, JobRecord, Key,
+    MessageRecord, MessageStartEventSubscriptionRecord, NO_KEY, PartitionId, ProcessEventRecord,
     ProcessInstanceBatchRecord, ProcessMessageSubscriptionRecord, ProcessRecord, ReaderRecord,
     SignalSubscriptionRecord, TimerRecord, key::counter_of, key::partition_of,
 };
@@ -37,6 +38,10 @@ pub use backing::{Backing, BackingError, Checkpoint, NoBacking};
 pub(crate) use compensations::Compensations;
 pub(crate) use counts::Count;
 pub use digest::{DIGEST_VERSION, StateDigest};
+pub use identity::IdentityVersion;
+pub(crate) use identity::{
+    IDENTITY_SUMMARY_ROW, IdentityChange, IdentitySummary, initialization_key,
+};
 pub(crate) use incident_counts::IncidentCounts;
 pub(crate) use job_heads::JobHeads;
 pub(crate) use key::TableKey;
@@ -332,6 +337,16 @@ tables! {
     74 batches_held: (Key, Key) => ProcessInstanceBatchRecord,
     /// Task listeners of all processes, by their ids.
     75 global_listeners: String => GlobalListenerRecord,
+    /// Users, groups, roles, mapping rules, tenants, memberships and authorizations. Only partition 1 has identity data.
+    76 identities: IdentityKey => IdentityRecord,
+    /// (member type, member id, type, id): the memberships and authorizations of an entity.
+    77 identities_by_member: IdentityKey => (),
+    /// Configured rows that have been applied.
+    78 identities_initialized: IdentityKey => (),
+    /// The latest changes of `identities`, by version number.
+    79 identity_changes: u64 => IdentityChange,
+    /// One row after the first change of `identities`.
+    80 identity_summary: u8 => IdentitySummary,
     /// One row after the first purge. Not in the meta bytes: an earlier release would drop it there.
     90 last_purge: u8 => LastPurge,
 }

@@ -7,8 +7,18 @@ use super::{IncidentCounts, State};
 /// Key of the only row of `last_purge`.
 const ROW: u8 = 0;
 
-/// Tables about the cluster instead of its processes: positions and dead letters of exporters, and scaling in progress.
-const TABLES_KEPT: &[&str] = &["readers", "bootstraps", "last_purge"];
+/// Tables about the cluster instead of its processes: positions and dead letters of exporters, scaling in progress, and
+/// identity data.
+const TABLES_KEPT: &[&str] = &[
+    "readers",
+    "bootstraps",
+    "last_purge",
+    "identities",
+    "identities_by_member",
+    "identities_initialized",
+    "identity_changes",
+    "identity_summary",
+];
 
 /// The last PURGED event of a partition.
 #[derive(Clone, PartialEq, prost::Message)]

@@ -112,6 +112,8 @@ pub(crate) fn fold(batch: &mut Batch, record: &Record) {
         | Payload::ConditionalSubscription(..)
         | Payload::ConditionalEvaluation(..)
         | Payload::GlobalListener(..)
+        | skep_protocol::identity_payload!()
+        | Payload::IdentitySetup(..)
         | Payload::Scale(..)
         | Payload::Purge(..)
         | Payload::Reader(..)

@@ -176,6 +176,21 @@ impl RaftReplication {
         }
     }
 
+    /// The time since a quorum last acknowledged this replica as its leader; `None` if it has not.
+    pub(crate) fn quorum_age(&self) -> Option<Duration> {
+        let metrics = self.core.raft.metrics();
+        let metrics = metrics.borrow_watched();
+        if metrics.state != ServerState::Leader {
+            return None;
+        }
+        let is_alone = metrics.membership_config.voter_ids().eq([self.core.node_id]);
+        if is_alone {
+            Some(Duration::ZERO)
+        } else {
+            metrics.last_quorum_acked.map(|at| at.elapsed())
+        }
+    }
+
     /// Waits until openraft takes proposals of this term: it refuses them while no quorum has
     /// acknowledged anything for a while, and a refused proposal costs the leadership. Returns too
     /// when the term is over.

@@ -1,0 +1,60 @@
+//! Commands on identity data, which only partition 1 has. The gateway has checked the caller's permission.
+
+mod rules;
+mod setup;
+
+use skep_protocol::{
+    Command, EntityType, IdentityIntent, IdentityRecord, Key, NO_KEY, PartitionId, Payload,
+    Rejection, RejectionType,
+};
+
+use crate::context::Context;
+
+/// The partition that stores identity data.
+const IDENTITY_PARTITION: PartitionId = 1;
+
+/// The key and payload of a response, or the reason to reject the command.
+type Decision = Result<(Key, Payload), Rejection>;
+
+pub(super) fn process(context: &mut Context<'_>, command: &Command) {
+    let partition = context.settings.partition_id;
+    let decision = match (&command.payload, command.payload.identity()) {
+        _ if partition != IDENTITY_PARTITION => Err(invalid(format!(
+            "Expected identity data on partition '{IDENTITY_PARTITION}', but this is partition '{partition}'"
+        ))),
+        (_, Some((intent, row))) => change(context, intent, row),
+        (Payload::IdentitySetup(intent, value), _) => setup::process(context, *intent, value),
+        _ => Err(invalid("Expected a command on identity data")),
+    };
+    match decision {
+        Ok((key, payload)) => context.respond_accepted(key, payload),
+        Err(rejection) => context.reject(command, rejection.kind, rejection.reason),
+    }
+}
+
+fn invalid(reason: impl Into<String>) -> Rejection {
+    Rejection::new(RejectionType::InvalidArgument, reason)
+}
+
+/// Writes the events of one change, or none. The event that fulfils the command is the last one.
+fn change(context: &mut Context<'_>, intent: IdentityIntent, row: &IdentityRecord) -> Decision {
+    let mut last = Err(invalid("Expected a command that changes identity data"));
+    for (intent, mut row) in rules::events(&context.state, intent, row)? {
+        if intent == IdentityIntent::Created {
+            row.key = context.next_key();
+            if row.entity_type() == EntityType::Authorization {
+                row.id = row.key.to_string();
+            }
+        }
+        let key = if row.is_membership() {
+            let container = IdentityRecord::entity(row.entity_type(), &row.id).row_key();
+            context.state.identities.read(&container, |it| it.key).unwrap_or(NO_KEY)
+        } else {
+            row.key
+        };
+        let payload = Payload::of_identity(intent, row);
+        context.event(key, payload.clone());
+        last = Ok((key, payload));
+    }
+    last
+}

@@ -1,0 +1,168 @@
+//! Decides which events a change of identity data has, or why it is rejected.
+
+use std::collections::BTreeSet;
+
+use skep_protocol::access::{ADMIN_ROLE, is_built_in};
+use skep_protocol::{
+    EntityType, IdentityIntent, IdentityKey, IdentityRecord, PasswordHash, Rejection, RejectionType,
+};
+
+use super::invalid;
+use crate::limits::{IDENTITY_CASCADE_ROWS_MAX, IDENTITY_ROWS_MAX};
+use crate::state::State;
+
+type Events = Vec<(IdentityIntent, IdentityRecord)>;
+
+pub(super) fn events(
+    state: &State,
+    intent: IdentityIntent,
+    row: &IdentityRecord,
+) -> Result<Events, Rejection> {
+    use IdentityIntent::*;
+    let verb = match (intent, row.is_membership()) {
+        (Create, false) => "create",
+        (Update, false) => "update",
+        (Delete, false) => "delete",
+        (AddEntity, true) => "add",
+        (RemoveEntity, true) => "remove",
+        _ => return Err(invalid(format!("Expected a command, but {} is none", intent.name()))),
+    };
+    let change = Change { state, row, verb };
+    match intent {
+        Create => change.insert(Created),
+        AddEntity => change.insert(EntityAdded),
+        Update => change.update(),
+        _ => change.delete(),
+    }
+}
+
+/// A command's row, with the state that it is checked against.
+struct Change<'a> {
+    state: &'a State,
+    row: &'a IdentityRecord,
+    verb: &'static str,
+}
+
+impl Change<'_> {
+    fn rejection(&self, kind: RejectionType, but: &str) -> Rejection {
+        let Self { row, verb, .. } = self;
+        let (noun, id) = (row.entity_type().noun(), &row.id);
+        let member = format!("{} '{}'", row.member_type().noun(), row.member_id);
+        let subject = match (row.is_membership(), id.is_empty()) {
+            (true, _) => format!("{member} as a member of {noun} '{id}'"),
+            (false, true) => format!("an {noun} of {member}"),
+            (false, false) => format!("{noun} '{id}'"),
+        };
+        Rejection::new(kind, format!("Expected to {verb} {subject}, but {but}"))
+    }
+
+    fn insert(&self, event: IdentityIntent) -> Result<Events, Rejection> {
+        let Self { state, row, .. } = *self;
+        row.validate().map_err(invalid)?;
+        if row.entity_type() == EntityType::User && row.password_hash.phc.is_empty() {
+            return Err(self.rejection(RejectionType::InvalidArgument, "it has no password"));
+        }
+        if row.is_membership() {
+            self.require(row.entity_type(), &row.id)?;
+        }
+        self.check_member()?;
+        if row.entity_type() != EntityType::Authorization && state.has_identity(row) {
+            return Err(self.rejection(RejectionType::AlreadyExists, "it already exists"));
+        }
+        if state.identity_summary().rows >= IDENTITY_ROWS_MAX {
+            let but = format!(
+                "there are {IDENTITY_ROWS_MAX} entities, memberships and authorizations, which is the limit"
+            );
+            return Err(self.rejection(RejectionType::InvalidState, &but));
+        }
+        Ok(vec![(event, IdentityRecord { allows_external: false, ..row.clone() })])
+    }
+
+    fn update(&self) -> Result<Events, Rejection> {
+        let (old, new) = (self.stored()?, self.row.clone());
+        new.validate().map_err(invalid)?;
+        self.check_member()?;
+        let keeps_password = new.password_hash.phc.is_empty();
+        let updated = IdentityRecord {
+            key: old.key,
+            is_local: old.is_local || new.is_local,
+            name: if new.keeps_name { old.name } else { new.name },
+            email: if new.keeps_email { old.email } else { new.email },
+            password_hash: if keeps_password { old.password_hash } else { new.password_hash },
+            allows_external: false,
+            keeps_name: false,
+            keeps_email: false,
+            ..new
+        };
+        Ok(vec![(IdentityIntent::Updated, updated)])
+    }
+
+    /// Removes a membership, or an entity after its members, memberships and authorizations.
+    fn delete(&self) -> Result<Events, Rejection> {
+        let (state, stored) = (self.state, self.stored()?);
+        let mut keys = Vec::new();
+        if !stored.is_membership() {
+            keys = state.identity_dependents(&stored, IDENTITY_CASCADE_ROWS_MAX).ok_or_else(|| {
+                let but = format!(
+                    "it has more than {IDENTITY_CASCADE_ROWS_MAX} members, memberships and authorizations; \
+                     remove some of them first"
+                );
+                self.rejection(RejectionType::InvalidState, &but)
+            })?;
+        }
+        keys.push(stored.row_key());
+        let removed: BTreeSet<&IdentityKey> = keys.iter().collect();
+        if !state.has_administrator(&|key| removed.contains(key))
+            && state.has_administrator(&|_| false)
+        {
+            let but = format!(
+                "that would remove the last administrator; first assign the role '{ADMIN_ROLE}' to somebody else"
+            );
+            return Err(self.rejection(RejectionType::InvalidState, &but));
+        }
+        let event = |key: &IdentityKey| {
+            let row = state.identities.expect(key);
+            let intent = if row.is_membership() {
+                IdentityIntent::EntityRemoved
+            } else {
+                IdentityIntent::Deleted
+            };
+            (intent, IdentityRecord { password_hash: PasswordHash::default(), ..row })
+        };
+        Ok(keys.iter().map(event).collect())
+    }
+
+    /// The row that is updated or deleted.
+    fn stored(&self) -> Result<IdentityRecord, Rejection> {
+        if is_built_in(self.row) {
+            let but = "it is built in and cannot be changed";
+            return Err(self.rejection(RejectionType::InvalidArgument, but));
+        }
+        let stored = self.state.identities.get(&self.row.row_key());
+        stored.ok_or_else(|| self.rejection(RejectionType::NotFound, "it does not exist"))
+    }
+
+    /// Checks the member of a membership, or the owner of an authorization.
+    fn check_member(&self) -> Result<(), Rejection> {
+        let (member_type, id) = (self.row.member_type(), &self.row.member_id);
+        let is_authorization = self.row.entity_type() == EntityType::Authorization;
+        if is_authorization && is_built_in(&IdentityRecord::entity(member_type, id)) {
+            let but =
+                format!("'{id}' is a default role and cannot be changed; create another role");
+            return Err(self.rejection(RejectionType::InvalidArgument, &but));
+        }
+        match member_type {
+            EntityType::Unspecified | EntityType::Client => Ok(()),
+            EntityType::User | EntityType::Group if self.row.allows_external => Ok(()),
+            _ => self.require(member_type, id),
+        }
+    }
+
+    fn require(&self, entity_type: EntityType, id: &str) -> Result<(), Rejection> {
+        if self.state.has_identity(&IdentityRecord::entity(entity_type, id)) {
+            return Ok(());
+        }
+        let but = format!("{} '{id}' does not exist", entity_type.noun());
+        Err(self.rejection(RejectionType::NotFound, &but))
+    }
+}
