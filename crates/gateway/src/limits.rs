@@ -152,6 +152,33 @@ pub const VARIABLE_CHARS_MAX: u32 = 8_191;
 /// The texts of 10 000 incidents can have hundreds of megabytes.
 pub const SEARCH_BYTES_MAX: usize = 8 * 1024 * 1024;
 
+/// Pause between two polls of identity data. A change has to reach every gateway within a second.
+pub const IDENTITY_POLL_INTERVAL: Duration = Duration::from_millis(250);
+
+/// Timeout of a poll of identity data that follows a successful one: a silent leader must not delay changes for long.
+pub const IDENTITY_POLL_TIMEOUT_MIN: Duration = Duration::from_millis(500);
+
+/// Principals, and tokens, whose resolved rights are cached: more than call one gateway at a time.
+pub const RIGHTS_CACHE_ENTRIES_MAX: usize = 10_000;
+
+/// Resource ids that cached rights hold besides those that they share: some tens of megabytes.
+pub const RIGHTS_CACHE_IDS_MAX: usize = 1_000_000;
+
+/// Filters and parentheses in the JSONPath of a mapping rule. The parser recurses and backtracks at each.
+pub const CLAIM_PATH_FILTERS_MAX: usize = 6;
+
+/// Configured rows of identity data in one command, so that its events fit in a log entry.
+pub const INITIALIZATION_ROWS_MAX: usize = 200;
+
+/// Bytes of a stored user's password. It travels in a header of every request.
+pub const STORED_PASSWORD_BYTES_MAX: usize = 1024;
+
+/// Random bytes of a generated password: 144 bits, as 24 characters.
+pub const GENERATED_PASSWORD_BYTES: usize = 18;
+
+/// Authorizations, ids or names that an explanation lists for a person. The others are counted.
+pub const EXPLAINED_ITEMS_MAX: usize = 20;
+
 /// Characters of the id of a new global listener, as the contract has it.
 pub const LISTENER_ID_CHARS_MAX: usize = 256;
 

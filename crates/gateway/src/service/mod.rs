@@ -4,6 +4,7 @@ pub(crate) mod access;
 pub(crate) mod activation;
 mod clock;
 pub(crate) mod command;
+pub mod identity;
 pub mod metrics;
 pub(crate) mod query;
 pub(crate) mod validate;
@@ -22,6 +23,7 @@ pub use self::access::AccessPolicy;
 pub(crate) use self::access::{Call, Operation, Protocol, Scope};
 use self::access::{IdentitySource, Node};
 pub use self::command::Accepted;
+use self::identity::IdentityReplica;
 use self::metrics::Metrics;
 use crate::backend::Backend;
 use crate::error::{ErrorKind, GatewayError};
@@ -43,6 +45,7 @@ struct Inner {
     address: Address,
     policy: AccessPolicy,
     identity: OnceLock<Arc<dyn IdentitySource>>,
+    identity_replica: Arc<IdentityReplica>,
 }
 
 /// The address that a node advertises to clients.
@@ -81,6 +84,7 @@ impl Gateway {
     ) -> Self {
         let inner = Inner {
             node: Node::new(backend),
+            identity_replica: Arc::new(IdentityReplica::new(clock.clone(), policy)),
             clock,
             metrics: Metrics::new(),
             next_partition: AtomicU32::new(0),

@@ -6,11 +6,13 @@ use std::time::Duration;
 
 use skep_broker::metadata::{ManageRequest, Managed};
 use skep_broker::read::{Finding as StateResult, Question as StateQuery};
+use skep_broker::read::{IdentityPage, IdentityQuery};
 use skep_broker::{
     DistributionStatus, Portrait, ReplicaControl, ReplicaReport, Response, StateSummary, Topology,
 };
 use skep_env::fault::Targets;
 use skep_protocol::{Command, JobBatchRecord, PartitionId};
+use skep_protocol::{IdentitySetupIntent, IdentitySetupRecord, NO_KEY, Payload};
 use skep_view::{Answer as ViewResult, Asked, Changed, ProblemKind, Question as ViewQuery};
 
 use super::Scope;
@@ -19,6 +21,7 @@ use crate::backend::{
 };
 use crate::error::{ErrorKind, GatewayError};
 use crate::limits::{CONSOLE_QUERY_TIMEOUT, REQUEST_TIMEOUT_DEFAULT};
+use crate::service::command::FIRST_PARTITION;
 
 /// The part of the backend that needs no scope: topology, health and administration.
 pub(crate) struct Node(Arc<dyn Backend>);
@@ -55,6 +58,28 @@ impl Node {
         fn summarize(partition: PartitionId) -> BoxFuture<'_, Option<StateSummary>>;
         fn manage(request: ManageRequest) -> BoxFuture<'_, Managed>;
         fn portraits(timeout: Duration) -> BoxFuture<'_, BTreeMap<u32, Option<Portrait>>>;
+    }
+
+    /// A page of identity data. Access checks depend on it, so this read has no scope.
+    pub(in crate::service) async fn read_identity(
+        &self,
+        query: IdentityQuery,
+        timeout: Duration,
+    ) -> Result<IdentityPage, GatewayError> {
+        match self.0.read(FIRST_PARTITION, StateQuery::Identity(query.into()), timeout).await? {
+            StateResult::Identity(page) => Ok(page),
+            _ => Err(GatewayError::unexpected_response("a query of identity data")),
+        }
+    }
+
+    /// Submits configured identity data or the first administrator, which precede every login.
+    pub(in crate::service) fn submit_identity_setup(
+        &self,
+        intent: IdentitySetupIntent,
+        record: IdentitySetupRecord,
+    ) -> BoxFuture<'_, Result<Response, SubmitError>> {
+        let command = Command::new(NO_KEY, Payload::IdentitySetup(intent, record));
+        self.0.submit(FIRST_PARTITION, command, REQUEST_TIMEOUT_DEFAULT)
     }
 
     /// The keys that changed after a position, and the view's current position.

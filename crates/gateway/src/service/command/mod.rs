@@ -48,7 +48,7 @@ pub struct Accepted {
 
 impl Scope {
     /// Executes a command that has no key on one partition.
-    async fn execute(
+    pub(super) async fn execute(
         &self,
         partition: PartitionId,
         operation_reference: u64,

@@ -4,6 +4,7 @@ pub(crate) mod batch_operations;
 mod batch_selection;
 pub(crate) mod changes;
 mod hierarchy;
+pub(crate) mod identity;
 mod merge;
 mod request;
 pub(crate) mod state;

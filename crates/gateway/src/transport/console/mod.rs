@@ -10,6 +10,7 @@ mod instance;
 mod pack;
 mod rates;
 mod redirects;
+mod rights;
 mod routes;
 
 use std::sync::Arc;

@@ -2,7 +2,7 @@
 
 use skep_view::{Values, entity};
 
-use super::{changes, cluster, download, files, instance, rates, redirects};
+use super::{changes, cluster, download, files, instance, rates, redirects, rights};
 use crate::service::query::statistics::reports;
 use crate::transport::http::openapi::Schema::{
     self, Any, Boolean, Extended, Group, Integer, List, Map, Nullable, Object, Optional, Page, Row,
@@ -17,6 +17,7 @@ pub(crate) fn routes() -> Vec<Route> {
             .returns(INSTANCE),
         route("GET /console/api/rates", "Count started and ended instances by minute", rates::rates).returns(RATES),
         route("GET /console/api/cluster", "Get brokers, exporters and workers", cluster::cluster).returns(CLUSTER),
+        route("GET /console/api/rights", "Get the caller's rights", rights::rights).returns(rights::RIGHTS),
         route("GET /console/api/changes", "Stream changed keys", changes::changes).serves("text/event-stream"),
         route("GET /console/api/csv/{*list}", "Download the search `/v2/{list}/search` as CSV", download::csv)
             .serves("text/csv").errors(&[404, 500, 501, 504]),

@@ -3,7 +3,8 @@
 //! *Startup* is up once every port is open. *Liveness* is up unless a replica of this node is dead,
 //! the only case in which a restart helps. *Readiness* is up while all replicas assigned to this
 //! node are healthy, including those of new partitions, and their partitions have leaders. A
-//! standalone gateway is ready while any partition has a leader. The overall status combines them
+//! standalone gateway is ready while any partition has a leader. With authentication, both also need
+//! current identity data. The overall status combines them
 //! and gives the reason for each replica. It is also down while replicas diverge without a
 //! majority, which does not take them out of service.
 
@@ -54,7 +55,8 @@ pub(super) async fn liveness(State(management): State<Management>) -> Response {
 }
 
 pub(super) async fn readiness(State(management): State<Management>) -> Response {
-    answer(management.started() && is_ready(&topology(&management)), None)
+    let can_check_access = management.gateway().identity_replica().check().is_ok();
+    answer(management.started() && can_check_access && is_ready(&topology(&management)), None)
 }
 
 pub(super) async fn overall(State(management): State<Management>) -> Response {
@@ -98,6 +100,13 @@ pub(super) async fn overall(State(management): State<Management>) -> Response {
         let reason = format!("{failure}; check the disk, and restart this broker");
         component.string("reason", &reason);
         components.raw("broker", &component.end());
+    }
+    if let Err(error) = management.gateway().identity_replica().check() {
+        up = false;
+        let mut component = Json::object();
+        component.string("status", "DOWN");
+        component.string("reason", &error.message);
+        components.raw("identity", &component.end());
     }
     // Degraded but up: some partitions lack a deployment.
     if let Some(late) = distributions::late(&management) {

@@ -84,7 +84,7 @@ pub(super) async fn license() -> Json {
 }
 
 /// The API is unprotected: every caller is the same anonymous user.
-pub(super) async fn me() -> Json {
+pub(super) fn anonymous() -> Json {
     let mut tenant = Json::object();
     tenant.string("name", "Default");
     tenant.string("tenantId", DEFAULT_TENANT);

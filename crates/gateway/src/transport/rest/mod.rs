@@ -12,6 +12,7 @@ mod decisions;
 mod expression;
 mod forms;
 mod global_listeners;
+mod identity;
 mod instances;
 mod job_result;
 mod jobs;

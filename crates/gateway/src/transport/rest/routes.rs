@@ -7,8 +7,8 @@ use super::search::{listing, lookup, search, xml};
 use super::statistics::report;
 use super::{
     ad_hoc, batch_operations as batches, cluster, conditionals, decisions, expression, forms,
-    global_listeners as listeners, instances, jobs, messages, modification, resources, responses,
-    search, statistics, unimplemented, user_tasks,
+    global_listeners as listeners, identity, instances, jobs, messages, modification, resources,
+    responses, search, statistics, unimplemented, user_tasks,
 };
 use crate::service::Operation as Op;
 use crate::service::command::WAIT_FOR;
@@ -19,7 +19,7 @@ use crate::transport::http::openapi::{Schema, Searchable};
 use crate::transport::http::route::{JSON, Route, route, tagged};
 
 pub(crate) fn routes() -> Vec<Route> {
-    tagged([
+    let mut routes = tagged([
         ("Cluster", cluster()),
         ("Resources", resources()),
         ("Process definitions", process_definitions()),
@@ -34,7 +34,9 @@ pub(crate) fn routes() -> Vec<Route> {
         ("Global task listeners", listeners()),
         ("Version 1", version_1()),
         ("Not implemented", unimplemented::routes()),
-    ])
+    ]);
+    routes.extend(tagged(identity::routes()));
+    routes
 }
 
 #[rustfmt::skip]
@@ -44,7 +46,7 @@ fn cluster() -> Vec<Route> {
         route("GET /v2/topology", "Get brokers and partitions", cluster::topology).returns(responses::TOPOLOGY),
         route("GET /v2/status", "Check that a partition has a healthy leader", cluster::status),
         route("GET /v2/license", "Get the license", cluster::license).returns(responses::LICENSE),
-        route("GET /v2/authentication/me", "Get the caller's identity", cluster::me).returns(responses::CALLER),
+        route("GET /v2/authentication/me", "Get the caller's identity", identity::me).returns(responses::CALLER),
         route("GET /v2/system/configuration", "Get the settings that concern clients", cluster::configuration)
             .returns(responses::CONFIGURATION),
         route("GET /v2/system/usage-metrics", "Count instances and assignees in a period", statistics::usage)

@@ -10,6 +10,7 @@ mod deployments;
 mod engine;
 mod filters;
 mod global_listeners;
+mod identity;
 mod incidents;
 mod instances;
 mod limits;
@@ -745,9 +746,9 @@ async fn wrong_requests_are_told_apart() {
     assert_eq!(call(&router, "GET", "/", None).await.0, 404);
     assert_eq!(call(&router, "DELETE", "/v2/topology", None).await.0, 405);
     assert_eq!(call(&router, "GET", "/v2/jobs/activation", None).await.0, 405);
-    let (status, problem) = call(&router, "POST", "/v2/groups/search", Some(json!({}))).await;
+    let (status, problem) = call(&router, "POST", "/v2/secrets/list", Some(json!({}))).await;
     assert_eq!(status, 501);
-    assert!(problem["detail"].as_str().unwrap().contains("/v2/groups/search"));
+    assert!(problem["detail"].as_str().unwrap().contains("/v2/secrets/list"));
 
     let text = Request::post("/v2/signals/broadcast")
         .header("content-type", "text/plain")

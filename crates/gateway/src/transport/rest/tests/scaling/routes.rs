@@ -66,6 +66,14 @@ pub(super) async fn assert_all_are_read(engine: &Engine, reads: &[Read]) {
     for router in routers(engine) {
         all.extend(served(&router, &listed).await);
     }
+    // Identity data is read from the gateway's memory.
+    let identity = "users groups roles tenants mapping-rules authorizations setup";
+    let is_identity = |route: &str| {
+        route.split('/').nth(2).is_some_and(|list| identity.split(' ').any(|it| it == list))
+            || route.ends_with("/me/authorizations/search")
+            || route.ends_with("/console/api/rights")
+    };
+    all.retain(|route| !is_identity(route));
     let new: Vec<_> = all.difference(&listed).collect();
     assert!(
         new.is_empty(),

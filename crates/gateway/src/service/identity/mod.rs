@@ -1,0 +1,32 @@
+//! Users, groups, roles, mapping rules, tenants and authorizations.
+//!
+//! Partition 1 stores them. Every gateway has a replica in memory, which answers all reads.
+//!
+//! | module | job |
+//! |---|---|
+//! | `directory` | the data with its indexes |
+//! | `resolve` | from a principal to its groups, roles, tenants and rights |
+//! | `rights_cache` | resolved rights, until the data changes |
+//! | `replica` | follows partition 1, and fails closed without it |
+//! | `manage` | changes by clients |
+//! | `explain` | why a principal has a permission, or lacks it |
+//! | `setup` | configured data and the first administrator |
+
+mod directory;
+mod explain;
+mod manage;
+mod replica;
+mod resolve;
+mod rights_cache;
+mod setup;
+
+pub use skep_protocol::access::{ADMIN_ROLE, default_roles};
+pub use skep_protocol::{EntityType, IdentityRecord};
+
+pub(crate) use self::directory::{Directory, Ref};
+pub(crate) use self::explain::PermissionQuery;
+pub(crate) use self::manage::access_of;
+pub use self::replica::IdentityOptions;
+pub(crate) use self::replica::IdentityReplica;
+pub(crate) use self::resolve::Memberships;
+pub use self::setup::{ADMIN_USERNAME, Initialization, Password};

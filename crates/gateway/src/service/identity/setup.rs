@@ -1,0 +1,262 @@
+//! Identity data from the configuration, and the first administrator.
+
+use std::fmt;
+use std::sync::atomic::Ordering;
+
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use ring::rand::{SecureRandom, SystemRandom};
+use skep_broker::Response;
+use skep_protocol::{
+    EntityType, IdentityRecord, IdentitySetupIntent, IdentitySetupRecord, PasswordHash, Payload,
+};
+
+use super::directory::Directory;
+use super::manage::normalize;
+use super::resolve::Memberships;
+use crate::error::{ErrorKind, GatewayError};
+use crate::limits::{
+    EXPLAINED_ITEMS_MAX, GENERATED_PASSWORD_BYTES, IDENTITY_POLL_INTERVAL, INITIALIZATION_ROWS_MAX,
+    STORED_PASSWORD_BYTES_MAX,
+};
+use crate::service::Gateway;
+use crate::service::access::{Principal, password};
+
+/// The user that a broker creates if there is no administrator.
+pub const ADMIN_USERNAME: &str = "admin";
+
+/// A password in plain text. `Debug` does not show it.
+#[derive(Clone, PartialEq, Eq)]
+pub struct Password(String);
+
+impl fmt::Debug for Password {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Password")
+    }
+}
+
+impl Password {
+    /// Checks a password.
+    ///
+    /// # Errors
+    /// If it is blank or too long.
+    pub fn new(text: String) -> Result<Self, GatewayError> {
+        if text.trim().is_empty() || text.len() > STORED_PASSWORD_BYTES_MAX {
+            return Err(GatewayError::invalid(format!(
+                "Expected a password that is not blank and has at most {STORED_PASSWORD_BYTES_MAX} bytes"
+            )));
+        }
+        Ok(Self(text))
+    }
+
+    /// A random password.
+    ///
+    /// # Errors
+    /// If the system has no source of randomness.
+    pub fn generate() -> Result<Self, GatewayError> {
+        let mut bytes = [0; GENERATED_PASSWORD_BYTES];
+        SystemRandom::new().fill(&mut bytes).map_err(|_| {
+            GatewayError::new(ErrorKind::Internal, "The system has no source of randomness")
+        })?;
+        // A leading hyphen would read as an option on a command line.
+        Ok(Self(URL_SAFE_NO_PAD.encode(bytes).replace('-', "_")))
+    }
+
+    /// The plain text.
+    #[must_use]
+    pub fn expose(&self) -> &str {
+        &self.0
+    }
+
+    pub(super) async fn hash(self) -> Result<PasswordHash, GatewayError> {
+        Ok(PasswordHash { phc: password::hash(self.0).await? })
+    }
+}
+
+/// The identity data of a node's configuration.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Initialization {
+    rows: Vec<(IdentityRecord, Option<Password>)>,
+}
+
+impl Initialization {
+    /// Adds an entity, a membership or an authorization. Only a user has a password.
+    ///
+    /// # Errors
+    /// What is wrong with it.
+    pub fn add(&mut self, mut row: IdentityRecord, password: Option<String>) -> Result<(), String> {
+        normalize(&mut row)?;
+        let is_user = row.entity_type() == EntityType::User;
+        let password = is_user.then(|| Password::new(password.unwrap_or_default()));
+        self.rows.push((row, password.transpose().map_err(|error| error.message)?));
+        Ok(())
+    }
+
+    /// The rows, without passwords.
+    pub fn rows(&self) -> impl Iterator<Item = &IdentityRecord> {
+        self.rows.iter().map(|(row, _)| row)
+    }
+}
+
+impl Gateway {
+    /// Repeats an idempotent request until the cluster answers it.
+    async fn retry<T, F: Future<Output = Result<T, GatewayError>>>(
+        &self,
+        request: impl Fn() -> F,
+    ) -> Result<T, GatewayError> {
+        let (replica, mut attempts) = (self.identity_replica(), 0_u32);
+        loop {
+            let error = match request().await {
+                Ok(result) => return Ok(result),
+                Err(error) => error,
+            };
+            match error.kind {
+                ErrorKind::Unavailable | ErrorKind::DeadlineExceeded => {}
+                // A full disk must not shut out the administrators who exist.
+                ErrorKind::ResourceExhausted if replica.directory().is_set_up => {
+                    replica.is_initializing.store(false, Ordering::Release);
+                }
+                ErrorKind::ResourceExhausted => {}
+                _ => return Err(error),
+            }
+            attempts = attempts.saturating_add(1);
+            if attempts.is_power_of_two() {
+                tracing::info!(attempts, %error, "waiting for partition 1 to initialize identity data");
+            }
+            tokio::time::sleep(IDENTITY_POLL_INTERVAL).await;
+        }
+    }
+
+    async fn submit_setup(
+        &self,
+        intent: IdentitySetupIntent,
+        rows: &[IdentityRecord],
+    ) -> Result<Payload, GatewayError> {
+        let record = IdentitySetupRecord { rows: rows.to_vec(), ..IdentitySetupRecord::default() };
+        match self.node().submit_identity_setup(intent, record).await.map_err(|it| it.error)? {
+            Response::Accepted { position, payload, .. } => {
+                self.await_identity(position).await.map(|()| *payload)
+            }
+            Response::Rejected { intent, rejection } => {
+                Err(GatewayError::rejected(intent, &rejection))
+            }
+            Response::Jobs { .. } => Err(GatewayError::unexpected_response(intent.name())),
+        }
+    }
+
+    /// Applies the configured rows that were not applied before, and returns whether there is an administrator. It waits
+    /// for as long as partition 1 is unavailable.
+    ///
+    /// # Errors
+    /// If the cluster rejects the command.
+    pub async fn initialize_identity(&self, data: &Initialization) -> Result<bool, GatewayError> {
+        let mut rows = Vec::new();
+        for (row, password) in &data.rows {
+            let mut row = row.clone();
+            if let Some(password) = password {
+                row.password_hash = password.clone().hash().await?;
+            }
+            rows.push(row);
+        }
+        // Entities first: the other rows refer to them.
+        rows.sort_by_key(|row| row.member_type() != EntityType::Unspecified);
+        let mut rest = rows.as_slice();
+        loop {
+            let chunk;
+            (chunk, rest) = rest.split_at(rest.len().min(INITIALIZATION_ROWS_MAX));
+            let intent = IdentitySetupIntent::Initialize;
+            let Payload::IdentitySetup(_, result) =
+                self.retry(|| self.submit_setup(intent, chunk)).await?
+            else {
+                return Err(GatewayError::unexpected_response(intent.name()));
+            };
+            for reason in &result.skipped {
+                tracing::error!(%reason, "skipped an entry of camunda.security.initialization");
+            }
+            if rest.is_empty() {
+                return Ok(result.has_administrator);
+            }
+        }
+    }
+
+    /// Gives the user [`ADMIN_USERNAME`] this password and the role `admin`: if there is no administrator, or in any case
+    /// with `is_reset`. It waits for as long as partition 1 is unavailable.
+    ///
+    /// # Errors
+    /// If the cluster rejects the command.
+    pub async fn create_administrator(
+        &self,
+        password: &Password,
+        is_reset: bool,
+    ) -> Result<(), GatewayError> {
+        let user = [IdentityRecord {
+            name: "Administrator".to_owned(),
+            password_hash: password.clone().hash().await?,
+            is_local: true,
+            keeps_email: true,
+            ..IdentityRecord::entity(EntityType::User, ADMIN_USERNAME)
+        }];
+        let intent =
+            if is_reset { IdentitySetupIntent::Reset } else { IdentitySetupIntent::Bootstrap };
+        self.retry(|| self.submit_setup(intent, &user)).await.map(drop)
+    }
+
+    /// Whether this is the current password of the user [`ADMIN_USERNAME`].
+    ///
+    /// # Errors
+    /// If the password cannot be hashed.
+    pub async fn is_administrator_password(&self, text: &Password) -> Result<bool, GatewayError> {
+        let stored = |directory: &Directory| {
+            directory.get(EntityType::User, ADMIN_USERNAME).map(|it| it.password_hash.phc.clone())
+        };
+        match self.retry(|| self.with_directory(stored)).await? {
+            Some(hash) => password::verify(text.0.clone(), hash.into()).await,
+            None => Ok(false),
+        }
+    }
+
+    /// Begins to serve requests with the identity data. Warns of users and clients that multi-tenancy shuts out.
+    pub fn finish_initialization(&self) {
+        let replica = self.identity_replica();
+        replica.is_initializing.store(false, Ordering::Release);
+        replica.was_usable.store(replica.check().is_ok(), Ordering::Release);
+        if !self.policy().has_tenants {
+            return;
+        }
+        let directory = replica.directory();
+        let mut without_tenant = directory.principals();
+        without_tenant.retain(|(kind, id)| {
+            let is_client = *kind == EntityType::Client;
+            let principal = Principal { id: id.clone(), is_client, ..Principal::default() };
+            Memberships::of(&principal, &directory).ids(EntityType::Tenant).next().is_none()
+        });
+        if !without_tenant.is_empty() {
+            let first = without_tenant.iter().take(EXPLAINED_ITEMS_MAX).map(|(_, id)| id.as_str());
+            tracing::warn!(
+                count = without_tenant.len(),
+                first = ?first.collect::<Vec<_>>(),
+                "these users and clients belong to no tenant, so they reach no process data unless their tokens add one"
+            );
+        }
+    }
+
+    /// Creates the first administrator for an anonymous caller. It works once.
+    pub(crate) async fn set_up(
+        &self,
+        mut user: IdentityRecord,
+        password: Password,
+    ) -> Result<IdentityRecord, GatewayError> {
+        // Checked here too, so that anonymous callers can neither make the gateway hash nor fill the log.
+        let is_set_up = self.with_cached_directory(|directory| directory.is_set_up).await?;
+        if is_set_up || self.has_identity_provider() {
+            let reason = "Expected to create the first administrator, but the setup has been completed, or users \
+                          come from an identity provider";
+            return Err(GatewayError::new(ErrorKind::Forbidden, reason));
+        }
+        normalize(&mut user).map_err(GatewayError::invalid)?;
+        user.password_hash = password.hash().await?;
+        let event = self.submit_setup(IdentitySetupIntent::SetUp, &[user]).await?;
+        let user = event.identity().map(|(_, user)| user.clone());
+        user.ok_or_else(|| GatewayError::unexpected_response("SET_UP"))
+    }
+}

@@ -1,0 +1,97 @@
+//! Users, groups, roles, mapping rules, tenants and authorizations. The entity types share their handlers.
+
+mod requests;
+mod routes;
+
+use axum::extract::State;
+use http::StatusCode;
+use serde_json::Value;
+use skep_protocol::access::WILDCARD;
+use skep_protocol::{EntityType, IdentityIntent, IdentityRecord};
+
+use self::requests::{Draft, NewUser, PermissionCheck};
+pub(super) use self::routes::routes;
+use super::cluster;
+use crate::error::GatewayError;
+use crate::json::Json;
+use crate::service::identity::{PermissionQuery, access_of};
+use crate::service::query::identity::entity_json;
+use crate::service::{Call, Gateway, Operation};
+use crate::transport::http::{Body, OptionalBody};
+
+/// The id in a path. An authorization's is a key.
+fn path_id(of: EntityType, text: String) -> Result<String, GatewayError> {
+    if of != EntityType::Authorization {
+        return Ok(text);
+    }
+    let invalid = |_| GatewayError::invalid("Expected an authorization key in decimal digits");
+    text.parse::<i64>().map(|key| key.to_string()).map_err(invalid)
+}
+
+/// Runs a command on the entity with this id, or on the one that the draft names.
+async fn change(
+    call: Call,
+    (of, id): (EntityType, Option<String>),
+    intent: IdentityIntent,
+    draft: Result<Draft, GatewayError>,
+) -> Result<IdentityRecord, GatewayError> {
+    call.run(access_of(of).operation(intent), async |scope| {
+        let (mut row, password) = draft?;
+        row.set_entity_type(of);
+        if let Some(id) = id {
+            row.id = path_id(of, id)?;
+        }
+        scope.change_identity(intent, row, password).await
+    })
+    .await
+}
+
+/// Responds with the caller; without authentication, with the same anonymous user for all.
+pub(super) async fn me(call: Call) -> Result<Json, GatewayError> {
+    let profile = call.run(Operation::GetCaller, async |scope| scope.profile().await).await?;
+    Ok(profile.unwrap_or_else(cluster::anonymous))
+}
+
+async fn own_authorizations(
+    call: Call,
+    OptionalBody(request): OptionalBody<Value>,
+) -> Result<Json, GatewayError> {
+    call.run(Operation::SearchOwnAuthorizations, async |scope| {
+        let mut json = scope.search_own_authorizations(&request).await?.json();
+        json.boolean("authorizationsEnabled", scope.gateway().policy().authorizes);
+        Ok(json)
+    })
+    .await
+}
+
+async fn check(call: Call, Body(request): Body<PermissionCheck>) -> Result<Json, GatewayError> {
+    call.run(Operation::CheckPermission, async |scope| {
+        let PermissionCheck { username, client_id, groups, permission, resource_id, tenant_id } =
+            request;
+        let (id, is_client) = match (username, client_id) {
+            (Some(id), None) => (id, false),
+            (None, Some(id)) => (id, true),
+            _ => return Err(GatewayError::invalid("Expected either username or clientId")),
+        };
+        let resource_id = resource_id.unwrap_or_else(|| WILDCARD.to_owned());
+        let query = PermissionQuery { id, is_client, groups, permission, resource_id, tenant_id };
+        let explanation = scope.explain_permission(query).await?;
+        let keys: Vec<_> = explanation.authorization_keys.iter().map(u64::to_string).collect();
+        let mut json = Json::object();
+        json.boolean("allowed", explanation.is_allowed);
+        json.string("permission", &explanation.permission.to_string());
+        json.strings("authorizationKeys", &keys);
+        json.strings("reasons", &explanation.reasons);
+        Ok(json)
+    })
+    .await
+}
+
+/// Needs no login: there is nobody who could log in yet.
+async fn set_up(
+    State(gateway): State<Gateway>,
+    Body(request): Body<NewUser>,
+) -> Result<(StatusCode, Json), GatewayError> {
+    let (user, password) = request.into_user()?;
+    Ok((StatusCode::CREATED, entity_json(&gateway.set_up(user, password).await?)))
+}
