@@ -27,6 +27,8 @@ pub struct ServerConfig {
     pub common: CommonConfig,
     /// See [`DATA_DIR`].
     pub data_dir: PathBuf,
+    /// See [`ADMIN_PASSWORD_FILE`] and [`ADMIN_PASSWORD`].
+    pub admin_password: Option<skep_gateway::identity::Password>,
     /// See [`MEMORY`].
     pub memory_bytes: usize,
     /// See [`PARTITIONS`].
@@ -87,6 +89,7 @@ impl ServerConfig {
         let config = Self {
             common: CommonConfig::read(resolver),
             data_dir: resolver.get(&DATA_DIR),
+            admin_password: crate::identity::admin_password(resolver),
             memory_bytes: resolver.get(&MEMORY).0,
             partitions: resolver.get(&PARTITIONS),
             node_id: resolver.get(&NODE_ID),

@@ -6,6 +6,7 @@ use skep_gateway::management::LogLevel;
 use skep_gateway::server::TrustedHosts;
 use skep_terminal::variables;
 
+use crate::identity::IdentityConfig;
 use crate::limits::CHAOS_TOKEN_BYTES_MIN;
 use crate::report::Problem;
 use crate::resolver::Resolver;
@@ -25,6 +26,8 @@ pub struct CommonConfig {
     pub management_port: u16,
     /// See [`TRUSTED_HOSTS`].
     pub trusted_hosts: TrustedHosts,
+    /// Identity data and how long it is trusted.
+    pub identity: IdentityConfig,
     /// The token for fault injection, if that is enabled.
     pub chaos_token: Option<Secret>,
     /// See [`LOG_FORMAT`].
@@ -43,6 +46,7 @@ impl CommonConfig {
             grpc_port: resolver.get(&GRPC_PORT),
             management_port: resolver.get(&MANAGEMENT_PORT),
             trusted_hosts: resolver.get(&TRUSTED_HOSTS).unwrap_or_default(),
+            identity: IdentityConfig::read(resolver),
             chaos_token: chaos_token(resolver).unwrap_or_else(|error| {
                 resolver.reject(&[&CHAOS_TOKEN_FILE, &CHAOS_TOKEN, &CHAOS], error);
                 None

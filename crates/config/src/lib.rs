@@ -11,7 +11,7 @@
 //! | `settings`, `declaration`, `values` | the declarations, their type, and the parsers of values |
 //! | `flags`, `properties`, `file`, `spring` | the sources: command line, environment, YAML, Spring Boot files |
 //! | `resolver` | merges the sources by precedence and collects every problem |
-//! | `broker`, `gateway`, `common`, `exporters` | the typed configuration and its validation |
+//! | `broker`, `gateway`, `common`, `exporters`, `identity` | the typed configuration and its validation |
 //! | `protection`, `contact_points` | Zeebe settings that would be dangerous to ignore |
 //! | `preflight`, `report` | what `skep config` checks and prints |
 //! | `redact` | keeps credentials out of output |
@@ -27,6 +27,7 @@ mod exporters;
 mod file;
 mod flags;
 mod gateway;
+mod identity;
 mod limits;
 mod preflight;
 mod properties;
@@ -48,6 +49,7 @@ pub use declaration::{Declaration, Role, Setting};
 pub use exporters::ExporterSettings;
 pub use flags::{AnyOptions, GatewayOptions, Options, ServerOptions};
 pub use gateway::GatewaySettings;
+pub use identity::IdentityConfig;
 pub use preflight::inspect;
 pub use report::{EffectiveValue, Origin, Problem, Report, Source};
 pub use values::{ByteSize, HostPort, LogFormat, Peers, Secret, WhenFull};

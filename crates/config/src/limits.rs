@@ -3,6 +3,9 @@
 /// Maximum number of processes with their own retention: each adds a scan of the finished instances.
 pub(crate) const HISTORY_PROCESSES_MAX: usize = 50;
 
+/// Shortest `identity-max-age`: several polls, so that a gateway outlasts an election.
+pub(crate) const IDENTITY_MAX_AGE_MIN: std::time::Duration = std::time::Duration::from_secs(2);
+
 /// Minimum memory budget of a broker, bytes: below it every checkpoint would be forced.
 pub(crate) const MEMORY_BYTES_MIN: usize = 64 * 1024 * 1024;
 

@@ -235,6 +235,9 @@ impl Resolver {
             variables().chain(OTHER_VARIABLES.iter().copied()).map(canonical).collect();
         let mut ignored = Vec::new();
         for (name, property) in self.properties.iter().filter(|(name, _)| !known.contains(*name)) {
+            if crate::identity::owns(name) {
+                continue;
+            }
             let origin = &property.origin;
             let is_of_exporter = self.role == Role::Broker && exporters::owns(name);
             let demand = protection::demand(name, property, &self.properties);

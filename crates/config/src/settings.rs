@@ -41,6 +41,20 @@ declare! {
             both("trusted-hosts", "HOSTS").default_help("only the names of this machine");
     }
 
+    "Identity" {
+        /// Time that a gateway keeps using its users and authorizations without reaching partition 1; then it
+        /// rejects all requests
+        IDENTITY_MAX_AGE: Duration = both("identity-max-age", "DURATION").default("30s");
+
+        /// File with the password of the user `admin`, who is created if there is no administrator; overrides
+        /// SKEP_ADMIN_PASSWORD
+        ADMIN_PASSWORD_FILE: Option<PathBuf> =
+            broker("admin-password-file", "FILE").default_help("generated, in the data folder");
+
+        /// Password of the user `admin`, who is created if there is no administrator
+        ADMIN_PASSWORD: Option<Secret> = broker("admin-password", "PASSWORD");
+    }
+
     "Storage" {
         /// Data folder for the log, state and history; created if missing
         DATA_DIR: PathBuf = broker("data-dir", "FOLDER")

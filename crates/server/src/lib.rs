@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `node` | opens the ports and the data, starts broker and gateway, and shuts them down |
 //! | `exporters` | builds the configured exporters and applies pause and resume to them |
+//! | `identity` | applies the configured identity data and creates the first administrator |
 //! | `logging` | installs the log subscriber and changes log levels at run time |
 //! | `console` | the web console that `build.rs` embeds |
 //! | `evidence` | records committed entries for `skep chaos soak` (feature `evidence`) |
@@ -17,6 +18,7 @@ mod console;
 #[cfg(feature = "evidence")]
 mod evidence;
 mod exporters;
+mod identity;
 mod limits;
 pub mod logging;
 mod node;

@@ -1,7 +1,7 @@
 //! A running server: broker, gateway and ports, wired together.
 
 use std::net::SocketAddr;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -22,7 +22,8 @@ use tokio::task::JoinHandle;
 
 use crate::console;
 use crate::exporters::{Exporters, Pull};
-use crate::limits::{DESCRIPTORS_FEW, SERVER_THREADS_MAX};
+use crate::identity::{Identity, Initialized};
+use crate::limits::{DESCRIPTORS_FEW, IDENTITY_START_WAIT, SERVER_THREADS_MAX};
 use skep_config::{CommonConfig, GatewaySettings, Secret, ServerConfig, WhenFull};
 use skep_terminal::failure::Failure;
 
@@ -39,6 +40,7 @@ pub struct Server {
     running: RunningServers,
     /// Background tasks, aborted at shutdown.
     tasks: Vec<JoinHandle<()>>,
+    initialized: Initialized,
     /// The bound addresses of its ports.
     pub addresses: BoundAddresses,
     /// Whether the binary has the web console.
@@ -70,9 +72,13 @@ impl Server {
                 .map_err(start_failure)?;
         let records = exporters.records();
         let steering = tokio::spawn(exporters.follow(node.clone()));
-        let extras = Extras { chaos, records: Some(records) };
-        let mut server = opened.serve(node, logs, extras, trusted_hosts(config));
+        let extras =
+            Extras { chaos, records: Some(records), identity: Identity::of_broker(config) };
+        let mut server = opened.serve(node, logs, extras, trusted_hosts(config))?;
         server.tasks.push(steering);
+        if config.cluster.is_none() {
+            let _ = tokio::time::timeout(IDENTITY_START_WAIT, server.admin_password_file()).await;
+        }
         Ok(server)
     }
 
@@ -93,8 +99,16 @@ impl Server {
         let token = settings.common.chaos_token.as_ref();
         let (environment, chaos) = with_chaos(Environment::system(), token, None, false);
         let node = RunningNode::start_gateway(config, environment).await.map_err(start_failure)?;
-        let extras = Extras { chaos, records: None };
-        Ok(opened.serve(node, logs, extras, settings.common.trusted_hosts.clone()))
+        let extras =
+            Extras { chaos, records: None, identity: Identity::of_gateway(&settings.common) };
+        opened.serve(node, logs, extras, settings.common.trusted_hosts.clone())
+    }
+
+    /// Resolves once identity data is initialized: to the file with the administrator's generated password, if this
+    /// node has it.
+    pub fn admin_password_file(&self) -> impl Future<Output = Option<PathBuf>> + Send + use<> {
+        let mut initialized = self.initialized.clone();
+        async move { initialized.wait_for(Option::is_some).await.ok()?.clone()? }
     }
 
     /// Resolves on a fatal error that needs an operator.
@@ -110,8 +124,9 @@ impl Server {
     }
 }
 
-/// Optional endpoints of the management port.
+/// The parts that differ between brokers and gateways.
 struct Extras {
+    identity: Identity,
     chaos: Option<Chaos>,
     records: Option<Pull>,
 }
@@ -143,12 +158,13 @@ impl Opened {
         logs: LogControl,
         extras: Extras,
         trusted: TrustedHosts,
-    ) -> Server {
+    ) -> Result<Server, Failure> {
         let Self { listeners, addresses, metrics } = self;
         let address =
             Address { host: addresses.grpc.ip().to_string(), port: addresses.grpc.port() };
         // Request durations use the system clock, even with virtual time.
         let gateway = Gateway::new(Arc::new(node.clone()), Arc::new(SystemClock), address);
+        let (mut tasks, initialized) = extras.identity.start(&gateway)?;
         let management = Management::new(gateway.clone(), metrics.clone(), logs);
         let management = match extras.chaos {
             Some(chaos) => management.with_chaos(chaos),
@@ -161,8 +177,8 @@ impl Opened {
         let console = console::built_in();
         let has_console = console.is_there();
         let running = listeners.trusting(trusted).showing(console).serve(&gateway, management);
-        let tasks = vec![tokio::spawn(metrics_upkeep(node.clone(), metrics.clone()))];
-        Server { node, running, tasks, addresses, has_console, metrics }
+        tasks.push(tokio::spawn(metrics_upkeep(node.clone(), metrics.clone())));
+        Ok(Server { node, running, tasks, initialized, addresses, has_console, metrics })
     }
 }
 

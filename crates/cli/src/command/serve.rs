@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::time::Instant;
 
 use clap::Args;
-use skep_config::{ServerConfig, ServerOptions};
+use skep_config::{LogFormat, ServerConfig, ServerOptions};
 use skep_server::{self as server, Server, logging};
 
 use crate::command::announce::Banner;
@@ -66,8 +66,20 @@ impl ServeArgs {
             let mut stop = StopSignals::new()?;
             let server = Server::start(&config, logs).await?;
             banner(&config).announce(&config.common, &server, started)?;
+            if config.common.log_format == LogFormat::Text {
+                tokio::spawn(print_admin_password_file(server.admin_password_file()));
+            }
             serve_until_stopped(server, &mut stop).await
         })
+    }
+}
+
+/// In a cluster, the first administrator is created only once partition 1 has a leader.
+async fn print_admin_password_file(file: impl Future<Output = Option<PathBuf>>) {
+    if let Some(file) = file.await {
+        let text = format!("Log in as `admin` with the password in {}", file.display());
+        // A closed stdout must not stop the server.
+        let _ = crate::output::print_line(&text);
     }
 }
 
