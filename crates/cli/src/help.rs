@@ -37,7 +37,7 @@ const GROUPS: [(&str, &[&str]); 7] = [
         "Jobs and user tasks",
         &["worker", "activate", "complete", "fail", "throw", "update", "assign"],
     ),
-    ("Operations", &["status", "exporters", "backup", "restore"]),
+    ("Operations", &["status", "can", "exporters", "backup", "restore"]),
     ("Testing", &["cluster", "chaos", "zbchaos", "testbench", "bench", "compat"]),
     ("Shell", &["completion"]),
 ];

@@ -7,6 +7,7 @@ mod backup;
 mod backup_verify;
 mod bench;
 mod broadcast;
+mod can;
 mod cancel;
 mod compat;
 mod complete;
@@ -61,6 +62,8 @@ pub(crate) enum Command {
     Lab(lab::LabCommand),
     /// Show the cluster topology: brokers, partitions and leaders
     Status(status::StatusArgs),
+    /// Check whether a user or client has a permission, and show why
+    Can(can::CanArgs),
     /// Validate BPMN, DMN and form files offline
     Lint(lint::LintArgs),
     /// Deploy BPMN, DMN and form files, or folders of them
@@ -168,6 +171,7 @@ impl Command {
     async fn call(self, connection: &ConnectionArgs, format: Format) -> Result<(), Failure> {
         match self {
             Self::Status(args) => args.run(connection, format).await,
+            Self::Can(args) => args.run(connection, format),
             Self::Deploy(args) => args.run(connection, format).await,
             Self::Create(command) => command.run(connection, format).await,
             Self::Cancel(command) => command.run(connection, format).await,

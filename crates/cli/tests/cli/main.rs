@@ -5,6 +5,7 @@ mod backup;
 #[cfg(all(feature = "lab", target_os = "linux"))]
 mod cluster;
 mod exporters;
+mod identity;
 mod instances;
 mod models;
 mod server;
