@@ -16,12 +16,13 @@ import contract
 import data
 import truth
 from contract import Contract, Schema
+from identity import Identity
 
-# Operations that come with identity, agents and other things that Skep does not have yet.
-LATER = re.compile(
-    r"^/(agent-|audit-logs|authentication|authorizations|cluster-variables|groups|mapping-rules"
-    r"|roles|tenants|users)|audit-logs/search$"
-)
+# Operations that come with agents and other things that Skep does not have yet.
+LATER = re.compile(r"^/(agent-|audit-logs|cluster-variables)|audit-logs/search$")
+
+# An anonymous caller has no authorizations; `identity.py` checks the empty result.
+OWN_AUTHORIZATIONS = "/authentication/me/authorizations/search"
 
 WINDOW = 10_000
 
@@ -183,13 +184,20 @@ class Search:
 
     def alternatives(self, filters: dict[str, Schema]) -> None:
         first, second = self.rows[0], self.rows[-1]
-        name = next(name for name in filters if name.endswith("Key") and first.get(name))
-        groups = [{name: first[name]}, {name: second[name], "tenantId": second["tenantId"]}]
+        names = sorted(filters, key=lambda name: not name.endswith("Key"))
+        name = next(name for name in names if name.endswith(("Key", "Id", "username")) and first.get(name))
+        other = "tenantId" if "tenantId" in filters else "name"
+        groups = [{name: first[name]}, {name: second[name], other: second[other]}]
         found = self.find(filter={"$or": groups}, page={"limit": WINDOW})["items"]
         assert found == [row for row in self.rows if row[name] in (first[name], second[name])], "others are found"
 
     def listed(self, name: str, schema: Schema) -> None:
         of_one = self.known.properties(schema["items"])
+        if name not in self.rows[0] and (field := name.removesuffix("s")) in self.rows[0]:
+            values = sorted({row[field] for row in self.rows if row[field]})[:2]
+            found = self.find(filter={name: values}, page={"limit": WINDOW})["items"]
+            assert found == [row for row in self.rows if row[field] in values], "others are found"
+            return
         if "value" not in of_one:
             wanted = next(row[name] for row in self.rows if row[name])
             found = self.find(filter={name: wanted}, page={"limit": WINDOW})["items"]
@@ -208,13 +216,15 @@ def fill(path: str, keys: dict[str, list[str]]) -> str | None:
     return re.sub(r"{\w+}", keys[name][0], path) if name in keys else None if name else path
 
 
-def search_all(checks: Checks, server: data.Server, known: Contract) -> dict[str, list[str]]:
-    """Checks the searches; gives the keys that they found, by name."""
-    keys: dict[str, list[str]] = {}
+def search_all(checks: Checks, server: data.Server, known: Contract, ids: dict[str, list[str]]) -> dict[str, list[str]]:
+    """Checks the searches; gives these ids and the keys that they found, by name."""
+    keys = {name: list(values) for name, values in ids.items()}
     searches = [(path, one) for path, one in known.operations("post") if path.endswith("/search")]
     # Those with a key in their path need one from the others; incidents are at few elements, so they come first.
     searches.sort(key=lambda search: ("{" in search[0], search[0] != "/incidents/search", search[0]))
     for template, operation in searches:
+        if template == OWN_AUTHORIZATIONS:
+            continue
         path = fill(template, keys) if template.count("{") < 2 else None
         if LATER.search(template) and (path is None or server.post(path, {})[0] == 501):
             print(f"later {template}", flush=True)
@@ -267,8 +277,13 @@ def main() -> bool:
     data.deploy(server, Path(os.environ["SKEP_COMPAT_MODELS"]))
     try:
         data.run(server)
-        keys = search_all(checks, server, known)
+        entities = Identity(server, known)
+        for name, body in entities.creations():
+            checks.check(name, body)
+        keys = search_all(checks, server, known, entities.ids)
         get_all(checks, server, known, keys)
+        for name, body in entities.deletions():
+            checks.check(name, body)
     finally:
         data.clean(server)
     print(f"{checks.passed} passed, {checks.failed} failed", flush=True)
