@@ -483,6 +483,9 @@ impl Run<'_> {
             let seeds = self.seeds.part("searches");
             violations = truth::check_views(cluster, seeds, recorder, replicas).await;
         }
+        if is_healed {
+            violations.extend(truth::identity::check(cluster, recorder).await);
+        }
         if shape.export && is_healed {
             violations.extend(truth::exports::check(cluster, &self.sink, recorder).await);
         }

@@ -145,6 +145,8 @@ impl Scenario {
         let commit_ms = tuning.latency.sync_ms + 2 * tuning.latency.link_ms;
         let burst = chance.percent(BURST_PERCENT).then(|| Burst::random(&mut chance, commit_ms));
         let mut actions = workload::generate(seeds.part("actions").value(), models, duration_ms);
+        actions.extend(workload::identity::actions(seeds.part("identity").value(), duration_ms));
+        actions.sort_by_key(|timed| timed.at_ms);
         if burst.is_some() {
             let action = Action::Deploy { files: vec![File::Instant] };
             actions.insert(0, Timed { at_ms: 0, action });

@@ -2,6 +2,7 @@
 //! once the cluster has healed.
 
 pub(crate) mod exports;
+pub(crate) mod identity;
 mod list;
 mod searches;
 mod views;

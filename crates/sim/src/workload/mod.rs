@@ -4,6 +4,7 @@ mod burst;
 mod client;
 mod files;
 mod generate;
+pub(crate) mod identity;
 mod janitor;
 mod perform;
 mod worker;
@@ -112,6 +113,8 @@ pub enum Action {
         /// Which.
         pick: u64,
     },
+    /// Creates, updates and deletes users, groups, roles, tenants, memberships and authorizations.
+    ChangeIdentity,
     /// Evaluates a decision.
     Evaluate {
         /// Decision id.

@@ -89,6 +89,7 @@ pub(crate) async fn perform(client: &Client, models: Models, chance: &mut Chance
                 cancel(client, chance, element).await;
             }
         }
+        Action::ChangeIdentity => super::identity::change(client, chance).await,
         Action::Evaluate { decision, variables } => {
             let record = DecisionEvaluationRecord {
                 decision_id: decision.clone(),
