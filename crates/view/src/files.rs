@@ -3,7 +3,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use skep_env::{Disk, OsDisk};
+use skep_env::{Disk, OpenMode, OsDisk};
 use skep_protocol::PartitionId;
 
 use crate::error::ViewError;
@@ -106,7 +106,7 @@ impl StagedFile {
     pub(crate) fn create(database: &Path, suffix: &str) -> Result<Self, ViewError> {
         let path = with_suffix(database, suffix);
         remove(&path)?;
-        std::fs::File::create(&path).map_err(ViewError::disk(&path))?;
+        OsDisk.open(&path, OpenMode::Create).map_err(ViewError::disk(&path))?;
         Ok(Self(path))
     }
 

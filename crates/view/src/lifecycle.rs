@@ -4,6 +4,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use metrics::counter;
+use skep_env::{Disk, OpenMode, OsDisk};
 use skep_protocol::PartitionId;
 
 use crate::database::Database;
@@ -32,7 +33,11 @@ impl View {
 
     fn open_file(&self, path: &Path) -> Result<Database, ViewError> {
         if let Some(folder) = self.folder() {
-            std::fs::create_dir_all(folder).map_err(ViewError::disk(folder))?;
+            OsDisk.create_dir(folder).map_err(ViewError::disk(folder))?;
+        }
+        // SQLite would create it readable by all. An open database must not be opened here: closing drops its locks.
+        if !path.exists() {
+            OsDisk.open(path, OpenMode::Create).map_err(ViewError::disk(path))?;
         }
         files::remove_temporary(path)?;
         let database = Database::open(path)?;

@@ -1,8 +1,11 @@
 //! The disk of the machine.
+//!
+//! New files and folders are private to the user (0600, 0700). In a folder with the setgid bit, the convention for
+//! shared folders, they also get that folder's group permissions, as far as the umask allows.
 
-use std::fs::{self, File, OpenOptions, TryLockError};
+use std::fs::{self, DirBuilder, File, OpenOptions, TryLockError};
 use std::io;
-use std::os::unix::fs::FileExt;
+use std::os::unix::fs::{DirBuilderExt, FileExt, MetadataExt, OpenOptionsExt};
 use std::path::Path;
 use std::sync::Arc;
 
@@ -65,6 +68,9 @@ impl Disk for OsDisk {
             OpenMode::Create => _ = options.write(true).create(true).truncate(false),
             OpenMode::CreateNew => _ = options.write(true).create_new(true),
         }
+        if matches!(mode, OpenMode::Create | OpenMode::CreateNew) {
+            options.mode(file_mode(path));
+        }
         Ok(Arc::new(OsFile(descriptors::open(|| options.open(path))?)))
     }
 
@@ -90,7 +96,8 @@ impl Disk for OsDisk {
 
     fn create_dir(&self, folder: &Path) -> io::Result<()> {
         let missing: Vec<&Path> = folder.ancestors().take_while(|it| !it.exists()).collect();
-        fs::create_dir_all(folder)?;
+        let mode = missing.last().map_or(0o700, |outermost| folder_mode(outermost));
+        DirBuilder::new().recursive(true).mode(mode).create(folder)?;
         for parent in missing.iter().rev().filter_map(|made| made.parent()) {
             let parent = if parent.as_os_str().is_empty() { Path::new(".") } else { parent };
             match self.sync_dir(parent) {
@@ -121,6 +128,7 @@ impl Disk for OsDisk {
     fn lock(&self, path: &Path, holder: &str) -> io::Result<Box<dyn FolderLock>> {
         let folder = lock_folder(path.parent().unwrap_or(Path::new(".")))?;
         let mut options = OpenOptions::new();
+        options.mode(file_mode(path));
         let file = options.read(true).write(true).create(true).truncate(false).open(path)?;
         match file.try_lock() {
             Ok(()) => {}
@@ -131,6 +139,19 @@ impl Disk for OsDisk {
         file.write_all_at(holder.as_bytes(), 0)?;
         Ok(Box::new(OsLock { folder, file }))
     }
+}
+
+/// The permissions of a new folder at this path.
+fn folder_mode(path: &Path) -> u32 {
+    const SETGID: u32 = 0o2000;
+    let parent = path.parent().filter(|it| !it.as_os_str().is_empty()).unwrap_or(Path::new("."));
+    let inherited = fs::metadata(parent).map_or(0, |it| it.mode());
+    if inherited & SETGID == 0 { 0o700 } else { 0o700 | (inherited & 0o070) }
+}
+
+/// The permissions of a new file at this path.
+fn file_mode(path: &Path) -> u32 {
+    folder_mode(path) & 0o660
 }
 
 /// The lock on the folder itself, which nobody can remove while keeping what is in it. Some file systems lock only what

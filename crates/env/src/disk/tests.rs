@@ -194,3 +194,25 @@ fn faults_strike_when_armed_and_stop_when_cleared() {
     assert!(disk.open(&path, OpenMode::Read).is_err());
     assert!(disk.open(&path, OpenMode::Read).is_err());
 }
+
+#[test]
+fn new_files_and_folders_are_private_unless_their_folder_is_shared() {
+    use std::fs::{self, Permissions};
+    use std::os::unix::fs::PermissionsExt;
+    let mode = |path: &Path| fs::metadata(path).expect("exists").permissions().mode() & 0o777;
+    for (existing, group) in [(0o755, 0), (0o775, 0), (0o2750, 0o050), (0o2777, 0o070)] {
+        let root = tempfile::tempdir().expect("a folder");
+        fs::create_dir(root.path().join("usual")).expect("a folder");
+        let group = group & mode(&root.path().join("usual"));
+        fs::set_permissions(root.path(), Permissions::from_mode(existing)).expect("chmod");
+        let folder = root.path().join("a/b");
+        OsDisk.create_dir(root.path()).expect("exists");
+        OsDisk.create_dir(&folder).expect("created");
+        assert_eq!(mode(root.path()), existing & 0o777);
+        assert_eq!([mode(&root.path().join("a")), mode(&folder)], [0o700 | group; 2]);
+        let (file, lock) = (root.path().join("file"), root.path().join("lock"));
+        OsDisk.open(&file, OpenMode::Create).expect("created");
+        OsDisk.lock(&lock, "test").expect("locked");
+        assert_eq!([mode(&file), mode(&lock)], [0o600 | (group & 0o060); 2]);
+    }
+}
