@@ -5,7 +5,7 @@
 //! and neither side knows which. A network may lose, repeat or reorder even on a living connection:
 //! simulation and chaos do, so whoever uses this numbers what it sends and gives up waiting in time.
 
-mod tcp;
+pub mod tcp;
 
 pub use tcp::TcpNetwork;
 

@@ -10,8 +10,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use bytes::{Buf, Bytes, BytesMut};
 use socket2::{SockRef, TcpKeepalive};
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
-use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
+use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 
 use super::{Connection, FRAME_BYTES_MAX, FrameReceiver, FrameSender, Listener, Network};
@@ -23,6 +22,9 @@ pub struct TcpNetwork;
 
 /// Bytes of a frame's head.
 const HEAD_BYTES: usize = 8;
+
+/// Sent instead of a frame header to a plaintext peer by a node that requires TLS. Its length field is invalid.
+pub const TLS_REQUIRED: &[u8; HEAD_BYTES] = b"NEED TLS";
 
 /// Frames up to this size are gathered into one buffer; larger ones are written from where they
 /// lie, because a copy would cost more than a system call.
@@ -46,13 +48,34 @@ impl Network for TcpNetwork {
     }
 
     async fn connect(&self, address: &str) -> io::Result<Connection> {
-        loop {
-            let stream = tokio::time::timeout(CONNECT_TIMEOUT, TcpStream::connect(address)).await;
-            match stream.map_err(|_| io::Error::from(io::ErrorKind::TimedOut))? {
-                // Brokers reach each other although clients have taken all descriptors.
-                Err(error) if descriptors::is_exhausted(&error) && descriptors::give() => {}
-                stream => return connection(stream?),
-            }
+        plaintext(dial(address).await?)
+    }
+}
+
+/// Opens a TCP connection to another node.
+///
+/// # Errors
+/// When the connection is refused or times out.
+pub async fn dial(address: &str) -> io::Result<TcpStream> {
+    loop {
+        let stream = tokio::time::timeout(CONNECT_TIMEOUT, TcpStream::connect(address)).await;
+        match stream.map_err(|_| io::Error::from(io::ErrorKind::TimedOut))? {
+            // Brokers reach each other although clients have taken all descriptors.
+            Err(error) if descriptors::is_exhausted(&error) && descriptors::give() => {}
+            stream => return configure(stream?),
+        }
+    }
+}
+
+/// Accepts a TCP connection from another node. Cancel safe.
+///
+/// # Errors
+/// When this connection failed, or the listener is broken.
+pub async fn accept(listener: &TcpListener) -> io::Result<TcpStream> {
+    loop {
+        match listener.accept().await {
+            Err(error) if descriptors::is_exhausted(&error) && descriptors::give() => {}
+            accepted => return configure(accepted?.0),
         }
     }
 }
@@ -66,44 +89,57 @@ impl Listener for Accepting {
     }
 
     async fn accept(&mut self) -> io::Result<Connection> {
-        loop {
-            match self.0.accept().await {
-                Err(error) if descriptors::is_exhausted(&error) && descriptors::give() => {}
-                accepted => return connection(accepted?.0),
-            }
-        }
+        plaintext(accept(&self.0).await?)
     }
 }
 
-fn connection(stream: TcpStream) -> io::Result<Connection> {
+fn configure(stream: TcpStream) -> io::Result<TcpStream> {
     stream.set_nodelay(true)?;
     let socket = SockRef::from(&stream);
     socket.set_tcp_keepalive(&TcpKeepalive::new().with_time(UNACKNOWLEDGED_MAX))?;
     platform::set_user_timeout(&socket, UNACKNOWLEDGED_MAX)?;
+    Ok(stream)
+}
+
+/// Frames directly over a TCP connection.
+///
+/// # Errors
+/// When the peer has already disconnected.
+pub fn plaintext(stream: TcpStream) -> io::Result<Connection> {
     let peer = stream.peer_addr()?.to_string();
     let (read, write) = stream.into_split();
-    Ok(Connection {
+    Ok(framed(peer, read, write))
+}
+
+/// Frames over the two halves of any byte stream.
+pub fn framed(
+    peer: String,
+    read: impl AsyncRead + Send + Unpin + 'static,
+    write: impl AsyncWrite + Send + Unpin + 'static,
+) -> Connection {
+    Connection {
         peer,
         sender: Box::new(Sender { write, buffer: BytesMut::new() }),
         receiver: Box::new(Receiver { read, buffer: BytesMut::new() }),
-    })
+    }
 }
 
-struct Sender {
-    write: OwnedWriteHalf,
+struct Sender<W> {
+    write: W,
     buffer: BytesMut,
 }
 
-impl Sender {
+impl<W: AsyncWrite + Unpin> Sender<W> {
     async fn flush(&mut self) -> io::Result<()> {
         self.write.write_all(&self.buffer).await?;
         self.buffer.clear();
-        Ok(())
+        // TLS buffers records that the socket did not take.
+        self.write.flush().await
     }
 }
 
 #[async_trait]
-impl FrameSender for Sender {
+impl<W: AsyncWrite + Send + Unpin> FrameSender for Sender<W> {
     async fn send(&mut self, frames: &mut Vec<Bytes>) -> io::Result<()> {
         for frame in frames.drain(..) {
             if frame.len() > FRAME_BYTES_MAX {
@@ -125,7 +161,7 @@ impl FrameSender for Sender {
                 }
             }
         }
-        if self.buffer.is_empty() { Ok(()) } else { self.flush().await }
+        self.flush().await
     }
 
     async fn send_damaged(&mut self, frame: Bytes, bit: u64) -> io::Result<()> {
@@ -144,17 +180,22 @@ impl FrameSender for Sender {
     }
 }
 
-struct Receiver {
-    read: OwnedReadHalf,
+struct Receiver<R> {
+    read: R,
     buffer: BytesMut,
 }
 
-impl Receiver {
+impl<R> Receiver<R> {
     /// The next frame that is whole.
     fn take(&mut self) -> io::Result<Option<Bytes>> {
         let Some((head, rest)) = self.buffer.split_first_chunk::<HEAD_BYTES>() else {
             return Ok(None);
         };
+        if head == TLS_REQUIRED {
+            let text =
+                "the peer requires TLS; set --cluster-tls-cert and --cluster-tls-key on this node";
+            return Err(io::Error::new(io::ErrorKind::InvalidData, text));
+        }
         let mut head = &head[..];
         let (length, crc) = (head.get_u32_le() as usize, head.get_u32_le());
         if length > FRAME_BYTES_MAX {
@@ -175,7 +216,7 @@ impl Receiver {
 }
 
 #[async_trait]
-impl FrameReceiver for Receiver {
+impl<R: AsyncRead + Send + Unpin> FrameReceiver for Receiver<R> {
     async fn receive(&mut self, frames: &mut Vec<Bytes>) -> io::Result<()> {
         let before = frames.len();
         loop {
