@@ -3,13 +3,14 @@
 use std::net::IpAddr;
 
 use skep_gateway::management::LogLevel;
-use skep_gateway::server::TrustedHosts;
+use skep_gateway::server::{CorsOrigins, TrustedHosts};
 use skep_terminal::variables;
 
 use crate::limits::CHAOS_TOKEN_BYTES_MIN;
 use crate::report::Problem;
 use crate::resolver::Resolver;
 use crate::settings::*;
+use crate::tls::TlsConfig;
 use crate::values::{LogFormat, Secret};
 
 /// Ports, logging and fault injection.
@@ -17,12 +18,20 @@ use crate::values::{LogFormat, Secret};
 pub struct CommonConfig {
     /// See [`BIND`].
     pub bind: IpAddr,
+    /// See [`REST_BIND`].
+    pub rest_bind: Option<IpAddr>,
+    /// See [`MANAGEMENT_BIND`].
+    pub management_bind: Option<IpAddr>,
     /// See [`REST_PORT`].
     pub rest_port: u16,
     /// See [`GRPC_PORT`].
     pub grpc_port: u16,
     /// See [`MANAGEMENT_PORT`].
     pub management_port: u16,
+    /// TLS of the ports and between nodes.
+    pub tls: TlsConfig,
+    /// See [`CORS_ORIGINS`].
+    pub cors_origins: Option<CorsOrigins>,
     /// See [`TRUSTED_HOSTS`].
     pub trusted_hosts: TrustedHosts,
     /// The token for fault injection, if that is enabled.
@@ -39,9 +48,13 @@ impl CommonConfig {
     pub(crate) fn read(resolver: &mut Resolver) -> Self {
         Self {
             bind: resolver.get(&BIND),
+            rest_bind: resolver.get(&REST_BIND),
+            management_bind: resolver.get(&MANAGEMENT_BIND),
             rest_port: resolver.get(&REST_PORT),
             grpc_port: resolver.get(&GRPC_PORT),
             management_port: resolver.get(&MANAGEMENT_PORT),
+            tls: TlsConfig::read(resolver),
+            cors_origins: resolver.get(&CORS_ORIGINS),
             trusted_hosts: resolver.get(&TRUSTED_HOSTS).unwrap_or_default(),
             chaos_token: chaos_token(resolver).unwrap_or_else(|error| {
                 resolver.reject(&[&CHAOS_TOKEN_FILE, &CHAOS_TOKEN, &CHAOS], error);

@@ -13,6 +13,7 @@
 //! | `resolver` | merges the sources by precedence and collects every problem |
 //! | `broker`, `gateway`, `common`, `exporters` | the typed configuration and its validation |
 //! | `protection`, `contact_points` | Zeebe settings that would be dangerous to ignore |
+//! | `tls` | the TLS of each port and between nodes, and the TLS settings that Skep lacks |
 //! | `preflight`, `report` | what `skep config` checks and prints |
 //! | `redact` | keeps credentials out of output |
 //!
@@ -40,6 +41,7 @@ pub mod settings;
 mod spring;
 #[cfg(test)]
 mod tests;
+mod tls;
 mod values;
 
 pub use broker::ServerConfig;
@@ -50,4 +52,5 @@ pub use flags::{AnyOptions, GatewayOptions, Options, ServerOptions};
 pub use gateway::GatewaySettings;
 pub use preflight::inspect;
 pub use report::{EffectiveValue, Origin, Problem, Report, Source};
+pub use tls::{ClientAuthMode, ClusterTlsMode, PemFile, TlsConfig};
 pub use values::{ByteSize, HostPort, LogFormat, Peers, Secret, WhenFull};

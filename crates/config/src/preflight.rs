@@ -28,13 +28,16 @@ pub fn inspect(
     match role {
         Role::Broker => {
             let config = ServerConfig::read(&mut resolver);
+            config.common.tls.check_files(&mut resolver);
             check_replication(&mut resolver, &config);
             if !config.in_memory && resolver.are_valid(&[&DATA_DIR, &IN_MEMORY]) {
                 check_data_folder(&mut resolver, &config);
             }
         }
         Role::Gateway => {
-            let GatewaySettings { brokers, cluster_id, .. } = GatewaySettings::read(&mut resolver);
+            let GatewaySettings { brokers, cluster_id, common } =
+                GatewaySettings::read(&mut resolver);
+            common.tls.check_files(&mut resolver);
             check_contact_points(&mut resolver, brokers, &cluster_id);
         }
     }

@@ -14,8 +14,6 @@ struct Rule {
 const OFF: &[&str] = &["false", "off", "no", "0", "none", "disabled"];
 const ON: &[&str] = &["true", "on", "yes", "1"];
 
-const TLS: &str = "TLS for clients";
-const NODES: &str = "TLS between nodes";
 const AUTHENTICATION: &str = "authentication";
 const AUTHORISATION: &str = "authorisation";
 const TENANTS: &str = "isolation of tenants";
@@ -26,20 +24,10 @@ const fn rule(prefix: &'static str, suffix: &'static str, feature: &'static str)
 
 /// The first match applies.
 const RULES: &[Rule] = &[
-    rule("ZEEBEBROKERNETWORK", "SECURITYENABLED", NODES),
-    rule("ZEEBEBROKERGATEWAYCLUSTER", "SECURITYENABLED", NODES),
-    rule("ZEEBEGATEWAYCLUSTER", "SECURITYENABLED", NODES),
-    rule("ZEEBEBROKERGATEWAY", "SECURITYENABLED", TLS),
-    rule("ZEEBEGATEWAY", "SECURITYENABLED", TLS),
     rule("ZEEBEBROKERGATEWAY", "AUTHENTICATIONMODE", AUTHENTICATION),
     rule("ZEEBEGATEWAY", "AUTHENTICATIONMODE", AUTHENTICATION),
     rule("ZEEBEBROKERGATEWAY", "MULTITENANCYENABLED", TENANTS),
     rule("ZEEBEGATEWAY", "MULTITENANCYENABLED", TENANTS),
-    rule("CAMUNDASECURITYTRANSPORTLAYERSECURITY", "ENABLED", NODES),
-    rule("CAMUNDACLUSTER", "SECURITYENABLED", NODES),
-    rule("CAMUNDACLUSTER", "SSLENABLED", NODES),
-    rule("CAMUNDAAPI", "SSLENABLED", TLS),
-    rule("CAMUNDAAPI", "TLSENABLED", TLS),
     Rule {
         prefix: "CAMUNDASECURITYAUTHENTICATION",
         suffix: "UNPROTECTEDAPI",
@@ -49,8 +37,6 @@ const RULES: &[Rule] = &[
     rule("CAMUNDASECURITYAUTHORIZATIONS", "ENABLED", AUTHORISATION),
     rule("CAMUNDASECURITYMULTITENANCY", "CHECKSENABLED", TENANTS),
     rule("CAMUNDA", "MULTITENANCYENABLED", TENANTS),
-    rule("SERVERSSL", "ENABLED", TLS),
-    rule("MANAGEMENTSERVERSSL", "ENABLED", TLS),
 ];
 
 /// Names, and a word in their values, that enable authentication unless [`OPEN`] is set.
@@ -62,9 +48,6 @@ const UNLESS_OPEN: [(&str, &str); 3] = [
 
 /// Declares the API unprotected on purpose.
 const OPEN: &str = "CAMUNDA_SECURITY_AUTHENTICATION_UNPROTECTEDAPI";
-
-/// Certificate settings, which enable TLS by their presence.
-const CERTIFICATES: [&str; 4] = ["KEYSTORE", "CERTIFICATE", "BUNDLE", "KEYSTOREPASSWORD"];
 
 /// Words that mark an undeclared `SKEP_` variable as a security setting.
 const OWN_WORDS: [&str; 12] = [
@@ -78,7 +61,7 @@ pub(crate) struct Demand(Option<&'static str>);
 impl Demand {
     pub(crate) fn error(&self) -> Option<String> {
         Some(format!(
-            "asks for {}, which Skep does not support: its ports are unauthenticated and unencrypted. Keep them on \
+            "asks for {}, which Skep does not support: its ports are unauthenticated. Keep them on \
              loopback or behind a proxy on a trusted network, then remove or disable this setting",
             self.0?
         ))
@@ -96,12 +79,6 @@ pub(crate) fn demand(name: &str, property: &Property, all: &Properties) -> Optio
         let is_open = all.get(OPEN).is_some_and(|open| is_one_of(open, ON));
         let asks = !is_one_of(property, OFF) && property.value.to_lowercase().contains(word);
         return Some(unless(is_open || !asks, AUTHENTICATION));
-    }
-    for server in ["SERVERSSL", "MANAGEMENTSERVERSSL"] {
-        if name.strip_prefix(server).is_some_and(|part| CERTIFICATES.contains(&part)) {
-            let switch = all.get(&format!("{server}ENABLED"));
-            return Some(unless(switch.is_some_and(|it| is_one_of(it, OFF)), TLS));
-        }
     }
     let own = name.strip_prefix("SKEP")?;
     let is_about = OWN_WORDS.iter().any(|word| own.contains(word));
@@ -130,23 +107,15 @@ mod tests {
     #[test]
     fn what_feature_protection_is_refused_with_its_name_and_without_its_value() {
         for (name, value, what) in [
-            ("ZEEBE_BROKER_GATEWAY_SECURITY_ENABLED", "true", "TLS for clients"),
-            ("ZEEBE_GATEWAY_SECURITY_ENABLED", "TRUE", "TLS for clients"),
-            ("ZEEBE_BROKER_NETWORK_SECURITY_ENABLED", "true", "TLS between nodes"),
-            ("ZEEBE_GATEWAY_CLUSTER_SECURITY_ENABLED", "true", "TLS between nodes"),
             ("ZEEBE_BROKER_GATEWAY_SECURITY_AUTHENTICATION_MODE", "identity", "authentication"),
             ("ZEEBE_BROKER_GATEWAY_MULTITENANCY_ENABLED", "true", "tenants"),
-            ("CAMUNDA_API_GRPC_SSL_ENABLED", "true", "TLS for clients"),
-            ("CAMUNDA_SECURITY_TRANSPORTLAYERSECURITY_CLUSTER_ENABLED", "true", "between nodes"),
             ("CAMUNDA_SECURITY_AUTHENTICATION_METHOD", "oidc", "authentication"),
             ("CAMUNDA_SECURITY_AUTHENTICATION_UNPROTECTEDAPI", "false", "authentication"),
             ("CAMUNDA_SECURITY_AUTHENTICATION_UNPROTECTED_API", "false", "authentication"),
             ("CAMUNDA_SECURITY_AUTHORIZATIONS_ENABLED", "true", "authorisation"),
             ("CAMUNDA_SECURITY_MULTITENANCY_CHECKSENABLED", "true", "tenants"),
             ("SPRING_PROFILES_ACTIVE", "broker,consolidated-auth", "authentication"),
-            ("SERVER_SSL_ENABLED", "true", "TLS for clients"),
-            ("SERVER_SSL_KEY_STORE", "/certs/store.p12", "TLS for clients"),
-            ("SKEP_TLS_CERT", "/certs/secret-place.pem", "protection"),
+            ("SKEP_SSL_CERT", "/certs/secret-place.pem", "protection"),
             ("SKEP_AUTH_ENABLED", "true", "protection"),
         ] {
             let text = refused(&[(name, value)]).unwrap_or_else(|| panic!("{name} is refused"));

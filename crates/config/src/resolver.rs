@@ -15,7 +15,7 @@ use crate::properties::{Properties, canonical, closest};
 use crate::report::{EffectiveValue, Origin, Problem, Report, Source};
 use crate::settings::ALL;
 use crate::values::{Kind, Value};
-use crate::{exporters, protection, redact, spring};
+use crate::{exporters, protection, redact, spring, tls};
 
 /// `SKEP_` variables that name the file or belong to other commands.
 const OTHER_VARIABLES: &[&str] = &[
@@ -236,6 +236,10 @@ impl Resolver {
         let mut ignored = Vec::new();
         for (name, property) in self.properties.iter().filter(|(name, _)| !known.contains(*name)) {
             let origin = &property.origin;
+            if let Some(error) = tls::unsupported::check(name, &property.value, &self.properties) {
+                self.report.errors.extend(error.map(|error| Problem::at(origin, error)));
+                continue;
+            }
             let is_of_exporter = self.role == Role::Broker && exporters::owns(name);
             let demand = protection::demand(name, property, &self.properties);
             if let Some(demand) = demand.filter(|_| !is_of_exporter) {

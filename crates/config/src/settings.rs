@@ -7,10 +7,11 @@ use std::time::Duration;
 
 use skep_broker::CLUSTER_ID_DEFAULT;
 use skep_gateway::management::LogLevel;
-use skep_gateway::server::TrustedHosts;
+use skep_gateway::server::{CorsOrigins, TrustedHosts};
 use skep_view::History;
 
 use crate::declaration::{both, broker, declare, gateway};
+use crate::tls::{ClientAuthMode, ClusterTlsMode, PemFile};
 use crate::values::{ByteSize, HostPort, LogFormat, Peers, Secret, WhenFull};
 
 declare! {
@@ -21,6 +22,13 @@ declare! {
             "ZEEBE_BROKER_NETWORK_HOST",
             "ZEEBE_GATEWAY_NETWORK_HOST",
         ]);
+
+        /// IP address of the REST port alone
+        REST_BIND: Option<IpAddr> = both("rest-bind", "ADDRESS").default_help("--bind").aliases(&["SERVER_ADDRESS"]);
+
+        /// IP address of the management port alone
+        MANAGEMENT_BIND: Option<IpAddr> =
+            both("management-bind", "ADDRESS").default_help("--bind").aliases(&["MANAGEMENT_SERVER_ADDRESS"]);
 
         /// Port of the REST API and the console; 0 picks a free port
         REST_PORT: u16 = both("rest-port", "PORT").default("8080").aliases(&["SERVER_PORT"]);
@@ -39,6 +47,133 @@ declare! {
         /// Additional host names accepted in the Host and Origin headers: `NAME,*.NAME,...`
         TRUSTED_HOSTS: Option<TrustedHosts> =
             both("trusted-hosts", "HOSTS").default_help("only the names of this machine");
+
+        /// Origins whose pages may call the REST API: `https://HOST:PORT,...`, or `*` for any without credentials
+        CORS_ORIGINS: Option<CorsOrigins> = both("cors-origins", "ORIGINS").default_help("none");
+    }
+
+    "TLS" {
+        /// PEM file with the certificate chain of the gRPC, REST and management ports; reloaded when it changes
+        TLS_CERT: Option<PemFile> = both("tls-cert", "FILE").default_help("no TLS");
+
+        /// PEM file with the unencrypted private key of --tls-cert
+        TLS_KEY: Option<PemFile> = both("tls-key", "FILE");
+
+        /// PEM file with the CAs of client certificates
+        TLS_CLIENT_CA: Option<PemFile> = both("tls-client-ca", "FILE");
+
+        /// Client certificates: `none`, `optional`, or `required` except for health probes
+        TLS_CLIENT_AUTH: Option<ClientAuthMode> =
+            both("tls-client-auth", "MODE").default_help("required with --tls-client-ca, else none");
+    }
+
+    "TLS of a single port" {
+        /// Use TLS on the gRPC port
+        GRPC_TLS: Option<bool> = both("grpc-tls", "BOOL").default_help("true if it has a certificate").aliases(&[
+            "CAMUNDA_API_GRPC_SSL_ENABLED",
+            "ZEEBE_BROKER_GATEWAY_SECURITY_ENABLED",
+            "ZEEBE_GATEWAY_SECURITY_ENABLED",
+        ]);
+
+        /// Certificate chain of the gRPC port
+        GRPC_TLS_CERT: Option<PemFile> = both("grpc-tls-cert", "FILE").default_help("--tls-cert").aliases(&[
+            "CAMUNDA_API_GRPC_SSL_CERTIFICATE",
+            "ZEEBE_BROKER_GATEWAY_SECURITY_CERTIFICATECHAINPATH",
+            "ZEEBE_GATEWAY_SECURITY_CERTIFICATECHAINPATH",
+        ]);
+
+        /// Private key of the gRPC port
+        GRPC_TLS_KEY: Option<PemFile> = both("grpc-tls-key", "FILE").default_help("--tls-key").aliases(&[
+            "CAMUNDA_API_GRPC_SSL_CERTIFICATEPRIVATEKEY",
+            "ZEEBE_BROKER_GATEWAY_SECURITY_PRIVATEKEYPATH",
+            "ZEEBE_GATEWAY_SECURITY_PRIVATEKEYPATH",
+        ]);
+
+        /// CAs of client certificates on the gRPC port
+        GRPC_TLS_CLIENT_CA: Option<PemFile> = both("grpc-tls-client-ca", "FILE").default_help("--tls-client-ca");
+
+        /// Client certificates on the gRPC port
+        GRPC_TLS_CLIENT_AUTH: Option<ClientAuthMode> =
+            both("grpc-tls-client-auth", "MODE").default_help("--tls-client-auth");
+
+        /// Use TLS on the REST port
+        REST_TLS: Option<bool> =
+            both("rest-tls", "BOOL").default_help("true if it has a certificate").aliases(&["SERVER_SSL_ENABLED"]);
+
+        /// Certificate chain of the REST port
+        REST_TLS_CERT: Option<PemFile> =
+            both("rest-tls-cert", "FILE").default_help("--tls-cert").aliases(&["SERVER_SSL_CERTIFICATE"]);
+
+        /// Private key of the REST port
+        REST_TLS_KEY: Option<PemFile> =
+            both("rest-tls-key", "FILE").default_help("--tls-key").aliases(&["SERVER_SSL_CERTIFICATEPRIVATEKEY"]);
+
+        /// CAs of client certificates on the REST port
+        REST_TLS_CLIENT_CA: Option<PemFile> = both("rest-tls-client-ca", "FILE")
+            .default_help("--tls-client-ca")
+            .aliases(&["SERVER_SSL_TRUSTCERTIFICATE"]);
+
+        /// Client certificates on the REST port
+        REST_TLS_CLIENT_AUTH: Option<ClientAuthMode> = both("rest-tls-client-auth", "MODE")
+            .default_help("--tls-client-auth")
+            .aliases(&["SERVER_SSL_CLIENTAUTH"]);
+
+        /// Use TLS on the management port
+        MANAGEMENT_TLS: Option<bool> = both("management-tls", "BOOL")
+            .default_help("true if it has a certificate")
+            .aliases(&["MANAGEMENT_SERVER_SSL_ENABLED"]);
+
+        /// Certificate chain of the management port
+        MANAGEMENT_TLS_CERT: Option<PemFile> = both("management-tls-cert", "FILE")
+            .default_help("--rest-tls-cert")
+            .aliases(&["MANAGEMENT_SERVER_SSL_CERTIFICATE"]);
+
+        /// Private key of the management port
+        MANAGEMENT_TLS_KEY: Option<PemFile> = both("management-tls-key", "FILE")
+            .default_help("--rest-tls-key")
+            .aliases(&["MANAGEMENT_SERVER_SSL_CERTIFICATEPRIVATEKEY"]);
+
+        /// CAs of client certificates on the management port
+        MANAGEMENT_TLS_CLIENT_CA: Option<PemFile> = both("management-tls-client-ca", "FILE")
+            .default_help("--rest-tls-client-ca")
+            .aliases(&["MANAGEMENT_SERVER_SSL_TRUSTCERTIFICATE"]);
+
+        /// Client certificates on the management port
+        MANAGEMENT_TLS_CLIENT_AUTH: Option<ClientAuthMode> = both("management-tls-client-auth", "MODE")
+            .default_help("--rest-tls-client-auth")
+            .aliases(&["MANAGEMENT_SERVER_SSL_CLIENTAUTH"]);
+    }
+
+    "TLS between nodes" {
+        /// Mutual TLS between nodes: `off`, `require`, or `prefer` as the step between them in a running cluster
+        CLUSTER_TLS: Option<ClusterTlsMode> =
+            both("cluster-tls", "MODE").default_help("require with a certificate, else off").aliases(&[
+                "CAMUNDA_SECURITY_TRANSPORTLAYERSECURITY_CLUSTER_ENABLED",
+                "ZEEBE_BROKER_NETWORK_SECURITY_ENABLED",
+                "ZEEBE_GATEWAY_CLUSTER_SECURITY_ENABLED",
+                "ZEEBE_BROKER_GATEWAY_CLUSTER_SECURITY_ENABLED",
+            ]);
+
+        /// PEM file with this node's certificate chain; reloaded when it changes
+        CLUSTER_TLS_CERT: Option<PemFile> = both("cluster-tls-cert", "FILE").aliases(&[
+            "CAMUNDA_SECURITY_TRANSPORTLAYERSECURITY_CLUSTER_CERTIFICATECHAINPATH",
+            "ZEEBE_BROKER_NETWORK_SECURITY_CERTIFICATECHAINPATH",
+            "ZEEBE_GATEWAY_CLUSTER_SECURITY_CERTIFICATECHAINPATH",
+        ]);
+
+        /// PEM file with the unencrypted private key of --cluster-tls-cert
+        CLUSTER_TLS_KEY: Option<PemFile> = both("cluster-tls-key", "FILE").aliases(&[
+            "CAMUNDA_SECURITY_TRANSPORTLAYERSECURITY_CLUSTER_CERTIFICATEPRIVATEKEYPATH",
+            "ZEEBE_BROKER_NETWORK_SECURITY_PRIVATEKEYPATH",
+            "ZEEBE_GATEWAY_CLUSTER_SECURITY_PRIVATEKEYPATH",
+        ]);
+
+        /// PEM file with the CAs of node certificates
+        CLUSTER_TLS_CA: Option<PemFile> =
+            both("cluster-tls-ca", "FILE").default_help("the chain in --cluster-tls-cert");
+
+        /// DNS name that every node's certificate must have; for a CA that also issues other certificates
+        CLUSTER_TLS_NAME: Option<String> = both("cluster-tls-name", "NAME");
     }
 
     "Storage" {
@@ -112,7 +247,7 @@ declare! {
             .default_help("from the data folder, else 1")
             .aliases(&["CAMUNDA_CLUSTER_REPLICATIONFACTOR", "ZEEBE_BROKER_CLUSTER_REPLICATIONFACTOR"]);
 
-        /// Listen address for other nodes; it is unauthenticated, so keep it on a trusted network
+        /// Listen address for other nodes; without --cluster-tls it is unauthenticated, so keep it on a trusted network
         CLUSTER_BIND: Option<HostPort> =
             broker("cluster-bind", "HOST:PORT").default_help("this broker's address in --peers");
 

@@ -10,7 +10,7 @@ use std::str::FromStr;
 use std::time::Duration;
 
 use skep_gateway::management::LogLevel;
-use skep_gateway::server::TrustedHosts;
+use skep_gateway::server::{CorsOrigins, TrustedHosts};
 use skep_view::History;
 
 use crate::limits::HISTORY_PROCESSES_MAX;
@@ -135,6 +135,12 @@ impl Value for Duration {
 }
 
 impl Value for TrustedHosts {
+    fn parse(text: &str) -> Result<Self, String> {
+        Self::new(items(text))
+    }
+}
+
+impl Value for CorsOrigins {
     fn parse(text: &str) -> Result<Self, String> {
         Self::new(items(text))
     }

@@ -77,6 +77,12 @@ pub const BUSINESS_ID_CHARS_MAX: usize = 256;
 /// of calls in flight; the bound is against a client that never reads answers.
 pub const STREAMS_PER_CONNECTION_MAX: u32 = 2_000;
 
+/// All headers of an HTTP/2 request, in bytes: a token of 64 KB fits beside cookies. HTTP/1.1 allows about 400 KB.
+pub const HEADER_LIST_BYTES_MAX: u32 = 128 * 1024;
+
+/// How long a browser may cache a CORS preflight: a removed origin stops being allowed soon.
+pub const PREFLIGHT_MAX_AGE: Duration = Duration::from_secs(10 * 60);
+
 /// HTTP/2 window of one call, in bytes: a whole 4 MB deployment is sent without a pause at 1 MB
 /// per round trip, and thousands of calls cannot pin gigabytes.
 pub const STREAM_WINDOW_BYTES: u32 = 1024 * 1024;

@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `node` | opens the ports and the data, starts broker and gateway, and shuts them down |
 //! | `exporters` | builds the configured exporters and applies pause and resume to them |
+//! | `tls` | loads the certificates and starts their reloading |
 //! | `logging` | installs the log subscriber and changes log levels at run time |
 //! | `console` | the web console that `build.rs` embeds |
 //! | `evidence` | records committed entries for `skep chaos soak` (feature `evidence`) |
@@ -20,5 +21,6 @@ mod exporters;
 mod limits;
 pub mod logging;
 mod node;
+mod tls;
 
 pub use node::{NO_EVIDENCE, Server, reachable, runtime};

@@ -23,6 +23,7 @@ use tokio::task::JoinHandle;
 use crate::console;
 use crate::exporters::{Exporters, Pull};
 use crate::limits::{DESCRIPTORS_FEW, SERVER_THREADS_MAX};
+use crate::tls::Certificates;
 use skep_config::{CommonConfig, GatewaySettings, Secret, ServerConfig, WhenFull};
 use skep_terminal::failure::Failure;
 
@@ -59,7 +60,7 @@ impl Server {
             if config.virtual_time { Environment::virtual_time() } else { Environment::system() };
         let has_disk = !config.in_memory;
         let (environment, chaos) = with_chaos(
-            environment,
+            opened.certificates.secure(environment),
             config.common.chaos_token.as_ref(),
             Some(config.node_id),
             has_disk,
@@ -91,7 +92,8 @@ impl Server {
             client_address: reachable(opened.addresses.grpc).to_string(),
         };
         let token = settings.common.chaos_token.as_ref();
-        let (environment, chaos) = with_chaos(Environment::system(), token, None, false);
+        let environment = opened.certificates.secure(Environment::system());
+        let (environment, chaos) = with_chaos(environment, token, None, false);
         let node = RunningNode::start_gateway(config, environment).await.map_err(start_failure)?;
         let extras = Extras { chaos, records: None };
         Ok(opened.serve(node, logs, extras, settings.common.trusted_hosts.clone()))
@@ -119,6 +121,7 @@ struct Extras {
 /// Bound ports that are not served yet.
 struct Opened {
     listeners: Listeners,
+    certificates: Certificates,
     addresses: BoundAddresses,
     metrics: MetricsHandle,
 }
@@ -126,15 +129,26 @@ struct Opened {
 impl Opened {
     async fn open(config: &CommonConfig) -> Result<Self, Failure> {
         let CommonConfig { bind, rest_port, grpc_port, management_port, .. } = *config;
-        let addresses = ListenAddresses { bind, rest_port, grpc_port, management_port };
+        let CommonConfig { rest_bind, management_bind, .. } = *config;
+        let addresses = ListenAddresses {
+            bind,
+            rest_bind,
+            management_bind,
+            rest_port,
+            grpc_port,
+            management_port,
+        };
+        let certificates = Certificates::load(&config.tls)?;
         provide_descriptors();
         let metrics = install_metrics().map_err(Failure::Local)?;
         let listeners =
             Listeners::bind(&addresses).await.map_err(|error| Failure::Start(error.to_string()))?;
+        let listeners =
+            listeners.with_tls(certificates.ports.clone()).with_cors(config.cors_origins.clone());
         let addresses = listeners
             .addresses()
             .map_err(|error| Failure::Local(format!("cannot read the bound addresses: {error}")))?;
-        Ok(Self { listeners, addresses, metrics })
+        Ok(Self { listeners, certificates, addresses, metrics })
     }
 
     fn serve(
@@ -144,7 +158,7 @@ impl Opened {
         extras: Extras,
         trusted: TrustedHosts,
     ) -> Server {
-        let Self { listeners, addresses, metrics } = self;
+        let Self { listeners, certificates, addresses, metrics } = self;
         let address =
             Address { host: addresses.grpc.ip().to_string(), port: addresses.grpc.port() };
         // Request durations use the system clock, even with virtual time.
@@ -161,7 +175,8 @@ impl Opened {
         let console = console::built_in();
         let has_console = console.is_there();
         let running = listeners.trusting(trusted).showing(console).serve(&gateway, management);
-        let tasks = vec![tokio::spawn(metrics_upkeep(node.clone(), metrics.clone()))];
+        let mut tasks = vec![tokio::spawn(metrics_upkeep(node.clone(), metrics.clone()))];
+        tasks.extend(certificates.watch());
         Server { node, running, tasks, addresses, has_console, metrics }
     }
 }
@@ -194,7 +209,8 @@ fn with_chaos(
 
 /// The trusted hosts. On loopback, where `Host` is always checked, they include the advertised cluster address.
 fn trusted_hosts(config: &ServerConfig) -> TrustedHosts {
-    let advertised = config.cluster.as_ref().filter(|_| config.common.bind.is_loopback());
+    let rest_bind = config.common.rest_bind.unwrap_or(config.common.bind);
+    let advertised = config.cluster.as_ref().filter(|_| rest_bind.is_loopback());
     let advertised = advertised.and_then(|cluster| cluster.advertise.as_ref());
     let advertised = advertised.and_then(|advertised| TrustedHosts::new([advertised]).ok());
     config.common.trusted_hosts.clone().and(advertised.unwrap_or_default())

@@ -4,7 +4,7 @@ use std::io::Write;
 use std::time::Instant;
 
 use skep_config::{CommonConfig, LogFormat};
-use skep_gateway::server::BoundAddresses;
+use skep_gateway::server::{BoundAddresses, scheme};
 use skep_server::{Server, reachable};
 
 use crate::failure::Failure;
@@ -26,7 +26,7 @@ pub(super) struct Banner {
 
 /// The URL of the console. A binary without the console serves a notice there.
 pub(super) fn console_url(addresses: &BoundAddresses) -> String {
-    format!("http://{}/console", reachable(addresses.rest))
+    format!("{}://{}/console", scheme(addresses.has_tls.rest), reachable(addresses.rest))
 }
 
 impl Banner {
@@ -74,21 +74,27 @@ impl Banner {
         let (role, version) = (self.role, env!("CARGO_PKG_VERSION"));
         let (grpc, management) = (reachable(addresses.grpc), reachable(addresses.management));
         let missing = if has_console { "" } else { "  (not included in this build)" };
+        let has_tls = addresses.has_tls;
+        let grpc_url = if has_tls.grpc { format!("https://{grpc}") } else { grpc.to_string() };
+        let management = format!("{}://{management}", scheme(has_tls.management));
         let endpoints = [
-            ("gRPC", grpc.to_string()),
-            ("REST", format!("http://{}/v2", reachable(addresses.rest))),
+            ("gRPC", grpc_url.clone()),
+            ("REST", format!("{}://{}/v2", scheme(has_tls.rest), reachable(addresses.rest))),
             ("console", format!("{}{missing}", console_url(addresses))),
-            ("management", format!("http://{management}/health  /metrics  /actuator/loggers")),
+            ("management", format!("{management}/health  /metrics  /actuator/loggers")),
         ];
         let mut text = format!("skep {version} started as a {role} after {took_ms} ms\n\n");
         for (label, value) in self.rows.iter().chain(&endpoints) {
             text += &format!("  {label:<12}{value}\n");
         }
-        if !addresses.grpc.ip().is_loopback() {
-            text += "\n  The API is unprotected: these ports have no authentication and no TLS.\n";
+        let (is_exposed, is_plaintext) = exposure(addresses);
+        if is_exposed {
+            let tls = if is_plaintext { " and no TLS" } else { "" };
+            text +=
+                &format!("\n  The API is unprotected: these ports have no authentication{tls}.\n");
         }
-        let address =
-            if grpc.port() == 26_500 { String::new() } else { format!(" --address {grpc}") };
+        let is_default = grpc.port() == 26_500 && !has_tls.grpc;
+        let address = if is_default { String::new() } else { format!(" --address {grpc_url}") };
         text += "\nNext, in another terminal:\n";
         for command in self.next {
             text += &format!("  skep {command}{address}\n");
@@ -97,9 +103,22 @@ impl Banner {
     }
 }
 
+/// Whether a port listens beyond loopback, and whether one does so without TLS.
+fn exposure(addresses: &BoundAddresses) -> (bool, bool) {
+    let BoundAddresses { grpc, rest, management, has_tls } = *addresses;
+    let ports = [(grpc, has_tls.grpc), (rest, has_tls.rest), (management, has_tls.management)];
+    let exposed = || ports.iter().filter(|(address, _)| !address.ip().is_loopback());
+    (exposed().next().is_some(), exposed().any(|(_, has_tls)| !has_tls))
+}
+
 /// The default REST and management ports, with the given gRPC address.
 #[cfg(test)]
 pub(super) fn example_addresses(grpc: &str) -> BoundAddresses {
     let address = |port| std::net::SocketAddr::from(([127, 0, 0, 1], port));
-    BoundAddresses { grpc: grpc.parse().unwrap(), rest: address(8080), management: address(9600) }
+    BoundAddresses {
+        grpc: grpc.parse().unwrap(),
+        rest: address(8080),
+        management: address(9600),
+        has_tls: Default::default(),
+    }
 }

@@ -39,7 +39,7 @@ impl ConfigFile {
 const AFTER_HELP: &str = "\
 Every setting is also an environment variable (SKEP_REST_PORT) and a file key (rest-port: 8080).
 `skep config check` validates the settings, and `skep config show` prints their effective values.
-The API has no authentication and no TLS: keep it on loopback or behind a proxy.
+TLS is off by default (--tls-cert). The API has no authentication: keep it on loopback or behind a proxy.
 
 Examples:
   skep serve
@@ -164,6 +164,22 @@ mod tests {
                 && !text.contains("unprotected")
                 && !text.contains('\u{1b}')
         );
+    }
+
+    #[test]
+    fn the_banner_follows_the_tls_of_each_port() {
+        let mut addresses = example_addresses("0.0.0.0:26500");
+        (addresses.has_tls.grpc, addresses.has_tls.rest) = (true, true);
+        let text = banner(&defaults()).text(&addresses, true, 12);
+        for part in [
+            "--address https://127.0.0.1:26500",
+            "https://127.0.0.1:8080/v2",
+            "https://127.0.0.1:8080/console",
+            "http://127.0.0.1:9600/health",
+        ] {
+            assert!(text.contains(part), "{part}: {text}");
+        }
+        assert!(!text.contains("no TLS"), "{text}");
     }
 
     #[test]

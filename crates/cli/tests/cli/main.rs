@@ -4,6 +4,8 @@
 mod backup;
 #[cfg(all(feature = "lab", target_os = "linux"))]
 mod cluster;
+#[cfg(all(feature = "lab", target_os = "linux"))]
+mod cluster_tls;
 mod exporters;
 mod instances;
 mod models;

@@ -30,14 +30,15 @@ pub(super) async fn accept(
             accepted = listener.accept() => accepted,
         };
         match accepted {
-            Ok((stream, _)) => {
+            Ok((stream, from)) => {
                 is_in_trouble = false;
                 if let Err(error) = prepare(&stream) {
                     tracing::debug!("failed to set socket options: {error}");
                 }
                 match connections.admit() {
                     Some(slot) => {
-                        clients.spawn(client::serve(stream, endpoint.clone(), slot, stop.clone()));
+                        let endpoint = endpoint.clone();
+                        clients.spawn(client::serve(stream, from, endpoint, slot, stop.clone()));
                     }
                     None => tracing::debug!("connection limit reached; closed a connection"),
                 }

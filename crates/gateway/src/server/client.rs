@@ -1,7 +1,8 @@
-//! Serves one connection: protocol detection, idle timeouts and graceful shutdown.
+//! Serves one connection: protocol detection, the TLS handshake, idle timeouts and graceful shutdown.
 
 use std::convert::Infallible;
 use std::io;
+use std::net::SocketAddr;
 use std::pin::{Pin, pin};
 use std::sync::Arc;
 use std::task::{Context, Poll};
@@ -15,8 +16,10 @@ use hyper::server::conn::{http1, http2};
 use hyper::service::service_fn;
 use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
 use hyper_util::server::graceful::GracefulConnection;
-use tokio::io::AsyncWriteExt;
+use skep_tls::ServerTls;
+use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncWrite, AsyncWriteExt};
 use tokio::net::TcpStream;
+use tokio_rustls::server::TlsStream;
 use tokio_util::sync::CancellationToken;
 
 use super::connections::{Busy, Connection, Slot};
@@ -24,11 +27,16 @@ use super::drain;
 use super::endpoint::Endpoint;
 use super::socket::Socket;
 use crate::limits::{
-    CLOSE_TIMEOUT, CONNECTION_WINDOW_BYTES, FIRST_REQUEST_TIMEOUT, HTTP1_IDLE_MAX, HTTP2_IDLE_MAX,
-    KEEPALIVE_INTERVAL, KEEPALIVE_TIMEOUT, STREAM_WINDOW_BYTES, STREAMS_PER_CONNECTION_MAX,
+    CLOSE_TIMEOUT, CONNECTION_WINDOW_BYTES, FIRST_REQUEST_TIMEOUT, HEADER_LIST_BYTES_MAX,
+    HTTP1_IDLE_MAX, HTTP2_IDLE_MAX, KEEPALIVE_INTERVAL, KEEPALIVE_TIMEOUT, STREAM_WINDOW_BYTES,
+    STREAMS_PER_CONNECTION_MAX,
 };
+use crate::service::access::Peer;
 
-/// The protocol of a connection.
+/// The start of HTTP/2's connection preface.
+const HTTP2: &[u8] = b"PRI";
+
+/// What a client sends first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Protocol {
     Http1,
@@ -39,46 +47,91 @@ enum Protocol {
 /// Serves a connection until it closes, times out or is evicted, or the server stops.
 pub(super) async fn serve(
     stream: TcpStream,
+    from: SocketAddr,
     endpoint: Arc<Endpoint>,
     slot: Slot,
     stop: CancellationToken,
 ) {
     let connection = &slot.connection;
-    let first = tokio::select! {
-        first = protocol(&stream) => first,
-        () = connection.is_idle_for(FIRST_REQUEST_TIMEOUT, FIRST_REQUEST_TIMEOUT) => return,
-        () = connection.evicted() => return,
-        () = stop.cancelled() => return,
-    };
+    // Without a first byte it is a TCP probe.
+    let Some(Ok(first)) = unless_ended(protocol(&stream), connection, &stop).await else { return };
     let socket = Socket::new(stream, connection.clone());
-    let (entered, served) = (endpoint.clone(), connection.clone());
-    let service = service_fn(move |request: Request<Incoming>| {
-        let (endpoint, connection) = (entered.clone(), served.clone());
-        async move { Ok::<_, Infallible>(respond(request, endpoint, connection).await) }
-    });
-    match first {
-        Ok(Protocol::Http1) => {
-            let served = http1::Builder::new().serve_connection(TokioIo::new(socket), service);
-            watch(served, connection, FIRST_REQUEST_TIMEOUT, HTTP1_IDLE_MAX, stop).await;
+    let peer = Peer { address: from.ip().to_canonical(), is_encrypted: false, certificate: None };
+    match (first, &endpoint.tls) {
+        (Protocol::Tls, Some(tls)) => {
+            let established = unless_ended(handshake(tls, socket, from), connection, &stop).await;
+            let Some((stream, is_http2)) = established.flatten() else { return };
+            let chain = stream.get_ref().1.peer_certificates().unwrap_or_default();
+            let certificate = chain.first().map(|leaf| Bytes::copy_from_slice(leaf));
+            let peer = Peer { is_encrypted: true, certificate, ..peer };
+            serve_http(stream, is_http2, peer, &endpoint, connection, stop).await;
         }
-        Ok(Protocol::Http2) => {
-            let served = http2().serve_connection(TokioIo::new(socket), service);
-            // Channels are opened ahead of their first call.
-            watch(served, connection, HTTP2_IDLE_MAX, HTTP2_IDLE_MAX, stop).await;
-        }
-        Ok(Protocol::Tls) => {
+        (Protocol::Tls, None) => {
             endpoint.warn_of_tls();
             refuse_tls(socket, &endpoint.directions()).await;
         }
-        // Closed without a request, like a TCP probe.
-        Err(_) => {}
+        // On a TLS port the endpoint rejects each request, in the client's protocol.
+        _ => serve_http(socket, first == Protocol::Http2, peer, &endpoint, connection, stop).await,
+    }
+}
+
+/// Runs a step before the first request. `None` after a timeout, an eviction or a shutdown.
+async fn unless_ended<T>(
+    step: impl Future<Output = T>,
+    connection: &Connection,
+    stop: &CancellationToken,
+) -> Option<T> {
+    tokio::select! {
+        outcome = step => Some(outcome),
+        () = connection.is_idle_for(FIRST_REQUEST_TIMEOUT, FIRST_REQUEST_TIMEOUT) => None,
+        () = connection.evicted() => None,
+        () = stop.cancelled() => None,
+    }
+}
+
+/// The encrypted stream, and whether it carries HTTP/2.
+async fn handshake(
+    tls: &ServerTls,
+    socket: Socket,
+    from: SocketAddr,
+) -> Option<(TlsStream<Socket>, bool)> {
+    let mut stream = tls.accept(socket, from).await?;
+    let negotiated = stream.get_ref().1.alpn_protocol().map(|protocol| protocol == b"h2");
+    let is_http2 = match negotiated {
+        Some(is_http2) => is_http2,
+        // Some proxies use HTTP/2 without ALPN.
+        None => stream.fill_buf().await.ok()?.starts_with(HTTP2),
+    };
+    Some((stream, is_http2))
+}
+
+async fn serve_http(
+    stream: impl AsyncRead + AsyncWrite + Send + Unpin + 'static,
+    is_http2: bool,
+    peer: Peer,
+    endpoint: &Arc<Endpoint>,
+    connection: &Arc<Connection>,
+    stop: CancellationToken,
+) {
+    let (entered, served) = (endpoint.clone(), connection.clone());
+    let service = service_fn(move |mut request: Request<Incoming>| {
+        request.extensions_mut().insert(peer.clone());
+        let (endpoint, connection) = (entered.clone(), served.clone());
+        async move { Ok::<_, Infallible>(respond(request, endpoint, connection).await) }
+    });
+    if is_http2 {
+        let served = http2().serve_connection(TokioIo::new(stream), service);
+        // Channels are opened ahead of their first call.
+        watch(served, connection, HTTP2_IDLE_MAX, HTTP2_IDLE_MAX, stop).await;
+    } else {
+        let served = http1::Builder::new().serve_connection(TokioIo::new(stream), service);
+        watch(served, connection, FIRST_REQUEST_TIMEOUT, HTTP1_IDLE_MAX, stop).await;
     }
 }
 
 /// Peeks at the first bytes.
 async fn protocol(stream: &TcpStream) -> io::Result<Protocol> {
     const TLS_HANDSHAKE: u8 = 0x16;
-    const HTTP2: &[u8] = b"PRI";
     let mut bytes = [0; HTTP2.len()];
     loop {
         let seen = stream.peek(&mut bytes).await?;
@@ -100,6 +153,7 @@ fn http2() -> http2::Builder<TokioExecutor> {
         .keep_alive_timeout(KEEPALIVE_TIMEOUT)
         .initial_stream_window_size(STREAM_WINDOW_BYTES)
         .initial_connection_window_size(CONNECTION_WINDOW_BYTES)
+        .max_header_list_size(HEADER_LIST_BYTES_MAX)
         .max_concurrent_streams(STREAMS_PER_CONNECTION_MAX);
     builder
 }
@@ -149,7 +203,7 @@ async fn respond(
 ) -> Response<TrackedBody> {
     let busy = connection.begin();
     let response = drain::respond(request.map(Body::new), &connection, |request| {
-        endpoint.respond(request, &connection)
+        endpoint.respond_with_cors(request, connection.clone())
     });
     response.await.map(|body| TrackedBody { body, _busy: busy })
 }

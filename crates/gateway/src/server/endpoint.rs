@@ -1,5 +1,6 @@
-//! Checks that precede routing: the right port, a trusted origin, and the connection limit.
+//! Checks that precede routing: TLS, the right port, a trusted origin, and the connection limit.
 
+use std::convert::Infallible;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -7,14 +8,23 @@ use axum::Router;
 use axum::body::Body;
 use axum::extract::Request;
 use axum::response::{IntoResponse, Response};
-use http::{StatusCode, Version, header};
-use tower::ServiceExt;
+use futures::FutureExt;
+use http::{HeaderValue, StatusCode, Version, header};
+use skep_tls::ServerTls;
+use tower::{Layer, ServiceExt, service_fn};
+use tower_http::cors::CorsLayer;
 
 use super::BoundAddresses;
 use super::connections::Connection;
+use super::cors::CorsOrigins;
 use super::origin::OriginPolicy;
+use super::tls::{is_probe, scheme};
 use crate::error::{ErrorKind, GatewayError};
+use crate::service::access::Peer;
 use crate::transport::http::{Problem, problem};
+
+/// The response header that names the three ports to a client that has used the wrong one.
+const PORTS_HEADER: &str = "skep-ports";
 
 /// What a port is for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -38,6 +48,8 @@ impl Purpose {
 pub(super) struct Endpoint {
     purpose: Purpose,
     addresses: BoundAddresses,
+    pub(super) tls: Option<ServerTls>,
+    cors: Option<(CorsOrigins, CorsLayer)>,
     policy: OriginPolicy,
     router: Router,
     has_warned: AtomicBool,
@@ -50,7 +62,34 @@ impl Endpoint {
         policy: OriginPolicy,
         router: Router,
     ) -> Self {
-        Self { purpose, addresses, policy, router, has_warned: AtomicBool::new(false) }
+        let has_warned = AtomicBool::new(false);
+        Self { purpose, addresses, tls: None, cors: None, policy, router, has_warned }
+    }
+
+    pub(super) fn with_tls(self, tls: Option<ServerTls>) -> Self {
+        Self { tls, ..self }
+    }
+
+    pub(super) fn with_cors(self, origins: Option<CorsOrigins>) -> Self {
+        Self { cors: origins.map(|origins| (origins.clone(), origins.layer())), ..self }
+    }
+
+    /// Responds to a CORS preflight, or else adds the CORS headers to the response of [`Self::respond`].
+    pub(super) async fn respond_with_cors(
+        self: Arc<Self>,
+        request: Request,
+        connection: Arc<Connection>,
+    ) -> Response {
+        let Some(layer) = self.cors.as_ref().map(|(_, layer)| layer.clone()) else {
+            return self.respond(request, &connection).await;
+        };
+        let inner = service_fn(move |request: Request| {
+            let (this, connection) = (self.clone(), connection.clone());
+            async move { Ok::<_, Infallible>(this.respond(request, &connection).await) }
+        });
+        // Boxed, so that the future of a request without CORS stays small.
+        let response = layer.layer(inner).oneshot(request).boxed().await;
+        response.unwrap_or_else(|never| match never {})
     }
 
     /// Logs the first TLS handshake on this port, because the client's own error says little.
@@ -68,7 +107,13 @@ impl Endpoint {
     ) -> Response {
         let is_grpc = is_grpc(&request);
         if let Err(rejection) = self.admit(&request, is_grpc, connection) {
-            return rejection.respond(is_grpc, request.uri().path());
+            let names_ports =
+                matches!(rejection, Rejection::WrongPort(_) | Rejection::Plaintext(_));
+            let mut response = rejection.respond(is_grpc, request.uri().path());
+            if names_ports {
+                response.headers_mut().insert(PORTS_HEADER, self.ports());
+            }
+            return response;
         }
         let routed = self.router.clone().oneshot(request).await;
         routed.unwrap_or_else(|never| match never {})
@@ -80,12 +125,28 @@ impl Endpoint {
         is_grpc: bool,
         connection: &Connection,
     ) -> Result<(), Rejection> {
+        let peer = request.extensions().get::<Peer>();
+        if self.tls.is_some() && !peer.is_some_and(|peer| peer.is_encrypted) {
+            return Err(Rejection::Plaintext(self.directions()));
+        }
         if is_grpc != (self.purpose == Purpose::Grpc)
             || (is_grpc && request.version() < Version::HTTP_2)
         {
             return Err(Rejection::WrongPort(self.directions()));
         }
-        let refused = self.policy.rejection(request.method(), request.uri(), request.headers());
+        if self.tls.as_ref().is_some_and(ServerTls::requires_certificate)
+            && peer.is_none_or(|peer| peer.certificate.is_none())
+            && (self.purpose == Purpose::Rest || !is_probe(request.uri().path()))
+        {
+            return Err(Rejection::NoCertificate);
+        }
+        let (uri, headers) = (request.uri(), request.headers());
+        let refused = match &self.cors {
+            Some((origins, _)) if origins.allows(headers, request.extensions()) => {
+                self.policy.host_rejection(uri, headers)
+            }
+            _ => self.policy.rejection(request.method(), uri, headers),
+        };
         if let Some(reason) = refused {
             return Err(Rejection::Untrusted(reason));
         }
@@ -97,15 +158,25 @@ impl Endpoint {
 
     /// A description of the three ports, for error messages.
     pub(super) fn directions(&self) -> String {
-        let BoundAddresses { grpc, rest, management } = self.addresses;
+        let BoundAddresses { grpc, rest, management, has_tls } = self.addresses;
         format!(
-            "This is {} of Skep. gRPC clients connect to port {}, with HTTP/2 and without TLS; the REST API is at \
-             http://HOST:{}/v2, and health and metrics are at port {}",
+            "This is {} of Skep. gRPC clients connect to port {}, with HTTP/2 and {}; the REST API is at \
+             {}://HOST:{}/v2, and health and metrics are at port {}{}",
             self.purpose.name(),
             grpc.port(),
+            if has_tls.grpc { "TLS" } else { "without TLS" },
+            scheme(has_tls.rest),
             rest.port(),
-            management.port()
+            management.port(),
+            if has_tls.management { ", with TLS" } else { "" }
         )
+    }
+
+    fn ports(&self) -> HeaderValue {
+        let BoundAddresses { grpc, rest, management, .. } = self.addresses;
+        let (grpc, rest, management) = (grpc.port(), rest.port(), management.port());
+        HeaderValue::try_from(format!("grpc={grpc}, rest={rest}, management={management}"))
+            .expect("letters and digits are a valid header value")
     }
 }
 
@@ -116,7 +187,9 @@ fn is_grpc(request: &Request) -> bool {
 
 /// Why a request is rejected.
 enum Rejection {
+    Plaintext(String),
     WrongPort(String),
+    NoCertificate,
     Untrusted(String),
     Full,
 }
@@ -125,6 +198,20 @@ impl Rejection {
     /// The error in the client's protocol.
     fn respond(self, is_grpc: bool, path: &str) -> Response {
         let (kind, status, title, detail) = match self {
+            Self::Plaintext(directions) => (
+                ErrorKind::Unimplemented,
+                StatusCode::BAD_REQUEST,
+                "Bad Request",
+                format!("This port requires TLS: use https:// or a TLS channel. {directions}"),
+            ),
+            Self::NoCertificate => (
+                ErrorKind::Unauthenticated,
+                StatusCode::UNAUTHORIZED,
+                "UNAUTHORIZED",
+                "This port requires a client certificate, but none was presented. Configure the client with a \
+                 certificate of a CA that the server trusts (--tls-client-ca)"
+                    .to_owned(),
+            ),
             Self::WrongPort(directions) => (
                 ErrorKind::Unimplemented,
                 StatusCode::MISDIRECTED_REQUEST,

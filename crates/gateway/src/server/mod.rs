@@ -2,16 +2,18 @@
 //!
 //! `accept` takes connections, `connections` limits them, and `client` serves each. A request
 //! passes through `drain` and `endpoint`, which applies the `origin` policy, before it reaches a
-//! transport.
+//! transport. `tls` and `cors` have the settings of the same names.
 
 mod accept;
 mod client;
 mod connections;
+mod cors;
 mod drain;
 mod endpoint;
 mod origin;
 mod rest_port;
 mod socket;
+mod tls;
 
 use std::io;
 use std::net::{IpAddr, SocketAddr};
@@ -31,10 +33,12 @@ use tonic_health::server::HealthReporter;
 use tower::util::MapResponseLayer;
 
 use self::connections::{Connections, Shares};
+pub use self::cors::CorsOrigins;
 use self::endpoint::{Endpoint, Purpose};
 use self::origin::OriginPolicy;
 pub use self::origin::TrustedHosts;
 pub use self::rest_port::openapi_document;
+pub use self::tls::{PerPort, PortsTls, scheme};
 use crate::limits::{DRAIN_TIMEOUT, REQUEST_BYTES_MAX};
 use crate::proto::gateway_server::GatewayServer;
 use crate::search_proto::search_server::SearchServer;
@@ -46,8 +50,12 @@ use crate::transport::management::{self, Management};
 /// Where to listen. Port 0 takes a free one.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ListenAddresses {
-    /// Address of all three.
+    /// Address of the ports that have none of their own.
     pub bind: IpAddr,
+    /// Address of the REST port.
+    pub rest_bind: Option<IpAddr>,
+    /// Address of the management port.
+    pub management_bind: Option<IpAddr>,
     /// Port of the REST API.
     pub rest_port: u16,
     /// Port of the gRPC service.
@@ -72,6 +80,8 @@ pub struct Listeners {
     rest: TcpListener,
     management: TcpListener,
     addresses: BoundAddresses,
+    tls: PortsTls,
+    cors: Option<CorsOrigins>,
     trusted: TrustedHosts,
     console: Console,
 }
@@ -85,6 +95,8 @@ pub struct BoundAddresses {
     pub rest: SocketAddr,
     /// Management.
     pub management: SocketAddr,
+    /// Which of them use TLS.
+    pub has_tls: PerPort<bool>,
 }
 
 impl Listeners {
@@ -93,19 +105,36 @@ impl Listeners {
     /// # Errors
     /// When one of them is taken or not allowed; the error names the option that changes it.
     pub async fn bind(addresses: &ListenAddresses) -> Result<Self, BindError> {
-        let bind = addresses.bind;
-        let open = |purpose, port, flag| open(purpose, SocketAddr::new(bind, port), flag);
-        let (grpc, grpc_address) = open("gRPC", addresses.grpc_port, "--grpc-port").await?;
-        let (rest, rest_address) = open("REST", addresses.rest_port, "--rest-port").await?;
+        let open = |purpose, own: Option<(IpAddr, &'static str)>, port, flag| {
+            let (bind, bind_flag) = own.unwrap_or((addresses.bind, "--bind"));
+            open(purpose, SocketAddr::new(bind, port), bind_flag, flag)
+        };
+        let (grpc, grpc_address) = open("gRPC", None, addresses.grpc_port, "--grpc-port").await?;
+        let own = addresses.rest_bind.zip(Some("--rest-bind"));
+        let (rest, rest_address) = open("REST", own, addresses.rest_port, "--rest-port").await?;
+        let own = addresses.management_bind.zip(Some("--management-bind"));
         let (management, management_address) =
-            open("management", addresses.management_port, "--management-port").await?;
+            open("management", own, addresses.management_port, "--management-port").await?;
         let addresses = BoundAddresses {
             grpc: grpc_address,
             rest: rest_address,
             management: management_address,
+            has_tls: PerPort::default(),
         };
-        let (trusted, console) = Default::default();
-        Ok(Self { grpc, rest, management, addresses, trusted, console })
+        let (tls, cors, trusted, console) = Default::default();
+        Ok(Self { grpc, rest, management, addresses, tls, cors, trusted, console })
+    }
+
+    /// Serves these ports with TLS.
+    #[must_use]
+    pub fn with_tls(self, tls: PortsTls) -> Self {
+        Self { addresses: BoundAddresses { has_tls: tls.are_set(), ..self.addresses }, tls, ..self }
+    }
+
+    /// Lets pages of these origins call the REST port.
+    #[must_use]
+    pub fn with_cors(self, cors: Option<CorsOrigins>) -> Self {
+        Self { cors, ..self }
     }
 
     /// Also trusts these hosts and origins.
@@ -133,20 +162,26 @@ impl Listeners {
     pub fn serve(self, gateway: &Gateway, management: Management) -> RunningServers {
         let shares = Shares::of(OpenFiles::now());
         let (addresses, trusted) = (self.addresses, self.trusted);
-        // Beyond loopback, a server cannot know all its host names.
-        let checks_host = addresses.rest.ip().is_loopback() || !trusted.is_empty();
+        let tls = self.tls;
         let endpoint = move |purpose, router| {
+            let (address, tls) = match purpose {
+                Purpose::Grpc => (addresses.grpc, &tls.grpc),
+                Purpose::Rest => (addresses.rest, &tls.rest),
+                Purpose::Management => (addresses.management, &tls.management),
+            };
+            // Beyond loopback, a server cannot know all its host names.
+            let checks_host = address.ip().is_loopback() || !trusted.is_empty();
             // Browsers cannot call the gRPC port, and its clients use any authority.
             let checks_host = checks_host && purpose != Purpose::Grpc;
             let policy = OriginPolicy { trusted: trusted.clone(), checks_host };
-            Endpoint::new(purpose, addresses, policy, router)
+            Endpoint::new(purpose, addresses, policy, router).with_tls(tls.clone())
         };
         let stop = CancellationToken::new();
         // The management port stays open until the others are drained: probes watch a shutdown.
         let stop_management = CancellationToken::new();
         let rest = tokio::spawn(accept::accept(
             self.rest,
-            endpoint(Purpose::Rest, rest_port::router(gateway, self.console)),
+            endpoint(Purpose::Rest, rest_port::router(gateway, self.console)).with_cors(self.cors),
             Connections::new(shares.clients),
             stop.clone(),
         ));
@@ -169,6 +204,7 @@ impl Listeners {
 async fn open(
     purpose: &'static str,
     address: SocketAddr,
+    bind_flag: &'static str,
     flag: &'static str,
 ) -> Result<(TcpListener, SocketAddr), BindError> {
     let opened = TcpListener::bind(address).await;
@@ -184,9 +220,11 @@ async fn open(
                 format!("ports below 1024 need privileges: choose another one with {flag}")
             }
             io::ErrorKind::AddrNotAvailable => {
-                "this machine does not have that address: choose another one with --bind".to_owned()
+                format!(
+                    "this machine does not have that address: choose another one with {bind_flag}"
+                )
             }
-            _ => format!("choose another address with --bind or another port with {flag}"),
+            _ => format!("choose another address with {bind_flag} or another port with {flag}"),
         };
         BindError { purpose, address, advice, source }
     })

@@ -61,6 +61,19 @@ pub(super) struct OriginPolicy {
 }
 
 impl OriginPolicy {
+    /// Why a request's `Host` is refused, if it is.
+    pub(super) fn host_rejection(&self, uri: &Uri, headers: &HeaderMap) -> Option<String> {
+        if !self.checks_host {
+            return None;
+        }
+        authorities(uri, headers).find_map(|name| {
+            let host = name.and_then(host);
+            let is_known =
+                host.as_deref().is_some_and(|host| is_private(host) || self.trusted.have(host));
+            (!is_known).then(|| unknown_host(host.as_deref().or(name).unwrap_or_default()))
+        })
+    }
+
     /// Why a request is refused, if it is.
     pub(super) fn rejection(
         &self,
@@ -68,19 +81,8 @@ impl OriginPolicy {
         uri: &Uri,
         headers: &HeaderMap,
     ) -> Option<String> {
-        let mut hosts = headers.get_all(header::HOST).iter().map(|value| value.to_str().ok());
-        let named =
-            uri.authority().map(|authority| Some(authority.as_str())).or_else(|| hosts.next());
-        let own = named.flatten().and_then(host);
-        if self.checks_host && named.is_some() {
-            let all = [named].into_iter().flatten().chain(hosts);
-            for name in all {
-                let host = name.and_then(host);
-                if !host.as_deref().is_some_and(|host| is_private(host) || self.trusted.have(host))
-                {
-                    return Some(unknown_host(host.as_deref().or(name).unwrap_or_default()));
-                }
-            }
+        if let Some(reason) = self.host_rejection(uri, headers) {
+            return Some(reason);
         }
         if method.is_safe() {
             return None;
@@ -91,6 +93,7 @@ impl OriginPolicy {
             let from_elsewhere = headers.get_all("sec-fetch-site").iter().any(is_cross_site);
             return from_elsewhere.then(|| foreign("another site"));
         }
+        let own = authorities(uri, headers).next().flatten().and_then(host);
         origins.find_map(|origin| {
             let origin = String::from_utf8_lossy(origin.as_bytes());
             let from = origin.split_once("://").and_then(|(_, rest)| host(rest));
@@ -105,6 +108,12 @@ impl OriginPolicy {
     }
 }
 
+/// The authority of the URI, then each `Host` header; `None` for one that is not ASCII.
+fn authorities<'a>(uri: &'a Uri, headers: &'a HeaderMap) -> impl Iterator<Item = Option<&'a str>> {
+    let hosts = headers.get_all(header::HOST).into_iter().map(|value| value.to_str().ok());
+    uri.authority().map(|authority| Some(authority.as_str())).into_iter().chain(hosts)
+}
+
 fn unknown_host(host: &str) -> String {
     format!(
         "The host name '{host}' is not trusted. To allow it, start the server with \
@@ -114,7 +123,8 @@ fn unknown_host(host: &str) -> String {
 
 fn foreign(origin: &str) -> String {
     format!(
-        "Cross-origin request from {origin} rejected. To allow it, add the origin's host name to --trusted-hosts"
+        "Cross-origin request from {origin} rejected. To allow it, add the origin's host name to --trusted-hosts, \
+         or the origin to --cors-origins (REST port; * excludes cookies, basic authentication and client certificates)"
     )
 }
 

@@ -1,7 +1,9 @@
+mod cors;
 mod decisions;
 mod jobs;
 mod limits;
 mod stop;
+mod tls;
 mod wire;
 
 use std::net::Ipv4Addr;
@@ -45,14 +47,25 @@ async fn start_real(partitions: u32) -> (Running, RunningNode) {
 }
 
 async fn start_with(gateway: Gateway, broker: Arc<FakeBroker>) -> Running {
+    start_configured(gateway, broker, |listeners| listeners).await
+}
+
+async fn start_configured(
+    gateway: Gateway,
+    broker: Arc<FakeBroker>,
+    configure: impl FnOnce(Listeners) -> Listeners,
+) -> Running {
     let listeners = Listeners::bind(&ListenAddresses {
         bind: IpAddr::V4(Ipv4Addr::LOCALHOST),
+        rest_bind: None,
+        management_bind: None,
         rest_port: 0,
         grpc_port: 0,
         management_port: 0,
     })
     .await
     .unwrap();
+    let listeners = configure(listeners);
     let addresses = listeners.addresses().unwrap();
     let logs = LogControl::new(LogLevel::Info, |_| Ok(()));
     let management = Management::new(gateway.clone(), MetricsHandle::detached(), logs);
@@ -405,6 +418,8 @@ async fn a_taken_port_names_the_option() {
     let taken = free_port().await;
     let error = Listeners::bind(&ListenAddresses {
         bind: IpAddr::V4(Ipv4Addr::LOCALHOST),
+        rest_bind: None,
+        management_bind: None,
         rest_port: 0,
         grpc_port: taken.local_addr().unwrap().port(),
         management_port: 0,

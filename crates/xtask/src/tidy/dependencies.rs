@@ -6,10 +6,11 @@ use super::Tree;
 /// What each crate may depend on among the crates of the workspace.
 ///
 /// Changing this table needs a decision record in `docs/adr/`.
-const LAW: [(&str, &[&str]); 29] = [
+const LAW: [(&str, &[&str]); 30] = [
     ("testing", &[]),
     ("yaml", &[]),
     ("http", &["env"]),
+    ("tls", &["env", "text"]),
     ("text", &[]),
     ("xml", &[]),
     ("protocol", &[]),
@@ -30,7 +31,7 @@ const LAW: [(&str, &[&str]); 29] = [
             "view",
         ],
     ),
-    ("gateway", &["text", "feel", "broker", "view", "search", "protocol", "env", "http"]),
+    ("gateway", &["text", "feel", "broker", "view", "search", "protocol", "env", "http", "tls"]),
     ("client", &[]),
     ("chaos", &["text", "yaml", "http", "client", "env"]),
     ("check", &["protocol", "engine"]),
@@ -39,13 +40,16 @@ const LAW: [(&str, &[&str]); 29] = [
     ("bench", &["text", "env", "client", "terminal"]),
     (
         "config",
-        &["text", "yaml", "engine", "env", "exporter", "view", "broker", "gateway", "terminal"],
+        &[
+            "text", "yaml", "engine", "env", "exporter", "view", "broker", "gateway", "terminal",
+            "tls",
+        ],
     ),
     (
         "server",
         &[
             "protocol", "env", "feed", "exporter", "view", "broker", "gateway", "check",
-            "terminal", "config",
+            "terminal", "config", "tls",
         ],
     ),
     ("lab", &["http", "terminal", "protocol", "env", "broker", "client", "chaos", "check"]),
@@ -53,7 +57,7 @@ const LAW: [(&str, &[&str]); 29] = [
         "cli",
         &[
             "text", "protocol", "feel", "dmn", "bpmn", "engine", "env", "broker", "gateway",
-            "client", "chaos", "terminal", "lab", "bench", "config", "server",
+            "client", "chaos", "terminal", "lab", "bench", "config", "server", "tls",
         ],
     ),
     ("xtask", &["client"]),

@@ -81,6 +81,10 @@ impl DemoArgs {
             options = options.or(&DATA_DIR, folder.path());
         }
         let config = ServerConfig::resolve(&options, &environment(), None)?;
+        if config.common.tls.ports != Default::default() {
+            let error = "the demo runs without TLS; remove the TLS settings, or use `skep serve`";
+            return Err(Failure::Usage(error.to_owned()));
+        }
         let outcome = server::runtime()?.block_on(self.demonstrate(&config));
         drop(folder);
         outcome

@@ -7,7 +7,7 @@ use super::*;
 use crate::limits::DISCARDED_BYTES_MAX;
 
 /// Sends bytes and reads all until the server closes.
-async fn exchange(address: SocketAddr, request: &[u8]) -> String {
+pub(super) async fn exchange(address: SocketAddr, request: &[u8]) -> String {
     let mut stream = TcpStream::connect(address).await.unwrap();
     stream.write_all(request).await.unwrap();
     let mut answer = Vec::new();
@@ -15,8 +15,13 @@ async fn exchange(address: SocketAddr, request: &[u8]) -> String {
     String::from_utf8_lossy(&answer).into_owned()
 }
 
-fn statuses(answers: &str) -> Vec<&str> {
+pub(super) fn statuses(answers: &str) -> Vec<&str> {
     answers.split("HTTP/1.1 ").skip(1).map(|answer| &answer[..3]).collect()
+}
+
+fn ports(running: &Running) -> String {
+    let BoundAddresses { grpc, rest, management, .. } = running.addresses;
+    format!("grpc={}, rest={}, management={}", grpc.port(), rest.port(), management.port())
 }
 
 const LAST: &str = "GET /v2/topology HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n";
@@ -93,6 +98,7 @@ async fn http_at_the_grpc_port_is_told_the_way() {
     assert_eq!(statuses(&answer), ["421"]);
     let way = format!("the REST API is at http://HOST:{}/v2", running.addresses.rest.port());
     assert!(answer.contains(&way), "{answer}");
+    assert!(answer.contains(&format!("skep-ports: {}\r\n", ports(&running))), "{answer}");
     running.servers.shutdown().await;
 }
 
@@ -110,6 +116,7 @@ async fn grpc_at_the_other_ports_is_told_the_way() {
         let status = client.unary(request, path, codec).await.unwrap_err();
         assert_eq!(status.code(), Code::Unimplemented);
         assert!(status.message().contains(&way), "{}", status.message());
+        assert_eq!(status.metadata().get("skep-ports").unwrap(), ports(&running).as_str());
     }
     running.servers.shutdown().await;
 }
@@ -117,7 +124,7 @@ async fn grpc_at_the_other_ports_is_told_the_way() {
 #[tokio::test]
 async fn tls_is_answered_in_plain_text() {
     let running = start(FakeBroker::echo(1)).await;
-    let BoundAddresses { grpc, rest, management } = running.addresses;
+    let BoundAddresses { grpc, rest, management, .. } = running.addresses;
     for address in [grpc, rest, management] {
         let answer = exchange(address, b"\x16\x03\x01\x00\x05hello").await;
         assert_eq!(statuses(&answer), ["400"]);

@@ -1,5 +1,6 @@
 //! `skep cluster`: a whole cluster on this machine.
 
+mod certificates;
 mod change;
 mod logs;
 mod member;
@@ -51,6 +52,8 @@ pub(crate) enum ClusterCommand {
     Rebalance(change::RebalanceArgs),
     /// Show or cancel the pending cluster change
     Changes(change::ChangesArgs),
+    /// Create or renew TLS certificates for nodes, the API and its clients
+    Certificates(certificates::CertificatesArgs),
     /// Forward packets between network namespaces with a delay; started by `net delay`
     #[command(hide = true)]
     Wire(net::WireArgs),
@@ -89,6 +92,7 @@ impl ClusterCommand {
             Self::Scale(args) => args.run(format),
             Self::Rebalance(args) => args.run(format),
             Self::Changes(args) => args.run(format),
+            Self::Certificates(args) => args.run(format),
             Self::Wire(args) => args.run(),
             Self::Guard(args) => args.run(),
             Self::Probe(args) => args.run(),
