@@ -5,6 +5,7 @@
 //! | `node` | opens the ports and the data, starts broker and gateway, and shuts them down |
 //! | `exporters` | builds the configured exporters and applies pause and resume to them |
 //! | `identity` | applies the configured identity data and creates the first administrator |
+//! | `tls` | loads the certificates and starts their reloading |
 //! | `logging` | installs the log subscriber and changes log levels at run time |
 //! | `console` | the web console that `build.rs` embeds |
 //! | `evidence` | records committed entries for `skep chaos soak` (feature `evidence`) |
@@ -22,5 +23,6 @@ mod identity;
 mod limits;
 pub mod logging;
 mod node;
+mod tls;
 
 pub use node::{NO_EVIDENCE, Server, reachable, runtime};

@@ -4,6 +4,8 @@
 mod backup;
 #[cfg(all(feature = "lab", target_os = "linux"))]
 mod cluster;
+#[cfg(all(feature = "lab", target_os = "linux"))]
+mod cluster_tls;
 mod exporters;
 mod identity;
 mod instances;
