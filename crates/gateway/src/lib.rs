@@ -7,8 +7,8 @@
 //! | layer | job |
 //! |---|---|
 //! | `server/` | listeners, connection limits, origin checks, graceful shutdown |
-//! | `transport/` | wire formats: `rest`, `grpc`, `console`, `management`, over the shared `http` helpers |
-//! | `service/` | access control, command routing, job activation, queries |
+//! | `transport/` | wire formats: `rest`, `grpc`, `console`, `management`, `login`, over the shared `http` helpers |
+//! | `service/` | authentication, access control, command routing, job activation, queries |
 //! | `backend/` | the [`Backend`] trait, and its implementation by a running node |
 //! | `error`, `json`, `limits`, `transcode`, `version` | types that all layers use |
 //!
@@ -54,7 +54,7 @@ pub mod version;
 
 pub use backend::{Backend, BoxFuture, ClockControl, Delivery, JobStream, OpenStream, SubmitError};
 pub use error::{ErrorKind, GatewayError};
-pub use service::{Accepted, AccessPolicy, Address, Gateway, metrics};
+pub use service::{Accepted, AccessPolicy, Address, Gateway, authentication, metrics};
 pub use transport::{console, grpc, management, rest};
 
 /// The wire contract, generated from `proto/gateway.proto` (server side only).

@@ -1,6 +1,79 @@
 //! Limits of the gateway, each with its unit and its reason.
 
+use std::num::NonZeroUsize;
 use std::time::Duration;
+
+/// Largest `Authorization` header or login form, in bytes: Entra ID tokens with 200 groups exceed 10 KB.
+pub const CREDENTIALS_BYTES_MAX: usize = 32 * 1024;
+
+/// Largest HTTP/2 header list, in bytes: an oversized token still arrives, and gets a clear error.
+pub const HTTP2_HEADERS_BYTES_MAX: u32 = 64 * 1024;
+
+/// Cached credentials of each kind (passwords, tokens, certificates): more than the workers of one gateway.
+pub const CREDENTIALS_CACHED_MAX: NonZeroUsize = NonZeroUsize::new(4096).expect("not zero");
+
+/// Longest username or client id from a token or certificate, in characters: every command stores it.
+pub const PRINCIPAL_ID_CHARS_MAX: usize = 256;
+
+/// Sessions of one gateway: an OIDC session takes about 10 KB.
+pub const SESSIONS_MAX: NonZeroUsize = NonZeroUsize::new(10_000).expect("not zero");
+
+/// Longest path to open after a login, in bytes: it travels in the provider's URL.
+pub const LOGIN_NEXT_BYTES_MAX: usize = 2048;
+
+/// Least time between two log lines about one cause of failed logins: anybody can cause them.
+pub const LOGIN_LOG_INTERVAL: Duration = Duration::from_secs(10);
+
+/// Consecutive wrong passwords for one username from one address before the backoff begins: people mistype.
+pub const LOGIN_FAILURES_FREE: u32 = 3;
+
+/// The first backoff after wrong passwords, which doubles with each further one: a person does not notice it.
+pub const LOGIN_BACKOFF_MIN: Duration = Duration::from_millis(250);
+
+/// The longest backoff: the right password still gets through within the request timeout of clients.
+pub const LOGIN_BACKOFF_MAX: Duration = Duration::from_secs(2);
+
+/// How long wrong passwords count: pausing that long is slower than the backoff.
+pub const LOGIN_FAILURES_KEPT: Duration = Duration::from_secs(15 * 60);
+
+/// Pairs of username and address whose failures are counted: displacing one takes that many hashes.
+pub const LOGIN_FAILURES_TRACKED_MAX: NonZeroUsize = NonZeroUsize::new(16_384).expect("not zero");
+
+/// Queued password checks for one username from one address: identical attempts count once, so more are guesses.
+pub const LOGINS_QUEUED_PER_USER_MAX: usize = 4;
+
+/// Queued password checks from one address: a proxy may have many users who log in at once.
+pub const LOGINS_QUEUED_PER_ADDRESS_MAX: usize = 64;
+
+/// Queued password checks beyond which only an address without any is admitted, so a flood leaves room for others.
+pub const LOGINS_QUEUED_SHARED_MAX: usize = 256;
+
+/// Queued password checks in all: clients would time out before the end of a longer queue.
+pub const LOGINS_QUEUED_MAX: usize = 1024;
+
+/// Timeout of a request to an OIDC provider: callers wait for it.
+pub const OIDC_REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// Largest response of an OIDC provider, in bytes: key sets with certificate chains have some tens of KB.
+pub const OIDC_RESPONSE_BYTES_MAX: usize = 1024 * 1024;
+
+/// Interval of fetching a provider's keys: a withdrawn key is accepted for at most about this long.
+pub const OIDC_KEYS_REFRESH_INTERVAL: Duration = Duration::from_secs(5 * 60);
+
+/// Least time between two fetches of a provider's keys: anybody can send tokens with unknown key ids.
+pub const OIDC_FETCH_INTERVAL_MIN: Duration = Duration::from_secs(1);
+
+/// Longest wait of a request for a provider's keys: less than the 10 s after which clients give up.
+pub const OIDC_KEYS_WAIT_MAX: Duration = Duration::from_secs(7);
+
+/// Pause after a provider was unavailable: soon enough to notice its return, without adding to its load.
+pub const OIDC_RETRY_INTERVAL: Duration = Duration::from_secs(10);
+
+/// Time for logging in at the provider: enough for a second factor or a password reset.
+pub const OIDC_LOGIN_TIMEOUT: Duration = Duration::from_secs(15 * 60);
+
+/// How long before their expiry a session's tokens are refreshed, so that they do not expire during a request.
+pub const OIDC_REFRESH_MARGIN: Duration = Duration::from_secs(30);
 
 /// Password hashes that run at once. Each takes a core and 19 MB, so logins cannot starve other requests.
 pub const PASSWORD_HASHES_MAX: usize = 1;

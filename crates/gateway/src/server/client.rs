@@ -24,8 +24,9 @@ use super::drain;
 use super::endpoint::Endpoint;
 use super::socket::Socket;
 use crate::limits::{
-    CLOSE_TIMEOUT, CONNECTION_WINDOW_BYTES, FIRST_REQUEST_TIMEOUT, HTTP1_IDLE_MAX, HTTP2_IDLE_MAX,
-    KEEPALIVE_INTERVAL, KEEPALIVE_TIMEOUT, STREAM_WINDOW_BYTES, STREAMS_PER_CONNECTION_MAX,
+    CLOSE_TIMEOUT, CONNECTION_WINDOW_BYTES, FIRST_REQUEST_TIMEOUT, HTTP1_IDLE_MAX,
+    HTTP2_HEADERS_BYTES_MAX, HTTP2_IDLE_MAX, KEEPALIVE_INTERVAL, KEEPALIVE_TIMEOUT,
+    STREAM_WINDOW_BYTES, STREAMS_PER_CONNECTION_MAX,
 };
 
 /// The protocol of a connection.
@@ -100,6 +101,7 @@ fn http2() -> http2::Builder<TokioExecutor> {
         .keep_alive_timeout(KEEPALIVE_TIMEOUT)
         .initial_stream_window_size(STREAM_WINDOW_BYTES)
         .initial_connection_window_size(CONNECTION_WINDOW_BYTES)
+        .max_header_list_size(HTTP2_HEADERS_BYTES_MAX)
         .max_concurrent_streams(STREAMS_PER_CONNECTION_MAX);
     builder
 }

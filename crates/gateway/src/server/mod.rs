@@ -1,10 +1,11 @@
 //! The listeners of the gRPC, REST and management ports.
 //!
 //! `accept` takes connections, `connections` limits them, and `client` serves each. A request
-//! passes through `drain` and `endpoint`, which applies the `origin` policy, before it reaches a
-//! transport.
+//! passes through `drain` and `endpoint`, which applies the `origin` policy, and through
+//! `authenticate` before it reaches a transport.
 
 mod accept;
+mod authenticate;
 mod client;
 mod connections;
 mod drain;
@@ -30,6 +31,7 @@ use tonic_health::pb::health_server::HealthServer;
 use tonic_health::server::HealthReporter;
 use tower::util::MapResponseLayer;
 
+use self::authenticate::Authentication;
 use self::connections::{Connections, Shares};
 use self::endpoint::{Endpoint, Purpose};
 use self::origin::OriginPolicy;
@@ -39,6 +41,7 @@ use crate::limits::{DRAIN_TIMEOUT, REQUEST_BYTES_MAX};
 use crate::proto::gateway_server::GatewayServer;
 use crate::search_proto::search_server::SearchServer;
 use crate::service::Gateway;
+use crate::service::authentication::AuthenticationSettings;
 use crate::transport::console::Console;
 use crate::transport::grpc::{GrpcService, Health, SearchService};
 use crate::transport::management::{self, Management};
@@ -74,6 +77,7 @@ pub struct Listeners {
     addresses: BoundAddresses,
     trusted: TrustedHosts,
     console: Console,
+    authentication: AuthenticationSettings,
 }
 
 /// The addresses that are listened on.
@@ -104,14 +108,20 @@ impl Listeners {
             rest: rest_address,
             management: management_address,
         };
-        let (trusted, console) = Default::default();
-        Ok(Self { grpc, rest, management, addresses, trusted, console })
+        let (trusted, console, authentication) = Default::default();
+        Ok(Self { grpc, rest, management, addresses, trusted, console, authentication })
     }
 
     /// Also trusts these hosts and origins.
     #[must_use]
     pub fn trusting(self, trusted: TrustedHosts) -> Self {
         Self { trusted, ..self }
+    }
+
+    /// Identifies callers with these settings, if the gateway's policy authenticates.
+    #[must_use]
+    pub fn authenticating(self, authentication: AuthenticationSettings) -> Self {
+        Self { authentication, ..self }
     }
 
     /// Serves this console.
@@ -135,7 +145,9 @@ impl Listeners {
         let (addresses, trusted) = (self.addresses, self.trusted);
         // Beyond loopback, a server cannot know all its host names.
         let checks_host = addresses.rest.ip().is_loopback() || !trusted.is_empty();
+        let authentication = Authentication::start(gateway, self.authentication, &management);
         let endpoint = move |purpose, router| {
+            let router = authentication.around(purpose, router);
             // Browsers cannot call the gRPC port, and its clients use any authority.
             let checks_host = checks_host && purpose != Purpose::Grpc;
             let policy = OriginPolicy { trusted: trusted.clone(), checks_host };

@@ -11,7 +11,7 @@ use crate::transport::console::{self, Console};
 use crate::transport::http::openapi::{self, Schema};
 use crate::transport::http::route::{self, Route, route, tagged};
 use crate::transport::http::{json_response, problem};
-use crate::transport::rest;
+use crate::transport::{login, rest};
 
 pub(crate) fn router(gateway: &Gateway, console: Console) -> Router {
     let api = rest::router(gateway.clone());
@@ -36,7 +36,7 @@ pub fn openapi_document() -> &'static str {
 fn routes() -> Vec<Route> {
     let document =
         route("GET /openapi.json", "Get this document", serve).returns(Schema::Map(&Schema::Any));
-    tagged([("Cluster", vec![document])])
+    tagged([("Cluster", vec![document])]).into_iter().chain(login::routes()).collect()
 }
 
 async fn serve() -> Response {

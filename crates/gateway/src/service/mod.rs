@@ -2,6 +2,7 @@
 
 pub(crate) mod access;
 pub(crate) mod activation;
+pub mod authentication;
 mod clock;
 pub(crate) mod command;
 pub mod metrics;

@@ -3,5 +3,6 @@
 pub mod console;
 pub mod grpc;
 pub(crate) mod http;
+pub(crate) mod login;
 pub mod management;
 pub mod rest;

@@ -21,7 +21,7 @@ pub(crate) use self::operation::Operation;
 use self::operation::Rule;
 pub use self::policy::AccessPolicy;
 pub(crate) use self::policy::IdentitySource;
-pub(crate) use self::principal::{Peer, Principal};
+pub(crate) use self::principal::{Peer, Principal, Revocation};
 use super::Gateway;
 use super::command::outcome;
 use super::validate::excerpt;
@@ -110,7 +110,7 @@ impl Call {
         let principal = self.principal.as_ref();
         let principal = principal
             .ok_or_else(|| unauthenticated("Expected credentials, but the request has none"))?;
-        if principal.expires_ms.is_some_and(|end| end <= self.gateway.inner.clock.now_ms()) {
+        if !principal.is_valid_at(self.gateway.inner.clock.now_ms()) {
             return Err(unauthenticated("The credentials have expired: authenticate again"));
         }
         let identity = self.gateway.identity()?;

@@ -2,6 +2,7 @@
 
 use std::net::IpAddr;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use bytes::Bytes;
 
@@ -29,4 +30,34 @@ pub(crate) struct Principal {
     pub(crate) expires_ms: Option<i64>,
     /// The stored hash that its password matched. The login ends when the user has another one.
     pub(crate) password_hash: Option<Arc<str>>,
+    /// Ends its credentials early: at a logout, or when the provider withdraws the signing key.
+    pub(crate) revocation: Option<Revocation>,
+}
+
+impl Principal {
+    /// Whether its credentials have neither expired nor been revoked.
+    pub(crate) fn is_valid_at(&self, now_ms: i64) -> bool {
+        self.expires_ms.is_none_or(|end| now_ms < end)
+            && !self.revocation.as_ref().is_some_and(Revocation::is_revoked)
+    }
+}
+
+/// A flag that the principals of one session or signing key share.
+#[derive(Clone, Default)]
+pub(crate) struct Revocation(Arc<AtomicBool>);
+
+impl Revocation {
+    pub(crate) fn revoke(&self) {
+        self.0.store(true, Ordering::Release);
+    }
+
+    pub(crate) fn is_revoked(&self) -> bool {
+        self.0.load(Ordering::Acquire)
+    }
+}
+
+impl PartialEq for Revocation {
+    fn eq(&self, other: &Self) -> bool {
+        Arc::ptr_eq(&self.0, &other.0)
+    }
 }

@@ -7,7 +7,7 @@ use axum::extract::{Path, Request, State};
 use axum::middleware::{self, Next};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
-use http::{StatusCode, header};
+use http::{HeaderMap, StatusCode, header};
 use serde::Serialize;
 use skep_env::fault::{FaultPoints, FaultSpec, Refusal, RefusalKind};
 use subtle::ConstantTimeEq;
@@ -33,14 +33,22 @@ pub(super) fn routes(management: &Management) -> Router<Management> {
         .route_layer(guarded)
 }
 
+impl Management {
+    /// Whether a request's bearer token is the chaos token.
+    pub(crate) fn has_chaos_token(&self, headers: &HeaderMap) -> bool {
+        let given = headers.get(header::AUTHORIZATION);
+        let given = given.and_then(|value| value.to_str().ok()?.strip_prefix("Bearer "));
+        let tokens = given.zip(self.chaos());
+        tokens.is_some_and(|(given, chaos)| given.as_bytes().ct_eq(chaos.token.as_bytes()).into())
+    }
+}
+
 /// Middleware that checks the bearer token.
 async fn guard(State(management): State<Management>, request: Request, next: Next) -> Response {
-    let Some(chaos) = management.chaos() else {
+    if management.chaos().is_none() {
         return unarmed().into_response();
-    };
-    let given = request.headers().get(header::AUTHORIZATION);
-    let given = given.and_then(|value| value.to_str().ok()?.strip_prefix("Bearer "));
-    if given.is_some_and(|given| given.as_bytes().ct_eq(chaos.token.as_bytes()).into()) {
+    }
+    if management.has_chaos_token(request.headers()) {
         return next.run(request).await;
     }
     Problem::new(

@@ -1,0 +1,134 @@
+//! The authentication middleware of all three ports.
+//!
+//! It only identifies. Valid credentials put an `Arc<Principal>` into the request's extensions, and wrong ones are
+//! rejected. A request without any passes as anonymous: the access rule of its route decides.
+
+use std::sync::Arc;
+
+use axum::body::Body;
+use axum::extract::{Request, State};
+use axum::middleware::{Next, from_fn_with_state};
+use axum::response::{IntoResponse, Response};
+use axum::{Extension, Router};
+use http::request::Parts;
+use http::{HeaderValue, StatusCode, header};
+
+use super::endpoint::Purpose;
+use crate::error::GatewayError;
+use crate::service::Gateway;
+use crate::service::access::{Peer, Principal};
+use crate::service::authentication::{AuthenticationSettings, Authenticator};
+use crate::transport::http::problem;
+use crate::transport::login;
+use crate::transport::login::browser::{Browser, SESSION_COOKIE, is_from_browser};
+use crate::transport::management::Management;
+
+/// Adds authentication to the routers of a server, if its policy asks for that.
+pub(super) struct Authentication(Option<(Authenticator, Management)>);
+
+impl Authentication {
+    pub(super) fn start(
+        gateway: &Gateway,
+        settings: AuthenticationSettings,
+        management: &Management,
+    ) -> Self {
+        let start = || (Authenticator::start(gateway, settings), management.clone());
+        Self(gateway.policy().authenticates.then(start))
+    }
+
+    pub(super) fn around(&self, purpose: Purpose, router: Router) -> Router {
+        let Some((authenticator, management)) = self.0.clone() else { return router };
+        let router = match purpose {
+            Purpose::Rest => router.layer(Extension(authenticator.clone())),
+            Purpose::Grpc | Purpose::Management => router,
+        };
+        let port = Arc::new(Port { purpose, authenticator, management });
+        router.layer(from_fn_with_state(port, authenticate))
+    }
+}
+
+struct Port {
+    purpose: Purpose,
+    authenticator: Authenticator,
+    management: Management,
+}
+
+async fn authenticate(State(port): State<Arc<Port>>, request: Request, next: Next) -> Response {
+    let (mut request, body) = request.into_parts();
+    let challenge = (port.purpose != Purpose::Grpc).then(|| port.challenge(&request));
+    let mut response = match port.identify(&request).await {
+        Ok(principal) => {
+            if let Some(principal) = principal {
+                request.extensions.insert(principal);
+            }
+            next.run(Request::from_parts(request, body)).await
+        }
+        Err(error) if port.purpose == Purpose::Grpc => {
+            tonic::Status::from(error).into_http::<Body>()
+        }
+        Err(error) => problem::write(error.into_response(), request.uri.path()),
+    };
+    if let Some(challenge) = challenge.filter(|_| response.status() == StatusCode::UNAUTHORIZED) {
+        response
+            .headers_mut()
+            .insert(header::WWW_AUTHENTICATE, HeaderValue::from_static(challenge));
+    }
+    response
+}
+
+impl Port {
+    /// The first credentials that a request has decide: the `Authorization` header, a session, a certificate.
+    async fn identify(&self, request: &Parts) -> Result<Option<Arc<Principal>>, GatewayError> {
+        let Self { purpose, authenticator, management } = self;
+        if *purpose == Purpose::Rest && login::ignores_credentials(request.uri.path()) {
+            return Ok(None);
+        }
+        let browser = Browser { request, settings: authenticator.settings() };
+        let is_management = *purpose == Purpose::Management;
+        // The chaos token names nobody. The fault routes check it themselves.
+        if let Some(header) = authorization(request)
+            && !(is_management && management.has_chaos_token(&request.headers))
+        {
+            return authenticator.authenticate(header, browser.address()).await.map(Some);
+        }
+        // Browsers send a host's cookies to all its ports, and a GET on the management port can change state.
+        let mut principal = match browser.cookie(SESSION_COOKIE).filter(|_| !is_management) {
+            Some(session) => authenticator.resume_session(&session, browser.address()).await?,
+            None => None,
+        };
+        if principal.is_none()
+            && authenticator.settings().accepts_certificates
+            && let Some(Peer { address, certificate: Some(der), .. }) = request.extensions.get()
+        {
+            principal = Some(authenticator.check_certificate(der, *address)?);
+        }
+        if principal.is_some() && (is_management || !request.method.is_safe()) {
+            browser.check_same_origin()?;
+        }
+        Ok(principal)
+    }
+
+    /// The `WWW-Authenticate` header of a 401 (RFC 6750, RFC 7617).
+    fn challenge(&self, request: &Parts) -> &'static str {
+        if self.authenticator.uses_oidc() {
+            return match authorization(request) {
+                Some(_) => r#"Bearer realm="skep", error="invalid_token""#,
+                None => r#"Bearer realm="skep""#,
+            };
+        }
+        // A 401 needs a challenge, and browsers open no dialog for a scheme that they do not know.
+        match is_from_browser(&request.headers) {
+            true => r#"Session realm="skep""#,
+            false => r#"Basic realm="skep", charset="UTF-8""#,
+        }
+    }
+}
+
+/// Clients without credentials may send the header with an empty value.
+fn authorization(request: &Parts) -> Option<&[u8]> {
+    let header = request.headers.get(header::AUTHORIZATION)?;
+    Some(header.as_bytes()).filter(|value| !value.is_empty())
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,117 @@
+//! What a login needs to know of a browser's request: its cookies, its URL, and the page that sent it.
+
+use std::net::IpAddr;
+
+use cookie::{Cookie, SameSite};
+use http::request::Parts;
+use http::{HeaderMap, HeaderValue, header};
+
+use crate::error::{ErrorKind, GatewayError};
+use crate::service::access::Peer;
+use crate::service::authentication::{AuthenticationSettings, HttpUrl};
+
+/// The cookie with the session id.
+pub(crate) const SESSION_COOKIE: &str = "skep-session";
+
+/// The cookie that binds an OIDC login to the browser that started it.
+pub(super) const LOGIN_COOKIE: &str = "skep-login";
+
+/// Browsers let only this host set a cookie with this prefix, and only over HTTPS.
+const HOST_PREFIX: &str = "__Host-";
+
+/// A request as a browser would send it.
+pub(crate) struct Browser<'a> {
+    pub(crate) request: &'a Parts,
+    pub(crate) settings: &'a AuthenticationSettings,
+}
+
+impl Browser<'_> {
+    pub(crate) fn address(&self) -> Option<IpAddr> {
+        self.request.extensions.get::<Peer>().map(|peer| peer.address)
+    }
+
+    pub(crate) fn cookie(&self, name: &str) -> Option<String> {
+        let headers = self.request.headers.get_all(header::COOKIE).iter();
+        // Another application's cookie on this host need not be ASCII.
+        let texts = headers.map(|value| String::from_utf8_lossy(value.as_bytes()));
+        let mut cookies = texts.flat_map(Cookie::split_parse).flatten();
+        let found = cookies.find(|cookie| match cookie.name().strip_prefix(HOST_PREFIX) {
+            Some(rest) => rest == name,
+            None => cookie.name() == name && !self.is_https(),
+        });
+        found.map(|cookie| cookie.value().to_owned())
+    }
+
+    /// The `Set-Cookie` header for a cookie that lasts until the browser closes; an empty value removes it.
+    pub(super) fn set_cookie(&self, name: &str, value: &str) -> (header::HeaderName, String) {
+        let prefix = if self.is_https() { HOST_PREFIX } else { "" };
+        // `Strict` would withhold the cookie from the provider's redirect, and from links in emails.
+        let mut cookie = Cookie::build((format!("{prefix}{name}"), value))
+            .path("/")
+            .http_only(true)
+            .same_site(SameSite::Lax)
+            .secure(self.is_https());
+        if value.is_empty() {
+            cookie = cookie.max_age(cookie::time::Duration::ZERO);
+        }
+        (header::SET_COOKIE, cookie.to_string())
+    }
+
+    /// The URL of the REST port as the browser sees it, without a trailing slash.
+    pub(super) fn base_url(&self) -> Result<String, GatewayError> {
+        if let Some(public) = &self.settings.public_url {
+            return Ok(public.as_str().trim_end_matches('/').to_owned());
+        }
+        let host = self.host().ok_or_else(|| GatewayError::invalid("Expected a Host header"))?;
+        Ok(format!("{}://{host}", if self.is_https() { "https" } else { "http" }))
+    }
+
+    /// The path under which a proxy serves this port; usually empty.
+    pub(super) fn base_path(&self) -> &str {
+        let public = self.settings.public_url.as_ref();
+        public.map_or("", |public| public.url().path().trim_end_matches('/'))
+    }
+
+    /// Rejects a request that a page of another origin has made, because browsers attach cookies and certificates
+    /// unasked. `server::origin` is not enough for that: it ignores ports, and accepts every trusted host.
+    pub(crate) fn check_same_origin(&self) -> Result<(), GatewayError> {
+        let headers = &self.request.headers;
+        let is_same = match (headers.get("sec-fetch-site"), headers.get(header::ORIGIN)) {
+            (Some(site), _) => site == "same-origin" || site == "none",
+            // Over plain HTTP, browsers send `Sec-Fetch-Site` only to localhost.
+            (None, Some(origin)) => origin.to_str().is_ok_and(|origin| self.is_own(origin)),
+            (None, None) => true,
+        };
+        let message = "Cross-origin request rejected: a page of another origin cannot log in, log out, or use a \
+                       session cookie or a client certificate. Send an Authorization header instead, or set \
+                       --public-url if a proxy changes the host";
+        if is_same { Ok(()) } else { Err(GatewayError::new(ErrorKind::Forbidden, message)) }
+    }
+
+    fn is_own(&self, origin: &str) -> bool {
+        let is_public = |public: &HttpUrl| public.url().origin().ascii_serialization() == origin;
+        let host = origin.split_once("://").map(|(_, host)| host);
+        self.settings.public_url.as_ref().is_some_and(is_public)
+            || (host.is_some() && host == self.host())
+    }
+
+    fn host(&self) -> Option<&str> {
+        let of_header = || self.request.headers.get(header::HOST)?.to_str().ok();
+        self.request.uri.authority().map(|authority| authority.as_str()).or_else(of_header)
+    }
+
+    fn is_https(&self) -> bool {
+        self.request.extensions.get::<Peer>().is_some_and(|peer| peer.is_encrypted)
+            || self.settings.is_https()
+    }
+}
+
+/// Whether a request comes from a browser, which would open a password dialog for a Basic challenge.
+pub(crate) fn is_from_browser(headers: &HeaderMap) -> bool {
+    let wants_page =
+        |accept: &HeaderValue| accept.as_bytes().starts_with(b"text/html,application/");
+    ["sec-fetch-site", "origin", "referer", "x-requested-with"]
+        .into_iter()
+        .any(|name| headers.contains_key(name))
+        || headers.get(header::ACCEPT).is_some_and(wants_page)
+}

@@ -1,0 +1,198 @@
+//! Login and logout on the REST port. All these routes are public.
+//!
+//! They get the [`Authenticator`] from the request's extensions, where a protected server puts it.
+
+pub(crate) mod browser;
+
+use std::borrow::Cow;
+use std::sync::Arc;
+
+use axum::body::to_bytes;
+use axum::extract::{Path, Request, State};
+use axum::response::{AppendHeaders, IntoResponse, Redirect, Response};
+use http::request::Parts;
+use http::{StatusCode, header};
+use serde_json::{Value, json};
+use url::form_urlencoded;
+
+use self::browser::{Browser, LOGIN_COOKIE, SESSION_COOKIE};
+use crate::error::{ErrorKind, GatewayError};
+use crate::limits::{CREDENTIALS_BYTES_MAX, LOGIN_NEXT_BYTES_MAX};
+use crate::service::Gateway;
+use crate::service::access::Principal;
+use crate::service::authentication::{Authenticator, CALLBACK_PATH, Callback};
+use crate::transport::http::json_response;
+use crate::transport::http::openapi::Schema::{
+    self, Boolean, Choice, List, Nullable, Object, Text,
+};
+use crate::transport::http::route::{Route, route, tagged};
+
+#[rustfmt::skip]
+pub(crate) fn routes() -> Vec<Route> {
+    tagged([("Login", vec![
+        route("GET /console/api/session", "Get the login methods and the current user", session).returns(SESSION)
+            .note("For the console only: it can change with any version."),
+        route("POST /login", "Log in with a password", log_in).errors(&[400, 401, 404])
+            .note("Takes `username` and `password` as a URL-encoded form or in the query, and sets the session cookie."),
+        route("POST /logout", "End the session", log_out).returns(LOGOUT).responds(204, None)
+            .note("With status 200, the browser should open `url` to end the session at the OIDC provider too."),
+        route("GET /oauth2/authorization/{provider}", "Start an OIDC login", start).responds(303, None)
+            .errors(&[400, 404]).note("The query parameter `next` is the local path to open after the login."),
+        route("GET /sso-callback", "Complete an OIDC login", callback).responds(303, None).errors(&[401, 404]),
+        route("GET /post-logout", "Return from the provider's logout", post_logout).responds(303, None),
+    ])])
+}
+
+#[rustfmt::skip]
+const SESSION: Schema = Object(&[
+    ("authentication", Choice(&["none", "basic", "oidc"])),
+    ("providers", List(&Object(&[("id", Text), ("name", Text), ("loginUrl", Text)]))),
+    ("authorizations", Boolean), ("multiTenancy", Boolean), ("exposed", Boolean),
+    ("user", Nullable(&Object(&[("id", Text), ("isClient", Boolean)]))),
+]);
+
+const LOGOUT: Schema = Object(&[("url", Text)]);
+
+const NO_STORE: (header::HeaderName, &str) = (header::CACHE_CONTROL, "no-store");
+
+/// Whether a route begins or ends a session. It has to work whatever credentials the request still has.
+pub(crate) fn ignores_credentials(path: &str) -> bool {
+    ["/login", "/logout", CALLBACK_PATH, "/post-logout"].contains(&path)
+        || path.starts_with("/oauth2/authorization/")
+}
+
+fn protected(request: &Parts) -> Result<(&Authenticator, Browser<'_>), GatewayError> {
+    let authenticator = request.extensions.get::<Authenticator>().ok_or_else(|| {
+        let message = "This server has no login, because it was started without --auth";
+        GatewayError::new(ErrorKind::NotFound, message)
+    })?;
+    Ok((authenticator, Browser { request, settings: authenticator.settings() }))
+}
+
+/// A field of a query string or of a URL-encoded form.
+fn field(encoded: &[u8], name: &str) -> Option<String> {
+    let found = form_urlencoded::parse(encoded).find(|(key, _)| key == name);
+    found.map(|(_, value)| Cow::into_owned(value))
+}
+
+fn parameter(request: &Parts, name: &str) -> Option<String> {
+    field(request.uri.query()?.as_bytes(), name)
+}
+
+async fn session(State(gateway): State<Gateway>, request: Request) -> Response {
+    let (request, _) = request.into_parts();
+    let (method, providers) = match protected(&request) {
+        Err(_) => ("none", Vec::new()),
+        Ok((authenticator, browser)) if authenticator.uses_oidc() => ("oidc", providers(&browser)),
+        Ok(_) => ("basic", Vec::new()),
+    };
+    let user = request.extensions.get::<Arc<Principal>>();
+    let session = json!({
+        "authentication": method,
+        "providers": providers,
+        "authorizations": gateway.policy().authorizes,
+        "multiTenancy": gateway.policy().has_tenants,
+        "exposed": gateway.is_exposed(),
+        "user": user.map(|user| json!({"id": user.id, "isClient": user.is_client})),
+    });
+    ([NO_STORE], json_response(session.to_string())).into_response()
+}
+
+fn providers(browser: &Browser<'_>) -> Vec<Value> {
+    let providers = browser.settings.providers.iter().filter_map(|provider| {
+        let url = format!("{}/oauth2/authorization/{}", browser.base_path(), provider.id);
+        Some(json!({"id": provider.id, "name": provider.login.as_ref()?.name, "loginUrl": url}))
+    });
+    providers.collect()
+}
+
+async fn log_in(request: Request) -> Result<Response, GatewayError> {
+    let (request, body) = request.into_parts();
+    let (authenticator, browser) = protected(&request)?;
+    browser.check_same_origin()?;
+    let form = to_bytes(body, CREDENTIALS_BYTES_MAX).await.map_err(|_| {
+        GatewayError::invalid(format!("Expected a form of at most {CREDENTIALS_BYTES_MAX} bytes"))
+    })?;
+    // The Node SDK sends both in the query.
+    let fields = ["username", "password"].map(|it| field(&form, it).or(parameter(&request, it)));
+    let [Some(username), Some(password)] = fields else {
+        return Err(GatewayError::invalid(
+            "Expected the fields 'username' and 'password' as application/x-www-form-urlencoded",
+        ));
+    };
+    let session = authenticator.log_in(&username, &password, browser.address()).await?;
+    Ok(replace_session(authenticator, &browser, &session, StatusCode::NO_CONTENT).await)
+}
+
+/// Sets the cookie of a new session, and ends the one that it replaces.
+async fn replace_session(
+    authenticator: &Authenticator,
+    browser: &Browser<'_>,
+    session: &str,
+    response: impl IntoResponse,
+) -> Response {
+    if let Some(old) = browser.cookie(SESSION_COOKIE) {
+        authenticator.log_out(&old, browser.address()).await;
+    }
+    let cookie = AppendHeaders([browser.set_cookie(SESSION_COOKIE, session)]);
+    (cookie, [NO_STORE], response).into_response()
+}
+
+async fn log_out(request: Request) -> Result<Response, GatewayError> {
+    let (request, _) = request.into_parts();
+    let Ok((authenticator, browser)) = protected(&request) else {
+        return Ok(StatusCode::NO_CONTENT.into_response());
+    };
+    browser.check_same_origin()?;
+    let session = browser.cookie(SESSION_COOKIE).unwrap_or_default();
+    let response = match authenticator.log_out(&session, browser.address()).await {
+        Some(url) => json_response(json!({"url": url}).to_string()),
+        None => StatusCode::NO_CONTENT.into_response(),
+    };
+    Ok(([browser.set_cookie(SESSION_COOKIE, "")], [NO_STORE], response).into_response())
+}
+
+async fn start(Path(provider): Path<String>, request: Request) -> Result<Response, GatewayError> {
+    let (request, _) = request.into_parts();
+    let (authenticator, browser) = protected(&request)?;
+    let next = parameter(&request, "next").unwrap_or_else(|| console_path(&request));
+    if !is_local_path(&next) {
+        return Err(GatewayError::invalid(format!(
+            "Expected 'next' to be a percent-encoded path on this server, such as /console/tasks, of at most \
+             {LOGIN_NEXT_BYTES_MAX} bytes"
+        )));
+    }
+    let (base_url, secret) = (browser.base_url()?, browser.cookie(LOGIN_COOKIE));
+    let (url, secret) =
+        authenticator.start_login(&provider, &base_url, next, secret, browser.address()).await?;
+    let cookie = browser.set_cookie(LOGIN_COOKIE, &secret);
+    Ok(([cookie], [NO_STORE], Redirect::to(&url)).into_response())
+}
+
+/// Browsers read `//host` and `/\host` as another server, and skip tabs and line breaks while they do.
+fn is_local_path(path: &str) -> bool {
+    path.len() <= LOGIN_NEXT_BYTES_MAX
+        && path.strip_prefix('/').is_some_and(|rest| !rest.starts_with(['/', '\\']))
+        && path.bytes().all(|byte| byte.is_ascii_graphic())
+}
+
+async fn callback(request: Request) -> Result<Response, GatewayError> {
+    let (request, _) = request.into_parts();
+    let (authenticator, browser) = protected(&request)?;
+    let [state, code, error, issuer] =
+        ["state", "code", "error", "iss"].map(|name| parameter(&request, name));
+    let (callback, secret) =
+        (Callback { state, code, error, issuer }, browser.cookie(LOGIN_COOKIE));
+    let (session, next) =
+        authenticator.finish_login(&callback, secret.as_deref(), browser.address()).await?;
+    Ok(replace_session(authenticator, &browser, &session, Redirect::to(&next)).await)
+}
+
+async fn post_logout(request: Request) -> Redirect {
+    Redirect::to(&console_path(&request.into_parts().0))
+}
+
+fn console_path(request: &Parts) -> String {
+    let browser = protected(request).ok().map(|(_, browser)| browser);
+    format!("{}/console", browser.as_ref().map_or("", Browser::base_path))
+}
