@@ -6,6 +6,7 @@ use skep_gateway::management::LogLevel;
 use skep_gateway::server::TrustedHosts;
 use skep_terminal::variables;
 
+use crate::access::AccessConfig;
 use crate::limits::CHAOS_TOKEN_BYTES_MIN;
 use crate::report::Problem;
 use crate::resolver::Resolver;
@@ -25,6 +26,8 @@ pub struct CommonConfig {
     pub management_port: u16,
     /// See [`TRUSTED_HOSTS`].
     pub trusted_hosts: TrustedHosts,
+    /// Authentication and the access policy.
+    pub access: AccessConfig,
     /// The token for fault injection, if that is enabled.
     pub chaos_token: Option<Secret>,
     /// See [`LOG_FORMAT`].
@@ -37,12 +40,17 @@ pub struct CommonConfig {
 
 impl CommonConfig {
     pub(crate) fn read(resolver: &mut Resolver) -> Self {
+        // First, because any `camunda.security.initialization` property turns authentication on.
+        let access = AccessConfig::read(resolver);
+        let public_host = access.authentication.public_url.iter().map(|url| url.host());
+        let public_host = TrustedHosts::new(public_host).unwrap_or_default();
         Self {
             bind: resolver.get(&BIND),
             rest_port: resolver.get(&REST_PORT),
             grpc_port: resolver.get(&GRPC_PORT),
             management_port: resolver.get(&MANAGEMENT_PORT),
-            trusted_hosts: resolver.get(&TRUSTED_HOSTS).unwrap_or_default(),
+            trusted_hosts: resolver.get(&TRUSTED_HOSTS).unwrap_or_default().and(public_host),
+            access,
             chaos_token: chaos_token(resolver).unwrap_or_else(|error| {
                 resolver.reject(&[&CHAOS_TOKEN_FILE, &CHAOS_TOKEN, &CHAOS], error);
                 None

@@ -12,6 +12,7 @@
 //! | `flags`, `properties`, `file`, `spring` | the sources: command line, environment, YAML, Spring Boot files |
 //! | `resolver` | merges the sources by precedence and collects every problem |
 //! | `broker`, `gateway`, `common`, `exporters` | the typed configuration and its validation |
+//! | `access` | authentication and the access policy, also from Camunda's properties |
 //! | `protection`, `contact_points` | Zeebe settings that would be dangerous to ignore |
 //! | `preflight`, `report` | what `skep config` checks and prints |
 //! | `redact` | keeps credentials out of output |
@@ -19,6 +20,7 @@
 //! *Never:* a write, a socket or a secret in a message.
 #![forbid(unsafe_code)]
 
+mod access;
 mod broker;
 mod common;
 mod contact_points;
@@ -42,6 +44,7 @@ mod spring;
 mod tests;
 mod values;
 
+pub use access::{AccessConfig, Auth, ClientAuthentication, ClockSkew};
 pub use broker::ServerConfig;
 pub use common::CommonConfig;
 pub use declaration::{Declaration, Role, Setting};

@@ -1,5 +1,5 @@
 //! Settings for security features that Skep lacks. Operators rely on them, so they prevent the start, whereas other
-//! unknown settings only cause a warning.
+//! unknown settings only cause a warning. `access` does the same for authentication and authorizations.
 
 use crate::properties::{Properties, Property};
 
@@ -12,13 +12,9 @@ struct Rule {
 }
 
 const OFF: &[&str] = &["false", "off", "no", "0", "none", "disabled"];
-const ON: &[&str] = &["true", "on", "yes", "1"];
 
 const TLS: &str = "TLS for clients";
 const NODES: &str = "TLS between nodes";
-const AUTHENTICATION: &str = "authentication";
-const AUTHORISATION: &str = "authorisation";
-const TENANTS: &str = "isolation of tenants";
 
 const fn rule(prefix: &'static str, suffix: &'static str, feature: &'static str) -> Rule {
     Rule { prefix, suffix, harmless: OFF, feature }
@@ -31,37 +27,14 @@ const RULES: &[Rule] = &[
     rule("ZEEBEGATEWAYCLUSTER", "SECURITYENABLED", NODES),
     rule("ZEEBEBROKERGATEWAY", "SECURITYENABLED", TLS),
     rule("ZEEBEGATEWAY", "SECURITYENABLED", TLS),
-    rule("ZEEBEBROKERGATEWAY", "AUTHENTICATIONMODE", AUTHENTICATION),
-    rule("ZEEBEGATEWAY", "AUTHENTICATIONMODE", AUTHENTICATION),
-    rule("ZEEBEBROKERGATEWAY", "MULTITENANCYENABLED", TENANTS),
-    rule("ZEEBEGATEWAY", "MULTITENANCYENABLED", TENANTS),
     rule("CAMUNDASECURITYTRANSPORTLAYERSECURITY", "ENABLED", NODES),
     rule("CAMUNDACLUSTER", "SECURITYENABLED", NODES),
     rule("CAMUNDACLUSTER", "SSLENABLED", NODES),
     rule("CAMUNDAAPI", "SSLENABLED", TLS),
     rule("CAMUNDAAPI", "TLSENABLED", TLS),
-    Rule {
-        prefix: "CAMUNDASECURITYAUTHENTICATION",
-        suffix: "UNPROTECTEDAPI",
-        harmless: ON,
-        feature: AUTHENTICATION,
-    },
-    rule("CAMUNDASECURITYAUTHORIZATIONS", "ENABLED", AUTHORISATION),
-    rule("CAMUNDASECURITYMULTITENANCY", "CHECKSENABLED", TENANTS),
-    rule("CAMUNDA", "MULTITENANCYENABLED", TENANTS),
     rule("SERVERSSL", "ENABLED", TLS),
     rule("MANAGEMENTSERVERSSL", "ENABLED", TLS),
 ];
-
-/// Names, and a word in their values, that enable authentication unless [`OPEN`] is set.
-const UNLESS_OPEN: [(&str, &str); 3] = [
-    ("CAMUNDASECURITYAUTHENTICATIONMETHOD", ""),
-    ("SPRINGPROFILESACTIVE", "auth"),
-    ("SPRINGSECURITYOAUTH2RESOURCESERVERJWTISSUERURI", ""),
-];
-
-/// Declares the API unprotected on purpose.
-const OPEN: &str = "CAMUNDA_SECURITY_AUTHENTICATION_UNPROTECTEDAPI";
 
 /// Certificate settings, which enable TLS by their presence.
 const CERTIFICATES: [&str; 4] = ["KEYSTORE", "CERTIFICATE", "BUNDLE", "KEYSTOREPASSWORD"];
@@ -91,11 +64,6 @@ pub(crate) fn demand(name: &str, property: &Property, all: &Properties) -> Optio
         RULES.iter().find(|rule| name.starts_with(rule.prefix) && name.ends_with(rule.suffix))
     {
         return Some(unless(is_one_of(property, rule.harmless), rule.feature));
-    }
-    if let Some((_, word)) = UNLESS_OPEN.iter().find(|(known, _)| *known == name) {
-        let is_open = all.get(OPEN).is_some_and(|open| is_one_of(open, ON));
-        let asks = !is_one_of(property, OFF) && property.value.to_lowercase().contains(word);
-        return Some(unless(is_open || !asks, AUTHENTICATION));
     }
     for server in ["SERVERSSL", "MANAGEMENTSERVERSSL"] {
         if name.strip_prefix(server).is_some_and(|part| CERTIFICATES.contains(&part)) {
@@ -134,16 +102,8 @@ mod tests {
             ("ZEEBE_GATEWAY_SECURITY_ENABLED", "TRUE", "TLS for clients"),
             ("ZEEBE_BROKER_NETWORK_SECURITY_ENABLED", "true", "TLS between nodes"),
             ("ZEEBE_GATEWAY_CLUSTER_SECURITY_ENABLED", "true", "TLS between nodes"),
-            ("ZEEBE_BROKER_GATEWAY_SECURITY_AUTHENTICATION_MODE", "identity", "authentication"),
-            ("ZEEBE_BROKER_GATEWAY_MULTITENANCY_ENABLED", "true", "tenants"),
             ("CAMUNDA_API_GRPC_SSL_ENABLED", "true", "TLS for clients"),
             ("CAMUNDA_SECURITY_TRANSPORTLAYERSECURITY_CLUSTER_ENABLED", "true", "between nodes"),
-            ("CAMUNDA_SECURITY_AUTHENTICATION_METHOD", "oidc", "authentication"),
-            ("CAMUNDA_SECURITY_AUTHENTICATION_UNPROTECTEDAPI", "false", "authentication"),
-            ("CAMUNDA_SECURITY_AUTHENTICATION_UNPROTECTED_API", "false", "authentication"),
-            ("CAMUNDA_SECURITY_AUTHORIZATIONS_ENABLED", "true", "authorisation"),
-            ("CAMUNDA_SECURITY_MULTITENANCY_CHECKSENABLED", "true", "tenants"),
-            ("SPRING_PROFILES_ACTIVE", "broker,consolidated-auth", "authentication"),
             ("SERVER_SSL_ENABLED", "true", "TLS for clients"),
             ("SERVER_SSL_KEY_STORE", "/certs/store.p12", "TLS for clients"),
             ("SKEP_TLS_CERT", "/certs/secret-place.pem", "protection"),

@@ -15,7 +15,7 @@ use crate::properties::{Properties, canonical, closest};
 use crate::report::{EffectiveValue, Origin, Problem, Report, Source};
 use crate::settings::ALL;
 use crate::values::{Kind, Value};
-use crate::{exporters, protection, redact, spring};
+use crate::{access, exporters, protection, redact, spring};
 
 /// `SKEP_` variables that name the file or belong to other commands.
 const OTHER_VARIABLES: &[&str] = &[
@@ -180,6 +180,11 @@ impl Resolver {
         self.offer(setting, value.to_string().as_ref(), Origin::new(source, setting.key));
     }
 
+    /// Takes the value of a property that is not a plain alias, unless another source has set one.
+    pub(crate) fn adopt(&mut self, setting: &Declaration, text: &str, origin: Origin) {
+        self.offer(setting, text.as_ref(), origin);
+    }
+
     fn text(&self, setting: &Declaration) -> Option<&OsStr> {
         let given = self.values.get(setting.key).map(|(text, _)| text.as_os_str());
         given.or(setting.default.map(OsStr::new))
@@ -240,6 +245,8 @@ impl Resolver {
             let demand = protection::demand(name, property, &self.properties);
             if let Some(demand) = demand.filter(|_| !is_of_exporter) {
                 self.report.errors.extend(demand.error().map(|error| Problem::at(origin, error)));
+            } else if let Some(error) = access::unsupported(name, property, self) {
+                self.report.errors.push(Problem::at(origin, error));
             } else if name.starts_with("SKEP") {
                 let hint = suggestion(&origin.name, variables());
                 let warning = Problem::at(origin, format!("unknown setting, ignored{hint}"));

@@ -6,10 +6,12 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use skep_broker::CLUSTER_ID_DEFAULT;
+use skep_gateway::authentication::{Claim, HttpUrl, RedirectUri, SignatureAlgorithm};
 use skep_gateway::management::LogLevel;
 use skep_gateway::server::TrustedHosts;
 use skep_view::History;
 
+use crate::access::{Auth, ClientAuthentication, ClockSkew};
 use crate::declaration::{both, broker, declare, gateway};
 use crate::values::{ByteSize, HostPort, LogFormat, Peers, Secret, WhenFull};
 
@@ -39,6 +41,120 @@ declare! {
         /// Additional host names accepted in the Host and Origin headers: `NAME,*.NAME,...`
         TRUSTED_HOSTS: Option<TrustedHosts> =
             both("trusted-hosts", "HOSTS").default_help("only the names of this machine");
+    }
+
+    "Access control" {
+        /// Authentication of the REST, gRPC and management ports: `none`, `basic` or `oidc`
+        AUTH: Auth = both("auth", "METHOD").default("none");
+
+        /// Check the caller's authorizations; without this, every authenticated caller may do everything
+        AUTHORIZATIONS: bool = both("authorizations", "BOOL").default("false").default_help("true with --auth");
+
+        /// Allow tenants besides the default one, and check the caller's membership
+        MULTI_TENANCY: bool = both("multi-tenancy", "BOOL").default("false");
+
+        /// Serve metrics without credentials
+        OPEN_METRICS: bool = both("open-metrics", "BOOL").default("false");
+
+        /// Accept a verified TLS client certificate as the credentials of a client
+        CERTIFICATE_AUTH: bool = both("certificate-auth", "BOOL").default("false");
+
+        /// URL of the REST port as browsers see it behind a proxy; its host becomes a trusted host
+        PUBLIC_URL: Option<HttpUrl> = both("public-url", "URL").default_help("from the request");
+
+        /// A session ends after this time without a request
+        SESSION_IDLE_TIMEOUT: Duration = both("session-idle-timeout", "DURATION").default("30m");
+
+        /// A session ends this long after its login
+        SESSION_MAX_AGE: Duration = both("session-max-age", "DURATION").default("12h");
+    }
+
+    "OIDC tokens" {
+        /// Issuer of the tokens; the other endpoints are discovered from it
+        OIDC_ISSUER_URI: Option<HttpUrl> = both("oidc-issuer-uri", "URL");
+
+        /// Other accepted values of the `iss` claim: `ISSUER,...`
+        OIDC_ADDITIONAL_ISSUERS: Option<Vec<String>> = both("oidc-additional-issuers", "ISSUERS");
+
+        /// A token needs one of these in its `aud` claim: `AUDIENCE,...`
+        OIDC_AUDIENCES: Option<Vec<String>> = both("oidc-audiences", "AUDIENCES").default_help("not checked");
+
+        /// URL of the provider's signing keys
+        OIDC_JWK_SET_URI: Option<HttpUrl> = both("oidc-jwk-set-uri", "URL").default_help("discovered");
+
+        /// URLs of further signing keys: `URL,...`
+        OIDC_ADDITIONAL_JWK_SET_URIS: Option<Vec<HttpUrl>> = both("oidc-additional-jwk-set-uris", "URLS");
+
+        /// PEM file with the CA certificates of the provider
+        OIDC_CA_FILE: Option<PathBuf> = both("oidc-ca-file", "FILE").default_help("those of the system");
+
+        /// Tolerance for the `exp` and `nbf` claims
+        OIDC_CLOCK_SKEW: ClockSkew = both("oidc-clock-skew", "DURATION").default("60s");
+
+        /// Claim that names a user: a name or a JSONPath
+        OIDC_USERNAME_CLAIM: Claim = both("oidc-username-claim", "CLAIM").default("sub");
+
+        /// Claim that names a client; a token with this claim is a client's
+        OIDC_CLIENT_ID_CLAIM: Option<Claim> = both("oidc-client-id-claim", "CLAIM");
+
+        /// Treat a token with both claims as a user's
+        OIDC_PREFER_USERNAME_CLAIM: bool = both("oidc-prefer-username-claim", "BOOL").default("false");
+
+        /// Claim that lists the caller's groups
+        OIDC_GROUPS_CLAIM: Option<Claim> = both("oidc-groups-claim", "CLAIM").default_help("stored groups");
+
+        /// Prefix of the provider's usernames, client IDs and groups
+        OIDC_NAME_PREFIX: Option<String> = both("oidc-name-prefix", "TEXT");
+
+        /// Accept tokens with the username of a stored user; they get that user's rights
+        OIDC_LINK_STORED_USERS: bool = both("oidc-link-stored-users", "BOOL").default("false");
+    }
+
+    "OIDC console login" {
+        /// Skep's client ID at the provider; enables the console login
+        OIDC_CLIENT_ID: Option<String> = both("oidc-client-id", "ID");
+
+        /// File with the client secret; overrides SKEP_OIDC_CLIENT_SECRET
+        OIDC_CLIENT_SECRET_FILE: Option<PathBuf> = both("oidc-client-secret-file", "FILE");
+
+        /// Client secret; a public client has none
+        OIDC_CLIENT_SECRET: Option<Secret> = both("oidc-client-secret", "SECRET");
+
+        /// How the secret is sent: `client_secret_basic` or `client_secret_post`
+        OIDC_CLIENT_AUTHENTICATION_METHOD: ClientAuthentication =
+            both("oidc-client-authentication-method", "METHOD").default("client_secret_basic");
+
+        /// Name of the provider on the login page
+        OIDC_CLIENT_NAME: Option<String> = both("oidc-client-name", "NAME").default_help("single sign-on");
+
+        /// `client_credentials` turns the console login off
+        OIDC_GRANT_TYPE: String = both("oidc-grant-type", "TYPE").default("authorization_code");
+
+        /// Redirect URI that is registered at the provider; `{baseUrl}` stands for --public-url
+        OIDC_REDIRECT_URI: RedirectUri = both("oidc-redirect-uri", "URL").default("{baseUrl}/sso-callback");
+
+        /// Scopes to request: `SCOPE,...`
+        OIDC_SCOPE: Vec<String> = both("oidc-scope", "SCOPES").default("openid,profile");
+
+        /// Resource indicators (RFC 8707) to request: `URI,...`
+        OIDC_RESOURCE: Option<Vec<String>> = both("oidc-resource", "URIS");
+
+        /// Required signature algorithm of ID tokens, such as RS256
+        OIDC_ID_TOKEN_ALGORITHM: Option<SignatureAlgorithm> =
+            both("oidc-id-token-algorithm", "ALGORITHM").default_help("any asymmetric one");
+
+        /// URL of the authorization endpoint, as browsers reach it
+        OIDC_AUTHORIZATION_URI: Option<HttpUrl> = both("oidc-authorization-uri", "URL").default_help("discovered");
+
+        /// URL of the token endpoint, as this server reaches it
+        OIDC_TOKEN_URI: Option<HttpUrl> = both("oidc-token-uri", "URL").default_help("discovered");
+
+        /// URL of the logout endpoint, as browsers reach it
+        OIDC_END_SESSION_ENDPOINT_URI: Option<HttpUrl> =
+            both("oidc-end-session-endpoint-uri", "URL").default_help("discovered");
+
+        /// End the session at the provider too when a user logs out
+        OIDC_IDP_LOGOUT_ENABLED: bool = both("oidc-idp-logout-enabled", "BOOL").default("true");
     }
 
     "Storage" {

@@ -209,7 +209,7 @@ fn files_of_spring_are_understood_and_asked_for_protection_too() {
     let named = file("camunda:\n  security:\n    authentication:\n      method: oidc\n");
     let named = format!("optional:file:{}", named.path().display());
     let refused = resolve("", &[("SPRING_CONFIG_ADDITIONALLOCATION", named.as_str())]);
-    assert!(format!("{:?}", refused.unwrap_err()).contains("authentication"));
+    assert!(format!("{:?}", refused.unwrap_err()).contains("--oidc-issuer-uri"));
 }
 
 #[test]

@@ -16,7 +16,7 @@ use skep_gateway::management::{Chaos, LogControl, Management, MetricsHandle, ins
 use skep_gateway::server::{
     BoundAddresses, ListenAddresses, Listeners, RunningServers, TrustedHosts,
 };
-use skep_gateway::{Address, Gateway};
+use skep_gateway::{AccessPolicy, Address, Gateway};
 use skep_view::{Keeping, Place, RetentionTime, VIEW_FOLDER, View};
 use tokio::task::JoinHandle;
 
@@ -121,6 +121,7 @@ struct Opened {
     listeners: Listeners,
     addresses: BoundAddresses,
     metrics: MetricsHandle,
+    policy: AccessPolicy,
 }
 
 impl Opened {
@@ -134,7 +135,8 @@ impl Opened {
         let addresses = listeners
             .addresses()
             .map_err(|error| Failure::Local(format!("cannot read the bound addresses: {error}")))?;
-        Ok(Self { listeners, addresses, metrics })
+        let listeners = listeners.authenticating(config.access.authentication.clone());
+        Ok(Self { listeners, addresses, metrics, policy: config.access.policy })
     }
 
     fn serve(
@@ -144,11 +146,19 @@ impl Opened {
         extras: Extras,
         trusted: TrustedHosts,
     ) -> Server {
-        let Self { listeners, addresses, metrics } = self;
+        let Self { listeners, addresses, metrics, policy } = self;
         let address =
             Address { host: addresses.grpc.ip().to_string(), port: addresses.grpc.port() };
         // Request durations use the system clock, even with virtual time.
-        let gateway = Gateway::new(Arc::new(node.clone()), Arc::new(SystemClock), address);
+        let gateway =
+            Gateway::with_policy(Arc::new(node.clone()), Arc::new(SystemClock), address, policy);
+        if gateway.is_exposed() {
+            tracing::warn!(
+                bind = %addresses.rest.ip(),
+                "authentication is off: anybody who reaches these ports may do everything; set --auth basic or \
+                 --auth oidc"
+            );
+        }
         let management = Management::new(gateway.clone(), metrics.clone(), logs);
         let management = match extras.chaos {
             Some(chaos) => management.with_chaos(chaos),

@@ -14,6 +14,8 @@ use crate::output::is_gone;
 pub(super) struct Banner {
     /// `broker` or `gateway`.
     pub(super) role: &'static str,
+    /// Whether requests need credentials.
+    pub(super) authenticates: bool,
     /// Labels and values.
     pub(super) rows: Vec<(&'static str, String)>,
     /// Commands to try, without `skep`.
@@ -84,8 +86,8 @@ impl Banner {
         for (label, value) in self.rows.iter().chain(&endpoints) {
             text += &format!("  {label:<12}{value}\n");
         }
-        if !addresses.grpc.ip().is_loopback() {
-            text += "\n  The API is unprotected: these ports have no authentication and no TLS.\n";
+        if !self.authenticates && !addresses.grpc.ip().is_loopback() {
+            text += "\n  The API is unprotected: these ports have no authentication (--auth).\n";
         }
         let address =
             if grpc.port() == 26_500 { String::new() } else { format!(" --address {grpc}") };

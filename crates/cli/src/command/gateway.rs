@@ -50,6 +50,7 @@ fn banner(settings: &GatewaySettings) -> Banner {
         format!("{}, contact points {}", settings.cluster_id, settings.brokers.join(", "));
     Banner {
         role: "gateway",
+        authenticates: settings.common.access.policy.authenticates,
         rows: vec![("cluster", cluster)],
         next: &["status", "deploy FILE.bpmn"],
         message: "skep gateway is serving",

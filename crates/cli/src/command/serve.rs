@@ -39,7 +39,7 @@ impl ConfigFile {
 const AFTER_HELP: &str = "\
 Every setting is also an environment variable (SKEP_REST_PORT) and a file key (rest-port: 8080).
 `skep config check` validates the settings, and `skep config show` prints their effective values.
-The API has no authentication and no TLS: keep it on loopback or behind a proxy.
+Authentication is off by default: set --auth before the API leaves loopback.
 
 Examples:
   skep serve
@@ -124,6 +124,7 @@ fn banner(config: &ServerConfig) -> Banner {
     rows.push(("clock", clock.to_owned()));
     Banner {
         role: "broker",
+        authenticates: config.common.access.policy.authenticates,
         rows,
         next: &[
             "deploy FILE.bpmn",
