@@ -6,6 +6,7 @@ use skep_gateway::management::LogLevel;
 use skep_gateway::server::{CorsOrigins, TrustedHosts};
 use skep_terminal::variables;
 
+use crate::access::AccessConfig;
 use crate::identity::IdentityConfig;
 use crate::limits::CHAOS_TOKEN_BYTES_MIN;
 use crate::report::Problem;
@@ -37,6 +38,8 @@ pub struct CommonConfig {
     pub trusted_hosts: TrustedHosts,
     /// Identity data and how long it is trusted.
     pub identity: IdentityConfig,
+    /// Authentication and the access policy.
+    pub access: AccessConfig,
     /// The token for fault injection, if that is enabled.
     pub chaos_token: Option<Secret>,
     /// See [`LOG_FORMAT`].
@@ -49,6 +52,10 @@ pub struct CommonConfig {
 
 impl CommonConfig {
     pub(crate) fn read(resolver: &mut Resolver) -> Self {
+        // First, because any `camunda.security.initialization` property turns authentication on.
+        let access = AccessConfig::read(resolver);
+        let public_host = access.authentication.public_url.iter().map(|url| url.host());
+        let public_host = TrustedHosts::new(public_host).unwrap_or_default();
         Self {
             bind: resolver.get(&BIND),
             rest_bind: resolver.get(&REST_BIND),
@@ -58,8 +65,9 @@ impl CommonConfig {
             management_port: resolver.get(&MANAGEMENT_PORT),
             tls: TlsConfig::read(resolver),
             cors_origins: resolver.get(&CORS_ORIGINS),
-            trusted_hosts: resolver.get(&TRUSTED_HOSTS).unwrap_or_default(),
+            trusted_hosts: resolver.get(&TRUSTED_HOSTS).unwrap_or_default().and(public_host),
             identity: IdentityConfig::read(resolver),
+            access,
             chaos_token: chaos_token(resolver).unwrap_or_else(|error| {
                 resolver.reject(&[&CHAOS_TOKEN_FILE, &CHAOS_TOKEN, &CHAOS], error);
                 None

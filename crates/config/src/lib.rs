@@ -12,6 +12,7 @@
 //! | `flags`, `properties`, `file`, `spring` | the sources: command line, environment, YAML, Spring Boot files |
 //! | `resolver` | merges the sources by precedence and collects every problem |
 //! | `broker`, `gateway`, `common`, `exporters`, `identity` | the typed configuration and its validation |
+//! | `access` | authentication and the access policy, also from Camunda's properties |
 //! | `protection`, `contact_points` | Zeebe settings that would be dangerous to ignore |
 //! | `tls` | the TLS of each port and between nodes, and the TLS settings that Skep lacks |
 //! | `preflight`, `report` | what `skep config` checks and prints |
@@ -20,6 +21,7 @@
 //! *Never:* a write, a socket or a secret in a message.
 #![forbid(unsafe_code)]
 
+mod access;
 mod broker;
 mod common;
 mod contact_points;
@@ -45,6 +47,7 @@ mod tests;
 mod tls;
 mod values;
 
+pub use access::{AccessConfig, Auth, ClientAuthentication, ClockSkew};
 pub use broker::ServerConfig;
 pub use common::CommonConfig;
 pub use declaration::{Declaration, Role, Setting};

@@ -1,53 +1,9 @@
-//! Settings for security features that Skep lacks. Operators rely on them, so they prevent the start, whereas other
-//! unknown settings only cause a warning.
+//! An undeclared `SKEP_` variable that looks like a security setting prevents the start, whereas other unknown settings
+//! only cause a warning. `access` and `tls` do the same for the settings of Zeebe and Camunda.
 
-use crate::properties::{Properties, Property};
-
-/// Matches canonical names by prefix and suffix. The `harmless` values leave the feature off.
-struct Rule {
-    prefix: &'static str,
-    suffix: &'static str,
-    harmless: &'static [&'static str],
-    feature: &'static str,
-}
+use crate::properties::Property;
 
 const OFF: &[&str] = &["false", "off", "no", "0", "none", "disabled"];
-const ON: &[&str] = &["true", "on", "yes", "1"];
-
-const AUTHENTICATION: &str = "authentication";
-const AUTHORISATION: &str = "authorisation";
-const TENANTS: &str = "isolation of tenants";
-
-const fn rule(prefix: &'static str, suffix: &'static str, feature: &'static str) -> Rule {
-    Rule { prefix, suffix, harmless: OFF, feature }
-}
-
-/// The first match applies.
-const RULES: &[Rule] = &[
-    rule("ZEEBEBROKERGATEWAY", "AUTHENTICATIONMODE", AUTHENTICATION),
-    rule("ZEEBEGATEWAY", "AUTHENTICATIONMODE", AUTHENTICATION),
-    rule("ZEEBEBROKERGATEWAY", "MULTITENANCYENABLED", TENANTS),
-    rule("ZEEBEGATEWAY", "MULTITENANCYENABLED", TENANTS),
-    Rule {
-        prefix: "CAMUNDASECURITYAUTHENTICATION",
-        suffix: "UNPROTECTEDAPI",
-        harmless: ON,
-        feature: AUTHENTICATION,
-    },
-    rule("CAMUNDASECURITYAUTHORIZATIONS", "ENABLED", AUTHORISATION),
-    rule("CAMUNDASECURITYMULTITENANCY", "CHECKSENABLED", TENANTS),
-    rule("CAMUNDA", "MULTITENANCYENABLED", TENANTS),
-];
-
-/// Names, and a word in their values, that enable authentication unless [`OPEN`] is set.
-const UNLESS_OPEN: [(&str, &str); 3] = [
-    ("CAMUNDASECURITYAUTHENTICATIONMETHOD", ""),
-    ("SPRINGPROFILESACTIVE", "auth"),
-    ("SPRINGSECURITYOAUTH2RESOURCESERVERJWTISSUERURI", ""),
-];
-
-/// Declares the API unprotected on purpose.
-const OPEN: &str = "CAMUNDA_SECURITY_AUTHENTICATION_UNPROTECTEDAPI";
 
 /// Words that mark an undeclared `SKEP_` variable as a security setting.
 const OWN_WORDS: [&str; 12] = [
@@ -55,42 +11,11 @@ const OWN_WORDS: [&str; 12] = [
     "PROTECT",
 ];
 
-/// The security feature that a property enables; `None` if it leaves the feature off.
-pub(crate) struct Demand(Option<&'static str>);
-
-impl Demand {
-    pub(crate) fn error(&self) -> Option<String> {
-        Some(format!(
-            "asks for {}, which Skep does not support: its ports are unauthenticated. Keep them on \
-             loopback or behind a proxy on a trusted network, then remove or disable this setting",
-            self.0?
-        ))
-    }
-}
-
-/// Classifies a property by its canonical name; `None` if it is not about security.
-pub(crate) fn demand(name: &str, property: &Property, all: &Properties) -> Option<Demand> {
-    if let Some(rule) =
-        RULES.iter().find(|rule| name.starts_with(rule.prefix) && name.ends_with(rule.suffix))
-    {
-        return Some(unless(is_one_of(property, rule.harmless), rule.feature));
-    }
-    if let Some((_, word)) = UNLESS_OPEN.iter().find(|(known, _)| *known == name) {
-        let is_open = all.get(OPEN).is_some_and(|open| is_one_of(open, ON));
-        let asks = !is_one_of(property, OFF) && property.value.to_lowercase().contains(word);
-        return Some(unless(is_open || !asks, AUTHENTICATION));
-    }
-    let own = name.strip_prefix("SKEP")?;
-    let is_about = OWN_WORDS.iter().any(|word| own.contains(word));
-    is_about.then(|| unless(is_one_of(property, OFF), "protection"))
-}
-
-fn unless(harmless: bool, feature: &'static str) -> Demand {
-    if harmless { Demand(None) } else { Demand(Some(feature)) }
-}
-
-fn is_one_of(property: &Property, values: &[&str]) -> bool {
-    values.iter().any(|value| property.value.eq_ignore_ascii_case(value))
+/// Whether an undeclared property, by its canonical name, asks for protection.
+pub(crate) fn is_demanded(name: &str, property: &Property) -> bool {
+    let is_about = |own: &str| OWN_WORDS.iter().any(|word| own.contains(word));
+    name.strip_prefix("SKEP").is_some_and(is_about)
+        && !OFF.iter().any(|off| property.value.eq_ignore_ascii_case(off))
 }
 
 #[cfg(test)]
@@ -107,20 +32,12 @@ mod tests {
     #[test]
     fn what_feature_protection_is_refused_with_its_name_and_without_its_value() {
         for (name, value, what) in [
-            ("ZEEBE_BROKER_GATEWAY_SECURITY_AUTHENTICATION_MODE", "identity", "authentication"),
-            ("ZEEBE_BROKER_GATEWAY_MULTITENANCY_ENABLED", "true", "tenants"),
-            ("CAMUNDA_SECURITY_AUTHENTICATION_METHOD", "oidc", "authentication"),
-            ("CAMUNDA_SECURITY_AUTHENTICATION_UNPROTECTEDAPI", "false", "authentication"),
-            ("CAMUNDA_SECURITY_AUTHENTICATION_UNPROTECTED_API", "false", "authentication"),
-            ("CAMUNDA_SECURITY_AUTHORIZATIONS_ENABLED", "true", "authorisation"),
-            ("CAMUNDA_SECURITY_MULTITENANCY_CHECKSENABLED", "true", "tenants"),
-            ("SPRING_PROFILES_ACTIVE", "broker,consolidated-auth", "authentication"),
             ("SKEP_SSL_CERT", "/certs/secret-place.pem", "protection"),
             ("SKEP_AUTH_ENABLED", "true", "protection"),
         ] {
             let text = refused(&[(name, value)]).unwrap_or_else(|| panic!("{name} is refused"));
             assert!(text.contains(name) && text.contains(what), "{text}");
-            assert!(!text.contains("secret-place") && !text.contains("store.p12"), "{text}");
+            assert!(!text.contains("secret-place"), "{text}");
         }
     }
 

@@ -16,7 +16,7 @@ use skep_gateway::management::{Chaos, LogControl, Management, MetricsHandle, ins
 use skep_gateway::server::{
     BoundAddresses, ListenAddresses, Listeners, RunningServers, TrustedHosts,
 };
-use skep_gateway::{Address, Gateway};
+use skep_gateway::{AccessPolicy, Address, Gateway};
 use skep_view::{Keeping, Place, RetentionTime, VIEW_FOLDER, View};
 use tokio::task::JoinHandle;
 
@@ -56,6 +56,9 @@ impl Server {
     /// # Errors
     /// When a port or the data cannot be used; the error says what to do.
     pub async fn start(config: &ServerConfig, logs: LogControl) -> Result<Self, Failure> {
+        if let Some(warning) = config.open_cluster_port_warning(config.common.access.policy.authenticates) {
+            tracing::warn!("{warning}");
+        }
         let exporters = Exporters::build(&config.exporters)?;
         let opened = Opened::open(&config.common).await?;
         let environment =
@@ -139,6 +142,7 @@ struct Opened {
     certificates: Certificates,
     addresses: BoundAddresses,
     metrics: MetricsHandle,
+    policy: AccessPolicy,
 }
 
 impl Opened {
@@ -163,7 +167,8 @@ impl Opened {
         let addresses = listeners
             .addresses()
             .map_err(|error| Failure::Local(format!("cannot read the bound addresses: {error}")))?;
-        Ok(Self { listeners, certificates, addresses, metrics })
+        let listeners = listeners.authenticating(config.access.authentication.clone());
+        Ok(Self { listeners, certificates, addresses, metrics, policy: config.access.policy })
     }
 
     fn serve(
@@ -173,11 +178,19 @@ impl Opened {
         extras: Extras,
         trusted: TrustedHosts,
     ) -> Result<Server, Failure> {
-        let Self { listeners, certificates, addresses, metrics } = self;
+        let Self { listeners, certificates, addresses, metrics, policy } = self;
         let address =
             Address { host: addresses.grpc.ip().to_string(), port: addresses.grpc.port() };
         // Request durations use the system clock, even with virtual time.
-        let gateway = Gateway::new(Arc::new(node.clone()), Arc::new(SystemClock), address);
+        let gateway =
+            Gateway::with_policy(Arc::new(node.clone()), Arc::new(SystemClock), address, policy);
+        if gateway.is_exposed() {
+            tracing::warn!(
+                bind = %addresses.rest.ip(),
+                "authentication is off: anybody who reaches these ports may do everything; set --auth basic or \
+                 --auth oidc"
+            );
+        }
         let (mut tasks, initialized) = extras.identity.start(&gateway)?;
         let management = Management::new(gateway.clone(), metrics.clone(), logs);
         let management = match extras.chaos {

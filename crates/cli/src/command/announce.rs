@@ -14,6 +14,8 @@ use crate::output::is_gone;
 pub(super) struct Banner {
     /// `broker` or `gateway`.
     pub(super) role: &'static str,
+    /// Whether requests need credentials.
+    pub(super) authenticates: bool,
     /// Labels and values.
     pub(super) rows: Vec<(&'static str, String)>,
     /// Commands to try, without `skep`.
@@ -88,10 +90,11 @@ impl Banner {
             text += &format!("  {label:<12}{value}\n");
         }
         let (is_exposed, is_plaintext) = exposure(addresses);
-        if is_exposed {
+        if is_exposed && !self.authenticates {
             let tls = if is_plaintext { " and no TLS" } else { "" };
-            text +=
-                &format!("\n  The API is unprotected: these ports have no authentication{tls}.\n");
+            text += &format!("\n  The API is unprotected: these ports have no authentication{tls} (--auth).\n");
+        } else if is_exposed && is_plaintext {
+            text += "\n  Credentials cross the network unencrypted: these ports have no TLS (--tls-cert).\n";
         }
         let is_default = grpc.port() == 26_500 && !has_tls.grpc;
         let address = if is_default { String::new() } else { format!(" --address {grpc_url}") };

@@ -1,10 +1,11 @@
 //! The listeners of the gRPC, REST and management ports.
 //!
 //! `accept` takes connections, `connections` limits them, and `client` serves each. A request
-//! passes through `drain` and `endpoint`, which applies the `origin` policy, before it reaches a
-//! transport. `tls` and `cors` have the settings of the same names.
+//! passes through `drain` and `endpoint`, which applies the `origin` policy, and through
+//! `authenticate` before it reaches a transport. `tls` and `cors` have the settings of the same names.
 
 mod accept;
+mod authenticate;
 mod client;
 mod connections;
 mod cors;
@@ -32,6 +33,7 @@ use tonic_health::pb::health_server::HealthServer;
 use tonic_health::server::HealthReporter;
 use tower::util::MapResponseLayer;
 
+use self::authenticate::Authentication;
 use self::connections::{Connections, Shares};
 pub use self::cors::CorsOrigins;
 use self::endpoint::{Endpoint, Purpose};
@@ -43,6 +45,7 @@ use crate::limits::{DRAIN_TIMEOUT, REQUEST_BYTES_MAX};
 use crate::proto::gateway_server::GatewayServer;
 use crate::search_proto::search_server::SearchServer;
 use crate::service::Gateway;
+use crate::service::authentication::AuthenticationSettings;
 use crate::transport::console::Console;
 use crate::transport::grpc::{GrpcService, Health, SearchService};
 use crate::transport::management::{self, Management};
@@ -84,6 +87,7 @@ pub struct Listeners {
     cors: Option<CorsOrigins>,
     trusted: TrustedHosts,
     console: Console,
+    authentication: AuthenticationSettings,
 }
 
 /// The addresses that are listened on.
@@ -121,8 +125,8 @@ impl Listeners {
             management: management_address,
             has_tls: PerPort::default(),
         };
-        let (tls, cors, trusted, console) = Default::default();
-        Ok(Self { grpc, rest, management, addresses, tls, cors, trusted, console })
+        let (tls, cors, trusted, console, authentication) = Default::default();
+        Ok(Self { grpc, rest, management, addresses, tls, cors, trusted, console, authentication })
     }
 
     /// Serves these ports with TLS.
@@ -141,6 +145,12 @@ impl Listeners {
     #[must_use]
     pub fn trusting(self, trusted: TrustedHosts) -> Self {
         Self { trusted, ..self }
+    }
+
+    /// Identifies callers with these settings, if the gateway's policy authenticates.
+    #[must_use]
+    pub fn authenticating(self, authentication: AuthenticationSettings) -> Self {
+        Self { authentication, ..self }
     }
 
     /// Serves this console.
@@ -163,7 +173,9 @@ impl Listeners {
         let shares = Shares::of(OpenFiles::now());
         let (addresses, trusted) = (self.addresses, self.trusted);
         let tls = self.tls;
+        let authentication = Authentication::start(gateway, self.authentication, &management);
         let endpoint = move |purpose, router| {
+            let router = authentication.around(purpose, router);
             let (address, tls) = match purpose {
                 Purpose::Grpc => (addresses.grpc, &tls.grpc),
                 Purpose::Rest => (addresses.rest, &tls.rest),
