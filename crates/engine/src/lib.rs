@@ -9,6 +9,7 @@
 //!
 //! | module | contents |
 //! |---|---|
+//! | `authorization` | the permission and tenant that each command of a client needs |
 //! | `command` | one handler per command: validate, decide, write records |
 //! | `element` | the lifecycle that all elements share, and one file per element type |
 //! | `trigger` | event triggers, one file each: opening and closing subscriptions, and firing |
@@ -55,8 +56,8 @@
 //! # State
 //!
 //! Commands, elements and triggers have read-only access to the state (`Context::state`), which the
-//! compiler enforces. Read caches (`state/job_heads.rs`, the first row of a table) are not state and
-//! may be dropped.
+//! compiler enforces. Read caches (`state/job_heads.rs`, `state/jobs_by_process.rs`, the first row of
+//! a table) are not state and may be dropped.
 //!
 //! A table has three layers: changes since the last [`Checkpoint`], changes that a checkpoint is
 //! currently writing, and the backing store. A row that is created and deleted between two
@@ -82,6 +83,7 @@
 #![deny(clippy::indexing_slicing)]
 
 mod apply;
+mod authorization;
 mod behavior;
 mod command;
 mod context;

@@ -123,6 +123,12 @@ pub const JOBS_RESPONSE_BYTES_MAX: usize = 4 * 1024 * 1024 - 8 * 1024;
 /// milliseconds.
 pub const JOBS_TOO_LARGE_MAX: usize = 8;
 
+/// Jobs that one activation adds to the index by process: each is a read of the store, and other commands wait.
+pub const JOBS_INDEXED_MAX: usize = 1_000;
+
+/// Job queues that a read cache takes between evictions: a process has a few job types, a client can name any number.
+pub const JOB_QUEUES_CACHED_MAX: usize = 10_000;
+
 /// Longest error message of a job that is kept, in characters.
 pub const ERROR_MESSAGE_CHARS_MAX: usize = 10_000;
 

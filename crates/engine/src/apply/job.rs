@@ -37,7 +37,7 @@ pub(crate) fn apply(state: &mut State, key: Key, intent: JobIntent, value: &JobR
         JobIntent::RetriesUpdated => {
             state.jobs.update(&key, |job| job.record.retries = value.retries)
         }
-        JobIntent::Migrated => state.jobs.update(&key, |job| job.record = value.clone()),
+        JobIntent::Migrated => state.migrate_job(key, value),
         JobIntent::TimeoutUpdated => move_deadline(state, key, value.deadline_ms),
         JobIntent::Updated => {
             if value.changes_retries {

@@ -9,6 +9,7 @@ use skep_protocol::{
 };
 
 use super::decision_evaluation::{Document, read};
+use crate::authorization::authorize_starts;
 use crate::behavior::creation::NewInstance;
 use crate::context::Context;
 use crate::document;
@@ -49,6 +50,9 @@ pub(super) fn evaluate(
         if context.evaluate_boolean_over(&event.condition, &seen, NO_KEY) == Ok(true) {
             starts.push((definition, start));
         }
+    }
+    if let Err(denial) = authorize_starts(command, starts.iter().map(|(it, _)| &**it)) {
+        return context.reject(command, denial.kind, denial.reason);
     }
     let mut started = Vec::new();
     for (definition, start) in starts {

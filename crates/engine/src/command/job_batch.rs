@@ -1,12 +1,11 @@
 //! JOB_BATCH ACTIVATE: hands jobs of a type to a worker.
 
-use std::ops::ControlFlow;
-
 use skep_protocol::{
     Command, ErrorType, JobBatchIntent, JobBatchRecord, JobKind, JobRecord, Key, NO_KEY, Payload,
     RejectionType, UserTaskRecord,
 };
 
+use super::job_selection::select;
 use crate::apply::lease_token;
 use crate::behavior::variables;
 use crate::context::Context;
@@ -24,7 +23,7 @@ pub(super) fn activate(context: &mut Context<'_>, command: &Command, value: &Job
         Ok(0) | Err(_) => JOBS_RESPONSE_BYTES_MAX,
         Ok(limit) => limit,
     };
-    let batch = collect(context, value, limit);
+    let batch = collect(context, command, value, limit);
     if batch.jobs.is_empty() && batch.too_large.is_empty() {
         // Nothing happened: not worth a record, which a thousand idle workers would write each second.
         context.forget_command();
@@ -88,14 +87,22 @@ fn describe_instance(context: &Context<'_>, job: &mut JobRecord) {
 
 /// Takes jobs in the order of their keys until the batch is full. Those that no answer could hold are
 /// passed over; then there may be more behind them.
-fn collect(context: &Context<'_>, value: &JobBatchRecord, limit: usize) -> Batch {
+fn collect(
+    context: &Context<'_>,
+    command: &Command,
+    value: &JobBatchRecord,
+    limit: usize,
+) -> Batch {
     let mut batch =
         Batch { deadline_ms: context.now_ms.saturating_add(value.timeout_ms), ..Batch::default() };
     let mut bytes_left = match usize::try_from(value.response_bytes_left) {
         Ok(0) | Err(_) => limit,
         Ok(left) => left.min(limit),
     };
-    for key in first_activatable(context, &value.job_type, value.jobs_max as usize) {
+    let (keys, is_complete) =
+        select(&context.state, value, command.caller.rights().map(|it| &**it));
+    batch.truncated = !is_complete;
+    for key in keys {
         let Some(mut job) = context.state.jobs.get(&key) else { continue };
         let user_task = user_task_of(context, &job.record);
         // A listener decides about variables that are not there yet.
@@ -130,42 +137,4 @@ fn collect(context: &Context<'_>, value: &JobBatchRecord, limit: usize) -> Batch
         batch.jobs.push(ActivatedJob { key, job: record, variables, user_task });
     }
     batch
-}
-
-/// Jobs with a priority above the usual one come first, those below it last; of the same one the oldest.
-fn first_activatable(context: &Context<'_>, job_type: &str, jobs_max: usize) -> Vec<Key> {
-    let mut keys = Vec::with_capacity(jobs_max.min(64));
-    let by_priority = |keys: &mut Vec<Key>, from: i64, to: i64| {
-        if context.state.jobs_by_priority.is_unused() {
-            return;
-        }
-        let from = (job_type.to_owned(), from, NO_KEY);
-        let to = (job_type.to_owned(), to, NO_KEY);
-        context.state.jobs_by_priority.scan(&from, Some(&to), &mut |(_, _, key), ()| {
-            keys.push(*key);
-            if keys.len() < jobs_max { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
-        });
-    };
-    by_priority(&mut keys, i64::MIN, 0);
-    if keys.len() >= jobs_max {
-        return keys;
-    }
-    let urgent = keys.len();
-    let head = context.state.job_heads.get(job_type);
-    let to = (job_type.to_owned(), Key::MAX);
-    context.state.jobs_activatable.scan(
-        &(job_type.to_owned(), head),
-        Some(&to),
-        &mut |(_, key), ()| {
-            keys.push(*key);
-            if keys.len() < jobs_max { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
-        },
-    );
-    if let Some(first) = keys.get(urgent) {
-        context.state.job_heads.found(job_type, *first);
-    }
-    if keys.len() < jobs_max {
-        by_priority(&mut keys, 0, i64::MAX);
-    }
-    keys
 }

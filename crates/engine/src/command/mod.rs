@@ -14,6 +14,7 @@ mod history_deletion;
 mod incident;
 mod job;
 mod job_batch;
+mod job_selection;
 mod message;
 mod message_correlation;
 mod message_subscription;
@@ -42,6 +43,7 @@ use skep_protocol::{
     VariableDocumentIntent,
 };
 
+use crate::authorization;
 use crate::context::Context;
 use crate::distribute;
 use crate::document;
@@ -55,6 +57,9 @@ pub(crate) fn process(context: &mut Context<'_>, command: &Command) {
             command.checkpoint_id
         );
         return context.reject(command, RejectionType::InvalidState, reason);
+    }
+    if let Err(denial) = authorization::authorize(context, command) {
+        return context.reject(command, denial.kind, denial.reason);
     }
     if let Some(reason) = document::refusal(variables_of_client(&command.payload)) {
         return context.reject(command, RejectionType::InvalidArgument, reason);

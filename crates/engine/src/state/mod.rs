@@ -11,6 +11,8 @@ mod decisions;
 mod digest;
 mod incident_counts;
 mod job_heads;
+mod job_queues;
+mod jobs_by_process;
 mod key;
 mod lanes;
 mod outputs;
@@ -27,10 +29,10 @@ use prost::Message;
 use skep_protocol::{
     CommandDistributionRecord, CompensationSubscriptionRecord, ConditionalSubscriptionRecord,
     DecisionRecord, DecisionRequirementsRecord, DeployedResourceRecord, FormRecord,
-    GlobalListenerRecord, IncidentRecord, JobRecord, Key, MessageRecord,
-    MessageStartEventSubscriptionRecord, NO_KEY, PartitionId, ProcessEventRecord,
-    ProcessInstanceBatchRecord, ProcessMessageSubscriptionRecord, ProcessRecord, ReaderRecord,
-    SignalSubscriptionRecord, TimerRecord, key::counter_of, key::partition_of,
+    GlobalListenerRecord, IncidentRecord, Key, MessageRecord, MessageStartEventSubscriptionRecord,
+    NO_KEY, PartitionId, ProcessEventRecord, ProcessInstanceBatchRecord,
+    ProcessMessageSubscriptionRecord, ProcessRecord, ReaderRecord, SignalSubscriptionRecord,
+    TimerRecord, key::counter_of, key::partition_of,
 };
 
 pub use backing::{Backing, BackingError, Checkpoint, NoBacking};
@@ -38,7 +40,8 @@ pub(crate) use compensations::Compensations;
 pub(crate) use counts::Count;
 pub use digest::{DIGEST_VERSION, StateDigest};
 pub(crate) use incident_counts::IncidentCounts;
-pub(crate) use job_heads::JobHeads;
+use job_heads::JobHeads;
+pub(crate) use job_queues::JobQueue;
 pub(crate) use key::TableKey;
 pub(crate) use outputs::Outputs;
 pub(crate) use purge::LastPurge;
@@ -58,7 +61,8 @@ macro_rules! tables {
             pub(crate) meta: Meta,
             meta_undo: Meta,
             /// Where to look for jobs. No state.
-            pub(crate) job_heads: JobHeads,
+            job_heads: JobHeads,
+            jobs_by_process: RefCell<jobs_by_process::Indexes>,
             /// How many incidents there are. Derived, never stored.
             pub(crate) incident_counts: IncidentCounts,
             incident_counts_undo: IncidentCounts,
@@ -80,6 +84,7 @@ macro_rules! tables {
                     meta_undo: meta.clone(),
                     meta,
                     job_heads: JobHeads::default(),
+                    jobs_by_process: RefCell::default(),
                     counts: RefCell::default(),
                     lanes: RefCell::default(),
                     compensation_indexes: RefCell::default(),
@@ -108,6 +113,7 @@ macro_rules! tables {
             /// Drops the indexes that are rebuilt from the tables on demand.
             fn forget_derived(&mut self) {
                 self.job_heads.forget();
+                self.jobs_by_process.take();
                 self.counts.take();
                 self.lanes.take();
                 self.compensation_indexes.take();
@@ -318,6 +324,8 @@ tables! {
     67 conditional_subscriptions: (Key, Key) => ConditionalSubscriptionRecord,
     /// (job type, priority from high to low, job): those that can be activated and have a priority.
     68 jobs_by_priority: (String, i64, Key) => (),
+    /// (tenant, job type, priority from high to low, job): activatable jobs outside the default tenant.
+    91 tenant_jobs_activatable: (String, String, i64, Key) => (),
     /// (process instance, element): behind it the instance ends.
     69 ends_behind: (Key, String) => (),
     /// Operations on many process instances.
@@ -380,37 +388,5 @@ impl State {
     pub(crate) fn is_suspended(&self, process_instance_key: Key) -> bool {
         !self.suspended_instances.is_unused()
             && self.suspended_instances.contains(&process_instance_key)
-    }
-
-    /// A job can be activated.
-    pub(crate) fn insert_activatable(&mut self, job: &JobRecord, key: Key, is_new: bool) {
-        if self.is_suspended(job.process_instance_key) {
-            return;
-        }
-        let job_type = &job.job_type;
-        if job.priority != 0 {
-            let id = (job_type.clone(), -i64::from(job.priority), key);
-            return self.jobs_by_priority.insert(id, ());
-        }
-        self.job_heads.activatable(job_type, key);
-        if is_new {
-            self.jobs_activatable.insert_new((job_type.to_owned(), key), ());
-        } else {
-            self.jobs_activatable.insert((job_type.to_owned(), key), ());
-        }
-    }
-
-    /// A job cannot be activated any more.
-    pub(crate) fn remove_activatable(&mut self, job: &JobRecord, key: Key) {
-        if self.is_suspended(job.process_instance_key) {
-            return;
-        }
-        match job.priority {
-            0 => self.jobs_activatable.remove(&(job.job_type.clone(), key)),
-            priority => {
-                let id = (job.job_type.clone(), -i64::from(priority), key);
-                self.jobs_by_priority.remove(&id);
-            }
-        }
     }
 }

@@ -2,6 +2,7 @@
 //! and the random models (`random`) are separate binaries.
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
+mod authorization;
 mod outcome_size;
 mod public_models;
 mod reads;

@@ -252,6 +252,9 @@ pub struct JobBatchRecord {
     /// ACTIVATE: only who activates the jobs may answer for them.
     #[prost(bool, tag = "11")]
     pub with_lease: bool,
+    /// The tenants whose jobs are wanted, by their ids in the API. None means the default tenant.
+    #[prost(string, repeated, tag = "12")]
+    pub tenant_ids: Vec<String>,
 }
 
 /// What an update changes, by the names of the fields.
@@ -330,7 +333,8 @@ crate::fields::fields! {
         job_keys "jobKeys",
         + "jobs" Field::Names(&[]),
         truncated "truncated",
-        + "tenantIds" Field::Names(&[DEFAULT_TENANT]),
+        tenant_ids "tenantIds": Apart,
+        + "tenantIds" if tenant_ids.is_empty() { Field::Names(&[DEFAULT_TENANT]) } else { Field::Texts(tenant_ids) },
     } {
         fetch_variables "fetchVariables",
         deadline_ms "deadline",

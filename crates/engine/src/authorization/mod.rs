@@ -1,0 +1,257 @@
+//! Authorization of commands: one rule per command, checked before it is dispatched.
+//!
+//! Only a client's command carries rights. Follow-up work, due commands and commands between partitions carry none and
+//! are not checked: the command that caused them was. A command with rights and without a rule is rejected.
+//!
+//! A key of another tenant gets the rejection of a key that does not exist. A denial names a resource id only if the
+//! command did.
+
+mod owner;
+mod triggers;
+
+use skep_protocol::access::{Ids, Permission, Rights};
+use skep_protocol::{
+    AdHocSubProcessInstructionIntent, BatchOperationCreationIntent, BatchOperationLifecycleIntent,
+    Command, ConditionalEvaluationIntent, DEFAULT_TENANT, DecisionEvaluationIntent,
+    DeploymentIntent, GlobalListenerIntent, HistoryDeletionIntent, IncidentIntent, JobBatchIntent,
+    JobIntent, Key, MessageCorrelationIntent, MessageIntent, NO_KEY, Payload,
+    ProcessInstanceBusinessIdIntent, ProcessInstanceCreationIntent, ProcessInstanceIntent,
+    ProcessInstanceMigrationIntent, ProcessInstanceModificationIntent, Rejection, RejectionType,
+    ResourceDeletionIntent, SignalIntent, UserTaskIntent, VariableDocumentIntent, permission,
+};
+
+use self::owner::Owner;
+pub(crate) use self::triggers::authorize_starts;
+use crate::context::Context;
+
+const CREATE: Permission = permission!(ProcessDefinition: CreateProcessInstance);
+const DELETE: Permission = permission!(ProcessDefinition: DeleteProcessInstance);
+/// Also the permission to activate the jobs of a process.
+pub(crate) const UPDATE: Permission = permission!(ProcessDefinition: UpdateProcessInstance);
+
+type Verdict = Result<(), Rejection>;
+
+/// Checks a command against its caller's rights, if it has any.
+pub(crate) fn authorize(context: &mut Context<'_>, command: &Command) -> Verdict {
+    match command.caller.rights() {
+        Some(rights) => Check { context, command, rights }.run(),
+        None => Ok(()),
+    }
+}
+
+/// The authorization of one command.
+struct Check<'a, 'b> {
+    context: &'a mut Context<'b>,
+    command: &'a Command,
+    rights: &'a Rights,
+}
+
+impl Check<'_, '_> {
+    /// The rules. There is no wildcard arm, so a new value type does not compile without one.
+    #[rustfmt::skip]
+    fn run(&mut self) -> Verdict {
+        let command = self.command;
+        let key = command.key;
+        let key_or = |other: Key| if key == NO_KEY { other } else { key };
+        match &command.payload {
+            Payload::Deployment(DeploymentIntent::Create, value) => {
+                self.member_of(&value.tenant_id)?;
+                self.on_all(permission!(Resource: Create))
+            }
+            // With a key, this and a broadcast are distributions from another partition.
+            Payload::ResourceDeletion(ResourceDeletionIntent::Delete, value) if key == NO_KEY => {
+                self.delete_resource(value.resource_key)
+            }
+            Payload::ProcessInstanceCreation(
+                ProcessInstanceCreationIntent::Create | ProcessInstanceCreationIntent::CreateWithAwaitingResult,
+                value,
+            ) => {
+                match (&*value.bpmn_process_id, value.process_definition_key) {
+                    ("", NO_KEY) => self.on_any(CREATE),
+                    ("", key) => self.on_definition(CREATE, key, || {
+                        format!("Expected to find process definition with key '{key}', but none found")
+                    }),
+                    (id, _) => self.member_of(&value.tenant_id).and_then(|()| self.on_named(CREATE, id)),
+                }
+            }
+            Payload::ProcessInstance(ProcessInstanceIntent::Cancel, _) => {
+                self.on_element(permission!(ProcessDefinition: CancelProcessInstance), key, || {
+                    format!("Expected to cancel a process instance with key '{key}', but no such process was found")
+                })
+            }
+            Payload::ProcessInstance(intent @ (ProcessInstanceIntent::Suspend | ProcessInstanceIntent::Resume), _) => {
+                self.on_element(permission!(ProcessDefinition: SuspendProcessInstance), key, || {
+                    let verb = intent.name().to_lowercase();
+                    format!("Expected to {verb} process instance '{key}', but no such process instance was found")
+                })
+            }
+            Payload::ProcessInstanceBusinessId(ProcessInstanceBusinessIdIntent::Assign, value) => {
+                self.on_element(UPDATE, key, || format!(
+                    "Expected to assign the business id '{}' to process instance '{key}', but no such process \
+                     instance is active",
+                    value.business_id
+                ))
+            }
+            Payload::ProcessInstanceModification(ProcessInstanceModificationIntent::Modify, value) => {
+                let key = key_or(value.process_instance_key);
+                self.on_element(permission!(ProcessDefinition: ModifyProcessInstance), key, || {
+                    format!("Expected to modify process instance but no process instance found with key '{key}'")
+                })
+            }
+            Payload::ProcessInstanceMigration(ProcessInstanceMigrationIntent::Migrate, value) => {
+                let (key, target) = (key_or(value.process_instance_key), value.target_process_definition_key);
+                self.on_element(UPDATE, key, || {
+                    format!("Expected to migrate process instance but no process instance found with key '{key}'")
+                })?;
+                self.on_definition(UPDATE, target, || format!(
+                    "Expected to migrate process instance '{key}' to process definition '{target}', but no such \
+                     process definition was found"
+                ))
+            }
+            // Only the view knows the process of an ended instance, so the gateway checks that one.
+            Payload::HistoryDeletion(HistoryDeletionIntent::Delete, _) => match self.element(key) {
+                None => self.on_any(DELETE),
+                owner => self.on_owner(DELETE, owner, || {
+                    format!("Expected to delete process instance '{key}', but no such process instance was found")
+                }),
+            },
+            Payload::VariableDocument(VariableDocumentIntent::Update, value) => {
+                let key = value.scope_key;
+                self.on_element(UPDATE, key, || {
+                    format!("Expected to update variables for element with key '{key}', but no such element was found")
+                })
+            }
+            Payload::AdHocSubProcessInstruction(AdHocSubProcessInstructionIntent::Activate, value) => {
+                let key = key_or(value.ad_hoc_sub_process_instance_key);
+                self.on_element(UPDATE, key, || format!(
+                    "Expected to activate elements of ad-hoc sub-process '{key}', but no such ad-hoc sub-process is \
+                     active"
+                ))
+            }
+            Payload::Incident(IncidentIntent::Resolve, _) => {
+                let owner = self.context.state.incidents.read(&key, |it| Owner::new(&it.tenant_id, &it.bpmn_process_id));
+                self.on_owner(UPDATE, owner, || {
+                    format!("Expected to resolve incident with key '{key}', but no such incident was found")
+                })
+            }
+            Payload::Job(JobIntent::Complete, _) => self.on_job("complete job"),
+            Payload::Job(JobIntent::Fail, _) => self.on_job("fail job"),
+            Payload::Job(JobIntent::ThrowError, _) => self.on_job("throw an error for job"),
+            Payload::Job(JobIntent::Update | JobIntent::UpdateRetries, _) => self.on_job("update job"),
+            Payload::Job(JobIntent::UpdateTimeout, _) => self.on_job("update job deadline"),
+            // The activation itself selects only jobs of permitted processes.
+            Payload::JobBatch(JobBatchIntent::Activate, value) => {
+                value.tenant_ids.iter().try_for_each(|id| self.member_of(id))
+            }
+            Payload::UserTask(
+                intent @ (UserTaskIntent::Complete | UserTaskIntent::Assign | UserTaskIntent::Claim
+                    | UserTaskIntent::Update),
+                value,
+            ) => self.on_user_task(*intent, &value.assignee),
+            Payload::DecisionEvaluation(DecisionEvaluationIntent::Evaluate, value) => {
+                const EVALUATE: Permission = permission!(DecisionDefinition: CreateDecisionInstance);
+                let key = value.decision_key;
+                if key == NO_KEY {
+                    self.member_of(&value.tenant_id)?;
+                    return self.on_named(EVALUATE, &value.decision_id);
+                }
+                let owner = self.context.state.decisions.read(&key, |it| Owner::new(&it.tenant_id, &it.decision_id));
+                self.on_owner(EVALUATE, owner, || {
+                    format!("Expected to evaluate decision '{key}', but no decision found for key '{key}'")
+                })
+            }
+            Payload::Message(MessageIntent::Publish, value) => {
+                self.member_of(&value.tenant_id)?;
+                self.on_named(permission!(Message: Create), &value.name)
+            }
+            Payload::MessageCorrelation(MessageCorrelationIntent::Correlate, value) => self.correlate(value),
+            Payload::Signal(SignalIntent::Broadcast, value) if key == NO_KEY => self.broadcast(value),
+            // Without a definition, `authorize_starts` follows once the conditions are evaluated.
+            Payload::ConditionalEvaluation(ConditionalEvaluationIntent::Evaluate, value) => {
+                match value.process_definition_key {
+                    NO_KEY => self.member_of(&value.tenant_id).and_then(|()| self.on_any(CREATE)),
+                    key => self.on_definition(CREATE, key, || format!(
+                        "Expected to evaluate conditional start events of process definition '{key}', but no such \
+                         process definition was found"
+                    )),
+                }
+            }
+            Payload::GlobalListener(GlobalListenerIntent::Create, _) => {
+                self.on_all(permission!(GlobalListener: CreateTaskListener))
+            }
+            Payload::GlobalListener(GlobalListenerIntent::Update, _) => {
+                self.on_all(permission!(GlobalListener: UpdateTaskListener))
+            }
+            Payload::GlobalListener(GlobalListenerIntent::Delete, _) => {
+                self.on_all(permission!(GlobalListener: DeleteTaskListener))
+            }
+            // The gateway checks the kind of a batch, and selects its items with the caller's rights.
+            Payload::BatchOperationCreation(BatchOperationCreationIntent::Create, _) => Ok(()),
+            Payload::BatchOperationLifecycle(
+                BatchOperationLifecycleIntent::Cancel | BatchOperationLifecycleIntent::Suspend
+                    | BatchOperationLifecycleIntent::Resume,
+                _,
+            ) => self.on_all(permission!(Batch: Update)),
+
+            // Events, and commands that only Skep sends.
+            Payload::AdHocSubProcessInstruction(..) | Payload::BatchOperationCreation(..)
+            | Payload::BatchOperationExecution(..) | Payload::BatchOperationLifecycle(..) | Payload::Checkpoint(..)
+            | Payload::CommandDistribution(..) | Payload::CompensationSubscription(..)
+            | Payload::ConditionalEvaluation(..) | Payload::ConditionalSubscription(..) | Payload::Decision(..)
+            | Payload::DecisionEvaluation(..) | Payload::DecisionRequirements(..) | Payload::Deployment(..)
+            | Payload::Error(..) | Payload::Escalation(..) | Payload::Form(..) | Payload::GlobalListener(..)
+            | Payload::HistoryDeletion(..) | Payload::Incident(..) | Payload::Job(..) | Payload::JobBatch(..)
+            | Payload::Message(..) | Payload::MessageBatch(..) | Payload::MessageCorrelation(..)
+            | Payload::MessageStartEventSubscription(..) | Payload::MessageSubscription(..)
+            | Payload::MultiInstance(..) | Payload::Process(..) | Payload::ProcessEvent(..)
+            | Payload::ProcessInstance(..) | Payload::ProcessInstanceBatch(..) | Payload::ProcessInstanceBusinessId(..)
+            | Payload::ProcessInstanceCreation(..) | Payload::ProcessInstanceMigration(..)
+            | Payload::ProcessInstanceModification(..) | Payload::ProcessInstanceResult(..)
+            | Payload::ProcessMessageSubscription(..) | Payload::Purge(..) | Payload::Reader(..) | Payload::Resource(..)
+            | Payload::ResourceDeletion(..) | Payload::Scale(..) | Payload::Signal(..) | Payload::SignalSubscription(..)
+            | Payload::Timer(..) | Payload::UserTask(..) | Payload::Variable(..) | Payload::VariableDocument(..) => {
+                let (value_type, intent) = (command.payload.value_type().name(), command.payload.intent_name());
+                let reason = format!("Expected a command that clients may send, but {value_type} {intent} is not one");
+                Err(Rejection::new(RejectionType::Forbidden, reason))
+            }
+        }
+    }
+
+    /// Requires membership of a tenant that the command names.
+    fn member_of(&self, tenant_id: &str) -> Verdict {
+        if self.rights.has_tenant(tenant_id) {
+            return Ok(());
+        }
+        let tenant_id = if tenant_id.is_empty() { DEFAULT_TENANT } else { tenant_id };
+        let reason = format!(
+            "Expected to perform the operation for tenant '{tenant_id}', but the caller is not assigned to this tenant"
+        );
+        Err(Rejection::new(RejectionType::Forbidden, reason))
+    }
+
+    /// Requires the permission on an id that the command names, whether or not that resource exists.
+    fn on_named(&self, permission: Permission, id: &str) -> Verdict {
+        if self.rights.allows(permission, id) {
+            return Ok(());
+        }
+        Err(Rejection::new(RejectionType::Forbidden, permission.denial(Some(id))))
+    }
+
+    /// Requires the permission on `*`.
+    fn on_all(&self, permission: Permission) -> Verdict {
+        require(*self.rights.ids(permission) == Ids::All, permission)
+    }
+
+    /// Requires the permission on at least one resource.
+    fn on_any(&self, permission: Permission) -> Verdict {
+        require(*self.rights.ids(permission) != Ids::None, permission)
+    }
+}
+
+fn require(is_allowed: bool, permission: Permission) -> Verdict {
+    if is_allowed {
+        Ok(())
+    } else {
+        Err(Rejection::new(RejectionType::Forbidden, permission.denial(None)))
+    }
+}

@@ -1,0 +1,136 @@
+//! Authorization of commands that name their subject by key.
+
+use skep_protocol::access::{Permission, PermissionType, ResourceType};
+use skep_protocol::{Key, Rejection, RejectionType, UserTaskIntent, permission};
+
+use super::{Check, UPDATE, Verdict, require};
+use crate::state::UserTask;
+
+/// The tenant of an entity, and the resource id that authorizations on it name.
+pub(super) struct Owner {
+    tenant_id: String,
+    id: String,
+}
+
+impl Owner {
+    pub(super) fn new(tenant_id: &str, id: &str) -> Self {
+        Self { tenant_id: tenant_id.to_owned(), id: id.to_owned() }
+    }
+}
+
+impl Check<'_, '_> {
+    /// Requires the permission on an entity. `not_found` is the handler's reason for an unknown key.
+    pub(super) fn on_owner(
+        &self,
+        permission: Permission,
+        owner: Option<Owner>,
+        not_found: impl FnOnce() -> String,
+    ) -> Verdict {
+        match owner.filter(|owner| self.rights.has_tenant(&owner.tenant_id)) {
+            Some(owner) => require(self.rights.allows(permission, &owner.id), permission),
+            None => Err(Rejection::new(RejectionType::NotFound, not_found())),
+        }
+    }
+
+    pub(super) fn element(&self, key: Key) -> Option<Owner> {
+        let instances = &self.context.state.element_instances;
+        instances.read(&key, |it| Owner::new(&it.record.tenant_id, &it.record.bpmn_process_id))
+    }
+
+    pub(super) fn on_element(
+        &self,
+        permission: Permission,
+        key: Key,
+        not_found: impl FnOnce() -> String,
+    ) -> Verdict {
+        self.on_owner(permission, self.element(key), not_found)
+    }
+
+    pub(super) fn on_definition(
+        &mut self,
+        permission: Permission,
+        key: Key,
+        not_found: impl FnOnce() -> String,
+    ) -> Verdict {
+        let owner =
+            self.context.definition(key).map(|it| Owner::new(&it.tenant_id, &it.process.id));
+        self.on_owner(permission, owner, not_found)
+    }
+
+    pub(super) fn on_job(&self, action: &str) -> Verdict {
+        let (jobs, key) = (&self.context.state.jobs, self.command.key);
+        let owner =
+            jobs.read(&key, |it| Owner::new(&it.record.tenant_id, &it.record.bpmn_process_id));
+        self.on_owner(UPDATE, owner, || {
+            format!("Expected to {action} with key '{key}', but no such job was found")
+        })
+    }
+
+    /// The permission may come from the process or from a property of the task. UPDATE includes the others.
+    pub(super) fn on_user_task(&self, intent: UserTaskIntent, assignee: &str) -> Verdict {
+        use PermissionType::{
+            Claim, ClaimUserTask, Complete, CompleteUserTask, Update, UpdateUserTask,
+        };
+        let (rights, key) = (self.rights, self.command.key);
+        let update = (UpdateUserTask, Update);
+        let needed = match intent {
+            UserTaskIntent::Complete => (CompleteUserTask, Complete),
+            // A claim for somebody else is an assignment.
+            UserTaskIntent::Claim if self.command.caller.name() == Some(assignee) => {
+                (ClaimUserTask, Claim)
+            }
+            _ => update,
+        };
+        let of_process = |kind| Permission(ResourceType::ProcessDefinition, kind);
+        let is_allowed = |UserTask { record: task, .. }: &UserTask| {
+            let allows = |(by_process, by_property)| {
+                rights.allows(of_process(by_process), &task.bpmn_process_id)
+                    || rights.allows_task(
+                        by_property,
+                        &task.assignee,
+                        &task.candidate_users,
+                        &task.candidate_groups,
+                    )
+            };
+            rights.has_tenant(&task.tenant_id).then(|| allows(needed) || allows(update))
+        };
+        if let Some(is_allowed) = self.context.state.user_tasks.read(&key, is_allowed).flatten() {
+            return require(is_allowed, of_process(needed.0));
+        }
+        let verb = intent.name().to_lowercase();
+        let reason = format!(
+            "Expected to {verb} user task with key '{key}', but no such user task was found"
+        );
+        Err(Rejection::new(RejectionType::NotFound, reason))
+    }
+
+    /// The permission depends on the kind of the resource.
+    pub(super) fn delete_resource(&self, key: Key) -> Verdict {
+        let state = &self.context.state;
+        let kinds = [
+            (
+                permission!(Resource: DeleteProcess),
+                state.processes.read(&key, |it| Owner::new(&it.tenant_id, &it.bpmn_process_id)),
+            ),
+            (
+                permission!(Resource: DeleteDrd),
+                state
+                    .decision_requirements
+                    .read(&key, |it| Owner::new(&it.tenant_id, &it.decision_requirements_id)),
+            ),
+            (
+                permission!(Resource: DeleteForm),
+                state.forms.read(&key, |it| Owner::new(&it.tenant_id, &it.form_id)),
+            ),
+        ];
+        let (permission, owner) =
+            kinds.into_iter().find(|(_, owner)| owner.is_some()).unwrap_or_else(|| {
+                let owner =
+                    state.resources.read(&key, |it| Owner::new(&it.tenant_id, &it.resource_id));
+                (permission!(Resource: DeleteResource), owner)
+            });
+        self.on_owner(permission, owner, || {
+            format!("Expected to delete resource but no resource found with key '{key}'")
+        })
+    }
+}
