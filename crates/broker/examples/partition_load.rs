@@ -121,7 +121,7 @@ async fn work_on(broker: RunningNode, completed: Arc<AtomicU64>) {
         worker: "load".to_owned(),
         timeout_ms: 60_000,
         fetch_variables: Vec::new(),
-        with_lease: false,
+        ..Default::default()
     };
     let mut stream = broker.open_job_stream(spec).unwrap();
     while let Some(jobs) = stream.recv().await {

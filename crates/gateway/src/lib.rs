@@ -54,7 +54,7 @@ pub mod version;
 
 pub use backend::{Backend, BoxFuture, ClockControl, Delivery, JobStream, OpenStream, SubmitError};
 pub use error::{ErrorKind, GatewayError};
-pub use service::{Accepted, AccessPolicy, Address, Gateway, metrics};
+pub use service::{Accepted, AccessPolicy, Address, Gateway, TenantRateLimits, metrics};
 pub use transport::{console, grpc, management, rest};
 
 /// The wire contract, generated from `proto/gateway.proto` (server side only).

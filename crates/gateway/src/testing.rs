@@ -16,7 +16,7 @@ use skep_broker::{
 };
 use skep_env::SystemClock;
 use skep_protocol::{
-    Command, DecisionEvaluationIntent, DecisionEvaluationRecord, DecisionMetadata,
+    Caller, Command, DecisionEvaluationIntent, DecisionEvaluationRecord, DecisionMetadata,
     DecisionRequirementsMetadata, DeploymentRecord, EvaluatedDecisionRecord, EvaluatedInputRecord,
     EvaluatedOutputRecord, Header, JobBatchRecord, JobRecord, MatchedRuleRecord, PartitionId,
     Payload, ProcessMetadata, Rejection, RejectionType, key,
@@ -302,6 +302,7 @@ impl Backend for FakeBroker {
 
     async fn activate_jobs(
         &self,
+        _: Caller,
         partition: PartitionId,
         request: JobBatchRecord,
         _: Duration,
@@ -319,7 +320,11 @@ impl Backend for FakeBroker {
         Box::pin(self.announcements.clone().notified_owned())
     }
 
-    fn open_job_stream(&self, _: JobBatchRecord) -> Result<Box<dyn JobStream>, SubmitError> {
+    fn open_job_stream(
+        &self,
+        _: Caller,
+        _: JobBatchRecord,
+    ) -> Result<Box<dyn JobStream>, SubmitError> {
         let mut deliveries: VecDeque<Box<dyn Delivery>> = VecDeque::new();
         for (_, jobs) in self.jobs.lock().drain(..) {
             deliveries.push_back(Box::new(FakeDelivery { jobs: jobs?, fate: self.fate.clone() }));
@@ -334,6 +339,9 @@ impl Backend for FakeBroker {
             worker: "w".to_owned(),
             timeout_ms: 1500,
             fetch_variables: vec!["total".to_owned()],
+            tenant_ids: Vec::new(),
+            caller: None,
+            is_authorized: true,
             jobs_in_flight: 2,
             elsewhere: false,
         }]

@@ -11,8 +11,8 @@ use bytes::Bytes;
 use skep_broker::Response;
 use skep_gateway::Backend;
 use skep_protocol::{
-    Command, DeploymentIntent, DeploymentRecord, JobBatchRecord, JobIntent, JobRecord, NO_KEY,
-    PartitionId, Payload, ProcessInstanceCreationIntent, ProcessInstanceCreationRecord,
+    Caller, Command, DeploymentIntent, DeploymentRecord, JobBatchRecord, JobIntent, JobRecord,
+    NO_KEY, PartitionId, Payload, ProcessInstanceCreationIntent, ProcessInstanceCreationRecord,
     ResourceRecord,
 };
 use skep_sim::{ClusterConfig, Crash, NodeId, Options, SimCluster, World, simulate};
@@ -100,7 +100,8 @@ async fn one(backend: &Arc<dyn Backend>, partition: PartitionId) -> Option<()> {
         jobs_max: 1,
         ..JobBatchRecord::default()
     };
-    let delivery = backend.activate_jobs(partition, request, TIMEOUT).await.ok()?;
+    let delivery =
+        backend.activate_jobs(Caller::default(), partition, request, TIMEOUT).await.ok()?;
     let job = delivery.jobs().first()?.key;
     delivery.confirm();
     let command = Command::new(job, Payload::Job(JobIntent::Complete, JobRecord::default()));

@@ -17,7 +17,7 @@ use skep_gateway::{
     Backend, BoxFuture, ClockControl, Delivery, ErrorKind, Gateway, GatewayError, JobStream,
     OpenStream, SubmitError,
 };
-use skep_protocol::{Command, JobBatchRecord, PartitionId};
+use skep_protocol::{Caller, Command, JobBatchRecord, PartitionId};
 use tokio::sync::{mpsc, oneshot};
 
 use crate::life::Life;
@@ -214,12 +214,13 @@ impl Backend for RemoteBackend {
 
     async fn activate_jobs(
         &self,
+        caller: Caller,
         partition: PartitionId,
         request: JobBatchRecord,
         timeout: Duration,
     ) -> Result<Box<dyn Delivery>, SubmitError> {
         let called = self.port.call(timeout, move |open| async move {
-            Backend::activate_jobs(&open.node, partition, request, timeout).await
+            Backend::activate_jobs(&open.node, caller, partition, request, timeout).await
         });
         called.await.unwrap_or_else(|lost| Err(lost.refused()))
     }
@@ -231,9 +232,13 @@ impl Backend for RemoteBackend {
         }
     }
 
-    fn open_job_stream(&self, request: JobBatchRecord) -> Result<Box<dyn JobStream>, SubmitError> {
+    fn open_job_stream(
+        &self,
+        caller: Caller,
+        request: JobBatchRecord,
+    ) -> Result<Box<dyn JobStream>, SubmitError> {
         let open = self.port.get().ok_or_else(|| Lost::NeverArrived.refused())?;
-        let stream = Backend::open_job_stream(&open.node, request)?;
+        let stream = Backend::open_job_stream(&open.node, caller, request)?;
         Ok(Box::new(RemoteStream { stream, life: open.life }))
     }
 

@@ -7,10 +7,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use skep_engine::Response;
-use skep_protocol::{Command, PartitionId};
+use skep_protocol::{Command, PartitionId, Payload};
 use tokio::time::{Instant, timeout_at};
 
-use crate::cluster::frame::{FrameKind, NodeName, encode_submit};
+use crate::cluster::frame::{FrameKind, NodeName, PROTOCOL_VERSION_OF_RIGHTS, encode_submit};
 use crate::cluster::limits::{LEADER_WAIT_MAX, RETRY_PAUSE};
 use crate::cluster::link::{Link, Reply, Unsent};
 use crate::cluster::metrics::{REROUTED, ROUTED};
@@ -48,6 +48,11 @@ enum Attempt {
     Done(Result<Answer, BrokerError>),
     /// Certainly not taken; here it is again.
     NotTaken(Box<Command>, BrokerError),
+}
+
+fn is_restricted(command: &Command) -> bool {
+    command.caller.rights().is_some()
+        || matches!(&command.payload, Payload::JobBatch(_, batch) if !batch.tenant_ids.is_empty())
 }
 
 impl Cluster {
@@ -111,6 +116,13 @@ impl Cluster {
                 format!("node {leader}, the leader of partition {partition}, is not connected");
             return not_taken(command, reason);
         };
+        // It would drop the link at rights, and ignore tenants.
+        if link.peer.protocol < PROTOCOL_VERSION_OF_RIGHTS && is_restricted(&command) {
+            let reason = format!(
+                "node {leader}, the leader of partition {partition}, runs a release without access control; upgrade it"
+            );
+            return not_taken(command, reason);
+        }
         self.attempt_there(&link, partition, command, deadline).await
     }
 

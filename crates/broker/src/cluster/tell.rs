@@ -5,7 +5,7 @@ use std::sync::{Arc, Weak};
 
 use tokio::time::{Instant, sleep_until};
 
-use crate::cluster::frame::{Frame, PROTOCOL_VERSION_OF_LEASES};
+use crate::cluster::frame::{Frame, PROTOCOL_VERSION_OF_LEASES, PROTOCOL_VERSION_OF_RIGHTS};
 use crate::cluster::limits::{REPEAT_INTERVAL, STATUS_INTERVAL};
 use crate::cluster::link::Link;
 use crate::cluster::node::Cluster;
@@ -115,7 +115,8 @@ impl StreamListener for TellStreams {
 
 /// Whether a broker knows all that a stream wants. One that does not pushes nothing to it: polls find its jobs.
 pub(super) fn can_serve(link: &Link, spec: &JobStreamSpec) -> bool {
-    !spec.with_lease || link.peer.protocol >= PROTOCOL_VERSION_OF_LEASES
+    (!spec.with_lease || link.peer.protocol >= PROTOCOL_VERSION_OF_LEASES)
+        && (!spec.is_restricted() || link.peer.protocol >= PROTOCOL_VERSION_OF_RIGHTS)
 }
 
 impl Cluster {

@@ -9,6 +9,7 @@ use tokio::sync::mpsc;
 
 use crate::cluster::limits::BROKERS_MAX;
 use crate::error::BrokerError;
+use crate::jobs::access::warn_unauthorized;
 use crate::jobs::activated::Credit;
 use crate::jobs::stream::{JobStream, JobStreamSpec, JobStreamStatus};
 use crate::jobs::{ActivatedJobs, Announcements};
@@ -37,11 +38,37 @@ struct State {
 
 #[derive(Default)]
 struct StreamsOfType {
+    /// In the order of their ids.
+    groups: Vec<Group>,
+    /// The group that was served first in the last round.
+    first: usize,
+    /// Jobs became available while no stream had room.
+    starving: bool,
+}
+
+/// Streams that may get the same jobs, and take turns. Without access control a job type has one group.
+struct Group {
+    /// The id of its first stream.
+    id: u64,
     streams: Vec<Arc<StreamSlot>>,
     /// Whose turn it is.
     turn: usize,
-    /// Jobs became available while no stream had room.
-    starving: bool,
+}
+
+impl StreamsOfType {
+    fn streams(&self) -> impl Iterator<Item = &Arc<StreamSlot>> {
+        self.groups.iter().flat_map(|group| &group.streams)
+    }
+
+    fn add(&mut self, slot: Arc<StreamSlot>) {
+        let is_alike = |group: &&mut Group| {
+            group.streams.first().is_some_and(|it| it.spec.selects_like(&slot.spec))
+        };
+        match self.groups.iter_mut().find(is_alike) {
+            Some(group) => group.streams.push(slot),
+            None => self.groups.push(Group { id: slot.id, streams: vec![slot], turn: 0 }),
+        }
+    }
 }
 
 /// Hears of the streams that clients open on this node, to tell other nodes.
@@ -101,6 +128,9 @@ impl JobHub {
     pub(crate) fn open(self: &Arc<Self>, spec: JobStreamSpec) -> Result<JobStream, BrokerError> {
         let (sender, receiver) = mpsc::channel(limits::STREAM_JOBS_MAX as usize * BROKERS_MAX);
         let id = self.add(spec.clone(), Sink::Here(sender))?;
+        if !spec.is_authorized() {
+            warn_unauthorized(&spec.caller, &spec.job_type, &spec.worker);
+        }
         if let Some(listener) = self.listener.get() {
             listener.opened(id, &spec);
         }
@@ -131,7 +161,7 @@ impl JobHub {
         let id = state.next_id;
         let job_type = spec.job_type.clone();
         let slot = StreamSlot { id, spec, sink, credit: Mutex::new(limits::STREAM_JOBS_MAX) };
-        state.types.entry(job_type.clone()).or_default().streams.push(Arc::new(slot));
+        state.types.entry(job_type.clone()).or_default().add(Arc::new(slot));
         state.type_of_stream.insert(id, job_type);
         self.count(state.type_of_stream.len());
         Ok(id)
@@ -142,7 +172,7 @@ impl JobHub {
     pub(crate) fn deliver(&self, stream: u64, jobs: ActivatedJobs) -> bool {
         let state = self.state.lock();
         let of_type = state.type_of_stream.get(&stream).and_then(|it| state.types.get(it));
-        let slot = of_type.and_then(|it| it.streams.iter().find(|slot| slot.id == stream)).cloned();
+        let slot = of_type.and_then(|it| it.streams().find(|slot| slot.id == stream)).cloned();
         // Outside of the lock: what is not taken goes back, which may reach this hub again.
         drop(state);
         let is_open = slot.is_some();
@@ -163,7 +193,7 @@ impl JobHub {
     fn slots(&self) -> Vec<Arc<StreamSlot>> {
         let state = self.state.lock();
         let mut slots: Vec<_> =
-            state.types.values().flat_map(|of_type| &of_type.streams).cloned().collect();
+            state.types.values().flat_map(StreamsOfType::streams).cloned().collect();
         slots.sort_by_key(|slot| slot.id);
         slots
     }
@@ -191,24 +221,39 @@ impl JobHub {
         let Some(job_type) = state.type_of_stream.remove(&id) else { return };
         self.count(state.type_of_stream.len());
         if let Some(of_type) = state.types.get_mut(&job_type) {
-            of_type.streams.retain(|slot| slot.id != id);
-            if of_type.streams.is_empty() {
+            of_type.groups.retain_mut(|group| {
+                group.streams.retain(|slot| slot.id != id);
+                !group.streams.is_empty()
+            });
+            if of_type.groups.is_empty() {
                 state.types.remove(&job_type);
             }
         }
     }
 
-    /// The stream whose turn it is, and how many jobs it may get now; they count as under way.
-    /// `None` when no stream of the type has room; the room listener hears when one has.
-    pub(crate) fn take_turn(&self, job_type: &str) -> Option<(Arc<StreamSlot>, u32)> {
+    /// The groups of streams of a type. Each call begins with another one, because their jobs may overlap.
+    pub(crate) fn groups(&self, job_type: &str) -> Vec<u64> {
         if self.stream_count.load(Ordering::Acquire) == 0 {
-            return None;
+            return Vec::new();
         }
         let mut state = self.state.lock();
+        let Some(of_type) = state.types.get_mut(job_type) else { return Vec::new() };
+        of_type.first = (of_type.first + 1) % of_type.groups.len();
+        let mut ids: Vec<u64> = of_type.groups.iter().map(|group| group.id).collect();
+        ids.rotate_left(of_type.first);
+        ids
+    }
+
+    /// The stream of a group whose turn it is, and how many jobs it may get now; they count as under way.
+    /// `None` when no stream of the group has room; the room listener hears when one has.
+    pub(crate) fn take_turn(&self, job_type: &str, group: u64) -> Option<(Arc<StreamSlot>, u32)> {
+        let mut state = self.state.lock();
         let of_type = state.types.get_mut(job_type)?;
-        for _ in 0..of_type.streams.len() {
-            of_type.turn = (of_type.turn + 1) % of_type.streams.len();
-            let slot = &of_type.streams[of_type.turn];
+        let at = of_type.groups.binary_search_by_key(&group, |group| group.id).ok()?;
+        let group = &mut of_type.groups[at];
+        for _ in 0..group.streams.len() {
+            group.turn = (group.turn + 1) % group.streams.len();
+            let slot = &group.streams[group.turn];
             let mut credit = slot.credit.lock();
             let granted = (*credit).min(limits::PUSH_JOBS_MAX);
             if granted > 0 {

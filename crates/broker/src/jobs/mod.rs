@@ -1,5 +1,6 @@
 //! Jobs on their way to workers: announcements for polls, streams for pushes.
 
+pub(crate) mod access;
 mod activated;
 mod announce;
 mod hub;

@@ -3,9 +3,11 @@
 use std::sync::Arc;
 use std::task::{Context, Poll};
 
+use skep_protocol::Caller;
 use tokio::sync::mpsc;
 
 use crate::jobs::ActivatedJobs;
+use crate::jobs::access::{is_authorized, restriction};
 use crate::jobs::hub::JobHub;
 
 /// What a stream wants.
@@ -21,6 +23,29 @@ pub struct JobStreamSpec {
     pub fetch_variables: Vec<String>,
     /// Whether only who gets a job may answer for it.
     pub with_lease: bool,
+    /// The tenants whose jobs it gets, by their ids in the API. None means the default tenant.
+    pub tenant_ids: Vec<String>,
+    /// Who opened it. Its rights restrict the jobs to some processes.
+    pub caller: Caller,
+}
+
+impl JobStreamSpec {
+    /// Whether it has rights or tenants, which earlier releases do not understand.
+    pub(crate) fn is_restricted(&self) -> bool {
+        self.caller.rights().is_some() || !self.tenant_ids.is_empty()
+    }
+
+    /// Whether its caller may get any job at all.
+    #[must_use]
+    pub fn is_authorized(&self) -> bool {
+        is_authorized(&self.caller)
+    }
+
+    /// Whether both streams of a job type may get the same jobs.
+    pub(crate) fn selects_like(&self, other: &Self) -> bool {
+        self.tenant_ids == other.tenant_ids
+            && restriction(&self.caller) == restriction(&other.caller)
+    }
 }
 
 /// A connected stream as operators see it.

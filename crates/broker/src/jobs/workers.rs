@@ -21,21 +21,23 @@ struct Asked {
 }
 
 impl Workers {
-    /// A worker asks for jobs.
-    pub(crate) fn ask(&self, job_type: &str, worker: &str) {
+    /// A worker asks for jobs. Returns whether it was added.
+    pub(crate) fn ask(&self, job_type: &str, worker: &str) -> bool {
         let now = Instant::now();
         let mut asked = self.asked.lock();
         if let Some(last) = asked.types.get_mut(job_type).and_then(|it| it.get_mut(worker)) {
             *last = now;
-            return;
+            return false;
         }
         if asked.count >= WORKERS_KNOWN_MAX {
             asked.forget(now);
         }
-        if asked.count < WORKERS_KNOWN_MAX {
+        let has_room = asked.count < WORKERS_KNOWN_MAX;
+        if has_room {
             asked.types.entry(job_type.to_owned()).or_default().insert(worker.to_owned(), now);
             asked.count += 1;
         }
+        has_room
     }
 
     /// Those that are there, by job type.

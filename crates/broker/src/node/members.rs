@@ -10,7 +10,7 @@ use skep_protocol::{Command, JobBatchIntent, PartitionId, Payload};
 use tokio::sync::{Notify, oneshot};
 
 use crate::error::BrokerError;
-use crate::jobs::Workers;
+use crate::jobs::{Workers, access};
 use crate::metrics::COMMANDS_REFUSED;
 use crate::partition::{Answer, Control, Inbox, Limiter, Request, Status, Store};
 use crate::replication::{EntryId, RaftReplication};
@@ -50,6 +50,8 @@ pub(crate) struct Members {
     accepting: AtomicBool,
     /// Who asks the partitions that this node leads for jobs.
     pub(crate) workers: Workers,
+    /// Workers that poll without the right to get any job.
+    pub(crate) unauthorized_workers: Workers,
     /// Told when a role or a health changes, and when a replica comes or goes.
     changed: Arc<Notify>,
 }
@@ -71,6 +73,7 @@ impl Members {
             map: RwLock::default(),
             accepting: AtomicBool::new(true),
             workers: Workers::default(),
+            unauthorized_workers: Workers::default(),
             changed: Arc::default(),
         });
         let woken = Arc::downgrade(&members);
@@ -183,7 +186,11 @@ impl Members {
             return Err(BrokerError::internal("there is no command to submit"));
         };
         if let Payload::JobBatch(JobBatchIntent::Activate, asked) = &taken.payload {
-            self.workers.ask(&asked.job_type, &asked.worker);
+            if access::is_authorized(&taken.caller) {
+                self.workers.ask(&asked.job_type, &asked.worker);
+            } else if self.unauthorized_workers.ask(&asked.job_type, &asked.worker) {
+                access::warn_unauthorized(&taken.caller, &asked.job_type, &asked.worker);
+            }
         }
         let bytes = taken.payload.encoded_len() + COMMAND_OVERHEAD_BYTES;
         if let Err(error) = member.limiter.accept(&taken.payload, bytes) {

@@ -32,7 +32,9 @@ use skep_engine::Response;
 use skep_env::Clock;
 use skep_env::fault::{FaultPoints, Targets};
 use skep_env::task::Dedicated;
-use skep_protocol::{Command, JobBatchIntent, JobBatchRecord, NO_KEY, PartitionId, Payload};
+use skep_protocol::{
+    Caller, Command, JobBatchIntent, JobBatchRecord, NO_KEY, PartitionId, Payload,
+};
 use skep_view::View;
 
 use crate::chaos;
@@ -290,7 +292,22 @@ impl RunningNode {
         request: JobBatchRecord,
         timeout: Duration,
     ) -> Result<Result<ActivatedJobs, Response>, BrokerError> {
+        self.activate_jobs_as(Caller::default(), partition, request, timeout).await
+    }
+
+    /// Like [`RunningNode::activate_jobs`], in the name of a caller and within its rights.
+    ///
+    /// # Errors
+    /// See [`BrokerError`].
+    pub async fn activate_jobs_as(
+        &self,
+        caller: Caller,
+        partition: PartitionId,
+        request: JobBatchRecord,
+        timeout: Duration,
+    ) -> Result<Result<ActivatedJobs, Response>, BrokerError> {
         let command = Command::new(NO_KEY, Payload::JobBatch(JobBatchIntent::Activate, request));
+        let command = Command { caller, ..command };
         // Other partitions may have jobs: nothing is gained by waiting for this one's leader.
         match self.ask(partition, command, timeout, Patience::None).await? {
             Answer::Jobs(jobs) => Ok(Ok(jobs)),

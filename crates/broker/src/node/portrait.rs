@@ -1,6 +1,6 @@
 //! What brokers tell people about themselves, wherever those ask.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use futures::future::join_all;
@@ -24,6 +24,8 @@ pub struct Portrait {
     pub views: Vec<ViewState>,
     /// By job type and name, the workers that ask it for jobs or have streams, and how many there are of this name.
     pub workers: BTreeMap<String, BTreeMap<String, u32>>,
+    /// By job type, the workers that lack the right to get any job. They are not among `workers`.
+    pub unauthorized_workers: BTreeMap<String, BTreeSet<String>>,
     /// It can purge, and its settings allow that.
     pub allows_purge: bool,
 }
@@ -89,6 +91,7 @@ impl Inner {
             faults: faults.map(|fault| fault.text).collect(),
             views: self.view.iter().flat_map(|view| view.reports()).map(view_state).collect(),
             workers: self.workers(),
+            unauthorized_workers: self.unauthorized_workers(),
             allows_purge: self.allows_purge(),
         }
     }
@@ -106,7 +109,7 @@ impl Inner {
     /// One with a stream has as many as are open; one that only asks is one.
     fn workers(&self) -> BTreeMap<String, BTreeMap<String, u32>> {
         let mut workers: BTreeMap<String, BTreeMap<String, u32>> = BTreeMap::new();
-        for stream in self.hub.status() {
+        for stream in self.hub.status().into_iter().filter(|it| it.spec.is_authorized()) {
             let of_type = workers.entry(stream.spec.job_type).or_default();
             *of_type.entry(stream.spec.worker).or_default() += 1;
         }
@@ -115,6 +118,16 @@ impl Inner {
             for name in names {
                 of_type.entry(name).or_insert(1);
             }
+        }
+        workers
+    }
+
+    fn unauthorized_workers(&self) -> BTreeMap<String, BTreeSet<String>> {
+        let polling = self.members.unauthorized_workers.names().into_iter();
+        let mut workers: BTreeMap<String, BTreeSet<String>> =
+            polling.map(|(job_type, names)| (job_type, names.into_iter().collect())).collect();
+        for stream in self.hub.status().into_iter().filter(|it| !it.spec.is_authorized()) {
+            workers.entry(stream.spec.job_type).or_default().insert(stream.spec.worker);
         }
         workers
     }

@@ -33,11 +33,22 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         }
     }
 
-    /// Activates jobs of a type for one stream after the other; true when none is left.
+    /// Activates jobs of a type for each group of streams; true when none is left for a poll.
     fn push_type(&mut self, job_type: &str, now_ms: i64, round: &mut Round) -> bool {
+        let mut all_pushed = false;
+        for group in self.parts.hub.groups(job_type) {
+            all_pushed |= self.push_group(job_type, group, now_ms, round);
+        }
+        all_pushed
+    }
+
+    /// Activates jobs for one stream of a group after the other; true when no job of the type is left.
+    fn push_group(&mut self, job_type: &str, group: u64, now_ms: i64, round: &mut Round) -> bool {
         let mut outcome = Outcome::default();
         while self.failure.is_none() && round.batch.len() < self.parts.round_bytes_max {
-            let Some((stream, granted)) = self.parts.hub.take_turn(job_type) else { return false };
+            let Some((stream, granted)) = self.parts.hub.take_turn(job_type, group) else {
+                return false;
+            };
             let command = activate(&stream, granted);
             let id = self.add_slot(Slot::Push { stream: stream.clone(), granted });
             let effects_before = round.effects.len();
@@ -51,7 +62,11 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             }
             self.parts.hub.give_back(&stream, granted - count);
             if count < granted && !truncated {
-                return true;
+                return !stream.spec.is_restricted();
+            }
+            if count == 0 && stream.spec.is_restricted() {
+                // The engine is still indexing a backlog, which writes nothing that would end this round.
+                break;
             }
         }
         // The rest has its turn in the next round.
@@ -68,9 +83,11 @@ fn activate(stream: &StreamSlot, jobs_max: u32) -> Command {
         jobs_max,
         fetch_variables: stream.spec.fetch_variables.clone(),
         with_lease: stream.spec.with_lease,
+        tenant_ids: stream.spec.tenant_ids.clone(),
         ..JobBatchRecord::default()
     };
-    Command::new(NO_KEY, Payload::JobBatch(JobBatchIntent::Activate, value))
+    let command = Command::new(NO_KEY, Payload::JobBatch(JobBatchIntent::Activate, value));
+    Command { caller: stream.spec.caller.clone(), ..command }
 }
 
 /// How many jobs the answer to `id` holds, and whether there are more; an answer without jobs is taken out.

@@ -218,7 +218,7 @@ pub(crate) fn stream_spec() -> JobStreamSpec {
         worker: "streamer".to_owned(),
         timeout_ms: 3_600_000,
         fetch_variables: Vec::new(),
-        with_lease: false,
+        ..Default::default()
     }
 }
 

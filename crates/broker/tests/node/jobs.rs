@@ -10,7 +10,7 @@ fn spec() -> JobStreamSpec {
         worker: "streamer".to_owned(),
         timeout_ms: 3_600_000,
         fetch_variables: Vec::new(),
-        with_lease: false,
+        ..Default::default()
     }
 }
 

@@ -16,7 +16,7 @@ use skep_broker::{
     StateSummary, Topology,
 };
 use skep_env::fault::Targets;
-use skep_protocol::{Command, JobBatchRecord, PartitionId};
+use skep_protocol::{Caller, Command, JobBatchRecord, PartitionId};
 use skep_view::{Answer, Asked};
 
 use crate::error::{ErrorKind, GatewayError};
@@ -65,6 +65,12 @@ pub struct OpenStream {
     pub timeout_ms: i64,
     /// Names of the variables to hand out; empty means all.
     pub fetch_variables: Vec<String>,
+    /// The tenants whose jobs it gets; none means the default tenant.
+    pub tenant_ids: Vec<String>,
+    /// The user or client that opened it.
+    pub caller: Option<String>,
+    /// Whether its caller may get any job at all.
+    pub is_authorized: bool,
     /// Jobs that were pushed and not taken by the transport yet.
     pub jobs_in_flight: u32,
     /// Its client is connected to another node.
@@ -141,9 +147,10 @@ pub trait Backend: Send + Sync + 'static {
         0
     }
 
-    /// Activates jobs of one partition.
+    /// Activates jobs of one partition, within the caller's rights.
     async fn activate_jobs(
         &self,
+        caller: Caller,
         partition: PartitionId,
         request: JobBatchRecord,
         timeout: Duration,
@@ -152,8 +159,12 @@ pub trait Backend: Send + Sync + 'static {
     /// Resolves when jobs of this type are announced after this call.
     fn jobs_available(&self, job_type: &str) -> BoxFuture<'static, ()>;
 
-    /// Opens a stream of pushed jobs over all partitions.
-    fn open_job_stream(&self, request: JobBatchRecord) -> Result<Box<dyn JobStream>, SubmitError>;
+    /// Opens a stream of pushed jobs over all partitions, within the caller's rights.
+    fn open_job_stream(
+        &self,
+        caller: Caller,
+        request: JobBatchRecord,
+    ) -> Result<Box<dyn JobStream>, SubmitError>;
 
     /// Open job streams.
     fn job_streams(&self) -> Vec<OpenStream>;

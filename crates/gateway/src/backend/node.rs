@@ -12,7 +12,7 @@ use skep_broker::{
     ActivatedJob, ActivatedJobs, BrokerError, DistributionStatus, JobStreamSpec, Portrait,
     ReplicaControl, ReplicaReport, Response, RunningNode, StateSummary, Topology,
 };
-use skep_protocol::{Command, JobBatchRecord, PartitionId};
+use skep_protocol::{Caller, Command, JobBatchRecord, PartitionId};
 use skep_view::{Answer, Asked};
 
 use crate::backend::{
@@ -115,11 +115,12 @@ impl Backend for RunningNode {
 
     async fn activate_jobs(
         &self,
+        caller: Caller,
         partition: PartitionId,
         request: JobBatchRecord,
         timeout: Duration,
     ) -> Result<Box<dyn Delivery>, SubmitError> {
-        match Self::activate_jobs(self, partition, request, timeout).await? {
+        match Self::activate_jobs_as(self, caller, partition, request, timeout).await? {
             Ok(jobs) => Ok(Box::new(jobs)),
             Err(Response::Rejected { intent, rejection }) => Err(SubmitError {
                 error: GatewayError::rejected(intent, &rejection),
@@ -136,13 +137,19 @@ impl Backend for RunningNode {
         Box::pin(Self::jobs_available(self, job_type))
     }
 
-    fn open_job_stream(&self, request: JobBatchRecord) -> Result<Box<dyn JobStream>, SubmitError> {
+    fn open_job_stream(
+        &self,
+        caller: Caller,
+        request: JobBatchRecord,
+    ) -> Result<Box<dyn JobStream>, SubmitError> {
         let spec = JobStreamSpec {
             job_type: request.job_type,
             worker: request.worker,
             timeout_ms: request.timeout_ms,
             fetch_variables: request.fetch_variables,
             with_lease: request.with_lease,
+            tenant_ids: request.tenant_ids,
+            caller,
         };
         Ok(Box::new(Self::open_job_stream(self, spec)?))
     }
@@ -150,6 +157,9 @@ impl Backend for RunningNode {
     fn job_streams(&self) -> Vec<OpenStream> {
         let streams = Self::job_streams(self).into_iter().map(|stream| OpenStream {
             id: stream.id,
+            is_authorized: stream.spec.is_authorized(),
+            caller: stream.spec.caller.name().map(str::to_owned),
+            tenant_ids: stream.spec.tenant_ids,
             job_type: stream.spec.job_type,
             worker: stream.spec.worker,
             timeout_ms: stream.spec.timeout_ms,

@@ -35,12 +35,14 @@ use self::endpoint::{Endpoint, Purpose};
 use self::origin::OriginPolicy;
 pub use self::origin::TrustedHosts;
 pub use self::rest_port::openapi_document;
+#[cfg(test)]
+pub(crate) use self::rest_port::router as rest_router;
 use crate::limits::{DRAIN_TIMEOUT, REQUEST_BYTES_MAX};
 use crate::proto::gateway_server::GatewayServer;
 use crate::search_proto::search_server::SearchServer;
 use crate::service::Gateway;
 use crate::transport::console::Console;
-use crate::transport::grpc::{GrpcService, Health, SearchService};
+use crate::transport::grpc::{GrpcService, Health, SearchService, require_login};
 use crate::transport::management::{self, Management};
 
 /// Where to listen. Port 0 takes a free one.
@@ -233,14 +235,11 @@ async fn grpc_router(gateway: Gateway) -> Router {
     let health = HealthServer::new(Health::new(&reporter, gateway.clone()));
     let search = SearchServer::new(SearchService::new(gateway.clone()));
     // Some clients compress requests unasked. Responses are not compressed.
-    let service = GatewayServer::new(GrpcService::new(gateway))
+    let service = GatewayServer::new(GrpcService::new(gateway.clone()))
         .accept_compressed(CompressionEncoding::Gzip)
         .max_decoding_message_size(REQUEST_BYTES_MAX);
-    Routes::new(service)
-        .add_service(health)
-        .add_service(search)
-        .prepare()
-        .into_axum_router()
+    let routes = Routes::new(service).add_service(health).add_service(search).prepare();
+    require_login(routes.into_axum_router(), gateway)
         .layer(MapResponseLayer::new(clear_size_error as fn(_) -> _))
 }
 

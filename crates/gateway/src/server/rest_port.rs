@@ -10,7 +10,7 @@ use crate::service::Gateway;
 use crate::transport::console::{self, Console};
 use crate::transport::http::openapi::{self, Schema};
 use crate::transport::http::route::{self, Route, route, tagged};
-use crate::transport::http::{json_response, problem};
+use crate::transport::http::{json_response, login, problem};
 use crate::transport::rest;
 
 pub(crate) fn router(gateway: &Gateway, console: Console) -> Router {
@@ -19,24 +19,26 @@ pub(crate) fn router(gateway: &Gateway, console: Console) -> Router {
         .method_not_allowed_fallback(problem::method_not_allowed)
         .layer(from_fn(problem::complete_any))
         .with_state(gateway.clone());
-    api.clone().merge(console::router(gateway.clone(), console, api)).merge(own)
+    let router = api.clone().merge(console::router(gateway.clone(), console, api)).merge(own);
+    login::require(router, gateway, all_routes)
+}
+
+fn all_routes() -> Vec<Route> {
+    [rest::routes(), routes(), console::routes()].into_iter().flatten().collect()
 }
 
 /// The OpenAPI document of this port, as JSON.
 #[must_use]
 pub fn openapi_document() -> &'static str {
-    static DOCUMENT: LazyLock<String> = LazyLock::new(|| {
-        let all: Vec<Route> =
-            [rest::routes(), routes(), console::routes()].into_iter().flatten().collect();
-        openapi::document(&all).to_string()
-    });
+    static DOCUMENT: LazyLock<String> =
+        LazyLock::new(|| openapi::document(&all_routes()).to_string());
     &DOCUMENT
 }
 
 fn routes() -> Vec<Route> {
     let document =
         route("GET /openapi.json", "Get this document", serve).returns(Schema::Map(&Schema::Any));
-    tagged([("Cluster", vec![document])])
+    tagged([("Cluster", vec![document.needs_login()])])
 }
 
 async fn serve() -> Response {

@@ -1,6 +1,7 @@
 mod decisions;
 mod jobs;
 mod limits;
+mod login_required;
 mod stop;
 mod wire;
 
@@ -549,7 +550,7 @@ async fn a_job_whose_stream_dies_goes_to_the_next_worker() {
         worker: request.worker.clone(),
         timeout_ms: request.timeout,
         fetch_variables: Vec::new(),
-        with_lease: false,
+        ..Default::default()
     };
     // A stream that got its job and is dropped before the transport took it.
     let mut stream = broker.open_job_stream(spec).unwrap();

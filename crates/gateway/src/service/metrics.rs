@@ -11,6 +11,8 @@ use crate::error::GatewayError;
 pub const REQUEST_SECONDS: &str = "skep_gateway_request_seconds";
 /// Requests that failed; labels `protocol`, `method` and `code`.
 pub const ERRORS_TOTAL: &str = "skep_gateway_errors_total";
+/// Requests that `--tenant-rate-limit` rejected; label `tenant`.
+pub const RATE_LIMITED_TOTAL: &str = "skep_gateway_rate_limited_total";
 /// Jobs given to clients; label `by` is `poll` or `stream`.
 pub const JOBS_DELIVERED_TOTAL: &str = "skep_gateway_jobs_delivered_total";
 /// Long polls that are waiting for jobs.

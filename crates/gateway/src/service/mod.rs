@@ -19,6 +19,7 @@ use skep_protocol::{Key, PartitionId, key};
 use tokio_util::sync::CancellationToken;
 
 pub use self::access::AccessPolicy;
+pub use self::access::TenantRateLimits;
 pub(crate) use self::access::{Call, Operation, Protocol, Scope};
 use self::access::{IdentitySource, Node};
 pub use self::command::Accepted;
@@ -36,6 +37,7 @@ struct Inner {
     node: Node,
     clock: Arc<dyn Clock>,
     metrics: Metrics,
+    rate_limiter: OnceLock<access::RateLimiter>,
     next_partition: AtomicU32,
     /// Per partition, the highest log position that a client of this gateway has seen.
     acknowledged: Mutex<BTreeMap<PartitionId, u64>>,
@@ -83,6 +85,7 @@ impl Gateway {
             node: Node::new(backend),
             clock,
             metrics: Metrics::new(),
+            rate_limiter: OnceLock::new(),
             next_partition: AtomicU32::new(0),
             acknowledged: Mutex::default(),
             stop: CancellationToken::new(),

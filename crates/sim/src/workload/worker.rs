@@ -4,7 +4,7 @@ use std::cell::Cell;
 use std::rc::Rc;
 use std::time::Duration;
 
-use skep_protocol::{JobBatchRecord, JobIntent, JobRecord, Key, PartitionId, Payload, key};
+use skep_protocol::{Caller, JobBatchRecord, JobIntent, JobRecord, Key, PartitionId, Payload, key};
 use skep_random::Chance;
 use skep_random::ERRORS;
 
@@ -66,7 +66,7 @@ async fn activate(
     };
     let backend = client.cluster.backend(client.node(chance));
     let invoked_ms = client.now_ms();
-    let answer = backend.activate_jobs(partition, request, TIMEOUT).await;
+    let answer = backend.activate_jobs(Caller::default(), partition, request, TIMEOUT).await;
     let mut jobs = Vec::new();
     let reply = match answer {
         Ok(delivery) => {

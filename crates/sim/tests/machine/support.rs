@@ -7,8 +7,8 @@ use bytes::Bytes;
 use skep_broker::Response;
 use skep_gateway::{Backend, SubmitError};
 use skep_protocol::{
-    Command, DeploymentIntent, DeploymentRecord, JobBatchRecord, JobIntent, JobRecord, Key, NO_KEY,
-    PartitionId, Payload, ProcessInstanceCreationIntent, ProcessInstanceCreationRecord,
+    Caller, Command, DeploymentIntent, DeploymentRecord, JobBatchRecord, JobIntent, JobRecord, Key,
+    NO_KEY, PartitionId, Payload, ProcessInstanceCreationIntent, ProcessInstanceCreationRecord,
     RejectionType, ResourceRecord, key,
 };
 
@@ -75,7 +75,7 @@ impl Client {
             jobs_max: 100,
             ..JobBatchRecord::default()
         };
-        let delivery = self.0.activate_jobs(partition, request, TIMEOUT).await?;
+        let delivery = self.0.activate_jobs(Caller::default(), partition, request, TIMEOUT).await?;
         let keys = delivery.jobs().iter().map(|job| job.key).collect();
         delivery.confirm();
         Ok(keys)

@@ -7,10 +7,13 @@ use bytes::{BufMut, BytesMut};
 use super::wire::{FrameError, Reader, put_text};
 
 /// Version of the frames that this code speaks.
-pub(crate) const PROTOCOL_VERSION: u16 = 2;
+pub(crate) const PROTOCOL_VERSION: u16 = 3;
 
 /// First version of the frames in which a stream can ask for leases.
 pub(crate) const PROTOCOL_VERSION_OF_LEASES: u16 = 2;
+
+/// First version of the frames in which commands and streams can be restricted by rights and tenants.
+pub(crate) const PROTOCOL_VERSION_OF_RIGHTS: u16 = 3;
 
 /// Oldest version of the frames that this code still understands.
 pub(crate) const PROTOCOL_VERSION_MIN: u16 = 1;

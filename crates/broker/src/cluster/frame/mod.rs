@@ -13,12 +13,13 @@ mod wire;
 
 use bytes::{BufMut, Bytes, BytesMut};
 use skep_engine::ActivatedJob;
-use skep_protocol::{Command, PartitionId};
+use skep_protocol::{Command, JobBatchIntent, JobBatchRecord, NO_KEY, PartitionId, Payload};
 
 pub(crate) use answer::{Answered, RemoteJobs};
 pub use hello::NodeName;
 pub(crate) use hello::{
-    Hello, PROTOCOL_VERSION, PROTOCOL_VERSION_MIN, PROTOCOL_VERSION_OF_LEASES, Purpose, Refusal,
+    Hello, PROTOCOL_VERSION, PROTOCOL_VERSION_MIN, PROTOCOL_VERSION_OF_LEASES,
+    PROTOCOL_VERSION_OF_RIGHTS, Purpose, Refusal,
 };
 pub(crate) use status::{NodeStatus, ReplicaState};
 use wire::{FrameError, Reader, put_bytes, put_len, put_text};
@@ -361,8 +362,14 @@ fn put_spec(out: &mut BytesMut, spec: &JobStreamSpec) {
         put_text(out, name);
     }
     // Left out where it says nothing: older nodes do not expect it.
-    if spec.with_lease {
-        out.put_u8(1);
+    if spec.with_lease || spec.is_restricted() {
+        out.put_u8(u8::from(spec.with_lease));
+    }
+    // Caller and tenants, as the command that activates the jobs carries them. Older nodes reject trailing bytes.
+    if spec.is_restricted() {
+        let batch = JobBatchRecord { tenant_ids: spec.tenant_ids.clone(), ..Default::default() };
+        let activation = Command::new(NO_KEY, Payload::JobBatch(JobBatchIntent::Activate, batch));
+        command::encode(&Command { caller: spec.caller.clone(), ..activation }, out);
     }
 }
 
@@ -373,5 +380,21 @@ fn spec(reader: &mut Reader) -> Result<JobStreamSpec, FrameError> {
     let count = reader.count(4)?;
     let fetch_variables = (0..count).map(|_| reader.text()).collect::<Result<_, _>>()?;
     let with_lease = !reader.is_at_end() && reader.bool()?;
-    Ok(JobStreamSpec { job_type, worker, timeout_ms, fetch_variables, with_lease })
+    let spec = JobStreamSpec {
+        job_type,
+        worker,
+        timeout_ms,
+        fetch_variables,
+        with_lease,
+        ..Default::default()
+    };
+    if reader.is_at_end() {
+        return Ok(spec);
+    }
+    match command::decode(reader)? {
+        Command { caller, payload: Payload::JobBatch(_, batch), .. } => {
+            Ok(JobStreamSpec { caller, tenant_ids: batch.tenant_ids, ..spec })
+        }
+        _ => Err(FrameError::Malformed("the restriction of a stream is no activation")),
+    }
 }

@@ -84,13 +84,26 @@ fn answers() -> Vec<Result<Answered, BrokerError>> {
     ]
 }
 
+#[test]
+fn a_restricted_stream_keeps_its_rights_in_bytes_that_earlier_releases_reject() {
+    let rights = skep_protocol::access::Rights::unrestricted();
+    let caller = skep_protocol::Caller::named("ada").with_rights(Some(rights.into()));
+    let plain = JobStreamSpec { job_type: "pay".to_owned(), ..JobStreamSpec::default() };
+    let restricted = JobStreamSpec { caller, tenant_ids: vec!["red".to_owned()], ..plain.clone() };
+    let [plain, restricted] = [plain, restricted].map(|spec| Frame::StreamOpen { stream: 1, spec });
+    // They read one more byte, for leases, and then expect the end of the frame.
+    assert!(restricted.encode().starts_with(&plain.encode()));
+    assert!(restricted.encode().len() > plain.encode().len() + 1);
+    assert_eq!(Frame::decode(restricted.encode()), Ok(restricted));
+}
+
 fn every_frame() -> Vec<Frame> {
     let spec = JobStreamSpec {
         job_type: "pay".to_owned(),
         worker: "w".to_owned(),
         timeout_ms: -1,
         fetch_variables: vec!["a".to_owned(), "b".to_owned()],
-        with_lease: false,
+        ..Default::default()
     };
     let with_lease = JobStreamSpec { with_lease: true, ..spec.clone() };
     let bytes = Bytes::from_static(b"document");

@@ -4,11 +4,13 @@
 //! the tenants that it names, and global permissions. The rest depends on the resource: commands carry the caller's
 //! rights to the engine, and the reads of `node.rs` filter rows.
 
+mod guards;
 mod node;
 mod operation;
 pub(crate) mod password;
 mod policy;
 mod principal;
+mod rate_limit;
 
 use std::sync::Arc;
 
@@ -22,6 +24,8 @@ use self::operation::Rule;
 pub use self::policy::AccessPolicy;
 pub(crate) use self::policy::IdentitySource;
 pub(crate) use self::principal::{Peer, Principal};
+pub(super) use self::rate_limit::RateLimiter;
+pub use self::rate_limit::TenantRateLimits;
 use super::Gateway;
 use super::command::outcome;
 use super::validate::excerpt;
@@ -83,7 +87,7 @@ impl Call {
     ) -> Result<T, GatewayError> {
         let (gateway, protocol) = (self.gateway.clone(), self.protocol);
         let start_us = gateway.inner.clock.monotonic_us();
-        let result = match self.authorize(operation) {
+        let result = match self.authorize(operation).and_then(Scope::within_rate_limit) {
             Ok(scope) => outcome::tracked(request(scope)).await,
             Err(denied) => Err(denied),
         };

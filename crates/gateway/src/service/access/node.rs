@@ -103,14 +103,14 @@ impl Scope {
         partition: PartitionId,
         request: JobBatchRecord,
     ) -> BoxFuture<'_, Result<Box<dyn Delivery>, SubmitError>> {
-        self.backend().activate_jobs(partition, request, REQUEST_TIMEOUT_DEFAULT)
+        self.backend().activate_jobs(self.caller(), partition, request, REQUEST_TIMEOUT_DEFAULT)
     }
 
     pub(in crate::service) fn open_job_stream(
         &self,
         request: JobBatchRecord,
     ) -> Result<Box<dyn JobStream>, GatewayError> {
-        self.backend().open_job_stream(request).map_err(|refused| refused.error)
+        self.backend().open_job_stream(self.caller(), request).map_err(|refused| refused.error)
     }
 
     /// Queries the engine state of a partition.

@@ -2,14 +2,14 @@
 
 mod delivery;
 mod poll;
+mod renewal;
+mod stream;
 
-use futures::{Stream, StreamExt, stream};
 use metrics::Gauge;
 use skep_protocol::JobBatchRecord;
 
 pub(crate) use self::delivery::Messages;
-use super::{Scope, validate};
-use crate::backend::Delivery;
+use super::{Call, validate};
 use crate::error::GatewayError;
 
 /// The parameters of a long poll or a job stream.
@@ -44,24 +44,10 @@ impl ActivationRequest {
     }
 }
 
-impl Scope {
-    /// Opens a job stream. It always ends with UNAVAILABLE, because clients do not reconnect after OK.
-    pub(crate) fn stream_jobs(
-        self,
-        request: ActivationRequest,
-    ) -> Result<impl Stream<Item = Result<Box<dyn Delivery>, GatewayError>> + Send, GatewayError>
-    {
-        let mut jobs = self.open_job_stream(request.record()?)?;
-        let stopping = self.gateway().stopping();
-        let open = GaugeGuard::new(&self.gateway().metrics().streams_open);
-        let deliveries = stream::poll_fn(move |context| jobs.poll_next(context));
-        let counted = deliveries.map(move |delivery| {
-            let _held_until_the_stream_is_dropped = &open;
-            self.gateway().metrics().jobs_pushed.increment(delivery.jobs().len() as u64);
-            Ok(delivery)
-        });
-        let end = async { Err(GatewayError::stopping("Reopen the stream with backoff")) };
-        Ok(counted.take_until(stopping).chain(stream::once(end)))
+impl Call {
+    /// Sets the tenants of a worker: all that it is assigned to, or else those that it names.
+    pub(crate) fn for_worker(self, wants_assigned: bool, tenant_ids: Vec<String>) -> Self {
+        if wants_assigned { self } else { self.for_tenants(tenant_ids) }
     }
 }
 

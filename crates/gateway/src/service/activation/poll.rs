@@ -10,15 +10,16 @@ use std::time::Duration;
 use skep_protocol::{JobBatchRecord, PartitionId};
 use tokio::time::Instant;
 
+use super::renewal::{Renewal, RenewedScope};
 use super::{ActivationRequest, GaugeGuard};
 use crate::backend::{BoxFuture, Delivery};
 use crate::error::{ErrorKind, GatewayError};
 use crate::limits::{JOBS_MAX, POLL_PROBE, POLL_TIMEOUT_DEFAULT, REQUEST_TIMEOUT_MAX};
-use crate::service::{Gateway, Scope};
+use crate::service::Scope;
 
 /// A long poll in progress.
 pub(crate) struct Poll {
-    scope: Scope,
+    access: RenewedScope,
     record: JobBatchRecord,
     remaining: u32,
     found: bool,
@@ -49,7 +50,7 @@ impl Scope {
     /// Validates the request and starts a long poll.
     pub(crate) fn poll_jobs(self, request: ActivationRequest) -> Result<Poll, GatewayError> {
         let (requested, timeout_ms) = (request.jobs_max, request.request_timeout_ms);
-        let record = request.record()?;
+        let record = JobBatchRecord { tenant_ids: self.job_tenants(), ..request.record()? };
         // Clients do request zero jobs.
         let Ok(jobs_max) = u32::try_from(requested) else {
             return Err(GatewayError::invalid(format!(
@@ -63,7 +64,14 @@ impl Scope {
         };
         let remaining = jobs_max.min(JOBS_MAX);
         let deadline = wait.map(|wait| Instant::now() + wait);
-        Ok(Poll { scope: self, record, remaining, found: false, deadline, round: None })
+        Ok(Poll {
+            access: RenewedScope::new(self)?,
+            record,
+            remaining,
+            found: false,
+            deadline,
+            round: None,
+        })
     }
 }
 
@@ -87,7 +95,7 @@ impl Poll {
             }
             let Some(deadline) = self.deadline else { return Ok(None) };
             if Instant::now() >= deadline
-                || !wait(self.scope.gateway(), round.notified, deadline).await?
+                || !wait(&mut self.access, round.notified, deadline).await?
             {
                 return Ok(None);
             }
@@ -99,10 +107,20 @@ impl Poll {
         self.record.response_bytes_left = bytes_left as u64;
     }
 
+    /// Follows the caller's rights, and returns whether they have changed. An expiry ends the poll without an error.
+    fn renew(&mut self) -> Result<bool, GatewayError> {
+        match self.access.renew()? {
+            Renewal::Unchanged => return Ok(false),
+            Renewal::Changed => self.record.tenant_ids = self.access.scope.job_tenants(),
+            Renewal::Expired => self.remaining = 0,
+        }
+        Ok(true)
+    }
+
     fn begin_round(&self) -> Round {
         Round {
-            notified: self.scope.gateway().node().jobs_available(&self.record.job_type),
-            first: self.scope.gateway().next_partition(),
+            notified: self.access.scope.gateway().node().jobs_available(&self.record.job_type),
+            first: self.access.scope.gateway().next_partition(),
             visited: 0,
             responded: false,
             refused: None,
@@ -114,14 +132,21 @@ impl Poll {
         &mut self,
         round: &mut Round,
     ) -> Result<Option<Box<dyn Delivery>>, GatewayError> {
-        let partitions = self.scope.gateway().node().partitions().max(1);
+        let partitions = self.access.scope.gateway().node().partitions().max(1);
+        self.renew()?;
         while round.visited < partitions && self.remaining > 0 {
             let partition = (round.first - 1 + round.visited) % partitions + 1;
             round.visited += 1;
             self.record.jobs_max = self.remaining;
-            let response = self.scope.activate_jobs(partition, self.record.clone());
-            match self.scope.gateway().response(response).await {
-                // Oversized jobs were skipped: query the same partition again.
+            let response = self.access.scope.activate_jobs(partition, self.record.clone());
+            let response = self.access.scope.gateway().response(response).await;
+            if self.renew()? {
+                // Dropping the response hands back its jobs.
+                round.visited -= 1;
+                continue;
+            }
+            match response {
+                // Oversized or forbidden jobs were skipped: query the same partition again.
                 Ok(delivery)
                     if delivery.jobs().is_empty() && delivery.truncated() && !self.found =>
                 {
@@ -131,7 +156,7 @@ impl Poll {
                 Ok(delivery) => {
                     let count = u32::try_from(delivery.jobs().len()).unwrap_or(u32::MAX);
                     self.remaining = self.remaining.saturating_sub(count);
-                    self.scope.gateway().metrics().jobs_polled.increment(u64::from(count));
+                    self.access.scope.gateway().metrics().jobs_polled.increment(u64::from(count));
                     self.found = true;
                     return Ok(Some(delivery));
                 }
@@ -156,16 +181,18 @@ impl Poll {
 
 /// Waits until the next round is due; false at the deadline.
 async fn wait(
-    gateway: &Gateway,
+    access: &mut RenewedScope,
     notified: BoxFuture<'static, ()>,
     deadline: Instant,
 ) -> Result<bool, GatewayError> {
-    let _waiting = GaugeGuard::new(&gateway.metrics().polls_waiting);
+    let _waiting = GaugeGuard::new(&access.scope.gateway().metrics().polls_waiting);
+    let stopping = access.scope.gateway().stopping();
     let probe = (Instant::now() + POLL_PROBE).min(deadline);
     tokio::select! {
         biased;
         () = notified => Ok(true),
         () = tokio::time::sleep_until(probe) => Ok(probe < deadline),
-        () = gateway.stopping() => Err(GatewayError::stopping("Poll again with backoff")),
+        () = access.due() => Ok(true),
+        () = stopping => Err(GatewayError::stopping("Poll again with backoff")),
     }
 }

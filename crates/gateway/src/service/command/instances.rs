@@ -118,6 +118,7 @@ impl Scope {
         let payload = |_| Payload::HistoryDeletion(HistoryDeletionIntent::Delete, record);
         // Only the view knows ended instances. The command is sent regardless: another replica may still have it.
         let found = self.get(&skep_view::entity::PROCESS_INSTANCES, key).await;
+        self.authorize_deletion(key, &found)?;
         self.execute_by_key(key, operation_reference, payload).await?;
         match found {
             Err(error) if error.kind == ErrorKind::NotFound => Err(error),

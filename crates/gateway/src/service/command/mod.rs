@@ -6,6 +6,7 @@
 mod batch_operations;
 mod evaluation;
 mod global_listeners;
+mod history;
 mod instances;
 mod jobs;
 mod messages;

@@ -5,7 +5,8 @@ use std::time::Duration;
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
 use skep_broker::read::{Awaited, Finding, Question};
-use skep_protocol::NO_KEY;
+use skep_protocol::access::Rights;
+use skep_protocol::{NO_KEY, permission};
 
 use crate::error::{ErrorKind, GatewayError};
 use crate::limits::{CAUSE_CHARS_MAX, DIAGNOSIS_TIMEOUT};
@@ -33,7 +34,7 @@ impl Scope {
             {
                 return Some(GatewayError::new(
                     ErrorKind::DeadlineExceeded,
-                    text(&awaited, timeout),
+                    text(&awaited, timeout, self.rights().map(|it| &**it)),
                 ));
             }
         }
@@ -41,7 +42,7 @@ impl Scope {
     }
 }
 
-fn text(awaited: &Awaited, timeout: Duration) -> String {
+fn text(awaited: &Awaited, timeout: Duration, rights: Option<&Rights>) -> String {
     let instance = awaited.process_instance_key;
     let expected = format!(
         "Expected process instance '{instance}' to complete within {} ms, but",
@@ -51,6 +52,10 @@ fn text(awaited: &Awaited, timeout: Duration) -> String {
         return format!("{expected} it is still active. It has no incident and keeps running");
     };
     let (key, record) = (incident.key, &incident.record);
+    let read = permission!(ProcessDefinition: ReadProcessInstance);
+    if rights.is_some_and(|rights| !rights.allows(read, &record.bpmn_process_id)) {
+        return format!("{expected} an incident stops it. Its details need the permission {read}");
+    }
     let cause = match record.error_message.char_indices().nth(CAUSE_CHARS_MAX) {
         Some((end, _)) => format!("{}...", &record.error_message[..end]),
         None => record.error_message.clone(),

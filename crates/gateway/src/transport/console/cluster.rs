@@ -1,6 +1,6 @@
 //! Data for the cluster page: brokers, partitions, disks, exporters and workers.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use axum::Extension;
 use serde_json::{Value, json};
@@ -132,11 +132,20 @@ fn all(mut work: Workloads, portraits: &BTreeMap<u32, Option<Portrait>>) -> Valu
     for (job_type, connected) in workers::connected(portraits.values().flatten()) {
         work.entry(job_type.to_owned()).or_default().connected = connected;
     }
+    let mut unauthorized: BTreeMap<&String, BTreeSet<&String>> = BTreeMap::new();
+    for (job_type, names) in portraits.values().flatten().flat_map(|it| &it.unauthorized_workers) {
+        work.entry(job_type.clone()).or_default();
+        unauthorized.entry(job_type).or_default().extend(names);
+    }
     let shown = work.into_iter().map(|(job_type, work)| {
         let Workload { connected, waiting, taken, failed } = work;
-        json!({
+        let mut shown = json!({
             "jobType": job_type, "connected": connected, "waiting": waiting, "taken": taken, "failed": failed,
-        })
+        });
+        if let Some(names) = unauthorized.get(&job_type) {
+            shown["unauthorized"] = json!(names);
+        }
+        shown
     });
     shown.collect()
 }

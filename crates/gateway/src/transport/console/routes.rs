@@ -19,17 +19,18 @@ pub(crate) fn routes() -> Vec<Route> {
         route("GET /console/api/cluster", "Get brokers, exporters and workers", cluster::cluster).returns(CLUSTER),
         route("GET /console/api/changes", "Stream changed keys", changes::changes).serves("text/event-stream"),
         route("GET /console/api/csv/{*list}", "Download the search `/v2/{list}/search` as CSV", download::csv)
-            .serves("text/csv").errors(&[404, 500, 501, 504]),
+            .serves("text/csv").errors(&[404, 500, 501, 504]).needs_login(),
     ];
     let mut pages = vec![
-        route("GET /", "Redirect a browser to the console", redirects::root).responds(303, None).errors(&[404]),
+        route("GET /", "Redirect a browser to the console", redirects::root).responds(303, None).errors(&[404])
+            .public(),
     ];
     pages.extend(["/console", "/console/", "/console/{*path}"].map(|path| {
-        Route::new("GET", path, "Get a page or an asset", files::file).serves("*/*").errors(&[404])
+        Route::new("GET", path, "Get a page or an asset", files::file).serves("*/*").errors(&[404]).public()
     }));
     let old = ["/operate", "/operate/", "/operate/{*path}", "/tasklist", "/tasklist/", "/tasklist/{*path}"];
     pages.extend(old.map(|path| {
-        Route::new("GET", path, "Redirect an Operate or Tasklist URL", redirects::follow).responds(303, None)
+        Route::new("GET", path, "Redirect an Operate or Tasklist URL", redirects::follow).responds(303, None).public()
     }));
     let api = api.map(|it| it.note("For the console only: it can change with any version."));
     tagged([("Console", api.into()), ("Console", pages)])
@@ -71,6 +72,7 @@ const BROKER: Schema = Object(&[
 #[rustfmt::skip]
 const WORKLOAD: Schema = Object(&[
     ("jobType", Text), ("connected", Integer), ("waiting", Integer), ("taken", Integer), ("failed", Integer),
+    ("unauthorized", Optional(&List(&Text))),
 ]);
 
 #[rustfmt::skip]

@@ -16,12 +16,26 @@ use crate::limits::ANSWER_BYTES_MAX;
 use crate::proto;
 use crate::proto::activated_job as contract;
 use crate::service::command::{JobResult, TaskAttributes};
-use crate::service::validate;
+use crate::service::{Call, validate};
 use crate::transcode;
 
 /// `None` for an empty string.
 fn some(text: &str) -> Option<String> {
     (!text.is_empty()).then(|| text.to_owned())
+}
+
+/// The call of a worker, with the tenants that it selects.
+pub(super) fn worker(
+    call: Call,
+    filter: i32,
+    tenant_ids: Vec<String>,
+) -> Result<Call, GatewayError> {
+    let filter = proto::TenantFilter::try_from(filter).map_err(|_| {
+        GatewayError::invalid(format!(
+            "Expected tenantFilter PROVIDED or ASSIGNED, but found {filter}"
+        ))
+    })?;
+    Ok(call.for_worker(filter == proto::TenantFilter::Assigned, tenant_ids))
 }
 
 pub(super) fn activated_job(activated: &ActivatedJob) -> Result<proto::ActivatedJob, GatewayError> {

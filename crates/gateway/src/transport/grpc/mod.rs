@@ -4,12 +4,14 @@ mod convert;
 mod decisions;
 mod health;
 mod jobs;
+mod login;
 mod modification;
 mod search;
 mod service;
 mod status;
 
 pub(crate) use health::Health;
+pub(crate) use login::require_login;
 pub use search::SearchService;
 pub use service::GrpcService;
 

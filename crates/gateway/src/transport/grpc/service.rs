@@ -15,7 +15,7 @@ use super::convert::{
 };
 use super::decisions::{deployed, evaluation, process_metadata};
 use super::jobs::{
-    changed_priority, completion, failure, poll_response, pushed_jobs, thrown_error,
+    changed_priority, completion, failure, poll_response, pushed_jobs, thrown_error, worker,
 };
 use super::modification::{is_dry_run, migration, modification};
 use super::status::{MessageLimit, status};
@@ -233,7 +233,8 @@ impl proto::gateway_server::Gateway for GrpcService {
         request: Request<proto::ActivateJobsRequest>,
     ) -> Reply<Self::ActivateJobsStream> {
         let (call, request) = self.call(request);
-        let scope = call.for_tenants(request.tenant_ids).authorize(Operation::ActivateJobs)?;
+        let scope = worker(call, request.tenant_filter, request.tenant_ids)?
+            .authorize(Operation::ActivateJobs)?;
         let poll = scope.poll_jobs(ActivationRequest {
             job_type: request.r#type,
             worker: request.worker,
@@ -258,7 +259,8 @@ impl proto::gateway_server::Gateway for GrpcService {
         request: Request<proto::StreamActivatedJobsRequest>,
     ) -> Reply<Self::StreamActivatedJobsStream> {
         let (call, request) = self.call(request);
-        let scope = call.for_tenants(request.tenant_ids).authorize(Operation::StreamJobs)?;
+        let scope = worker(call, request.tenant_filter, request.tenant_ids)?
+            .authorize(Operation::StreamJobs)?;
         let request = ActivationRequest {
             job_type: request.r#type,
             worker: request.worker,

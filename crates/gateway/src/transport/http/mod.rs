@@ -1,6 +1,7 @@
 //! Shared code of the HTTP transports: routes, strict extractors, problem details and OpenAPI.
 
 mod extract;
+pub(crate) mod login;
 pub(crate) mod openapi;
 pub(crate) mod problem;
 pub(crate) mod route;

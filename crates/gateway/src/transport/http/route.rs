@@ -34,7 +34,15 @@ pub(crate) struct Route {
     pub(super) paged: bool,
     /// Error statuses besides those that follow from the inputs.
     pub(super) errors: &'static [u16],
+    /// The declared rule. Without one, the route needs a login and its handler has to authorize a `Call`.
+    access: Option<Access>,
     handler: MethodRouter<Gateway>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Access {
+    Public,
+    Login,
 }
 
 /// What the types of a handler's extractors do not say about the request body.
@@ -78,6 +86,7 @@ impl Route {
             responses: Vec::new(),
             paged: false,
             errors: &[],
+            access: None,
             handler: on(filter.expect("an HTTP method"), handler),
         }
     }
@@ -130,6 +139,20 @@ impl Route {
         Self { errors, ..self }
     }
 
+    /// Serves anonymous callers.
+    pub(crate) fn public(self) -> Self {
+        Self { access: Some(Access::Public), ..self }
+    }
+
+    /// Serves every authenticated caller, although the handler authorizes no `Call`.
+    pub(crate) fn needs_login(self) -> Self {
+        Self { access: Some(Access::Login), ..self }
+    }
+
+    pub(super) fn is_public(&self) -> bool {
+        self.access == Some(Access::Public)
+    }
+
     pub(crate) fn note(self, description: &'static str) -> Self {
         Self { description: Some(description), ..self }
     }
@@ -146,8 +169,17 @@ pub(crate) fn tagged(groups: impl IntoIterator<Item = (&'static str, Vec<Route>)
     groups.into_iter().flat_map(with_tag).collect()
 }
 
-/// The router that serves these routes.
+/// The router that serves these routes. It panics if one of them has no access rule.
 pub(crate) fn router(routes: Vec<Route>) -> Router<Gateway> {
+    for route in routes.iter().filter(|route| route.access.is_none()) {
+        let mut inputs = Inputs::default();
+        (route.inputs)(&mut inputs);
+        assert!(
+            inputs.has_call,
+            "{} {} has no access rule: take a `Call`, or declare it `public()` or `needs_login()`",
+            route.method, route.path
+        );
+    }
     routes.into_iter().fold(Router::new(), |router, route| router.route(route.path, route.handler))
 }
 

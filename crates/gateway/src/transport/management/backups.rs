@@ -2,10 +2,8 @@
 //!
 //! Paths and shapes match the Zeebe management API, under both its older and its newer name.
 
-use axum::Router;
 use axum::extract::{Path, State};
 use axum::response::{IntoResponse, Response};
-use axum::routing::get;
 use http::StatusCode;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
@@ -14,7 +12,9 @@ use skep_broker::metadata::ManageRequest;
 use skep_env::rfc3339;
 
 use super::Management;
+use super::route::{Route, Rule, route};
 use crate::json::Json;
+use crate::service::Operation;
 use crate::transport::http::{Body, Problem};
 
 type Reply = Result<Response, Problem>;
@@ -125,12 +125,17 @@ fn part_json(status: &PartStatus, version: &str) -> String {
 }
 
 /// The routes, under each of the names that the API has had.
-pub(super) fn routes() -> Router<Management> {
-    ["backups", "backupRuntime", "backup-runtime"].iter().fold(Router::new(), |router, name| {
-        router
-            .route(&format!("/actuator/{name}"), get(list).post(take))
-            .route(&format!("/actuator/{name}/{{id}}"), get(show).post(take_named).delete(delete))
-    })
+#[rustfmt::skip]
+pub(super) fn routes() -> Vec<Route> {
+    let [read, create] = [Operation::ReadBackups, Operation::TakeBackup].map(Rule::Needs);
+    let under = |name: &str| [
+        route(&format!("GET /actuator/{name}"), read, list),
+        route(&format!("POST /actuator/{name}"), create, take),
+        route(&format!("GET /actuator/{name}/{{id}}"), read, show),
+        route(&format!("POST /actuator/{name}/{{id}}"), create, take_named),
+        route(&format!("DELETE /actuator/{name}/{{id}}"), Rule::Needs(Operation::DeleteBackup), delete),
+    ];
+    ["backups", "backupRuntime", "backup-runtime"].into_iter().flat_map(under).collect()
 }
 
 #[cfg(test)]

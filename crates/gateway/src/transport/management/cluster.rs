@@ -5,10 +5,8 @@
 
 use std::collections::BTreeSet;
 
-use axum::Router;
 use axum::extract::{Path, State};
 use axum::response::{IntoResponse, Response};
-use axum::routing::{get, post};
 use http::{StatusCode, header};
 use serde::Deserialize;
 use skep_broker::metadata::{
@@ -16,6 +14,8 @@ use skep_broker::metadata::{
 };
 
 use super::Management;
+use super::route::{READ, Route, Rule, route};
+use crate::service::Operation;
 use crate::transport::http::{Body, OptionalBody, Problem, Query};
 
 impl From<Refusal> for Problem {
@@ -273,22 +273,26 @@ async fn ban() -> Problem {
 }
 
 /// The routes.
-pub(super) fn routes() -> Router<Management> {
-    Router::new()
-        .route("/actuator/cluster", get(cluster).patch(patch))
-        .route("/actuator/cluster/brokers", post(set_brokers))
-        .route("/actuator/cluster/brokers/{broker}", post(add_broker).delete(remove_broker))
-        .route(
-            "/actuator/cluster/brokers/{broker}/partitions/{partition}",
-            post(join).delete(leave),
-        )
-        .route("/actuator/cluster/changes/{id}", get(show_change).delete(cancel_change))
-        .route("/actuator/cluster/purge", post(purge))
-        .route("/actuator/rebalance", post(rebalance))
-        .route("/actuator/exporting", get(exporting))
-        .route("/actuator/exporting/pause", post(pause_exporting))
-        .route("/actuator/exporting/resume", post(resume_exporting))
-        .route("/actuator/banning/{key}", post(ban))
+#[rustfmt::skip]
+pub(super) fn routes() -> Vec<Route> {
+    let [change, pause] = [Operation::ChangeCluster, Operation::PauseExporting].map(Rule::Needs);
+    vec![
+        route("GET /actuator/cluster", READ, cluster),
+        route("PATCH /actuator/cluster", change, patch),
+        route("POST /actuator/cluster/brokers", change, set_brokers),
+        route("POST /actuator/cluster/brokers/{broker}", change, add_broker),
+        route("DELETE /actuator/cluster/brokers/{broker}", change, remove_broker),
+        route("POST /actuator/cluster/brokers/{broker}/partitions/{partition}", change, join),
+        route("DELETE /actuator/cluster/brokers/{broker}/partitions/{partition}", change, leave),
+        route("GET /actuator/cluster/changes/{id}", READ, show_change),
+        route("DELETE /actuator/cluster/changes/{id}", change, cancel_change),
+        route("POST /actuator/cluster/purge", Rule::Needs(Operation::PurgeCluster), purge),
+        route("POST /actuator/rebalance", change, rebalance),
+        route("GET /actuator/exporting", READ, exporting),
+        route("POST /actuator/exporting/pause", pause, pause_exporting),
+        route("POST /actuator/exporting/resume", pause, resume_exporting),
+        route("POST /actuator/banning/{key}", Rule::Needs(Operation::BanInstance), ban),
+    ]
 }
 
 #[cfg(test)]

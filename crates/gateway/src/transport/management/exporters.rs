@@ -4,16 +4,16 @@ mod dead_letters;
 
 use std::collections::BTreeMap;
 
-use axum::Router;
 use axum::extract::{Path, State};
 use axum::response::{IntoResponse, Response};
-use axum::routing::{get, post};
 use http::{StatusCode, header};
 use serde::Deserialize;
 use skep_broker::metadata::{ExporterChange, ManageRequest};
 use skep_protocol::PartitionId;
 
 use super::Management;
+use super::route::{READ, Route, Rule, route};
+use crate::service::Operation;
 use crate::transport::http::{Problem, Query};
 
 type Reply = Result<Response, Problem>;
@@ -92,11 +92,14 @@ fn wanted(action: &str, details: &Details, now_ms: i64) -> Result<ExporterChange
 }
 
 /// The routes.
-pub(super) fn routes() -> Router<Management> {
-    Router::new()
-        .route("/actuator/exporters", get(all))
-        .route("/actuator/exporters/{exporter}/{action}", post(change))
-        .merge(dead_letters::routes())
+#[rustfmt::skip]
+pub(super) fn routes() -> Vec<Route> {
+    let by_action = Rule::PauseOr(["pause", "resume"], Operation::ChangeExporter);
+    let own = [
+        route("GET /actuator/exporters", READ, all),
+        route("POST /actuator/exporters/{exporter}/{action}", by_action, change),
+    ];
+    own.into_iter().chain(dead_letters::routes()).collect()
 }
 
 #[cfg(test)]

@@ -2,17 +2,16 @@
 
 use std::sync::Arc;
 
-use axum::Router;
 use axum::extract::{Path, Request, State};
-use axum::middleware::{self, Next};
+use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
-use axum::routing::get;
 use http::{StatusCode, header};
 use serde::Serialize;
 use skep_env::fault::{FaultPoints, FaultSpec, Refusal, RefusalKind};
 use subtle::ConstantTimeEq;
 
 use super::Management;
+use super::route::{Route, Rule, route};
 use crate::transport::http::{Body, Problem};
 
 /// The fault points of this node, and the token that protects them.
@@ -24,17 +23,20 @@ pub struct Chaos {
 }
 
 /// The routes. Every node has them, and reports it if fault injection is off.
-pub(super) fn routes(management: &Management) -> Router<Management> {
-    let guarded = middleware::from_fn_with_state(management.clone(), guard);
-    Router::new()
-        .route("/actuator/chaos/faults", get(list).post(arm).delete(clear_all))
-        .route("/actuator/chaos/faults/{id}", get(one).delete(clear))
-        .route("/actuator/chaos/points", get(points))
-        .route_layer(guarded)
+#[rustfmt::skip]
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        route("GET /actuator/chaos/faults", Rule::ChaosToken, list),
+        route("POST /actuator/chaos/faults", Rule::ChaosToken, arm),
+        route("DELETE /actuator/chaos/faults", Rule::ChaosToken, clear_all),
+        route("GET /actuator/chaos/faults/{id}", Rule::ChaosToken, one),
+        route("DELETE /actuator/chaos/faults/{id}", Rule::ChaosToken, clear),
+        route("GET /actuator/chaos/points", Rule::ChaosToken, points),
+    ]
 }
 
 /// Middleware that checks the bearer token.
-async fn guard(State(management): State<Management>, request: Request, next: Next) -> Response {
+pub(super) async fn guard(management: &Management, request: Request, next: Next) -> Response {
     let Some(chaos) = management.chaos() else {
         return unarmed().into_response();
     };

@@ -9,11 +9,12 @@
 
 use axum::extract::State;
 use axum::response::{IntoResponse, Response};
-use http::StatusCode;
+use http::{Extensions, StatusCode};
 use skep_broker::{PartitionHealth, PartitionStatus, Topology};
 
 use super::{Management, distributions};
 use crate::json::Json;
+use crate::service::{Call, Operation, Protocol};
 
 fn answer(up: bool, details: Option<String>) -> Response {
     let mut json = Json::object();
@@ -57,7 +58,7 @@ pub(super) async fn readiness(State(management): State<Management>) -> Response 
     answer(management.started() && is_ready(&topology(&management)), None)
 }
 
-pub(super) async fn overall(State(management): State<Management>) -> Response {
+pub(super) async fn overall(State(management): State<Management>, request: Extensions) -> Response {
     let topology = topology(&management);
     let mut up = management.started() && is_ready(&topology);
     let mut components = Json::object();
@@ -106,5 +107,7 @@ pub(super) async fn overall(State(management): State<Management>) -> Response {
         component.string("reason", &late);
         components.raw("distribution", &component.end());
     }
-    answer(up, Some(components.end()))
+    // A reason can quote a record, so a probe without SYSTEM READ gets only the status.
+    let call = Call::new(management.gateway(), Protocol::Rest, &request);
+    answer(up, call.authorize(Operation::ReadManagement).is_ok().then(|| components.end()))
 }

@@ -18,6 +18,10 @@ pub(super) async fn all(State(management): State<Management>) -> Response {
         entry.string("worker", &stream.worker);
         entry.integer("timeoutMs", stream.timeout_ms);
         entry.integer("jobsInFlight", i64::from(stream.jobs_in_flight));
+        if let Some(caller) = &stream.caller {
+            entry.string("caller", caller);
+            entry.boolean("isAuthorized", stream.is_authorized);
+        }
         entry.end()
     };
     let mut json = Json::object();
@@ -64,7 +68,7 @@ fn metadata(stream: &OpenStream) -> Value {
         "worker": stream.worker,
         "timeout": format!("PT{}S", stream.timeout_ms as f64 / 1000.0),
         "fetchVariables": stream.fetch_variables,
-        "tenantIds": [DEFAULT_TENANT],
+        "tenantIds": if stream.tenant_ids.is_empty() { json!([DEFAULT_TENANT]) } else { json!(stream.tenant_ids) },
     })
 }
 

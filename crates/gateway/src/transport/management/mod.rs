@@ -14,16 +14,18 @@ mod job_streams;
 mod loggers;
 mod metrics;
 mod records;
+mod recovery;
 mod replicas;
+pub(crate) mod route;
 mod view;
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use axum::Router;
-use axum::routing::{get, post};
 
-use crate::service::Gateway;
+use self::route::{READ, Route, Rule, route};
+use crate::service::{Gateway, Operation};
 use crate::transport::http::problem;
 pub use faults::Chaos;
 pub use loggers::{LogControl, LogLevel};
@@ -43,6 +45,7 @@ struct Inner {
     started: AtomicBool,
     chaos: OnceLock<Chaos>,
     records: OnceLock<Arc<dyn PullRecords>>,
+    recovery_token: OnceLock<String>,
 }
 
 impl Management {
@@ -52,7 +55,18 @@ impl Management {
         let started = AtomicBool::new(false);
         let chaos = OnceLock::new();
         let records = OnceLock::new();
-        Self { inner: Arc::new(Inner { gateway, metrics, logs, started, chaos, records }) }
+        let recovery_token = OnceLock::new();
+        Self {
+            inner: Arc::new(Inner {
+                gateway,
+                metrics,
+                logs,
+                started,
+                chaos,
+                records,
+                recovery_token,
+            }),
+        }
     }
 
     /// Enables fault injection.
@@ -66,6 +80,13 @@ impl Management {
     #[must_use]
     pub fn with_records(self, records: Arc<dyn PullRecords>) -> Self {
         let _ = self.inner.records.set(records);
+        self
+    }
+
+    /// Accepts this token for repairs while the identity data is unavailable.
+    #[must_use]
+    pub fn with_recovery_token(self, token: String) -> Self {
+        let _ = self.inner.recovery_token.set(token);
         self
     }
 
@@ -91,35 +112,42 @@ impl Management {
     }
 }
 
-/// The routes.
+/// Every route with its rule.
+#[rustfmt::skip]
+pub(crate) fn routes() -> Vec<Route> {
+    let change_clock = Rule::Needs(Operation::ChangeClock);
+    let own = vec![
+        route("GET /health", Rule::Public, health::overall),
+        route("GET /ready", Rule::Public, health::readiness),
+        route("GET /startup", Rule::Public, health::startup),
+        route("GET /actuator/health", Rule::Public, health::overall),
+        route("GET /actuator/health/liveness", Rule::Public, health::liveness),
+        route("GET /actuator/health/readiness", Rule::Public, health::readiness),
+        route("GET /actuator/health/startup", Rule::Public, health::startup),
+        route("GET /actuator/health/status", Rule::Public, health::overall),
+        route("GET /metrics", Rule::Metrics, metrics::render),
+        route("GET /actuator/prometheus", Rule::Metrics, metrics::render),
+        route("GET /actuator/loggers", READ, loggers::all),
+        route("GET /actuator/loggers/{name}", READ, loggers::one),
+        route("POST /actuator/loggers/{name}", Rule::Needs(Operation::SetLogLevel), loggers::set),
+        route("GET /actuator/clock", READ, clock::now),
+        route("DELETE /actuator/clock", change_clock, clock::reset),
+        route("POST /actuator/clock/pin", change_clock, clock::pin),
+        route("POST /actuator/clock/add", change_clock, clock::add),
+        route("GET /actuator/distributions", READ, distributions::pending),
+        route("GET /actuator/view", READ, view::all),
+        route("GET /actuator/jobstreams", READ, job_streams::all),
+        route("GET /actuator/jobstreams/client", READ, job_streams::of_clients),
+        route("GET /actuator/jobstreams/remote", READ, job_streams::served),
+        route("GET /actuator/records", Rule::AllData(Operation::ReadRecords), records::after),
+    ];
+    [own, cluster::routes(), replicas::routes(), backups::routes(), exporters::routes(), faults::routes()]
+        .into_iter().flatten().collect()
+}
+
+/// The router of the management port.
 pub fn router(management: Management) -> Router {
-    Router::new()
-        .route("/health", get(health::overall))
-        .route("/ready", get(health::readiness))
-        .route("/startup", get(health::startup))
-        .route("/actuator/health", get(health::overall))
-        .route("/actuator/health/liveness", get(health::liveness))
-        .route("/actuator/health/readiness", get(health::readiness))
-        .route("/actuator/health/startup", get(health::startup))
-        .route("/actuator/health/status", get(health::overall))
-        .route("/metrics", get(metrics::render))
-        .route("/actuator/prometheus", get(metrics::render))
-        .route("/actuator/loggers", get(loggers::all))
-        .route("/actuator/loggers/{name}", get(loggers::one).post(loggers::set))
-        .route("/actuator/clock", get(clock::now).delete(clock::reset))
-        .route("/actuator/clock/pin", post(clock::pin))
-        .route("/actuator/clock/add", post(clock::add))
-        .route("/actuator/distributions", get(distributions::pending))
-        .route("/actuator/view", get(view::all))
-        .route("/actuator/jobstreams", get(job_streams::all))
-        .route("/actuator/jobstreams/client", get(job_streams::of_clients))
-        .route("/actuator/jobstreams/remote", get(job_streams::served))
-        .merge(cluster::routes())
-        .merge(replicas::routes())
-        .merge(backups::routes())
-        .merge(exporters::routes())
-        .route("/actuator/records", get(records::after))
-        .merge(faults::routes(&management))
+    route::router(routes(), &management)
         .fallback(problem::not_found)
         .method_not_allowed_fallback(problem::method_not_allowed)
         .layer(axum::middleware::from_fn(problem::complete_any))

@@ -1,16 +1,16 @@
 //! Status and control of this broker's replicas.
 
-use axum::Router;
 use axum::extract::{Path, State};
 use axum::response::{IntoResponse, Response};
-use axum::routing::{get, post};
 use http::StatusCode;
 use serde::Deserialize;
 use skep_broker::metadata::{ExportingState, ManageRequest};
 use skep_broker::{PartitionHealth, PartitionRole, ReplicaControl, ReplicaReport};
 
 use super::Management;
+use super::route::{READ, Route, Rule, route};
 use crate::json::Json;
+use crate::service::Operation;
 use crate::transport::http::{Body, Problem};
 
 async fn partitions(State(management): State<Management>) -> Response {
@@ -152,12 +152,16 @@ async fn set_flow(
 }
 
 /// The routes.
-pub(super) fn routes() -> Router<Management> {
-    Router::new()
-        .route("/actuator/partitions", get(partitions))
-        .route("/actuator/partitions/state", get(state))
-        .route("/actuator/partitions/{action}", post(control))
-        .route("/actuator/flowControl", get(flow).post(set_flow))
+#[rustfmt::skip]
+pub(super) fn routes() -> Vec<Route> {
+    let by_action = Rule::PauseOr(["pauseExporting", "resumeExporting"], Operation::ControlPartitions);
+    vec![
+        route("GET /actuator/partitions", READ, partitions),
+        route("GET /actuator/partitions/state", READ, state),
+        route("POST /actuator/partitions/{action}", by_action, control),
+        route("GET /actuator/flowControl", READ, flow),
+        route("POST /actuator/flowControl", Rule::Needs(Operation::ControlPartitions), set_flow),
+    ]
 }
 
 #[cfg(test)]

@@ -141,16 +141,18 @@ pub(super) struct ClockPin {
 }
 
 pub(super) async fn pin_clock(
-    State(gateway): State<Gateway>,
+    call: Call,
     Body(request): Body<ClockPin>,
 ) -> Result<StatusCode, GatewayError> {
-    gateway.pin_clock(request.timestamp).await?;
+    call.run(Operation::ChangeClock, async |scope| {
+        scope.gateway().pin_clock(request.timestamp).await
+    })
+    .await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
-pub(super) async fn reset_clock(
-    State(gateway): State<Gateway>,
-) -> Result<StatusCode, GatewayError> {
-    gateway.virtual_clock()?.reset().await?;
+pub(super) async fn reset_clock(call: Call) -> Result<StatusCode, GatewayError> {
+    call.run(Operation::ChangeClock, async |scope| scope.gateway().virtual_clock()?.reset().await)
+        .await?;
     Ok(StatusCode::NO_CONTENT)
 }

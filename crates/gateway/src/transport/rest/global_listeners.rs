@@ -99,7 +99,12 @@ async fn change(
     intent: GlobalListenerIntent,
     record: Result<GlobalListenerRecord, GatewayError>,
 ) -> Result<Json, GatewayError> {
-    call.run(Operation::ChangeGlobalListener, async |scope| {
+    let operation = match intent {
+        GlobalListenerIntent::Create => Operation::CreateGlobalListener,
+        GlobalListenerIntent::Delete => Operation::DeleteGlobalListener,
+        _ => Operation::ChangeGlobalListener,
+    };
+    call.run(operation, async |scope| {
         Ok(scope.change_global_listener(intent, record?).await?.json())
     })
     .await

@@ -58,7 +58,9 @@ pub(super) async fn activate(
         )));
     }
     validate::positive("maxJobsToActivate", i64::from(request.max_jobs_to_activate))?;
-    let call = call.for_tenants(request.tenant_ids.unwrap_or_default());
+    let wants_assigned =
+        request.tenant_filter.is_some_and(|it| it.eq_ignore_ascii_case("ASSIGNED"));
+    let call = call.for_worker(wants_assigned, request.tenant_ids.unwrap_or_default());
     let request = ActivationRequest {
         job_type: request.r#type,
         worker: request.worker.unwrap_or_default(),

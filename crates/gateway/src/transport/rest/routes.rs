@@ -42,11 +42,12 @@ fn cluster() -> Vec<Route> {
     const VIRTUAL_TIME: &str = "Responds with 403 unless the server runs with `--virtual-time`.";
     vec![
         route("GET /v2/topology", "Get brokers and partitions", cluster::topology).returns(responses::TOPOLOGY),
-        route("GET /v2/status", "Check that a partition has a healthy leader", cluster::status),
-        route("GET /v2/license", "Get the license", cluster::license).returns(responses::LICENSE),
-        route("GET /v2/authentication/me", "Get the caller's identity", cluster::me).returns(responses::CALLER),
+        route("GET /v2/status", "Check that a partition has a healthy leader", cluster::status).public(),
+        route("GET /v2/license", "Get the license", cluster::license).returns(responses::LICENSE).public(),
+        route("GET /v2/authentication/me", "Get the caller's identity", cluster::me).returns(responses::CALLER)
+            .needs_login(),
         route("GET /v2/system/configuration", "Get the settings that concern clients", cluster::configuration)
-            .returns(responses::CONFIGURATION),
+            .returns(responses::CONFIGURATION).needs_login(),
         route("GET /v2/system/usage-metrics", "Count instances and assignees in a period", statistics::usage)
             .returns(responses::USAGE),
         route("PUT /v2/clock", "Pin the clock", cluster::pin_clock).errors(&[500, 504]).note(VIRTUAL_TIME),

@@ -1,3 +1,5 @@
+mod authorized_commands;
+mod authorized_workers;
 mod batches;
 mod business_ids;
 mod changes;
@@ -14,6 +16,7 @@ mod incidents;
 mod instances;
 mod limits;
 mod listeners;
+mod protected;
 mod reading;
 mod scaling;
 mod searches;

@@ -108,7 +108,7 @@ pub(super) fn routes() -> Vec<Route> {
     let each =
         ENDPOINTS.iter().flat_map(|(path, methods)| methods.iter().map(move |it| (*it, *path)));
     let declare = |(method, path)| Route::new(method, path, "Not implemented", unimplemented);
-    each.map(|endpoint| declare(endpoint).errors(&[501])).collect()
+    each.map(|endpoint| declare(endpoint).errors(&[501]).needs_login()).collect()
 }
 
 async fn unimplemented(path: MatchedPath) -> GatewayError {

@@ -45,7 +45,10 @@ fn meaning(status: u16) -> String {
         204 => "Success, without a body.",
         303 => "A redirect to the console.",
         400 => "The request is invalid. A retry cannot succeed.",
-        403 => "The host or origin is not trusted, or the server does not allow the operation.",
+        401 => "The credentials are missing, wrong or expired.",
+        403 => {
+            "The caller lacks a permission or tenant, the origin is not trusted, or the operation is off."
+        }
         404 => "An entity that the request names does not exist.",
         406 => "The response has no media type that the `Accept` header allows.",
         409 => "The entity exists already, or its state does not allow the operation.",
@@ -194,8 +197,9 @@ fn error_statuses(route: &Route, inputs: &Inputs) -> Vec<u16> {
     let has_key = inputs.has_call && route.path.contains('{');
     let is_search = matches!(route.body, Some(RequestBody::Search(_)));
     let is_command = inputs.has_call && route.method != "GET" && !is_search;
-    let rules: [(bool, &[u16]); 7] = [
+    let rules: [(bool, &[u16]); 8] = [
         (true, &[403, 503]),
+        (!route.is_public(), &[401]),
         (route.path.starts_with("/v"), &[406]),
         (has_body, &[400, 413, 415]),
         (has_key, &[400, 404]),

@@ -1,8 +1,6 @@
 //! Routes that list, retry and discard the records that an exporter's sink rejected.
 
-use axum::Router;
 use axum::extract::{Path, State};
-use axum::routing::{get, post};
 use http::StatusCode;
 use serde::Deserialize;
 use skep_broker::metadata::{DeadLetterAction, DeadLetterRequest, ManageRequest};
@@ -10,7 +8,9 @@ use skep_protocol::PartitionId;
 
 use super::{Management, Reply, ask};
 use crate::limits::{DEAD_LETTERS_LISTED, DEAD_LETTERS_LISTED_MAX};
+use crate::service::Operation;
 use crate::transport::http::{Problem, Query};
+use crate::transport::management::route::{Route, Rule, route};
 
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -83,9 +83,12 @@ fn needs_partition(parameter: &str) -> Problem {
     ))
 }
 
-pub(super) fn routes() -> Router<Management> {
-    Router::new()
-        .route("/actuator/exporters/{exporter}/dead-letters", get(list))
-        .route("/actuator/exporters/{exporter}/dead-letters/retry", post(retry))
-        .route("/actuator/exporters/{exporter}/dead-letters/discard", post(discard))
+#[rustfmt::skip]
+pub(super) fn routes() -> Vec<Route> {
+    let change = Rule::AllData(Operation::ChangeDeadLetters);
+    vec![
+        route("GET /actuator/exporters/{exporter}/dead-letters", Rule::AllData(Operation::ReadRecords), list),
+        route("POST /actuator/exporters/{exporter}/dead-letters/retry", change, retry),
+        route("POST /actuator/exporters/{exporter}/dead-letters/discard", change, discard),
+    ]
 }

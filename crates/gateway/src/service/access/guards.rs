@@ -1,0 +1,45 @@
+//! Checks that the transports make before, or besides, the rule of an operation.
+
+use skep_protocol::access::{Ids, Permission};
+use skep_protocol::permission;
+
+use super::{Call, Operation, Scope};
+use crate::error::{ErrorKind, GatewayError};
+use crate::service::Gateway;
+
+impl Call {
+    /// Rejects an anonymous request to a protected API, before its body is read.
+    pub(crate) async fn require_login(self) -> Result<(), GatewayError> {
+        if self.principal.is_some() {
+            return Ok(());
+        }
+        self.run(Operation::Anonymous, async |_| Ok(())).await
+    }
+}
+
+impl Scope {
+    /// Checks that the caller may see raw records, which have the data of every process and tenant.
+    ///
+    /// A caller who may update every tenant could join each of them, so this grants it nothing new.
+    pub(crate) fn require_all_data(&self) -> Result<(), GatewayError> {
+        self.require_on_all(permission!(ProcessDefinition: ReadProcessInstance))?;
+        if self.gateway().policy().has_tenants {
+            self.require_on_all(permission!(Tenant: Update))?;
+        }
+        Ok(())
+    }
+
+    fn require_on_all(&self, permission: Permission) -> Result<(), GatewayError> {
+        if self.rights().is_none_or(|rights| *rights.ids(permission) == Ids::All) {
+            return Ok(());
+        }
+        Err(GatewayError::new(ErrorKind::Forbidden, permission.denial(None)))
+    }
+}
+
+impl Gateway {
+    /// Whether the copy of the identity data is missing or too old, so that nobody can be authorized.
+    pub(crate) fn is_identity_unavailable(&self) -> bool {
+        self.identity().and_then(|identity| identity.password_hash("")).is_err()
+    }
+}

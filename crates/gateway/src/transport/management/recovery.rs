@@ -1,0 +1,62 @@
+//! The recovery token: break-glass access for repairing a cluster whose identity data is unavailable.
+//!
+//! The token is accepted only while nobody can be authorized, and only for operations that neither show process data
+//! nor purge it.
+
+use axum::extract::Request;
+use subtle::ConstantTimeEq;
+
+use super::Management;
+use crate::error::{ErrorKind, GatewayError};
+use crate::service::Operation;
+use crate::service::access::Peer;
+
+/// A header of its own, because `Authorization` belongs to the login.
+pub(super) const HEADER: &str = "skep-recovery-token";
+
+/// Whether the request may skip authorization. A token that is not accepted is an error.
+pub(super) fn admits(
+    management: &Management,
+    operation: Operation,
+    request: &Request,
+) -> Result<bool, GatewayError> {
+    let Some(given) = request.headers().get(HEADER) else { return Ok(false) };
+    let token = management.inner.recovery_token.get();
+    let is_repair = matches!(
+        operation,
+        Operation::ReadMetrics
+            | Operation::ReadManagement
+            | Operation::ReadBackups
+            | Operation::ChangeCluster
+            | Operation::ControlPartitions
+            | Operation::SetLogLevel
+    );
+    let denial = if !token.is_some_and(|token| given.as_bytes().ct_eq(token.as_bytes()).into()) {
+        Some((
+            ErrorKind::Unauthenticated,
+            "Expected the token of this node's --recovery-token-file",
+        ))
+    } else if !management.gateway().is_identity_unavailable() {
+        Some((
+            ErrorKind::Forbidden,
+            "The recovery token is valid only while the identity data is unavailable; log in",
+        ))
+    } else if !is_repair {
+        Some((
+            ErrorKind::Forbidden,
+            "The recovery token allows only status, cluster changes, partition control and log levels",
+        ))
+    } else {
+        None
+    };
+    let address = request.extensions().get::<Peer>().map(|it| it.address.to_string());
+    let (method, path) = (request.method().as_str(), request.uri().path());
+    tracing::warn!(
+        method,
+        path,
+        address,
+        is_accepted = denial.is_none(),
+        "request with a recovery token"
+    );
+    denial.map_or(Ok(true), |(kind, reason)| Err(GatewayError::new(kind, reason)))
+}
