@@ -2,6 +2,7 @@
 
 use std::net::IpAddr;
 
+use skep_gateway::TenantRateLimits;
 use skep_gateway::management::LogLevel;
 use skep_gateway::server::TrustedHosts;
 use skep_terminal::variables;
@@ -23,6 +24,10 @@ pub struct CommonConfig {
     pub grpc_port: u16,
     /// See [`MANAGEMENT_PORT`].
     pub management_port: u16,
+    /// See [`RECOVERY_TOKEN_FILE`].
+    pub recovery_token: Option<Secret>,
+    /// See [`TENANT_RATE_LIMIT`].
+    pub tenant_rate_limits: Option<TenantRateLimits>,
     /// See [`TRUSTED_HOSTS`].
     pub trusted_hosts: TrustedHosts,
     /// The token for fault injection, if that is enabled.
@@ -42,6 +47,11 @@ impl CommonConfig {
             rest_port: resolver.get(&REST_PORT),
             grpc_port: resolver.get(&GRPC_PORT),
             management_port: resolver.get(&MANAGEMENT_PORT),
+            recovery_token: recovery_token(resolver).unwrap_or_else(|error| {
+                resolver.reject(&[&RECOVERY_TOKEN_FILE], error);
+                None
+            }),
+            tenant_rate_limits: resolver.get(&TENANT_RATE_LIMIT),
             trusted_hosts: resolver.get(&TRUSTED_HOSTS).unwrap_or_default(),
             chaos_token: chaos_token(resolver).unwrap_or_else(|error| {
                 resolver.reject(&[&CHAOS_TOKEN_FILE, &CHAOS_TOKEN, &CHAOS], error);
@@ -65,10 +75,19 @@ fn chaos_token(resolver: &Resolver) -> Result<Option<Secret>, String> {
             resolver.get(&CHAOS_TOKEN).ok_or(missing)?.0
         }
     };
+    valid_token("chaos", &token)
+}
+
+fn recovery_token(resolver: &Resolver) -> Result<Option<Secret>, String> {
+    let Some(file) = resolver.get(&RECOVERY_TOKEN_FILE) else { return Ok(None) };
+    valid_token("recovery", &variables::read_text(&file).map_err(|failure| failure.text())?)
+}
+
+fn valid_token(purpose: &str, token: &str) -> Result<Option<Secret>, String> {
     let token = token.trim();
     if token.len() < CHAOS_TOKEN_BYTES_MIN || !token.bytes().all(|byte| byte.is_ascii_graphic()) {
         return Err(format!(
-            "the chaos token needs at least {CHAOS_TOKEN_BYTES_MIN} characters, all visible ASCII"
+            "the {purpose} token needs at least {CHAOS_TOKEN_BYTES_MIN} characters, all visible ASCII"
         ));
     }
     Ok(Some(Secret(token.to_owned())))

@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use skep_broker::CLUSTER_ID_DEFAULT;
+use skep_gateway::TenantRateLimits;
 use skep_gateway::management::LogLevel;
 use skep_gateway::server::TrustedHosts;
 use skep_view::History;
@@ -35,6 +36,13 @@ declare! {
         /// Port of the management API (health, metrics, log levels); 0 picks a free port
         MANAGEMENT_PORT: u16 =
             both("management-port", "PORT").default("9600").aliases(&["MANAGEMENT_SERVER_PORT"]);
+
+        /// File with a token that allows repairs on the management port while the identity data is unavailable
+        RECOVERY_TOKEN_FILE: Option<PathBuf> = both("recovery-token-file", "FILE");
+
+        /// Requests per second that bring new work, per tenant and gateway; `500,red=50` overrides it for the
+        /// tenant `red`
+        TENANT_RATE_LIMIT: Option<TenantRateLimits> = both("tenant-rate-limit", "RATE").default_help("no limit");
 
         /// Additional host names accepted in the Host and Origin headers: `NAME,*.NAME,...`
         TRUSTED_HOSTS: Option<TrustedHosts> =

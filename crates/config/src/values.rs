@@ -9,6 +9,7 @@ use std::path::PathBuf;
 use std::str::FromStr;
 use std::time::Duration;
 
+use skep_gateway::TenantRateLimits;
 use skep_gateway::management::LogLevel;
 use skep_gateway::server::TrustedHosts;
 use skep_view::History;
@@ -131,6 +132,12 @@ impl Value for IpAddr {
 impl Value for Duration {
     fn parse(text: &str) -> Result<Self, String> {
         skep_terminal::duration::parse(text.trim())
+    }
+}
+
+impl Value for TenantRateLimits {
+    fn parse(text: &str) -> Result<Self, String> {
+        text.parse()
     }
 }
 

@@ -120,6 +120,8 @@ struct Extras {
 struct Opened {
     listeners: Listeners,
     addresses: BoundAddresses,
+    recovery_token: Option<Secret>,
+    rate_limits: Option<skep_gateway::TenantRateLimits>,
     metrics: MetricsHandle,
 }
 
@@ -134,7 +136,9 @@ impl Opened {
         let addresses = listeners
             .addresses()
             .map_err(|error| Failure::Local(format!("cannot read the bound addresses: {error}")))?;
-        Ok(Self { listeners, addresses, metrics })
+        let (recovery_token, rate_limits) =
+            (config.recovery_token.clone(), config.tenant_rate_limits.clone());
+        Ok(Self { listeners, addresses, recovery_token, rate_limits, metrics })
     }
 
     fn serve(
@@ -144,7 +148,7 @@ impl Opened {
         extras: Extras,
         trusted: TrustedHosts,
     ) -> Server {
-        let Self { listeners, addresses, metrics } = self;
+        let Self { listeners, addresses, recovery_token, rate_limits, metrics } = self;
         let address =
             Address { host: addresses.grpc.ip().to_string(), port: addresses.grpc.port() };
         // Request durations use the system clock, even with virtual time.
@@ -158,6 +162,13 @@ impl Opened {
             Some(records) => management.with_records(Arc::new(records)),
             None => management,
         };
+        let management = match recovery_token {
+            Some(Secret(token)) => management.with_recovery_token(token),
+            None => management,
+        };
+        if let Some(limits) = rate_limits {
+            gateway.limit_tenant_rates(limits);
+        }
         let console = console::built_in();
         let has_console = console.is_there();
         let running = listeners.trusting(trusted).showing(console).serve(&gateway, management);
