@@ -26,6 +26,7 @@ pub(crate) type Initialized = watch::Receiver<Option<Option<PathBuf>>>;
 /// The identity settings of this node.
 pub(crate) struct Identity {
     config: IdentityConfig,
+    has_identity_provider: bool,
     /// Only a broker creates the first administrator.
     administrator: Option<Administrator>,
 }
@@ -40,7 +41,8 @@ struct Administrator {
 
 impl Identity {
     pub(crate) fn of_gateway(config: &CommonConfig) -> Self {
-        Self { config: config.identity.clone(), administrator: None }
+        let has_identity_provider = !config.access.authentication.providers.is_empty();
+        Self { config: config.identity.clone(), has_identity_provider, administrator: None }
     }
 
     pub(crate) fn of_broker(config: &ServerConfig) -> Self {
@@ -75,7 +77,7 @@ impl Identity {
             return Err(Failure::Usage(problems.join("\n")));
         }
         let options =
-            IdentityOptions { max_age: self.config.max_age, has_identity_provider: false };
+            IdentityOptions { max_age: self.config.max_age, has_identity_provider: self.has_identity_provider };
         let (following, gateway) = (gateway.follow_identity(options), gateway.clone());
         let initializing = async move {
             let file = loop {

@@ -141,6 +141,8 @@ struct Opened {
     listeners: Listeners,
     certificates: Certificates,
     addresses: BoundAddresses,
+    recovery_token: Option<Secret>,
+    rate_limits: Option<skep_gateway::TenantRateLimits>,
     metrics: MetricsHandle,
     policy: AccessPolicy,
 }
@@ -168,7 +170,10 @@ impl Opened {
             .addresses()
             .map_err(|error| Failure::Local(format!("cannot read the bound addresses: {error}")))?;
         let listeners = listeners.authenticating(config.access.authentication.clone());
-        Ok(Self { listeners, certificates, addresses, metrics, policy: config.access.policy })
+        let (recovery_token, rate_limits) =
+            (config.recovery_token.clone(), config.tenant_rate_limits.clone());
+        let policy = config.access.policy;
+        Ok(Self { listeners, certificates, addresses, recovery_token, rate_limits, metrics, policy })
     }
 
     fn serve(
@@ -178,7 +183,7 @@ impl Opened {
         extras: Extras,
         trusted: TrustedHosts,
     ) -> Result<Server, Failure> {
-        let Self { listeners, certificates, addresses, metrics, policy } = self;
+        let Self { listeners, certificates, addresses, recovery_token, rate_limits, metrics, policy } = self;
         let address =
             Address { host: addresses.grpc.ip().to_string(), port: addresses.grpc.port() };
         // Request durations use the system clock, even with virtual time.
@@ -201,6 +206,13 @@ impl Opened {
             Some(records) => management.with_records(Arc::new(records)),
             None => management,
         };
+        let management = match recovery_token {
+            Some(Secret(token)) => management.with_recovery_token(token),
+            None => management,
+        };
+        if let Some(limits) = rate_limits {
+            gateway.limit_tenant_rates(limits);
+        }
         let console = console::built_in();
         let has_console = console.is_there();
         let running = listeners.trusting(trusted).showing(console).serve(&gateway, management);

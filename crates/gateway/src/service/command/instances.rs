@@ -117,6 +117,7 @@ impl Scope {
     ) -> Result<(), GatewayError> {
         // Only the view knows ended instances. The command is sent regardless: another replica may still have it.
         let found = self.get(&skep_view::entity::PROCESS_INSTANCES, key).await;
+        self.authorize_deletion(key, &found)?;
         let tenant_id = found.as_deref().ok().and_then(tenant_of_row).unwrap_or_default();
         let record = HistoryDeletionRecord { tenant_id, ..HistoryDeletionRecord::default() };
         let payload = |_| Payload::HistoryDeletion(HistoryDeletionIntent::Delete, record);
