@@ -1,7 +1,7 @@
 //! Limits of settings, with unit and reason.
 
-/// Maximum number of processes with their own retention: each adds a scan of the finished instances.
-pub(crate) const HISTORY_PROCESSES_MAX: usize = 50;
+/// Maximum number of different retention periods in overrides: each adds a scan of the finished instances.
+pub(crate) const HISTORY_PERIODS_MAX: usize = 50;
 
 /// Minimum memory budget of a broker, bytes: below it every checkpoint would be forced.
 pub(crate) const MEMORY_BYTES_MIN: usize = 64 * 1024 * 1024;

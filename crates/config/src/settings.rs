@@ -62,7 +62,7 @@ declare! {
         VIEW: bool = broker("view", "BOOL").default("true");
 
         /// Retention of finished process instances, such as 12h or 90d; `30d,order=900d` overrides it for
-        /// the process `order`
+        /// the process `order`, `@red=90d` for the tenant `red`, and `order@red=1h` for both
         HISTORY: History = broker("history", "DURATION").default("30d");
 
         /// Policy when the disk is nearly full: `delete` the oldest history early, or `keep` it and reject

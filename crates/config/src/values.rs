@@ -13,7 +13,7 @@ use skep_gateway::management::LogLevel;
 use skep_gateway::server::TrustedHosts;
 use skep_view::History;
 
-use crate::limits::HISTORY_PROCESSES_MAX;
+use crate::limits::HISTORY_PERIODS_MAX;
 use crate::redact;
 
 /// How flags and output treat the values of a type.
@@ -140,23 +140,41 @@ impl Value for TrustedHosts {
     }
 }
 
-/// A retention, with overrides by process: `30d,order=1000d,ping=1h`.
+/// A retention, with overrides by process, by tenant, and by both: `30d,order=1000d,@red=90d,ping@red=1h`.
 impl Value for History {
     fn parse(text: &str) -> Result<Self, String> {
         let mut history = Self::default();
         let mut usual = None;
         for part in text.split(',') {
-            if let Some((process, time)) = part.split_once('=') {
-                history.of_processes.insert(process.trim().to_owned(), Duration::parse(time)?);
+            if let Some((name, time)) = part.split_once('=') {
+                // A process id is an XML name, so it has no `@`.
+                let name = name.trim();
+                let (overrides, id) =
+                    match name.split_once('@').map(|(it, tenant)| (it.trim(), tenant.trim())) {
+                        None => (&mut history.of_processes, name),
+                        Some((_, "")) => {
+                            return Err(format!(
+                                "'{name}' has no tenant; write @TENANT=90d or PROCESS@TENANT=90d"
+                            ));
+                        }
+                        Some(("", tenant)) => (&mut history.of_tenants, tenant),
+                        Some((process, tenant)) => (
+                            history.of_tenant_processes.entry(tenant.to_owned()).or_default(),
+                            process,
+                        ),
+                    };
+                overrides.insert(id.to_owned(), Duration::parse(time)?);
             } else if usual.replace(Duration::parse(part)?).is_some() {
                 return Err(format!(
                     "'{text}' has two default retentions; write 30d,PROCESS=90d to override one process"
                 ));
             }
         }
-        if history.of_processes.len() > HISTORY_PROCESSES_MAX {
+        if history.overrides().collect::<std::collections::BTreeSet<_>>().len()
+            > HISTORY_PERIODS_MAX
+        {
             return Err(format!(
-                "at most {HISTORY_PROCESSES_MAX} processes can have their own retention"
+                "processes and tenants can have at most {HISTORY_PERIODS_MAX} different retentions"
             ));
         }
         history.usual = usual.unwrap_or(history.usual);
@@ -310,7 +328,14 @@ mod tests {
         let both = read("7d, order = 900d").unwrap();
         assert_eq!((both.usual, both.of_processes["order"]), (days(7), days(900)));
         assert_eq!(read("order=900d").unwrap().usual, days(30));
-        for wrong in ["", "7", "7d,8d", "order=", "order=7"] {
+        let tenants = read("@red=90d, ping@red=1d,@<default>=2d,ping=3d").unwrap();
+        assert_eq!(
+            (tenants.of_tenants["red"], tenants.of_tenants["<default>"]),
+            (days(90), days(2))
+        );
+        assert_eq!(tenants.of_tenant_processes["red"]["ping"], days(1));
+        assert_eq!(tenants.of_processes["ping"], days(3));
+        for wrong in ["", "7", "7d,8d", "order=", "order=7", "@=7d", "order@=7d", "@red"] {
             assert!(read(wrong).is_err(), "{wrong}");
         }
     }

@@ -211,6 +211,9 @@ pub const CHANGES_PAUSE_OF_ALL: Duration = Duration::from_secs(1);
 /// How long such a stream may be silent: proxies end what says nothing for a minute, or half of one.
 pub const CHANGES_SILENCE_MAX: Duration = Duration::from_secs(15);
 
+/// Time between two checks of an event stream's credentials, whose expiry has no notification: it must end within a second.
+pub(crate) const READ_RIGHTS_RECHECK_PAUSE: Duration = Duration::from_millis(500);
+
 /// Changes that a slow reader may be behind: four seconds of them. Then it only hears that there were some.
 pub const CHANGES_BEHIND_MAX: usize = 16;
 

@@ -13,7 +13,7 @@ use crate::row::{
     ProcessInstance, Resource, Row, UserTask, Variable,
 };
 use crate::tally::Tally;
-use crate::{erase, row, variables};
+use crate::{erase, row, tenant, variables};
 
 /// Rows of one table, by key: in this order they are written, and neighbours share pages.
 pub(crate) type Rows<R> = BTreeMap<Key, R>;
@@ -24,6 +24,8 @@ pub(crate) struct Batch {
     /// It begins with a purge: the database is emptied before its rows are written.
     pub(crate) is_purge: bool,
     pub(crate) process_definitions: Rows<ProcessDefinition>,
+    /// Tenants of definitions of all kinds, except the default tenant.
+    pub(crate) tenants: BTreeMap<Key, String>,
     /// Elements of models, by definition and id.
     pub(crate) elements: BTreeMap<(Key, String), Element>,
     pub(crate) process_instances: Rows<ProcessInstance>,
@@ -101,6 +103,15 @@ impl Batch {
             + self.tally.len()
     }
 
+    /// Whether it adds, changes or removes definitions.
+    pub(crate) fn changes_definitions(&self) -> bool {
+        self.is_purge
+            || !self.process_definitions.is_empty()
+            || !self.decision_requirements.is_empty()
+            || !self.decision_definitions.is_empty()
+            || !self.resources.is_empty()
+    }
+
     /// It has a record of this time.
     pub(crate) fn note_time(&mut self, time: i64) {
         self.times = Some((self.times.map_or(time, |(first, _)| first), time));
@@ -123,6 +134,7 @@ impl Batch {
         rows(transaction, &self.resources)?;
         rows(transaction, &self.batch_operations)?;
         rows(transaction, &self.batch_items)?;
+        tenant::write(transaction, self)?;
         self.tally.write(transaction)?;
         self.write_elements(transaction)?;
         variables::write(transaction, &self.variables, &self.changed_variables)?;

@@ -7,25 +7,32 @@ use rusqlite::{Connection, Row, params_from_iter};
 use skep_protocol::{Key, NO_KEY};
 use skep_search::{Kind, Search, Test, Value};
 
+use crate::access::Caller;
+use crate::entity::Entity;
 use crate::error::ViewError;
 use crate::filter::Query;
 use crate::limits::ANSWER_BYTES_MAX;
-use crate::question::{Answer, Counted, Group};
+use crate::question::{Answer, Counted, Group, Searched};
 use crate::states;
 use crate::statistic::Statistic;
 
 /// Counts the part of this partition.
-pub(crate) fn run(connection: &Connection, counted: &Counted) -> Result<Answer, ViewError> {
+pub(crate) fn run(
+    connection: &Connection,
+    counted: &Counted,
+    caller: Option<&Caller<'_>>,
+) -> Result<Answer, ViewError> {
     let statistic = Statistic::named(&counted.statistic).ok_or(ViewError::Unknown)?;
     let mut query = match statistic.counted.zip(definition(statistic, &counted.search)) {
         Some((sql, key)) if states::are_counted(connection, key)? => {
-            let mut query = Query::new(connection);
+            let mut query = Query::new(connection, caller);
             query.sql.push_str(sql);
             query.parameter(key.cast_signed().into());
             query
         }
-        _ => found(connection, statistic, counted)?,
+        _ => found(connection, statistic, counted, caller)?,
     };
+    expand_readable(&mut query, statistic)?;
     let mut statement = connection.prepare_cached(&query.sql)?;
     // A statistic without a filter has no parameters.
     query.parameters.truncate(statement.parameter_count());
@@ -43,13 +50,27 @@ pub(crate) fn run(connection: &Connection, counted: &Counted) -> Result<Answer, 
     Ok(answer)
 }
 
+/// Replaces each `$readable(KEY)` with the condition that the caller may read the rows of that definition.
+fn expand_readable(query: &mut Query<'_>, statistic: &Statistic) -> Result<(), ViewError> {
+    let sql = std::mem::take(&mut query.sql);
+    let mut parts = sql.split("$readable(");
+    query.sql.extend(parts.next());
+    for part in parts {
+        let (key, rest) = part.split_once(')').ok_or(ViewError::Unknown)?;
+        let condition = query.permitted(statistic.over.access.permission(), key);
+        query.sql.extend([condition.as_str(), rest]);
+    }
+    Ok(())
+}
+
 /// Counts what a search finds.
 fn found<'a>(
     connection: &'a Connection,
     statistic: &Statistic,
     counted: &Counted,
+    caller: Option<&'a Caller<'a>>,
 ) -> Result<Query<'a>, ViewError> {
-    let mut query = Query::new(connection);
+    let mut query = Query::new(connection, caller);
     query.parameter(counted.step_ms.max(1).into());
     let over = statistic.over;
     query.sql = format!("FROM {} WHERE ", over.from);
@@ -90,12 +111,12 @@ fn group(row: &Row<'_>, columns: usize) -> Result<Group, ViewError> {
 /// The keys of all that a search finds, up to its limit.
 pub(crate) fn keys(
     connection: &Connection,
-    entity: &str,
-    search: &Search,
+    Searched { entity, search, .. }: &Searched,
+    caller: Option<&Caller<'_>>,
 ) -> Result<Answer, ViewError> {
-    let entity = crate::entity::Entity::named(entity).ok_or(ViewError::Unknown)?;
+    let entity = Entity::named(entity).ok_or(ViewError::Unknown)?;
     let key = entity.columns.first().ok_or(ViewError::Unknown)?.sql;
-    let mut query = Query::new(connection);
+    let mut query = Query::new(connection, caller);
     query.sql = format!("SELECT {key} FROM {} WHERE ", entity.from);
     query.conditions(entity, search)?;
     // In no order, so that the conditions lead to their rows.

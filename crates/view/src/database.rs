@@ -11,6 +11,7 @@ use rusqlite::{Connection, OpenFlags, Transaction};
 use tokio::time::Instant;
 
 use crate::batch::Batch;
+use crate::catalog::CatalogCache;
 use crate::coverage::Coverage;
 use crate::error::ViewError;
 use crate::limits::{
@@ -31,6 +32,7 @@ pub(crate) struct Database {
     has_checksums: bool,
     /// A search or a snapshot found damage.
     is_damaged: Arc<AtomicBool>,
+    pub(crate) catalog: CatalogCache,
 }
 
 /// How far the log is in a database.
@@ -82,8 +84,15 @@ impl Database {
     }
 
     fn of(writer: Connection) -> Self {
-        let (readers, is_damaged) = Default::default();
-        Self { readers, writer: Mutex::new(writer), path: None, has_checksums: false, is_damaged }
+        let (readers, is_damaged, catalog) = Default::default();
+        Self {
+            readers,
+            writer: Mutex::new(writer),
+            path: None,
+            has_checksums: false,
+            is_damaged,
+            catalog,
+        }
     }
 
     /// One that ends with the process.
@@ -167,7 +176,11 @@ impl Database {
             let (first, last) = batch.times.unzip();
             place.execute((next_entry, position, is_seeding, last, first, batch.entry_after))?;
             Ok(())
-        })
+        })?;
+        if batch.changes_definitions() {
+            self.catalog.invalidate();
+        }
+        Ok(())
     }
 
     /// Changes something, wholly or not at all.

@@ -25,16 +25,15 @@ const OF_INSTANCES: &[(&str, &str)] = &[
 const VARIABLES: &str = "DELETE FROM variable_row WHERE key IN (SELECT v.key FROM variable_span s JOIN variable_row v
   ON v.key BETWEEN s.first AND s.first + s.more WHERE s.owner = ?1 AND v.key - v.distance = ?1 LIMIT ?2)";
 
-/// Rows that no process instance has, and when they are old: what was decided or correlated for nobody, operations on
-/// many with their items, and what is only counted. `?1` is the time in milliseconds, `?2` how many go at most.
+/// Rows that belong to no process instance and have the default retention: batch operations with their items, and job
+/// counts. `?1` is the time in milliseconds, `?2` how many go at most.
 const OF_THEMSELVES: &[&str] = &[
-    "DELETE FROM decision_instance WHERE rowid IN
-       (SELECT rowid FROM decision_instance WHERE instance = 0 AND evaluated < ?1 ORDER BY evaluated LIMIT ?2)",
     "DELETE FROM batch_item WHERE rowid IN (SELECT i.rowid FROM batch_operation o JOIN batch_item i ON i.operation = o.key
        WHERE o.ended < ?1 LIMIT ?2)",
     "DELETE FROM batch_operation WHERE ended < ?1 AND ?2 > 0
        AND NOT EXISTS (SELECT 1 FROM batch_item WHERE operation = batch_operation.key)",
     "DELETE FROM job_count WHERE minute < ?1 / 60000 AND ?2 > 0",
+    "DELETE FROM tenant_job_count WHERE minute < ?1 / 60000 AND ?2 > 0",
 ];
 
 /// The other tables. Definitions stay: they are few, and what ended refers to them. So does what was used, by which people
@@ -61,7 +60,10 @@ const OTHERS: &[&str] = &[
     "batch_operation",
     "batch_item",
     "job_count",
+    "tenant_job_count",
     "usage",
+    "tenant_usage",
+    "definition_tenant",
     "variable_name",
 ];
 

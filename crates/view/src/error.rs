@@ -118,6 +118,11 @@ pub enum ViewError {
         "the filter is too complex: use fewer conditions, or a list with $in instead of alternatives, or send several requests"
     )]
     TooComplex,
+    /// A restricted query compares a field whose value depends on the caller.
+    #[error(
+        "the field '{0}' depends on the caller's tenants, so it can be neither filtered nor sorted by"
+    )]
+    Restricted(&'static str),
     /// A statistic has more groups than an answer has room for.
     #[error(
         "the statistic has more than {groups} groups, which is the limit of one response: narrow \

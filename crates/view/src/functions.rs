@@ -18,6 +18,7 @@ pub(crate) fn add(connection: &Connection) -> rusqlite::Result<()> {
     connection.create_scalar_function("term", 2, flags | FunctionFlags::SQLITE_INNOCUOUS, sum)?;
     connection.create_scalar_function("variables_with", 2, flags, variables_with)?;
     connection.create_scalar_function("variables_with_any", 2, flags, variables_with_any)?;
+    connection.create_scalar_function("has_key", 2, flags, has_key)?;
     connection.create_scalar_function("is_match", 3, flags, is_match)?;
     connection.create_scalar_function("meets", 2, flags, meets)
 }
@@ -44,6 +45,17 @@ fn variables_with_any(context: &Context<'_>) -> rusqlite::Result<Option<String>>
         })
     })?;
     Ok(term::keys(context.get_raw(0).as_blob().unwrap_or_default(), &sums))
+}
+
+/// `has_key(keys, key)`: a binary search in a blob of ascending little-endian keys. False for NULL.
+#[allow(clippy::unnecessary_wraps, reason = "the signature of an SQL function")]
+fn has_key(context: &Context<'_>) -> rusqlite::Result<bool> {
+    let (ValueRef::Blob(keys), ValueRef::Integer(key)) = (context.get_raw(0), context.get_raw(1))
+    else {
+        return Ok(false);
+    };
+    let (keys, _) = keys.as_chunks();
+    Ok(keys.binary_search_by_key(&key.cast_unsigned(), |it| u64::from_le_bytes(*it)).is_ok())
 }
 
 /// `words(known, more)`: both lists of words, each word once; one of them may be missing.

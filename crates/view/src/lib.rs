@@ -10,6 +10,7 @@
 //! | `schema` | tables and schema migrations |
 //! | [`entity`] | the searchable entities and their fields |
 //! | `search`, `filter` | translate a search into SQL and choose its indexes |
+//! | `access`, `catalog` | restrict a query to the rows that its caller may read |
 //! | `checksum` | page checksums |
 //! | `coverage` | records which history a database lacks |
 //! | `repair` | anti-entropy: finds a replica that has more history |
@@ -22,11 +23,13 @@
 //! parameter, and never acknowledges a log position that it has not written. The broker runs the
 //! view; the view depends on neither the broker nor the engine.
 
+mod access;
 mod answer;
 mod audit;
 mod ballast;
 mod batch;
 mod blocking;
+mod catalog;
 mod changes;
 mod checksum;
 mod chores;
@@ -65,12 +68,14 @@ mod snapshot;
 mod states;
 pub mod statistic;
 mod tally;
+mod tenant;
 mod term;
 pub mod trace;
 mod upgrade;
 mod variables;
 mod view;
 
+pub use access::Access;
 pub use clock::RetentionTime;
 pub use coverage::{Coverage, Gap, Inventory};
 pub use entity::Entity;
@@ -79,7 +84,7 @@ pub use files::{VIEW_FOLDER, database_name};
 pub use others::Others;
 pub use question::{
     Answer, Asked, Changed, Copied, Copying, Counted, Filed, Found, Group, Placed, Problem,
-    ProblemKind, Question, Searched, Values,
+    ProblemKind, Question, Restricted, Searched, Values,
 };
 pub use report::{Phase, Progress, Report};
 pub use restored::{RestoredHistory, adopt_restored};

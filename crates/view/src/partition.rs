@@ -5,17 +5,19 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use parking_lot::Mutex;
+use rusqlite::Connection;
 use skep_protocol::PartitionId;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
+use crate::access::Caller;
 use crate::batch::Batch;
 use crate::changes::Changes;
 use crate::coverage::{Coverage, Gap, Inventory};
 use crate::database::{Database, Written};
 use crate::error::ViewError;
 use crate::limits::{SNAPSHOT_KEPT, WAL_BYTES_KEPT};
-use crate::question::{Answer, Asked, Copying, Question, Searched};
+use crate::question::{Answer, Asked, Copying, Question};
 use crate::report::{Phase, Progress, Report};
 use crate::sending::Sending;
 use crate::snapshot::Snapshot;
@@ -340,12 +342,32 @@ impl Partition {
         steps: Option<Arc<AtomicU64>>,
     ) -> Result<Answer, ViewError> {
         let position = self.position();
-        let answer = self.database.read_counting(steps, |connection| match &asked.question {
-            Some(Question::Search(searched)) => search::run(connection, searched),
-            Some(Question::File(filed)) => search::file(connection, filed),
-            Some(Question::Count(counted)) => count::run(connection, counted),
-            Some(Question::Keys(Searched { entity, search, .. })) => {
-                count::keys(connection, entity, search)
+        let answer = self
+            .database
+            .read_counting(steps, |connection| self.run(connection, asked.question.as_ref(), None));
+        if self.is_closed() || self.database.is_damaged() || self.written.borrow().is_none() {
+            return Err(ViewError::Seeding(self.number));
+        }
+        if self.is_outdone() && asked.question.as_ref().is_some_and(Question::is_search) {
+            return Err(ViewError::Incomplete(self.number));
+        }
+        answer.map(|answer| Answer { position: position.max(answer.position), ..answer })
+    }
+
+    fn run(
+        &self,
+        connection: &Connection,
+        query: Option<&Question>,
+        caller: Option<&Caller<'_>>,
+    ) -> Result<Answer, ViewError> {
+        match query.filter(|it| caller.is_none() || it.access().is_some()) {
+            Some(Question::Search(searched)) => search::run(connection, searched, caller),
+            Some(Question::File(filed)) => search::file(connection, filed, caller),
+            Some(Question::Count(counted)) => count::run(connection, counted, caller),
+            Some(Question::Keys(searched)) => count::keys(connection, searched, caller),
+            Some(Question::Restricted(request)) => {
+                let caller = Caller::new(request, self.database.catalog.get(connection)?);
+                self.run(connection, request.question.as_ref(), Some(&caller))
             }
             Some(Question::Changes(position)) => {
                 let changed = self.changes.since(*position, connection)?;
@@ -354,14 +376,7 @@ impl Partition {
             Some(Question::Usage(minute)) => audit::total(connection, *minute),
             // These need no query.
             Some(Question::Copy(_) | Question::Inventory(())) | None => Err(ViewError::Unknown),
-        });
-        if self.is_closed() || self.database.is_damaged() || self.written.borrow().is_none() {
-            return Err(ViewError::Seeding(self.number));
         }
-        if self.is_outdone() && asked.question.as_ref().is_some_and(Question::is_search) {
-            return Err(ViewError::Incomplete(self.number));
-        }
-        answer.map(|answer| Answer { position: position.max(answer.position), ..answer })
     }
 }
 

@@ -1,10 +1,14 @@
 //! What the view is asked, and how it answers: bytes that travel between nodes. They are protobuf, and additive.
 
 use prost::Message;
+use skep_protocol::access::Rights;
 use skep_search::{Cell, Order, Row, Search, Value};
 
+use crate::access::Access;
 use crate::coverage::Inventory;
+use crate::entity::Entity;
 use crate::error::ViewError;
+use crate::statistic::Statistic;
 
 /// A question to the view of one partition.
 #[derive(Clone, PartialEq, Message)]
@@ -13,7 +17,7 @@ pub struct Asked {
     #[prost(uint64, tag = "1")]
     pub position: u64,
     /// The question.
-    #[prost(oneof = "Question", tags = "2, 3, 10, 11, 12, 20, 21, 22")]
+    #[prost(oneof = "Question", tags = "2, 3, 10, 11, 12, 13, 20, 21, 22")]
     pub question: Option<Question>,
 }
 
@@ -44,6 +48,26 @@ pub enum Question {
     /// The sum of all usage up to this minute, in `total`.
     #[prost(int64, tag = "22")]
     Usage(i64),
+    /// Another query, for a caller who may not read everything. Earlier releases reject this variant; they would ignore a field.
+    #[prost(message, tag = "13")]
+    Restricted(Box<Restricted>),
+}
+
+/// A query that returns only the rows that its caller may read.
+#[derive(Clone, PartialEq, Message)]
+pub struct Restricted {
+    /// The caller's rights.
+    #[prost(message, required, tag = "1")]
+    pub rights: Rights,
+    /// A query that has an [`Access`] rule; any other is rejected.
+    #[prost(oneof = "Question", tags = "2, 3, 10, 11, 12, 13, 20, 21, 22")]
+    pub question: Option<Question>,
+    /// The username or client id.
+    #[prost(string, tag = "4")]
+    pub caller_id: String,
+    /// Whether it is a client id.
+    #[prost(bool, tag = "5")]
+    pub is_client: bool,
 }
 
 impl Question {
@@ -51,8 +75,28 @@ impl Question {
     #[must_use]
     pub fn is_search(&self) -> bool {
         match self {
-            Self::Search(_) | Self::File(_) | Self::Count(_) | Self::Keys(_) => true,
+            Self::Search(_)
+            | Self::File(_)
+            | Self::Count(_)
+            | Self::Keys(_)
+            | Self::Restricted(_) => true,
             Self::Copy(_) | Self::Changes(_) | Self::Inventory(()) | Self::Usage(_) => false,
+        }
+    }
+
+    /// The access rule of its rows; `None` if only Skep itself may send the query.
+    #[must_use]
+    pub fn access(&self) -> Option<Access> {
+        match self {
+            Self::Search(Searched { entity, .. })
+            | Self::Keys(Searched { entity, .. })
+            | Self::File(Filed { entity, .. }) => Entity::named(entity).map(|it| it.access),
+            Self::Count(counted) => Statistic::named(&counted.statistic).map(|it| it.over.access),
+            Self::Copy(_)
+            | Self::Changes(_)
+            | Self::Inventory(())
+            | Self::Usage(_)
+            | Self::Restricted(_) => None,
         }
     }
 }
@@ -248,7 +292,7 @@ impl Answer {
             | ViewError::NoSpace
             | ViewError::Stopped { .. } => ProblemKind::Unavailable,
             ViewError::TooWide { .. } | ViewError::TooManyGroups { .. } => ProblemKind::TooWide,
-            ViewError::TooComplex => ProblemKind::Invalid,
+            ViewError::TooComplex | ViewError::Restricted(_) => ProblemKind::Invalid,
             ViewError::Database(_)
             | ViewError::Newer { .. }
             | ViewError::Torn { .. }

@@ -1,6 +1,6 @@
-//! How long what has ended is kept: a time for all, and others for some processes.
+//! Retention of ended instances: a default period, with overrides by tenant and by process.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use rusqlite::Transaction;
@@ -9,14 +9,19 @@ use skep_protocol::Key;
 use crate::erase;
 use crate::limits::{HISTORY_DEFAULT, INSTANCES_EXPIRED_MAX, RETENTION_RESCAN_MS};
 use crate::tally::MINUTE_MS;
+use crate::tenant::tenant_of;
 
-/// How long after its end a process instance that nobody called is kept, with all that it called.
+/// How long a root process instance is kept after its end, with all that it called. The last field that matches applies.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct History {
-    /// All but those of `of_processes`.
+    /// The default.
     pub usual: Duration,
-    /// Instances of processes with these ids.
+    /// By process id.
     pub of_processes: BTreeMap<String, Duration>,
+    /// By tenant, the default one as `<default>`. It also applies to decisions that no process evaluated.
+    pub of_tenants: BTreeMap<String, Duration>,
+    /// By tenant, and then by process id.
+    pub of_tenant_processes: BTreeMap<String, BTreeMap<String, Duration>>,
 }
 
 impl Default for History {
@@ -27,107 +32,153 @@ impl Default for History {
 
 impl From<Duration> for History {
     fn from(usual: Duration) -> Self {
-        Self { usual, of_processes: BTreeMap::new() }
+        let (of_processes, of_tenants, of_tenant_processes) = Default::default();
+        Self { usual, of_processes, of_tenants, of_tenant_processes }
     }
 }
 
 impl History {
+    /// The periods of all overrides.
+    pub fn overrides(&self) -> impl Iterator<Item = Duration> {
+        let of_both = self.of_tenant_processes.values().flat_map(BTreeMap::values);
+        self.of_processes.values().chain(self.of_tenants.values()).chain(of_both).copied()
+    }
+
+    /// The period for a tenant's process, or for its rows without a process.
+    fn period(&self, tenant: &str, process: Option<&str>) -> Duration {
+        let of_both = process.and_then(|id| self.of_tenant_processes.get(tenant)?.get(id));
+        let of_process = process.and_then(|id| self.of_processes.get(id));
+        *of_both.or(self.of_tenants.get(tenant)).or(of_process).unwrap_or(&self.usual)
+    }
+
     /// What ended before this time is to go.
     pub(crate) fn begins(of: Duration, now_ms: i64) -> i64 {
         now_ms.saturating_sub(i64::try_from(of.as_millis()).unwrap_or(i64::MAX))
     }
 }
 
-/// Forgets what is too old.
+/// Rows that ended before `?1`, oldest first, behind the cursor `(?2, ?3)`: key, end, tenant and process id.
+const ROOT_INSTANCES: &str = concat!(
+    "SELECT i.key, i.ended, ",
+    tenant_of!("i.definition"),
+    ", (SELECT id FROM process_definition WHERE key = i.definition) FROM process_instance i
+     WHERE i.ended IS NOT NULL AND coalesce(i.parent, 0) = 0 AND i.ended < ?1 AND (i.ended, i.key) > (?2, ?3)
+     ORDER BY i.ended, i.key LIMIT ?4"
+);
+
+/// The same for decisions that no process evaluated.
+const STANDALONE_DECISIONS: &str = concat!(
+    "SELECT i.rowid, i.evaluated, ",
+    tenant_of!("i.decision"),
+    ", NULL FROM decision_instance i
+     WHERE i.instance = 0 AND i.evaluated < ?1 AND (i.evaluated, i.rowid) > (?2, ?3) ORDER BY i.evaluated, i.rowid LIMIT ?4"
+);
+
+/// Deletes expired history.
 pub(crate) struct Retention {
     history: History,
-    /// For each time: the last instance that was looked at and has another one, so that none is looked at again and again.
-    passed: BTreeMap<String, (i64, Key)>,
+    /// For each query and period: the end and key of the last row that was skipped because it has another period.
+    cursors: BTreeMap<(&'static str, Duration), (i64, Key)>,
     /// The time of the last look.
     last_ms: i64,
-    /// When `passed` was last cleared.
+    /// When `cursors` was last cleared.
     rescanned_ms: i64,
 }
 
-/// An instance that is old enough.
-struct Old {
-    key: Key,
-    ended: i64,
-    process: String,
+/// Expired rows, each with its end and key.
+#[derive(Default)]
+struct Expired {
+    rows: Vec<(i64, Key)>,
+    is_more: bool,
 }
 
 impl Retention {
     pub(crate) fn new(history: History) -> Self {
-        Self { history, passed: BTreeMap::new(), last_ms: i64::MIN, rescanned_ms: i64::MIN }
+        Self { history, cursors: BTreeMap::new(), last_ms: i64::MIN, rescanned_ms: i64::MIN }
     }
 
-    /// The time for all.
+    /// The default period.
     pub(crate) fn usual(&self) -> Duration {
         self.history.usual
     }
 
-    /// Some instances whose time is over go, the oldest first. True when there may be more.
+    /// Deletes some expired instances, the oldest first. True when there may be more.
     pub(crate) fn expire(
         &mut self,
         transaction: &Transaction<'_>,
         now_ms: i64,
     ) -> rusqlite::Result<bool> {
-        // Instances may end before those that were passed: after the clock was set back, or when their caller is deleted.
+        // Instances may end before the cursors: after the clock was set back, or when their caller is deleted.
         let is_set_back =
             std::mem::replace(&mut self.last_ms, now_ms).saturating_sub(now_ms) > MINUTE_MS;
         if is_set_back || now_ms.saturating_sub(self.rescanned_ms) > RETENTION_RESCAN_MS {
-            self.passed.clear();
+            self.cursors.clear();
             self.rescanned_ms = now_ms;
         }
         // What was evicted is not missing any more when it would have expired.
-        let longest = self.history.of_processes.values().copied().fold(self.usual(), Duration::max);
+        let longest = self.history.overrides().fold(self.usual(), Duration::max);
         let mut forget =
             transaction.prepare_cached("UPDATE place SET evicted = NULL WHERE evicted < ?")?;
         forget.execute([History::begins(longest, now_ms)])?;
-        let usual = (String::new(), self.history.usual);
-        let others = self.history.of_processes.iter().map(|(id, time)| (id.clone(), *time));
-        let mut is_more = false;
-        for (process, time) in std::iter::once(usual).chain(others) {
-            let before = History::begins(time, now_ms);
-            let passed = self.passed.get(&process).copied().unwrap_or((i64::MIN, 0));
-            let old = old(transaction, passed, before)?;
-            is_more |= old.len() == INSTANCES_EXPIRED_MAX;
-            let is_own = |id: &str| match process.as_str() {
-                "" => !self.history.of_processes.contains_key(id),
-                own => id == own,
-            };
-            let (own, others): (Vec<_>, Vec<_>) = old.iter().partition(|one| is_own(&one.process));
-            for one in &own {
-                erase::doom(transaction, one.key)?;
-            }
-            if let Some(last) = own.last() {
-                erase::note_since(transaction, last.ended)?;
-            }
-            if let (Some(last), false) = (old.last(), others.is_empty()) {
-                self.passed.insert(process, (last.ended, last.key));
-            }
+        let periods = self.history.overrides().chain([self.usual()]).collect();
+        let expired =
+            self.scan(transaction, ROOT_INSTANCES, periods, now_ms, INSTANCES_EXPIRED_MAX)?;
+        for (_, key) in &expired.rows {
+            erase::doom(transaction, *key)?;
         }
-        Ok(is_more)
+        if let Some((ended, _)) = expired.rows.iter().max() {
+            erase::note_since(transaction, *ended)?;
+        }
+        Ok(expired.is_more)
     }
-}
 
-/// The oldest instances that nobody called, behind one of them.
-fn old(
-    transaction: &Transaction<'_>,
-    passed: (i64, Key),
-    before: i64,
-) -> rusqlite::Result<Vec<Old>> {
-    let mut oldest = transaction.prepare_cached(
-        "SELECT i.key, i.ended, (SELECT id FROM process_definition WHERE key = i.definition) FROM process_instance i
-         WHERE i.ended IS NOT NULL AND coalesce(i.parent, 0) = 0 AND i.ended < ?1 AND (i.ended, i.key) > (?2, ?3)
-         ORDER BY i.ended, i.key LIMIT ?4",
-    )?;
-    let parameters = (before, passed.0, passed.1, INSTANCES_EXPIRED_MAX);
-    let found = oldest.query_map(parameters, |row| {
-        let process: Option<String> = row.get(2)?;
-        Ok(Old { key: row.get(0)?, ended: row.get(1)?, process: process.unwrap_or_default() })
-    })?;
-    found.collect()
+    /// Deletes some expired decisions that no process evaluated. True when there may be more.
+    pub(crate) fn expire_decisions(
+        &mut self,
+        transaction: &Transaction<'_>,
+        now_ms: i64,
+        rows_max: usize,
+    ) -> rusqlite::Result<bool> {
+        let periods = self.history.of_tenants.values().copied().chain([self.usual()]).collect();
+        let expired = self.scan(transaction, STANDALONE_DECISIONS, periods, now_ms, rows_max)?;
+        let mut delete =
+            transaction.prepare_cached("DELETE FROM decision_instance WHERE rowid = ?")?;
+        for (_, row) in &expired.rows {
+            delete.execute([row])?;
+        }
+        Ok(expired.is_more)
+    }
+
+    /// Reads up to `rows_max` rows for each period, and returns those that have this period.
+    fn scan(
+        &mut self,
+        transaction: &Transaction<'_>,
+        sql: &'static str,
+        periods: BTreeSet<Duration>,
+        now_ms: i64,
+        rows_max: usize,
+    ) -> rusqlite::Result<Expired> {
+        let mut oldest = transaction.prepare_cached(sql)?;
+        let mut expired = Expired::default();
+        for period in periods {
+            let (ended, key) = self.cursors.get(&(sql, period)).copied().unwrap_or((i64::MIN, 0));
+            let mut rows = oldest.query((History::begins(period, now_ms), ended, key, rows_max))?;
+            let mut count = 0;
+            while let Some(row) = rows.next()? {
+                count += 1;
+                let found = (row.get(1)?, row.get(0)?);
+                let (tenant, process) =
+                    (row.get_ref(2)?.as_str()?, row.get_ref(3)?.as_str_or_null()?);
+                if self.history.period(tenant, process) == period {
+                    expired.rows.push(found);
+                } else {
+                    self.cursors.insert((sql, period), found);
+                }
+            }
+            expired.is_more |= count == rows_max;
+        }
+        Ok(expired)
+    }
 }
 
 #[cfg(test)]
@@ -155,7 +206,7 @@ mod tests {
         database.change(|it| it.execute_batch(rows)).unwrap();
         let of_processes =
             BTreeMap::from([("order".to_owned(), 90 * SECOND), ("ping".to_owned(), SECOND)]);
-        let mut retention = Retention::new(History { usual: 10 * SECOND, of_processes });
+        let mut retention = Retention::new(History { of_processes, ..(10 * SECOND).into() });
         let mut expire = |now_ms| database.change(|it| retention.expire(it, now_ms)).unwrap();
         assert!(!expire(5_000));
         assert_eq!(left(&database), [10, 12, 13, 14, 15, 16], "only a ping is too old");
@@ -163,6 +214,39 @@ mod tests {
         assert_eq!(left(&database), [10, 13, 15, 16]);
         assert!(!expire(92_000));
         assert_eq!(left(&database), [13, 16], "the order goes, though it was passed before");
+    }
+
+    #[test]
+    fn a_tenant_overrides_a_process_and_its_own_process_overrides_both() {
+        let database = Database::in_memory().unwrap();
+        let rows = "INSERT INTO process_definition (key, id) VALUES (1, 'order'), (2, 'other'), (3, 'order'), (4, 'ping');
+            INSERT INTO definition_tenant VALUES (3, 'red'), (4, 'red'), (6, 'red');
+            INSERT INTO process_instance (key, definition, ended) VALUES (11, 1, 0), (12, 2, 0), (13, 3, 0), (14, 4, 0);
+            INSERT INTO decision_instance (key, instance, decision, evaluated) VALUES ('a', 0, 5, 0), ('b', 0, 6, 0);";
+        database.change(|it| it.execute_batch(rows)).unwrap();
+        let one = |name: &str, seconds: u32| BTreeMap::from([(name.to_owned(), seconds * SECOND)]);
+        let mut retention = Retention::new(History {
+            usual: 10 * SECOND,
+            of_processes: one("order", 20),
+            of_tenants: one("red", 30),
+            of_tenant_processes: BTreeMap::from([("red".to_owned(), one("ping", 1))]),
+        });
+        for (now_ms, instances, decisions) in [
+            (2_000, vec![11, 12, 13], "a,b"),
+            (11_000, vec![11, 13], "b"),
+            (21_000, vec![13], "b"),
+            (31_000, vec![], ""),
+        ] {
+            let found: String = database
+                .change(|it| {
+                    retention.expire(it, now_ms)?;
+                    retention.expire_decisions(it, now_ms, 10)?;
+                    let keys = "SELECT coalesce(group_concat(key), '') FROM decision_instance";
+                    it.query_row(keys, [], |row| row.get(0))
+                })
+                .unwrap();
+            assert_eq!((left(&database), found.as_str()), (instances, decisions), "at {now_ms}");
+        }
     }
 
     #[test]
@@ -177,7 +261,7 @@ mod tests {
         );
         database.change(|it| it.execute_batch(&rows)).unwrap();
         let of_processes = BTreeMap::from([("order".to_owned(), 1_000 * SECOND)]);
-        let mut retention = Retention::new(History { usual: SECOND, of_processes });
+        let mut retention = Retention::new(History { of_processes, ..SECOND.into() });
         let mut rounds = 1;
         while database.change(|it| retention.expire(it, 2_000)).unwrap() {
             rounds += 1;

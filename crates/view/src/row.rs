@@ -159,7 +159,9 @@ rows! {
         id: String, name: String, version: u32, version_tag: String, deployment: u64, is_deleted: bool,
     }
     /// See `schema`.
-    BatchOperation "batch_operation" { kind: i32, state: u8, items: u32, started: i64, ended: i64, }
+    BatchOperation "batch_operation" {
+        kind: i32, state: u8, items: u32, started: i64, ended: i64, actor_id: String, actor_is_client: bool,
+    }
     /// See `schema`.
     BatchItem "batch_item" { operation: u64, item: u64, processed: i64, error_message: String, }
 }

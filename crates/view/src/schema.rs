@@ -6,8 +6,12 @@ use crate::error::ViewError;
 
 /// The steps from one version to the next; the first makes an empty file one of version 1. What was released is
 /// never changed: a new version is a new step.
-const STEPS: &[&str] =
-    &[include_str!("schema/1.sql"), include_str!("schema/2.sql"), include_str!("schema/3.sql")];
+const STEPS: &[&str] = &[
+    include_str!("schema/1.sql"),
+    include_str!("schema/2.sql"),
+    include_str!("schema/3.sql"),
+    include_str!("schema/4.sql"),
+];
 
 /// The version of a database; 0 for an empty one.
 ///

@@ -6,6 +6,7 @@ use rusqlite::types::Value as Parameter;
 use rusqlite::{Connection, OptionalExtension, params_from_iter};
 use skep_search::{FieldKind, Order, Search};
 
+use crate::access::Caller;
 use crate::answer::{Writer, place_of};
 use crate::entity::{Entity, Selectivity};
 use crate::error::ViewError;
@@ -14,12 +15,16 @@ use crate::limits::{ANSWER_BYTES_MAX, ROWS_NEAR};
 use crate::question::{Answer, Filed, Found, Searched};
 
 /// Runs a search.
-pub(crate) fn run(connection: &Connection, searched: &Searched) -> Result<Answer, ViewError> {
+pub(crate) fn run(
+    connection: &Connection,
+    searched: &Searched,
+    caller: Option<&Caller<'_>>,
+) -> Result<Answer, ViewError> {
     let entity = Entity::named(&searched.entity).ok_or(ViewError::Unknown)?;
     let search = &searched.search;
     let mut answer = Answer::default();
     if search.count_max > 0 {
-        answer.total = count(connection, entity, search)?;
+        answer.total = count(connection, entity, search, caller)?;
     }
     if search.limit > 0 {
         if search.count_max > 0 && answer.total == 0 {
@@ -29,19 +34,24 @@ pub(crate) fn run(connection: &Connection, searched: &Searched) -> Result<Answer
             search.count_max > answer.total || selectivity(entity, search) == Selectivity::Lookup;
         let is_near = !are_few && is_walked(entity, search);
         if is_near {
-            rows(connection, entity, searched, Looked::Near, &mut answer)?;
+            rows(connection, caller, entity, searched, Looked::Near, &mut answer)?;
         }
         if !is_near || !answer.is_cut && (answer.rows.len() as u64) < u64::from(search.limit) {
             answer.rows.clear();
             let looked = if are_few { Looked::Few } else { Looked::All };
-            rows(connection, entity, searched, looked, &mut answer)?;
+            rows(connection, caller, entity, searched, looked, &mut answer)?;
         }
     }
     Ok(answer)
 }
 
-fn count(connection: &Connection, entity: &Entity, search: &Search) -> Result<u64, ViewError> {
-    let mut query = Query::new(connection);
+fn count(
+    connection: &Connection,
+    entity: &Entity,
+    search: &Search,
+    caller: Option<&Caller<'_>>,
+) -> Result<u64, ViewError> {
+    let mut query = Query::new(connection, caller);
     let _ = write!(query.sql, "SELECT count(*) FROM (SELECT 1 FROM {} WHERE ", entity.from);
     query.conditions(entity, search)?;
     let _ = write!(query.sql, " LIMIT {})", search.count_max);
@@ -70,18 +80,21 @@ fn is_walked(entity: &Entity, search: &Search) -> bool {
 /// Finds rows.
 fn rows(
     connection: &Connection,
+    caller: Option<&Caller<'_>>,
     entity: &'static Entity,
     searched: &Searched,
     looked: Looked,
     answer: &mut Answer,
 ) -> Result<(), ViewError> {
     let search = &searched.search;
-    let mut query = Query::new(connection);
+    let mut query = Query::new(connection, caller);
+    query.finds_all = looked == Looked::Few;
     query.sql.push_str("SELECT ");
     let values = searched.values();
     let shown = entity.columns.iter().filter(|column| column.is_shown(values));
     for column in shown {
-        let _ = write!(query.sql, "{}, ", column.sql);
+        let sql = query.shown(column);
+        let _ = write!(query.sql, "{sql}, ");
     }
     for (index, order) in search.order.iter().enumerate() {
         let comma = if index == 0 { "" } else { ", " };
@@ -189,7 +202,11 @@ impl Query<'_> {
 }
 
 /// The file of a definition.
-pub(crate) fn file(connection: &Connection, filed: &Filed) -> Result<Answer, ViewError> {
+pub(crate) fn file(
+    connection: &Connection,
+    filed: &Filed,
+    caller: Option<&Caller<'_>>,
+) -> Result<Answer, ViewError> {
     let sql = match filed.entity.as_str() {
         "process-definitions" => "SELECT resource FROM process_definition WHERE key = ?",
         "decision-requirements" => "SELECT resource FROM decision_requirements WHERE key = ?",
@@ -199,6 +216,10 @@ pub(crate) fn file(connection: &Connection, filed: &Filed) -> Result<Answer, Vie
         }
         _ => return Err(ViewError::Unknown),
     };
+    let permission = Entity::named(&filed.entity).ok_or(ViewError::Unknown)?.access.permission();
+    if caller.is_some_and(|it| it.definitions(permission).binary_search(&filed.key).is_err()) {
+        return Ok(Answer::default());
+    }
     let mut statement = connection.prepare_cached(sql)?;
     let file: Option<Vec<u8>> =
         statement.query_row([filed.key], |row| row.get(0)).optional()?.flatten();

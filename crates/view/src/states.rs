@@ -228,7 +228,7 @@ mod tests {
             });
         }
         let counted = Counted { statistic: statistic.name.to_owned(), search, step_ms: 0 };
-        let answer = database.read(|connection| count::run(connection, &counted)).unwrap();
+        let answer = database.read(|connection| count::run(connection, &counted, None)).unwrap();
         statistic.merge(answer.groups)
     }
 

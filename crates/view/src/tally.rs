@@ -2,19 +2,25 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rusqlite::Transaction;
+use rusqlite::{ToSql, Transaction};
 use skep_protocol::Key;
+
+use crate::tenant;
 
 /// Milliseconds of a minute, in which counts are kept.
 pub(crate) const MINUTE_MS: i64 = 60_000;
 
-/// See the module.
+/// A minute, a job type and a worker. A job that no worker has activated has an empty worker.
+type JobGroup = (i64, String, String);
+
+/// Counts that are not written yet. They are kept by definition, and written by tenant.
 #[derive(Debug, Default)]
 pub(crate) struct Tally {
-    /// By minute, job type and worker; what happens before a job has one has an empty worker.
-    pub(crate) jobs: BTreeMap<(i64, String, String), JobCount>,
-    /// By minute, what was used and whose it is.
-    pub(crate) usage: BTreeMap<(i64, Used, String), u64>,
+    jobs: BTreeMap<(JobGroup, Key), JobCount>,
+    /// Activated jobs with their times. An activation names no definition, and may span tenants.
+    activations: BTreeMap<JobGroup, Vec<(Key, i64)>>,
+    /// By minute, what was used, whose it is, and definition.
+    usage: BTreeMap<(i64, Used, String, Key), u64>,
     /// Names of variables, by process definition.
     pub(crate) variable_names: BTreeMap<Key, BTreeSet<String>>,
 }
@@ -41,6 +47,11 @@ impl Happened {
         self.count += count as u64;
         self.last = self.last.max(Some(now));
     }
+
+    fn merge(&mut self, other: Self) {
+        self.count += other.count;
+        self.last = self.last.max(other.last);
+    }
 }
 
 /// What is paid for elsewhere; databases have the number.
@@ -60,18 +71,37 @@ pub(crate) enum Used {
 impl Tally {
     /// How many rows wait in it.
     pub(crate) fn len(&self) -> usize {
-        self.jobs.len() + self.usage.len() + self.variable_names.len()
+        self.jobs.len() + self.activations.len() + self.usage.len() + self.variable_names.len()
     }
 
     /// What happened to the jobs of this type and worker in the minute of this time.
-    pub(crate) fn job(&mut self, job_type: &str, now: i64, worker: &str) -> &mut JobCount {
-        let name = (now.div_euclid(MINUTE_MS), job_type.to_owned(), worker.to_owned());
-        self.jobs.entry(name).or_default()
+    pub(crate) fn job(
+        &mut self,
+        definition: Key,
+        job_type: &str,
+        now: i64,
+        worker: &str,
+    ) -> &mut JobCount {
+        let group = (now.div_euclid(MINUTE_MS), job_type.to_owned(), worker.to_owned());
+        self.jobs.entry((group, definition)).or_default()
+    }
+
+    /// A worker activated these jobs.
+    pub(crate) fn activated(&mut self, job_type: &str, now: i64, worker: &str, jobs: &[Key]) {
+        let group = (now.div_euclid(MINUTE_MS), job_type.to_owned(), worker.to_owned());
+        self.activations.entry(group).or_default().extend(jobs.iter().map(|job| (*job, now)));
     }
 
     /// Something was used.
-    pub(crate) fn used(&mut self, used: Used, now: i64, whose: &str, count: usize) {
-        let name = (now.div_euclid(MINUTE_MS), used, whose.to_owned());
+    pub(crate) fn used(
+        &mut self,
+        definition: Key,
+        used: Used,
+        now: i64,
+        whose: &str,
+        count: usize,
+    ) {
+        let name = (now.div_euclid(MINUTE_MS), used, whose.to_owned(), definition);
         *self.usage.entry(name).or_default() += count as u64;
     }
 
@@ -86,18 +116,15 @@ impl Tally {
     /// What it was told is the state of things: nothing happened just then.
     pub(crate) fn forget_what_happened(&mut self) {
         self.jobs.clear();
+        self.activations.clear();
         self.usage.clear();
     }
 
     /// Adds everything to what the database has.
     pub(crate) fn write(&self, transaction: &Transaction<'_>) -> rusqlite::Result<()> {
-        self.write_jobs(transaction)?;
-        let mut add = transaction.prepare_cached(
-            "INSERT INTO usage VALUES (?, ?, ?, ?) ON CONFLICT DO UPDATE SET count = count + excluded.count",
-        )?;
-        for ((minute, used, whose), count) in &self.usage {
-            add.execute((minute, *used as u8, whose, count))?;
-        }
+        let has_tenants = tenant::are_used(transaction)?;
+        self.write_jobs(transaction, has_tenants)?;
+        self.write_usage(transaction, has_tenants)?;
         let mut add =
             transaction.prepare_cached("INSERT OR IGNORE INTO variable_name VALUES (?, ?)")?;
         for (definition, names) in &self.variable_names {
@@ -108,18 +135,43 @@ impl Tally {
         Ok(())
     }
 
-    fn write_jobs(&self, transaction: &Transaction<'_>) -> rusqlite::Result<()> {
-        let mut add = transaction.prepare_cached(
-            "INSERT INTO job_count VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?) ON CONFLICT DO UPDATE SET \
-             created = created + excluded.created, last_created = coalesce(excluded.last_created, last_created), \
-             taken = taken + excluded.taken, last_taken = coalesce(excluded.last_taken, last_taken), \
-             completed = completed + excluded.completed, \
-             last_completed = coalesce(excluded.last_completed, last_completed), \
-             failed = failed + excluded.failed, last_failed = coalesce(excluded.last_failed, last_failed)",
-        )?;
-        for ((minute, job_type, worker), count) in &self.jobs {
+    fn write_usage(
+        &self,
+        transaction: &Transaction<'_>,
+        has_tenants: bool,
+    ) -> rusqlite::Result<()> {
+        let mut counts: BTreeMap<_, u64> = BTreeMap::new();
+        for ((minute, used, whose, definition), count) in &self.usage {
+            let tenant =
+                if has_tenants { tenant::of_definition(transaction, *definition)? } else { None };
+            *counts.entry((*minute, *used as u8, whose, tenant)).or_default() += count;
+        }
+        for ((minute, used, whose, tenant), count) in &counts {
+            let values = rusqlite::params![minute, used, whose, count];
+            add(transaction, "usage", values, tenant.as_ref(), "count = count + excluded.count")?;
+        }
+        Ok(())
+    }
+
+    fn write_jobs(&self, transaction: &Transaction<'_>, has_tenants: bool) -> rusqlite::Result<()> {
+        let mut counts: BTreeMap<(&JobGroup, Option<String>), JobCount> = BTreeMap::new();
+        for ((group, definition), more) in &self.jobs {
+            let tenant =
+                if has_tenants { tenant::of_definition(transaction, *definition)? } else { None };
+            let count = counts.entry((group, tenant)).or_default();
+            count.created.merge(more.created);
+            count.completed.merge(more.completed);
+            count.failed.merge(more.failed);
+        }
+        for (group, jobs) in &self.activations {
+            for (job, time) in jobs {
+                let tenant = if has_tenants { tenant::of_job(transaction, *job)? } else { None };
+                counts.entry((group, tenant)).or_default().taken.add(1, *time);
+            }
+        }
+        for (((minute, job_type, worker), tenant), count) in &counts {
             let JobCount { created, taken, completed, failed } = count;
-            add.execute(rusqlite::params![
+            let values = rusqlite::params![
                 minute,
                 job_type,
                 worker,
@@ -131,8 +183,32 @@ impl Tally {
                 completed.last,
                 failed.count,
                 failed.last,
-            ])?;
+            ];
+            add(transaction, "job_count", values, tenant.as_ref(), ADD_JOB_COUNTS)?;
         }
         Ok(())
     }
+}
+
+const ADD_JOB_COUNTS: &str = "\
+    created = created + excluded.created, last_created = coalesce(excluded.last_created, last_created), \
+    taken = taken + excluded.taken, last_taken = coalesce(excluded.last_taken, last_taken), \
+    completed = completed + excluded.completed, last_completed = coalesce(excluded.last_completed, last_completed), \
+    failed = failed + excluded.failed, last_failed = coalesce(excluded.last_failed, last_failed)";
+
+/// Upserts a row of counts into `table`, or for another tenant than the default one into `tenant_TABLE`.
+fn add(
+    transaction: &Transaction<'_>,
+    table: &str,
+    values: &[&dyn ToSql],
+    tenant: Option<&String>,
+    update: &str,
+) -> rusqlite::Result<()> {
+    let mut values = values.to_vec();
+    values.extend(tenant.map(|it| it as &dyn ToSql));
+    let prefix = if tenant.is_some() { "tenant_" } else { "" };
+    let places = vec!["?"; values.len()].join(", ");
+    let sql =
+        format!("INSERT INTO {prefix}{table} VALUES ({places}) ON CONFLICT DO UPDATE SET {update}");
+    transaction.prepare_cached(&sql)?.execute(&*values).map(drop)
 }

@@ -1,6 +1,7 @@
 //! Operations on many process instances, as far as this partition has a part in them.
 
 use prost::Message;
+use skep_protocol::access::Rights;
 use skep_protocol::{BatchOperationType, Key};
 
 use super::lookup::Lookup;
@@ -19,6 +20,8 @@ pub enum BatchOperationField {
     State = 2,
     StartDate = 3,
     EndDate = 4,
+    ActorType = 5,
+    ActorId = 6,
 }
 
 /// An operation, with its items on this partition.
@@ -48,6 +51,24 @@ pub struct BatchOperation {
     /// How many were refused.
     #[prost(uint64, tag = "8")]
     pub failed: u64,
+    /// The user or client that created it; empty if the API was unprotected.
+    #[prost(string, tag = "9")]
+    pub actor_id: String,
+    /// Whether `actor_id` is a client id.
+    #[prost(bool, tag = "10")]
+    pub actor_is_client: bool,
+}
+
+impl BatchOperation {
+    /// `USER` or `CLIENT`; empty without an actor.
+    #[must_use]
+    pub fn actor_type(&self) -> &'static str {
+        match (self.actor_id.is_empty(), self.actor_is_client) {
+            (true, _) => "",
+            (false, true) => "CLIENT",
+            (false, false) => "USER",
+        }
+    }
 }
 
 impl Row for BatchOperation {
@@ -60,6 +81,8 @@ impl Row for BatchOperation {
             BatchOperationField::StartDate => Cell::Number(self.started_ms),
             BatchOperationField::EndDate if self.ended_ms == 0 => Cell::Missing,
             BatchOperationField::EndDate => Cell::Number(self.ended_ms),
+            BatchOperationField::ActorType => Cell::text(self.actor_type()),
+            BatchOperationField::ActorId => Cell::text(&self.actor_id),
         }
     }
 }
@@ -75,6 +98,11 @@ fn state_name(state: i32) -> &'static str {
 
 impl Entity for BatchOperation {
     type Stored = Stored;
+
+    /// Its counts span tenants, and only the view can split them.
+    fn is_readable(_: &Stored, _: &Rights) -> bool {
+        false
+    }
 
     fn table(state: &State) -> &Table<Key, Stored> {
         &state.batch_operations
@@ -102,6 +130,8 @@ impl Entity for BatchOperation {
             total: stored.items.into(),
             completed: stored.executed.saturating_sub(stored.failed).into(),
             failed: stored.failed.into(),
+            actor_id: stored.record.actor_id.clone(),
+            actor_is_client: stored.record.actor_is_client,
         }
     }
 

@@ -1,8 +1,10 @@
 //! Searches in the element instances: where process instances stand.
 
 use prost::Message;
+use skep_protocol::access::Rights;
 use skep_protocol::{ElementType, Key, NO_KEY, ProcessInstanceRecord};
 
+use super::access::may_read;
 use super::lookup::Lookup;
 use super::table::{Entity, Tells};
 use super::waits::{Wait, waits_of};
@@ -88,6 +90,10 @@ impl Entity for Element {
     type Stored = ElementInstance;
 
     const OF_ELEMENT: Option<fn(Key, &ElementInstance) -> Key> = Some(|key, _| key);
+
+    fn is_readable(stored: &ElementInstance, rights: &Rights) -> bool {
+        may_read(rights, &stored.record)
+    }
 
     fn table(state: &State) -> &Table<Key, ElementInstance> {
         &state.element_instances

@@ -2,8 +2,10 @@
 
 use bytes::Bytes;
 use prost::Message;
+use skep_protocol::access::Rights;
 use skep_protocol::{IncidentRecord, Key, NO_KEY};
 
+use super::access::READ_INSTANCE;
 use super::lookup::Lookup;
 use super::table::{Entity, Tells};
 use crate::state::{State, Table};
@@ -69,6 +71,11 @@ fn cell(incident_key: Key, record: &IncidentRecord, field: i32) -> Cell<'_> {
 
 impl Entity for Incident {
     type Stored = IncidentRecord;
+
+    fn is_readable(stored: &IncidentRecord, rights: &Rights) -> bool {
+        rights.has_tenant(&stored.tenant_id)
+            && rights.allows(READ_INSTANCE, &stored.bpmn_process_id)
+    }
 
     fn table(state: &State) -> &Table<Key, IncidentRecord> {
         &state.incidents

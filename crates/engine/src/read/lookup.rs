@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use skep_protocol::access::Rights;
 use skep_protocol::{Key, NO_KEY};
 
 use crate::definitions::{Definition, Definitions};
@@ -11,14 +12,21 @@ use crate::state::State;
 pub(super) struct Lookup<'a> {
     pub(super) state: &'a State,
     definitions: &'a mut Definitions,
+    /// `None` if the query is unrestricted.
+    pub(super) rights: Option<&'a Rights>,
     /// Work so far, in looks at a row.
     spent: usize,
     rows_max: usize,
 }
 
 impl<'a> Lookup<'a> {
-    pub(super) fn new(state: &'a State, definitions: &'a mut Definitions, rows_max: usize) -> Self {
-        Self { state, definitions, spent: 0, rows_max }
+    pub(super) fn new(
+        state: &'a State,
+        definitions: &'a mut Definitions,
+        rights: Option<&'a Rights>,
+        rows_max: usize,
+    ) -> Self {
+        Self { state, definitions, rights, spent: 0, rows_max }
     }
 
     /// So much was done.

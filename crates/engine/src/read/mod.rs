@@ -4,6 +4,7 @@
 //! the partition does other work between two of them. Questions and findings have bytes of their own
 //! (protobuf, additive), because they travel between nodes.
 
+mod access;
 mod awaited;
 mod batch_items;
 mod batch_operations;
@@ -24,11 +25,13 @@ mod waits;
 mod walk;
 
 use prost::Message;
+use skep_protocol::access::Rights;
 use skep_protocol::{DeployedResourceRecord, FormRecord, Key};
 
 use crate::engine::Engine;
 use crate::state::BackingError;
 
+pub use access::Restricted;
 pub use awaited::Awaited;
 pub use batch_items::{BatchItem, BatchItemField};
 pub use batch_operations::{BatchOperation, BatchOperationField};
@@ -106,6 +109,9 @@ pub enum Question {
     /// How many elements of a process instance wait.
     #[prost(uint64, tag = "16")]
     WaitCounts(Key),
+    /// Another query, for a caller who may not read everything. Earlier releases reject this variant; they would ignore a field.
+    #[prost(message, tag = "17")]
+    Restricted(Box<Restricted>),
 }
 
 /// The answer to a [`Question`], of the same name.
@@ -159,17 +165,23 @@ pub enum Finding {
     /// The numbers.
     #[prost(message, tag = "16")]
     WaitCounts(WaitCounts),
+    /// The caller of a restricted query lacks the permission.
+    #[prost(message, tag = "17")]
+    Forbidden(()),
 }
 
 #[derive(Clone, PartialEq, Message)]
 struct Asked {
-    #[prost(oneof = "Question", tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16")]
+    #[prost(
+        oneof = "Question",
+        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17"
+    )]
     question: Option<Question>,
 }
 
 #[derive(Clone, PartialEq, Message)]
 struct Told {
-    #[prost(oneof = "Finding", tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16")]
+    #[prost(oneof = "Finding", tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17")]
     finding: Option<Finding>,
 }
 
@@ -183,8 +195,12 @@ impl Question {
     /// Reads a question; `None` when this version does not understand all of it.
     #[must_use]
     pub fn from_bytes(bytes: &[u8]) -> Option<Self> {
-        let question = Asked::decode(bytes).ok()?.question?;
-        let is_known = match &question {
+        Asked::decode(bytes).ok()?.question.filter(Self::is_known)
+    }
+
+    fn is_known(&self) -> bool {
+        match self {
+            Self::Restricted(it) => it.question.as_ref().is_some_and(Self::is_known),
             Self::Incidents(search) => search.is_known::<IncidentField>(),
             Self::Elements(search) => search.is_known::<ElementField>(),
             Self::UserTasks(search) => search.is_known::<UserTaskField>(),
@@ -201,8 +217,7 @@ impl Question {
             | Self::Resource(_)
             | Self::WaitCounts(_)
             | Self::Evaluation(_) => true,
-        };
-        is_known.then_some(question)
+        }
     }
 }
 
@@ -221,7 +236,11 @@ impl Finding {
 }
 
 /// A question on its way to its answer.
-pub struct Reading(Progress);
+pub struct Reading {
+    progress: Progress,
+    /// `None` if the query is unrestricted.
+    rights: Option<Rights>,
+}
 
 enum Progress {
     Incidents(Box<Searching<Incident>>),
@@ -239,14 +258,21 @@ enum Progress {
     ProcessInstances(Box<Searching<ProcessInstance>>),
     GlobalListeners(Box<Listeners>),
     WaitStates(Box<Searching<WaitState>>),
-    WaitCounts(Counting),
+    WaitCounts(Key, Counting),
+    Forbidden,
 }
 
 impl Reading {
     /// Nothing is read yet.
     #[must_use]
     pub fn new(question: Question) -> Self {
-        Self(match question {
+        let progress = match question {
+            Question::Restricted(restricted) => {
+                let Restricted { question, rights } = *restricted;
+                let question = question.filter(|it| it.permissions().is_some());
+                let progress = question.map_or(Progress::Forbidden, |it| Self::new(it).progress);
+                return Self { progress, rights: Some(rights) };
+            }
             Question::Incidents(search) => Progress::Incidents(Box::new(Searching::new(search))),
             Question::Awaited(awaited_as) => Progress::Awaited(awaited_as, None),
             Question::Elements(search) => Progress::Elements(Box::new(Searching::new(search))),
@@ -268,8 +294,9 @@ impl Reading {
                 Progress::GlobalListeners(Box::new(Listeners::new(search)))
             }
             Question::WaitStates(search) => Progress::WaitStates(Box::new(Searching::new(search))),
-            Question::WaitCounts(key) => Progress::WaitCounts(Counting::new(key)),
-        })
+            Question::WaitCounts(key) => Progress::WaitCounts(key, Counting::new(key)),
+        };
+        Self { progress, rights: None }
     }
 }
 
@@ -285,12 +312,20 @@ impl Engine {
         rows_max: usize,
     ) -> Result<Option<Finding>, BackingError> {
         let (state, definitions, waiting) = self.parts_to_read();
-        let lookup = &mut Lookup::new(state, definitions, rows_max);
-        let finding = match &mut reading.0 {
+        let rights = reading.rights.as_ref();
+        if let Some(denial) = rights.and_then(|it| access::denial(state, it, &reading.progress)) {
+            return state.take_failure().map_or(Ok(Some(denial)), Err);
+        }
+        let lookup = &mut Lookup::new(state, definitions, rights, rows_max);
+        let finding = match &mut reading.progress {
+            Progress::Forbidden => Some(Finding::Forbidden(())),
             Progress::Incidents(searching) => searching.advance(lookup).map(Finding::Incidents),
             Progress::Awaited(awaited_as, trouble) => {
                 let instance_key = waiting.awaited.get(awaited_as).copied().unwrap_or_default();
-                awaited::look(lookup, instance_key, trouble).map(Finding::Awaited)
+                awaited::look(lookup, instance_key, trouble).map(|awaited| match rights {
+                    Some(rights) => Finding::Awaited(access::redact(state, rights, awaited)),
+                    None => Finding::Awaited(awaited),
+                })
             }
             Progress::Elements(searching) => searching.advance(lookup).map(Finding::Elements),
             Progress::ProcessInstance(key, trouble) => {
@@ -319,7 +354,7 @@ impl Engine {
                 listeners.advance(lookup).map(Finding::GlobalListeners)
             }
             Progress::WaitStates(searching) => searching.advance(lookup).map(Finding::WaitStates),
-            Progress::WaitCounts(counting) => counting.advance(lookup).map(Finding::WaitCounts),
+            Progress::WaitCounts(_, counting) => counting.advance(lookup).map(Finding::WaitCounts),
         };
         match state.take_failure() {
             Some(failure) => Err(failure),

@@ -3,8 +3,10 @@
 use std::ops::ControlFlow;
 
 use prost::Message;
+use skep_protocol::access::Rights;
 use skep_protocol::{ElementType, Key, NO_KEY, ProcessInstanceRecord};
 
+use super::access::may_read;
 use super::lookup::Lookup;
 use super::table::{Entity, Tells};
 use super::walk::Trouble;
@@ -129,6 +131,10 @@ fn is_process(stored: &ElementInstance) -> bool {
 
 impl Entity for ProcessInstance {
     type Stored = ElementInstance;
+
+    fn is_readable(stored: &ElementInstance, rights: &Rights) -> bool {
+        may_read(rights, &stored.record)
+    }
 
     fn table(state: &State) -> &Table<Key, ElementInstance> {
         &state.element_instances

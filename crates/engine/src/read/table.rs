@@ -5,6 +5,7 @@ use std::fmt::Debug;
 use std::ops::ControlFlow;
 
 use prost::Message;
+use skep_protocol::access::Rights;
 use skep_protocol::{Key, NO_KEY};
 
 use super::lookup::Lookup;
@@ -23,6 +24,9 @@ pub(super) trait Entity: Row + Message + Default + Debug + Clone {
 
     /// Where they are.
     fn table(state: &State) -> &Table<Key, Self::Stored>;
+
+    /// Whether a caller with these rights may read a row.
+    fn is_readable(stored: &Self::Stored, rights: &Rights) -> bool;
 
     /// What a field says about the place of a row.
     fn tells(field: i32) -> Tells;
@@ -138,6 +142,7 @@ impl<T: Entity> Searching<T> {
     pub(super) fn advance(&mut self, lookup: &mut Lookup<'_>) -> Option<Page<T>> {
         if !std::mem::replace(&mut self.started, true)
             && self.draft.search.conditions.is_empty()
+            && lookup.rights.is_none()
             && let Some(total) = T::count(lookup.state)
         {
             self.draft.count_is(total);
@@ -203,6 +208,9 @@ impl<T: Entity> Searching<T> {
         let row = Seen::<T>(key, stored);
         let search = &self.draft.search;
         lookup.spend(COMPLETED_ROWS + work(search, &row));
+        if lookup.rights.is_some_and(|rights| !T::is_readable(stored, rights)) {
+            return;
+        }
         let mut told = search.conditions.iter().filter(|it| T::tells(it.field) != Tells::Added);
         if !T::is_one(stored) || !told.all(|condition| condition.holds(row.cell(condition.field))) {
             return;

@@ -3,8 +3,10 @@
 use bytes::Bytes;
 use prost::Message;
 use skep_bpmn::timer::parse_date;
+use skep_protocol::access::{PermissionType, Rights};
 use skep_protocol::{Key, NO_KEY, UserTaskRecord};
 
+use super::access::READ_TASK;
 use super::lookup::Lookup;
 use super::table::{Entity, Tells};
 use crate::state::{ElementInstance, State, Table, UserTask as Stored, UserTaskState};
@@ -126,6 +128,14 @@ impl Entity for UserTask {
 
     const OF_ELEMENT: Option<fn(Key, &ElementInstance) -> Key> =
         Some(|_, element| element.user_task_key);
+
+    fn is_readable(stored: &Stored, rights: &Rights) -> bool {
+        let task = &stored.record;
+        let (users, groups) = (&task.candidate_users, &task.candidate_groups);
+        rights.has_tenant(&task.tenant_id)
+            && (rights.allows(READ_TASK, &task.bpmn_process_id)
+                || rights.allows_task(PermissionType::Read, &task.assignee, users, groups))
+    }
 
     fn table(state: &State) -> &Table<Key, Stored> {
         &state.user_tasks

@@ -4,8 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use prost::Message;
 use skep_bpmn::model::EventDefinition;
+use skep_protocol::access::Rights;
 use skep_protocol::{ElementType, Key, ProcessInstanceRecord};
 
+use super::access::may_read;
 use super::joins::joins_of;
 use super::lookup::Lookup;
 use super::table::{Entity, Tells};
@@ -81,6 +83,10 @@ impl Entity for WaitState {
 
     const OF_ELEMENT: Option<fn(Key, &ElementInstance) -> Key> = Some(|key, _| key);
     const IS_PART: bool = true;
+
+    fn is_readable(stored: &ElementInstance, rights: &Rights) -> bool {
+        may_read(rights, &stored.record)
+    }
 
     fn table(state: &State) -> &Table<Key, ElementInstance> {
         &state.element_instances

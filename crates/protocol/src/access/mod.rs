@@ -4,6 +4,7 @@
 //! which knows the process and the tenant behind a key. Rights are never written to the log (ADR 29).
 
 mod permission;
+mod query;
 mod rights;
 
 pub use permission::{Permission, PermissionType, ResourceType};

@@ -223,6 +223,12 @@ pub struct BatchOperationRecord {
     /// How jobs are updated.
     #[prost(message, optional, boxed, tag = "9")]
     pub job: Option<Box<JobRecord>>,
+    /// The user or client that created the operation; empty if the API is unprotected.
+    #[prost(string, tag = "10")]
+    pub actor_id: String,
+    /// Whether `actor_id` is a client id.
+    #[prost(bool, tag = "11")]
+    pub actor_is_client: bool,
 }
 
 /// A process instance that an evaluation of conditions started.
@@ -309,6 +315,8 @@ crate::fields::fields! {
         tenant_id "tenantId": Tenant,
     } {
         job "jobChangeset",
+        actor_id "actorId",
+        actor_is_client "actorIsClient",
     }
     HistoryDeletionRecord {
         resource_key "resourceKey",

@@ -1,28 +1,34 @@
 //! Batch operations, as far as one partition has a part in them, and their items.
 
 use super::state::BatchState;
-use super::{Entity, choice, integer, key, opaque_key, text, time};
+use super::{Access, Entity, boolean, choice, integer, key, opaque_key, text, time};
+use crate::access::READ_BATCH;
 
 /// The part of one partition in each operation: the gateway adds the parts before clients see them.
 pub const BATCH_OPERATIONS: Entity = Entity {
     name: "batch-operation-parts",
     one: "a part of a batch operation",
     from: "batch_operation b",
+    access: Access::BatchOperation,
     columns: &[
         integer("key", "b.key").lookup(),
         integer("operation_type", "b.kind"),
         choice("state", "b.state", BatchState::NAMES),
         integer("started_ms", "b.started"),
         integer("ended_ms", "b.ended"),
-        integer("total", "b.items"),
+        integer("total", "b.items").restricted("(SELECT count(*) FROM batch_item WHERE operation = b.key AND $)"),
         integer(
             "failed",
             "(SELECT count(*) FROM batch_item WHERE operation = b.key AND error_message != '')",
-        ),
+        )
+        .restricted("(SELECT count(*) FROM batch_item WHERE operation = b.key AND error_message != '' AND $)"),
         integer(
             "waiting",
             "(SELECT count(*) FROM batch_item WHERE operation = b.key AND processed IS NULL)",
-        ),
+        )
+        .restricted("(SELECT count(*) FROM batch_item WHERE operation = b.key AND processed IS NULL AND $)"),
+        text("actor_id", "b.actor_id"),
+        boolean("actor_is_client", "b.actor_is_client"),
     ],
     of_its_partition: &[],
     is_everywhere: false,
@@ -34,6 +40,7 @@ pub const BATCH_ITEMS: Entity = Entity {
     name: "batch-operation-items",
     one: "an item of a batch operation",
     from: "batch_item t LEFT JOIN batch_operation b ON b.key = t.operation",
+    access: Access::Global(READ_BATCH, "coalesce(t.tenant, '<default>')"),
     columns: &[
         opaque_key("batchOperationKey", "t.operation").subset(),
         opaque_key("itemKey", "t.item").also_key().lookup(),

@@ -1,12 +1,15 @@
 //! Decision definitions. They are found after their deletion, too: what was decided refers to them.
 
-use super::{Column, Entity, boolean, integer, key, tenant, text};
+use skep_protocol::permission;
+
+use super::{Access, Column, Entity, boolean, integer, key, tenant, tenant_of, text};
 
 /// See the module.
 pub const DECISION_DEFINITIONS: Entity = Entity {
     name: "decision-definitions",
     one: "a decision definition",
     from: "decision_definition d LEFT JOIN decision_requirements r ON r.key = d.requirements",
+    access: Access::Definition(permission!(DecisionDefinition: ReadDecisionDefinition), "d.key"),
     columns: COLUMNS,
     of_its_partition: &[],
     is_everywhere: true,
@@ -22,10 +25,16 @@ const COLUMNS: &[Column] = &[
     key("decisionRequirementsKey", "d.requirements"),
     text("decisionRequirementsName", "r.name"),
     integer("decisionRequirementsVersion", "r.version"),
-    tenant(),
+    tenant(tenant_of!("d.key")),
     boolean(
         "isLatestVersion",
-        "coalesce(d.version = (SELECT max(version) FROM decision_definition WHERE id = d.id AND NOT is_deleted), 0)",
+        concat!(
+            "coalesce(d.version = (SELECT max(l.version) FROM decision_definition l WHERE l.id = d.id AND NOT l.is_deleted AND ",
+            tenant_of!("l.key"),
+            " = ",
+            tenant_of!("d.key"),
+            "), 0)"
+        ),
     )
     .hidden()
     .only_filters(),

@@ -1,9 +1,11 @@
 //! Decision instances: what one decision said in an evaluation.
 
+use skep_protocol::permission;
+
 use super::state::{DecisionKind, DecisionState};
 use super::{
-    Column, Entity, choice, instances_of_business_ids, instances_of_elements, integer, key, tenant,
-    text, time,
+    Access, Column, Entity, choice, instances_of_business_ids, instances_of_elements, integer, key,
+    tenant, tenant_of, text, time,
 };
 
 /// See the module.
@@ -11,6 +13,7 @@ pub const DECISION_INSTANCES: Entity = Entity {
     name: "decision-instances",
     one: "a decision instance",
     from: "decision_instance i LEFT JOIN process_instance p ON p.key = i.instance",
+    access: Access::Definition(permission!(DecisionDefinition: ReadDecisionInstance), "i.decision"),
     columns: COLUMNS,
     of_its_partition: &["decisionEvaluationKey", "processInstanceKey", "elementInstanceKey"],
     is_everywhere: false,
@@ -39,7 +42,7 @@ const COLUMNS: &[Column] = &[
     text("businessId", "nullif(p.business_id, '')")
         .or_null()
         .led(concat!("i.instance != 0 AND i.instance IN ", instances_of_business_ids!())),
-    tenant(),
+    tenant(tenant_of!("i.decision")),
     text("result", "i.result").only_shown(),
     text("evaluatedInputs", "i.inputs").only_shown().json("[]").detail(),
     text("matchedRules", "i.rules").only_shown().json("[]").detail(),

@@ -1,12 +1,15 @@
 //! Decision requirements graphs: what a DMN file has.
 
-use super::{Column, Entity, integer, key, tenant, text};
+use skep_protocol::permission;
+
+use super::{Access, Column, Entity, integer, key, tenant, tenant_of, text};
 
 /// See the module.
 pub const DECISION_REQUIREMENTS: Entity = Entity {
     name: "decision-requirements",
     one: "decision requirements",
     from: "decision_requirements r",
+    access: Access::Definition(permission!(DecisionRequirementsDefinition: Read), "r.key"),
     columns: COLUMNS,
     of_its_partition: &[],
     is_everywhere: true,
@@ -19,5 +22,5 @@ const COLUMNS: &[Column] = &[
     text("decisionRequirementsId", "r.id"),
     integer("version", "r.version"),
     text("resourceName", "r.resource_name").only_filters(),
-    tenant(),
+    tenant(tenant_of!("r.key")),
 ];

@@ -2,7 +2,8 @@
 
 use super::state::ElementState;
 use super::{
-    Column, Entity, boolean, choice, element_id, instances_of_elements, key, tenant, text, time,
+    Access, Column, Entity, boolean, choice, element_id, instances_of_elements, key, tenant,
+    tenant_of, text, time,
 };
 
 /// See the module.
@@ -11,6 +12,7 @@ pub const ELEMENT_INSTANCES: Entity = Entity {
     one: "an element instance",
     from: "element_instance e LEFT JOIN process_definition d ON d.key = e.definition \
            LEFT JOIN element n ON n.definition = e.definition AND n.id = e.element_id",
+    access: Access::of_process("e.definition"),
     columns: COLUMNS,
     of_its_partition: &[
         "elementInstanceKey",
@@ -72,7 +74,7 @@ const COLUMNS: &[Column] = &[
     key("incidentKey", "(SELECT min(incident) FROM trouble WHERE place = e.key)")
         .or_null()
         .led("e.key IN (SELECT place FROM trouble WHERE incident IN ($))"),
-    tenant(),
+    tenant(tenant_of!("e.definition")),
     key("elementInstanceScopeKey", "e.scope")
         .hidden()
         .only_filters()

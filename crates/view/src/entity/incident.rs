@@ -3,13 +3,16 @@
 use skep_search::FieldKind;
 
 use super::state::IncidentState;
-use super::{Column, Entity, choice, element_id, key, relation, tenant, text, time};
+use super::{
+    Access, Column, Entity, choice, element_id, key, relation, tenant, tenant_of, text, time,
+};
 
 /// See the module.
 pub const INCIDENTS: Entity = Entity {
     name: "incidents",
     one: "an incident",
     from: "incident i LEFT JOIN process_definition d ON d.key = i.definition",
+    access: Access::of_process("i.definition"),
     columns: COLUMNS,
     of_its_partition: &["incidentKey", "processInstanceKey", "elementInstanceKey", "jobKey"],
     is_everywhere: false,
@@ -60,7 +63,7 @@ const COLUMNS: &[Column] = &[
     key("jobKey", "nullif(i.job, 0)")
         .or_null()
         .led("i.instance IN (SELECT instance FROM job WHERE key IN ($))"),
-    tenant(),
+    tenant(tenant_of!("i.definition")),
     relation(
         OF_PROCESS_INSTANCE,
         "i.instance IN (WITH RECURSIVE called (key) AS (SELECT $ UNION SELECT p.key FROM called JOIN \

@@ -2,8 +2,8 @@
 
 use super::state::JobState;
 use super::{
-    Column, Entity, boolean, choice, element_id, instances_of_elements, integer, key, tenant, text,
-    time,
+    Access, Column, Entity, boolean, choice, element_id, instances_of_elements, integer, key,
+    tenant, tenant_of, text, time,
 };
 
 /// See the module.
@@ -11,6 +11,7 @@ pub const JOBS: Entity = Entity {
     name: "jobs",
     one: "a job",
     from: "job j LEFT JOIN process_definition d ON d.key = j.definition",
+    access: Access::of_process("j.definition"),
     columns: COLUMNS,
     of_its_partition: &["jobKey", "processInstanceKey", "elementInstanceKey"],
     is_everywhere: false,
@@ -78,7 +79,7 @@ const COLUMNS: &[Column] = &[
     time("creationTime", "j.created").or_null(),
     time("lastUpdateTime", "j.updated").or_null().only_filters(),
     time("endTime", "j.ended").end(),
-    tenant(),
+    tenant(tenant_of!("j.definition")),
     text("customHeaders", "j.headers").only_shown().json("{}"),
 ];
 

@@ -1,8 +1,8 @@
 //! Correlated message subscriptions: messages that elements and start events took.
 
 use super::{
-    Column, Entity, element_id, instances_of_business_ids, instances_of_elements, integer, key,
-    tenant, text, time,
+    Access, Column, Entity, element_id, instances_of_business_ids, instances_of_elements, integer,
+    key, tenant, tenant_of, text, time,
 };
 
 /// See the module.
@@ -11,6 +11,7 @@ pub const MESSAGE_CORRELATIONS: Entity = Entity {
     one: "a correlated message subscription",
     from: "message_correlation c LEFT JOIN process_definition d ON d.key = c.definition \
            LEFT JOIN process_instance p ON p.key = c.instance",
+    access: Access::of_process("c.definition"),
     columns: COLUMNS,
     of_its_partition: &["processInstanceKey", "elementInstanceKey"],
     is_everywhere: false,
@@ -43,5 +44,5 @@ const COLUMNS: &[Column] = &[
     text("processDefinitionId", "d.id"),
     key("rootProcessInstanceKey", "p.root").or_null().only_shown(),
     text("businessId", "nullif(p.business_id, '')").or_null().led(concat!("c.instance IN ", instances_of_business_ids!())),
-    tenant(),
+    tenant(tenant_of!("c.definition")),
 ];

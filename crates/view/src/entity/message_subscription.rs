@@ -2,8 +2,8 @@
 
 use super::state::{SubscriptionKind, SubscriptionState};
 use super::{
-    Column, Entity, choice, element_id, instances_of_business_ids, instances_of_elements, integer,
-    key, tenant, text, time,
+    Access, Column, Entity, choice, element_id, instances_of_business_ids, instances_of_elements,
+    integer, key, tenant, tenant_of, text, time,
 };
 
 /// See the module.
@@ -15,6 +15,7 @@ pub const MESSAGE_SUBSCRIPTIONS: Entity = Entity {
            LEFT JOIN process_definition d ON d.key = s.definition \
            LEFT JOIN process_instance p ON p.key = s.instance \
            LEFT JOIN element n ON n.definition = s.definition AND n.id = s.element_id",
+    access: Access::of_process("s.definition"),
     columns: COLUMNS,
     of_its_partition: &["messageSubscriptionKey", "processInstanceKey", "elementInstanceKey"],
     is_everywhere: false,
@@ -44,7 +45,7 @@ const COLUMNS: &[Column] = &[
     text("businessId", "nullif(p.business_id, '')")
         .or_null()
         .led(concat!("s.instance != 0 AND s.instance IN ", instances_of_business_ids!())),
-    tenant(),
+    tenant(tenant_of!("s.definition")),
     text("toolName", "n.properties ->> '$.\"io.camunda.tool:name\"'").or_null(),
     text("inboundConnectorType", "n.properties ->> '$.\"inbound.type\"'").or_null(),
     text("toolProperties", "json_remove(n.properties, '$.\"inbound.type\"')")

@@ -21,7 +21,9 @@ mod variable;
 
 use skep_search::{Field, FieldKind};
 
+use crate::access::Access;
 use crate::question::Values;
+use crate::tenant::tenant_of;
 
 pub use batch_operation::{BATCH_ITEMS, BATCH_OPERATIONS, BATCH_STATES, BATCH_TYPES};
 pub use decision_definition::DECISION_DEFINITIONS;
@@ -70,6 +72,8 @@ pub struct Entity {
     pub one: &'static str,
     /// Where its rows are; `FROM` of every query.
     pub(crate) from: &'static str,
+    /// Who may read a row.
+    pub access: Access,
     /// The first one is its key.
     pub(crate) columns: &'static [Column],
     /// Fields with keys that were made by the partition which has the row.
@@ -82,11 +86,16 @@ pub struct Entity {
 
 impl Entity {
     /// What is only counted: nobody lists it.
-    pub(crate) const fn counted(from: &'static str, columns: &'static [Column]) -> Self {
+    pub(crate) const fn counted(
+        from: &'static str,
+        access: Access,
+        columns: &'static [Column],
+    ) -> Self {
         Self {
             name: "",
             one: "",
             from,
+            access,
             columns,
             of_its_partition: &[],
             is_everywhere: false,
@@ -180,6 +189,8 @@ pub(crate) struct Column {
     pub(crate) name: &'static str,
     pub(crate) kind: FieldKind,
     pub(crate) sql: &'static str,
+    /// Replaces `sql` in a restricted query; `$` is the condition that a batch item is in the caller's tenants.
+    pub(crate) restricted: Option<&'static str>,
     pub(crate) sorts: bool,
     pub(crate) filters: bool,
     pub(crate) shown: Shown,
@@ -272,6 +283,7 @@ impl Column {
             name,
             kind,
             sql,
+            restricted: None,
             sorts,
             filters: true,
             shown: Shown::Always,
@@ -326,6 +338,10 @@ impl Column {
 
     const fn implies(self, choices: &'static [&'static str], sql: &'static str) -> Self {
         Self { implies: Some((choices, sql)), ..self }
+    }
+
+    const fn restricted(self, sql: &'static str) -> Self {
+        Self { restricted: Some(sql), ..self }
     }
 
     const fn walked(self) -> Self {
@@ -408,9 +424,9 @@ pub(crate) const fn relation(name: &'static str, sql: &'static str) -> Column {
     Column { is_relation: true, ..key(name, sql).only_shown().hidden().lookup() }
 }
 
-/// There is one tenant.
-pub(crate) const fn tenant() -> Column {
-    text("tenantId", "'<default>'")
+/// The tenant of a row; see [`tenant_of`].
+pub(crate) const fn tenant(sql: &'static str) -> Column {
+    text("tenantId", sql)
 }
 
 #[cfg(test)]

@@ -1,13 +1,16 @@
 //! Process definitions.
 
+use skep_protocol::permission;
+
 use super::state::DefinitionState;
-use super::{Column, Entity, boolean, choice, integer, key, tenant, text};
+use super::{Access, Column, Entity, boolean, choice, integer, key, tenant, tenant_of, text};
 
 /// See the module.
 pub const PROCESS_DEFINITIONS: Entity = Entity {
     name: "process-definitions",
     one: "a process definition",
     from: "process_definition d",
+    access: Access::Definition(permission!(ProcessDefinition: ReadProcessDefinition), "d.key"),
     columns: COLUMNS,
     of_its_partition: &[],
     is_everywhere: true,
@@ -21,12 +24,18 @@ const COLUMNS: &[Column] = &[
     integer("version", "d.version"),
     text("versionTag", "nullif(d.version_tag, '')").or_null(),
     text("processDefinitionId", "d.id"),
-    tenant(),
+    tenant(tenant_of!("d.key")),
     boolean("hasStartForm", "coalesce(d.has_start_form, 0)").only_filters(),
     choice("state", "d.state", DefinitionState::NAMES).only_filters(),
     boolean(
         "isLatestVersion",
-        "(d.version = (SELECT max(version) FROM process_definition WHERE id = d.id AND state != 2))",
+        concat!(
+            "(d.version = (SELECT max(l.version) FROM process_definition l WHERE l.id = d.id AND l.state != 2 AND ",
+            tenant_of!("l.key"),
+            " = ",
+            tenant_of!("d.key"),
+            "))"
+        ),
     )
     .hidden()
     .only_filters(),

@@ -4,8 +4,8 @@ use skep_search::FieldKind;
 
 use super::state::{ElementState, InstanceState};
 use super::{
-    Column, Entity, Related, boolean, choice, element_id, instances_of_elements, integer, key,
-    opaque_key, tenant, text, texts, time, variables,
+    Access, Column, Entity, Related, boolean, choice, element_id, instances_of_elements, integer,
+    key, opaque_key, tenant, tenant_of, text, texts, time, variables,
 };
 
 /// See the module.
@@ -13,6 +13,7 @@ pub const PROCESS_INSTANCES: Entity = Entity {
     name: "process-instances",
     one: "a process instance",
     from: "process_instance p LEFT JOIN process_definition d ON d.key = p.definition",
+    access: Access::ProcessInstance,
     columns: COLUMNS,
     of_its_partition: &[
         "processInstanceKey",
@@ -43,7 +44,7 @@ const COLUMNS: &[Column] = &[
     choice("state", "p.state", InstanceState::NAMES)
         .implies(&["ACTIVE", "SUSPENDED"], "p.ended IS NULL"),
     boolean("hasIncident", "(p.key IN (SELECT place FROM trouble))").subset(),
-    tenant(),
+    tenant(tenant_of!("p.definition")),
     text("businessId", "nullif(p.business_id, '')")
         .or_null()
         .led("p.business_id != '' AND p.business_id IN ($)"),

@@ -1,12 +1,15 @@
 //! Deployed files that are neither process, decision nor form.
 
-use super::{Column, Entity, integer, key, tenant, text};
+use skep_protocol::permission;
+
+use super::{Access, Column, Entity, integer, key, tenant, tenant_of, text};
 
 /// See the module.
 pub const RESOURCES: Entity = Entity {
     name: "resources",
     one: "a resource",
     from: "(SELECT * FROM resource WHERE NOT is_deleted) r",
+    access: Access::Definition(permission!(Resource: Read), "r.key"),
     columns: COLUMNS,
     of_its_partition: &[],
     is_everywhere: true,
@@ -20,5 +23,5 @@ const COLUMNS: &[Column] = &[
     integer("version", "r.version"),
     text("versionTag", "nullif(r.version_tag, '')").or_null(),
     key("deploymentKey", "r.deployment").hidden(),
-    tenant(),
+    tenant(tenant_of!("r.key")),
 ];

@@ -2,8 +2,8 @@
 
 use super::state::TaskState;
 use super::{
-    Column, Entity, choice, element_id, instances_of_business_ids, integer, key, tenant, text,
-    texts, time, variables,
+    Access, Column, Entity, choice, element_id, instances_of_business_ids, integer, key, tenant,
+    tenant_of, text, texts, time, variables,
 };
 
 /// See the module.
@@ -13,6 +13,7 @@ pub const USER_TASKS: Entity = Entity {
     from: "user_task u LEFT JOIN process_definition d ON d.key = u.definition \
            LEFT JOIN process_instance p ON p.key = u.instance \
            LEFT JOIN element n ON n.definition = u.definition AND n.id = u.element_id",
+    access: Access::UserTask,
     columns: COLUMNS,
     of_its_partition: &["userTaskKey", "processInstanceKey", "elementInstanceKey"],
     is_everywhere: false,
@@ -37,7 +38,7 @@ const COLUMNS: &[Column] = &[
     time("completionDate", "u.ended").end().walked(),
     time("followUpDate", "nullif(u.follow_up, 0)").or_null(),
     time("dueDate", "nullif(u.due, 0)").or_null(),
-    tenant(),
+    tenant(tenant_of!("u.definition")),
     text("externalFormReference", "nullif(u.external_form, '')").or_null().only_shown(),
     integer("processDefinitionVersion", "d.version").only_shown(),
     text("customHeaders", "u.headers").only_shown().json("{}"),

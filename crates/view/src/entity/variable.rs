@@ -1,6 +1,9 @@
 //! Variables.
 
-use super::{Column, Entity, Shown, boolean, instances_of_elements, key, relation, tenant, text};
+use super::{
+    Access, Column, Entity, Shown, boolean, instances_of_elements, key, relation, tenant,
+    tenant_of, text,
+};
 use crate::limits::VALUE_CHARS_MAX;
 
 /// See the module.
@@ -8,11 +11,16 @@ pub const VARIABLES: Entity = Entity {
     name: "variables",
     one: "a variable",
     from: "variable v",
+    access: Access::of_process(DEFINITION),
     columns: COLUMNS,
     of_its_partition: &["variableKey", "scopeKey", "processInstanceKey"],
     is_everywhere: false,
     has_alternatives: false,
 };
+
+const DEFINITION: &str = "(SELECT definition FROM process_instance WHERE key = v.instance)";
+
+const TENANT: &str = tenant_of!("(SELECT definition FROM process_instance WHERE key = v.instance)");
 
 const COLUMNS: &[Column] = &[
     key("variableKey", "v.key").walked().lookup(),
@@ -34,7 +42,7 @@ const COLUMNS: &[Column] = &[
     key("rootProcessInstanceKey", "(SELECT root FROM process_instance WHERE key = v.instance)")
         .or_null()
         .only_shown(),
-    tenant(),
+    tenant(TENANT),
     boolean("isTruncated", "(length(v.value) > 8191)").hidden().only_filters(),
 ];
 
@@ -56,6 +64,7 @@ macro_rules! seen_by_task {
 /// The variables that a user task sees, or saw before it ended.
 pub const TASK_VARIABLES: Entity = Entity {
     name: "user-task-variables",
+    access: Access::TaskVariable(DEFINITION),
     columns: &[
         key("variableKey", "v.key").only_sorts(),
         text("name", "v.name"),
@@ -65,7 +74,7 @@ pub const TASK_VARIABLES: Entity = Entity {
         key("rootProcessInstanceKey", "(SELECT root FROM process_instance WHERE key = v.instance)")
             .or_null()
             .only_shown(),
-        tenant().only_sorts(),
+        tenant(TENANT).only_sorts(),
         relation(VISIBLE_TO_TASK, concat!("v.key IN (SELECT key FROM ", seen_by_task!(), ")")),
         // Of a name the innermost one: the row of a minimum is the one that SQLite takes the key from.
         relation(

@@ -2,6 +2,7 @@
 //!
 //! The most selective conditions may use indexes. A unary plus keeps SQLite from using one for the others.
 
+mod access;
 mod variable;
 
 use std::collections::BTreeMap;
@@ -11,6 +12,7 @@ use rusqlite::types::Value as Parameter;
 use rusqlite::{Connection, params_from_iter};
 use skep_search::{Condition, FieldKind, Kind, Search, Test, Value};
 
+use crate::access::Caller;
 use crate::entity::{Column, Entity, Related, Selectivity, Shown};
 use crate::error::ViewError;
 use crate::limits::{ELEMENTS_COLLECTED_MAX, VALUES_BOUND_MAX};
@@ -18,6 +20,10 @@ use crate::limits::{ELEMENTS_COLLECTED_MAX, VALUES_BOUND_MAX};
 /// A query under construction.
 pub(crate) struct Query<'a> {
     connection: &'a Connection,
+    /// `None` if the query is unrestricted.
+    caller: Option<&'a Caller<'a>>,
+    /// The query collects its matches, and does not read rows in the order of a page.
+    pub(crate) finds_all: bool,
     pub(crate) sql: String,
     pub(crate) parameters: Vec<Parameter>,
 }
@@ -26,8 +32,8 @@ pub(crate) struct Query<'a> {
 type RelatedTests = BTreeMap<&'static Related, Vec<String>>;
 
 impl<'a> Query<'a> {
-    pub(crate) fn new(connection: &'a Connection) -> Self {
-        Self { connection, sql: String::new(), parameters: Vec::new() }
+    pub(crate) fn new(connection: &'a Connection, caller: Option<&'a Caller<'a>>) -> Self {
+        Self { connection, caller, finds_all: true, sql: String::new(), parameters: Vec::new() }
     }
 
     /// Adds a parameter and gives its name.
@@ -36,7 +42,7 @@ impl<'a> Query<'a> {
         format!("?{}", self.parameters.len())
     }
 
-    /// Appends the filter of a search.
+    /// Appends the filter of a search, restricted to the rows that the caller may read.
     pub(crate) fn conditions(&mut self, entity: &Entity, search: &Search) -> Result<(), ViewError> {
         let best = selectivity(entity, search);
         let (mut terms, related) =
@@ -50,6 +56,7 @@ impl<'a> Query<'a> {
         if !alternatives.is_empty() {
             terms.push(joined(&alternatives, "OR"));
         }
+        terms.extend(self.readable(entity, search)?);
         self.sql.push_str(&joined(&terms, "AND"));
         Ok(())
     }
@@ -119,7 +126,7 @@ impl<'a> Query<'a> {
         if selectivity_of(column, condition) != Selectivity::Element {
             return Ok(false);
         }
-        let mut query = Self::new(self.connection);
+        let mut query = Self::new(self.connection, None);
         let rows = rows.replace('$', &query.test(column.sql, column.kind, Test::In, condition));
         let beyond = format!("{rows} LIMIT 1 OFFSET {ELEMENTS_COLLECTED_MAX}");
         let mut beyond = self.connection.prepare_cached(&beyond)?;

@@ -39,7 +39,12 @@ impl Query<'_> {
         } else {
             self.test("v.value", FieldKind::Text, test.positive(), condition)
         };
-        let matches = format!("v.name IN ({}) AND {value}", names.join(", "));
+        let mut matches = format!("v.name IN ({}) AND {value}", names.join(", "));
+        if column.name == "processInstanceVariables"
+            && let Some(visible) = self.visible_to_task()
+        {
+            matches = format!("{matches} AND {visible}");
+        }
         if is_indexed
             && !is_json
             && test == Test::In
@@ -88,7 +93,7 @@ impl Query<'_> {
             return Ok(None);
         }
         for condition in equal() {
-            let mut query = Self::new(self.connection);
+            let mut query = Self::new(self.connection, None);
             let Some(found) = query.with_terms(&condition.variable, condition)? else { continue };
             let mut beyond = self
                 .connection

@@ -27,6 +27,10 @@ pub(super) fn fold_creation(
     row.state = Some(BatchState::Active.number());
     row.items = u32::try_from(value.item_keys.len()).ok();
     row.started = Some(now);
+    if !value.actor_id.is_empty() {
+        row.actor_id = Some(value.actor_id.clone());
+        row.actor_is_client = Some(value.actor_is_client);
+    }
 }
 
 fn waiting(batch: &mut Batch, operation: Key, item: Key) -> &mut BatchItem {

@@ -7,6 +7,7 @@ use skep_protocol::{
 use crate::batch::Batch;
 
 pub(super) fn fold(batch: &mut Batch, key: Key, intent: DecisionIntent, value: &DecisionRecord) {
+    batch.set_tenant(key, &value.tenant_id);
     let row = batch.decision_definitions.entry(key).or_default();
     row.is_deleted = Some(intent == DecisionIntent::Deleted);
     row.id = Some(value.decision_id.clone());
@@ -25,6 +26,7 @@ pub(super) fn fold_requirements(
         return;
     }
     batch.bytes += value.resource.len();
+    batch.set_tenant(key, &value.tenant_id);
     let row = batch.decision_requirements.entry(key).or_default();
     row.id = Some(value.decision_requirements_id.clone());
     row.name = Some(value.decision_requirements_name.clone());

@@ -13,6 +13,7 @@ pub(super) fn fold(batch: &mut Batch, key: Key, intent: ProcessIntent, value: &P
         ProcessIntent::Deleting => DefinitionState::Draining,
         ProcessIntent::Deleted => DefinitionState::Deleted,
     };
+    batch.set_tenant(key, &value.tenant_id);
     let row = batch.process_definitions.entry(key).or_default();
     row.state = Some(state.number());
     if intent != ProcessIntent::Created {

@@ -10,6 +10,7 @@ pub(super) fn fold(
     intent: ResourceIntent,
     value: &DeployedResourceRecord,
 ) {
+    batch.set_tenant(key, &value.tenant_id);
     let row = batch.resources.entry(key).or_default();
     row.is_deleted = Some(intent == ResourceIntent::Deleted);
     row.id = Some(value.resource_id.clone());

@@ -12,22 +12,22 @@ pub(super) fn fold(tally: &mut Tally, now: i64, payload: &Payload) {
         fold_job(tally, now, *intent, value);
     }
     if let Payload::JobBatch(JobBatchIntent::Activated, value) = payload {
-        tally.job(&value.job_type, now, &value.worker).taken.add(value.job_keys.len(), now);
+        tally.activated(&value.job_type, now, &value.worker, &value.job_keys);
     }
     if let Payload::ProcessInstance(intent, value) = payload
         && let Some(used) = of_instance(*intent)
         && value.element_type() == ElementType::Process
         && value.parent_process_instance_key == NO_KEY
     {
-        tally.used(used, now, "", 1);
+        tally.used(value.process_definition_key, used, now, "", 1);
     }
     if let Payload::DecisionEvaluation(_, value) = payload {
-        tally.used(Used::Decision, now, "", value.evaluated_decisions.len());
+        tally.used(value.decision_key, Used::Decision, now, "", value.evaluated_decisions.len());
     }
     if let Payload::UserTask(UserTaskIntent::Created | UserTaskIntent::Assigned, value) = payload
         && !value.assignee.is_empty()
     {
-        tally.used(Used::Assignee, now, &value.assignee, 1);
+        tally.used(value.process_definition_key, Used::Assignee, now, &value.assignee, 1);
     }
     if let Payload::Variable(VariableIntent::Created, value) = payload {
         tally.variable(value.process_definition_key, &value.name);
@@ -44,14 +44,15 @@ fn of_instance(intent: ProcessInstanceIntent) -> Option<Used> {
 }
 
 fn fold_job(tally: &mut Tally, now: i64, intent: JobIntent, value: &JobRecord) {
-    let (job_type, worker) = (&value.job_type, &value.worker);
+    let (definition, job_type, worker) =
+        (value.process_definition_key, &value.job_type, &value.worker);
     if intent == JobIntent::Created {
-        tally.job(job_type, now, "").created.add(1, now);
+        tally.job(definition, job_type, now, "").created.add(1, now);
     }
     if intent == JobIntent::Completed {
-        tally.job(job_type, now, worker).completed.add(1, now);
+        tally.job(definition, job_type, now, worker).completed.add(1, now);
     }
     if matches!(intent, JobIntent::Failed | JobIntent::ErrorThrown) {
-        tally.job(job_type, now, worker).failed.add(1, now);
+        tally.job(definition, job_type, now, worker).failed.add(1, now);
     }
 }

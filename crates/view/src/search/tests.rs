@@ -209,7 +209,7 @@ fn random_searches_give_what_a_look_at_each_row_gives() {
         for _ in 0..100 {
             let entity = *ALL.choose(&mut random).expect("some");
             let run = |searched: &Searched| {
-                database.read(|connection| run(connection, searched)).expect("an answer")
+                database.read(|connection| run(connection, searched, None)).expect("an answer")
             };
             let rows = database.read(|connection| Ok(all(connection, entity))).expect("rows");
             let conditions = |random: &mut SmallRng, most: usize| {
@@ -319,7 +319,8 @@ fn variables_lead_to_whose_they_are() {
             let search =
                 Search { conditions: vec![condition], order, limit: 100, ..Search::default() };
             let searched = Searched { entity: entity.name.to_owned(), search, values: 0 };
-            let answer = database.read(|connection| run(connection, &searched)).expect("an answer");
+            let answer =
+                database.read(|connection| run(connection, &searched, None)).expect("an answer");
             let found: Vec<Value> = answer.rows.iter().map(|row| row.place[0].clone()).collect();
             assert_eq!(found, expected, "seed {seed}: {searched:?}");
         }
@@ -345,7 +346,7 @@ fn an_element_leads_to_its_instances_whether_it_is_rare_or_common() {
             let (found, expected) = database
                 .read(|it| {
                     Ok((
-                        count(it, &PROCESS_INSTANCES, &search)?,
+                        count(it, &PROCESS_INSTANCES, &search, None)?,
                         it.query_row(expected, [id], |row| row.get::<_, u64>(0))?,
                     ))
                 })

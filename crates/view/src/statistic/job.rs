@@ -1,6 +1,9 @@
 //! What happened to jobs in a time. Counts are kept by the minute, so a time begins and ends with whole minutes.
 
+use skep_protocol::permission;
+
 use super::{Merge, Statistic};
+use crate::access::Access;
 use crate::entity::{Column, Entity, bound, text};
 
 /// By type: type, workers, then for created, completed and failed jobs how many and when last.
@@ -66,7 +69,11 @@ pub const JOB_ERRORS: Statistic = Statistic {
 const NAMED: &[Merge] =
     &[Merge::Name, Merge::Sum, Merge::Latest, Merge::Sum, Merge::Latest, Merge::Sum, Merge::Latest];
 
-const COUNTS: Entity = Entity::counted("job_count c", COUNTS_COLUMNS);
+const COUNTS: Entity = Entity::counted(
+    "all_job_count c",
+    Access::Global(permission!(System: ReadJobMetric), "c.tenant"),
+    COUNTS_COLUMNS,
+);
 
 const COUNTS_COLUMNS: &[Column] = &[
     bound("from", "c.minute >= $ / 60000"),
@@ -74,7 +81,7 @@ const COUNTS_COLUMNS: &[Column] = &[
     text("jobType", "c.job_type"),
 ];
 
-const FAILED: Entity = Entity::counted("job j", FAILED_COLUMNS);
+const FAILED: Entity = Entity::counted("job j", Access::of_process("j.definition"), FAILED_COLUMNS);
 
 const FAILED_COLUMNS: &[Column] = &[
     bound("from", "j.failed >= $"),

@@ -12,6 +12,7 @@ mod usage;
 use std::collections::{BTreeMap, BTreeSet};
 
 use prost::Message;
+use skep_protocol::DEFAULT_TENANT;
 use skep_search::{Cell, Kind, Value};
 
 use crate::entity::Entity;
@@ -54,7 +55,8 @@ pub struct Statistic {
     /// What it is counted over; filters name its fields.
     pub over: &'static Entity,
     /// The query of a partition: `$found` stands for everything from `FROM` on to the conditions, `?1` for the width
-    /// of a step in milliseconds.
+    /// of a step in milliseconds. `$found` has only rows that the caller may read. Rows from elsewhere need
+    /// `$readable(KEY)`, the condition that the caller has the permission of `over` on the definition with that key.
     pub(crate) sql: &'static str,
     /// The same from what is counted already, for one process definition or all: `?1` is its key, or 0.
     pub(crate) counted: Option<&'static str>,
@@ -67,6 +69,8 @@ pub struct Statistic {
 pub(crate) enum Merge {
     /// It says which group it is.
     Name,
+    /// Like `Name`, for the tenant. Earlier releases lack the column, and have only the default tenant.
+    Tenant,
     /// Both have the same in it, or one of them nothing.
     Same,
     /// Both are added.
@@ -87,9 +91,12 @@ impl Statistic {
     /// The groups of all parts, by their names.
     pub fn merge(&self, parts: impl IntoIterator<Item = Group>) -> Vec<Group> {
         let mut groups: BTreeMap<Vec<u8>, Group> = BTreeMap::new();
-        for part in parts {
+        for mut part in parts {
+            if self.columns.get(part.values.len()) == Some(&Merge::Tenant) {
+                part.values.push(DEFAULT_TENANT.into());
+            }
             let columns = self.columns.iter().zip(&part.values);
-            let names = columns.filter(|(merge, _)| **merge == Merge::Name);
+            let names = columns.filter(|(merge, _)| matches!(merge, Merge::Name | Merge::Tenant));
             let name =
                 names.flat_map(|(_, value)| value.encode_length_delimited_to_vec()).collect();
             match groups.get_mut(&name) {
@@ -105,7 +112,7 @@ impl Statistic {
     fn add(&self, group: &mut Group, part: Group) {
         for ((merge, value), more) in self.columns.iter().zip(&mut group.values).zip(part.values) {
             match merge {
-                Merge::Name => {}
+                Merge::Name | Merge::Tenant => {}
                 Merge::Same if value.kind.is_some() => {}
                 Merge::Same => *value = more,
                 Merge::Sum => *value = Value::from(number(value) + number(&more)),
@@ -196,6 +203,28 @@ mod tests {
             (merged[0].members(1), merged[0].time(3), merged[1].time(3)),
             (3, Some(7), None)
         );
+    }
+
+    #[test]
+    fn groups_of_an_earlier_release_belong_to_the_default_tenant() {
+        let usage = |instances: i64, tenant: Option<&str>| {
+            let values = [Value::from(0), instances.into(), Value::from(0), "[]".into()];
+            Group { values: values.into_iter().chain(tenant.map(Value::from)).collect() }
+        };
+        let parts = [usage(1, None), usage(2, Some(DEFAULT_TENANT)), usage(4, Some("red"))];
+        assert_eq!(USAGE.merge(parts), [usage(3, Some(DEFAULT_TENANT)), usage(4, Some("red"))]);
+    }
+
+    #[test]
+    fn every_query_is_restricted() {
+        for statistic in ALL {
+            assert!(statistic.sql.contains("$found"), "{}", statistic.name);
+            assert!(
+                statistic.counted.is_none_or(|it| it.contains("$readable(")),
+                "{}",
+                statistic.name
+            );
+        }
     }
 
     #[test]

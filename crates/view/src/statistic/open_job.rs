@@ -1,6 +1,7 @@
 //! Jobs that are open, whenever they were created.
 
 use super::{Merge, Statistic};
+use crate::access::Access;
 use crate::entity::{Entity, text};
 
 /// By type: type, jobs that a worker could take, those that one has, and those that stopped with an incident.
@@ -16,7 +17,8 @@ pub const OPEN_JOBS: Statistic = Statistic {
     columns: &[Merge::Name, Merge::Sum, Merge::Sum, Merge::Sum],
 };
 
-const OPEN: Entity = Entity::counted("job j", &[text("jobType", "j.job_type")]);
+const OPEN: Entity =
+    Entity::counted("job j", Access::of_process("j.definition"), &[text("jobType", "j.job_type")]);
 
 const _: () = assert!(
     crate::entity::state::JobState::ErrorThrown as u8 == 8,

@@ -2,6 +2,7 @@
 
 use super::{Merge, Statistic};
 use crate::entity::PROCESS_INSTANCES;
+use crate::tenant::tenant_of;
 
 /// Element instances by element: id, active ones, canceled ones, those with an incident, completed ones. One with an
 /// incident is not counted as active, too. The plus keeps SQLite from reading all elements in the order of their ids.
@@ -15,19 +16,25 @@ pub const ELEMENTS: Statistic = Statistic {
         "SELECT element_id, sum(active), sum(canceled), sum(troubled), sum(completed) FROM ( \
          SELECT element_id, (state = 0) * count AS active, (state = 2) * count AS canceled, 0 AS troubled, \
          (state = 1) * count AS completed, count FROM state_count WHERE element_id != '' AND ?1 IN (0, definition) \
+        AND $readable(definition) \
          UNION ALL SELECT element_id, -(state = 0), 0, 1, 0, 0 FROM element_instance \
-         WHERE key IN (SELECT place FROM trouble) AND ?1 IN (0, definition)) GROUP BY element_id HAVING sum(count) > 0",
+         WHERE key IN (SELECT place FROM trouble) AND ?1 IN (0, definition) AND $readable(definition)) \
+        GROUP BY element_id HAVING sum(count) > 0",
     ),
     columns: &[Merge::Name, Merge::Sum, Merge::Sum, Merge::Sum, Merge::Sum],
 };
 
-/// The flows that each instance took: key, ids with blanks between them, root, key and id of the definition.
+/// The flows that each instance took: key, ids with blanks between them, root, key and id of the definition, tenant.
 pub const FLOWS: Statistic = Statistic {
     name: "flows",
     over: &PROCESS_INSTANCES,
-    sql: "SELECT p.key, p.flows, p.root, p.definition, d.id $found",
+    sql: concat!(
+        "SELECT p.key, p.flows, p.root, p.definition, d.id, ",
+        tenant_of!("p.definition"),
+        " $found"
+    ),
     counted: None,
-    columns: &[Merge::Name, Merge::Same, Merge::Same, Merge::Same, Merge::Same],
+    columns: &[Merge::Name, Merge::Same, Merge::Same, Merge::Same, Merge::Same, Merge::Tenant],
 };
 
 /// An instance and those above it, the root first: place, key, definition and its name.
@@ -37,7 +44,7 @@ pub const CALLERS: Statistic = Statistic {
     sql: "WITH RECURSIVE above (key, parent, definition, depth) AS (SELECT p.key, p.parent, p.definition, 0 $found \
           UNION ALL SELECT c.key, c.parent, c.definition, above.depth + 1 FROM above JOIN process_instance c \
           ON c.key = above.parent) SELECT -a.depth, a.key, a.definition, d.name FROM above a \
-          LEFT JOIN process_definition d ON d.key = a.definition",
+          LEFT JOIN process_definition d ON d.key = a.definition WHERE $readable(a.definition)",
     counted: None,
     columns: &[Merge::Name, Merge::Same, Merge::Same, Merge::Same],
 };

@@ -1,16 +1,19 @@
 //! How much was used in a time, by the minute.
 
+use skep_protocol::permission;
+
 use super::{Merge, Statistic};
+use crate::access::Access;
 use crate::entity::{Entity, bound};
 
-/// All in one group: 0, root process instances, evaluated decisions, assignees of user tasks.
+/// By tenant: 0, root process instances, evaluated decisions, assignees of user tasks, tenant.
 pub const USAGE: Statistic = Statistic {
     name: "usage",
     over: &USED,
     sql: "SELECT 0, sum(u.count) FILTER (WHERE u.kind = 0), sum(u.count) FILTER (WHERE u.kind = 1), \
-          json_group_array(DISTINCT u.name) FILTER (WHERE u.kind = 2) $found",
+          json_group_array(DISTINCT u.name) FILTER (WHERE u.kind = 2), u.tenant $found GROUP BY u.tenant",
     counted: None,
-    columns: &[Merge::Name, Merge::Sum, Merge::Sum, Merge::Members],
+    columns: &[Merge::Name, Merge::Sum, Merge::Sum, Merge::Members, Merge::Tenant],
 };
 
 /// By minute: its begin, root process instances that started, and those that ended.
@@ -24,6 +27,7 @@ pub const RATES: Statistic = Statistic {
 };
 
 const USED: Entity = Entity::counted(
-    "usage u",
+    "all_usage u",
+    Access::Global(permission!(System: ReadUsageMetric), "u.tenant"),
     &[bound("startTime", "u.minute >= $ / 60000"), bound("endTime", "u.minute <= $ / 60000")],
 );

@@ -6,12 +6,13 @@
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use skep_view::{Place, database_name};
+use skep_protocol::access::{Ids, Rights};
+use skep_view::{Counted, Place, Restricted, database_name, statistic};
 
 use super::*;
 
 /// The newest schema.
-const NEWEST: u32 = 3;
+const NEWEST: u32 = 4;
 
 /// Packed, as text.
 fn packed(schema: u32) -> PathBuf {
@@ -57,6 +58,11 @@ async fn a_database_of_schema_2_is_opened_and_goes_on() {
 #[tokio::test(start_paused = true)]
 async fn a_database_of_schema_3_is_opened_and_goes_on() {
     is_opened_and_goes_on(3).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_database_of_schema_4_is_opened_and_goes_on() {
+    is_opened_and_goes_on(4).await;
 }
 
 #[tokio::test(start_paused = true)]
@@ -117,6 +123,25 @@ pub(super) fn unpack(schema: u32, folder: &Path) -> PathBuf {
     database
 }
 
+/// Old and new rows belong to the default tenant, and so does the usage.
+async fn assert_default_tenant(work: &Work) {
+    for entity in ["process-instances", "element-instances", "variables"] {
+        let rows = work.ask(entity, 0).await.rows;
+        assert!(!rows.is_empty(), "{entity}");
+        assert!(rows.iter().all(|row| row.json.contains(r#""tenantId":"<default>""#)), "{entity}");
+    }
+    for (tenant, started) in [("<default>", vec![3]), ("red", vec![])] {
+        let rights = Rights { tenants: Ids::from_iter([tenant]), ..Rights::unrestricted() };
+        let usage = Counted { statistic: statistic::USAGE.name.to_owned(), ..Counted::default() };
+        let restricted =
+            Restricted { rights, question: Some(Question::Count(usage)), ..Restricted::default() };
+        let asked =
+            Asked { position: 0, question: Some(Question::Restricted(Box::new(restricted))) };
+        let groups = work.view.ask(1, asked, 0, PATIENCE).await.groups;
+        assert_eq!(groups.iter().map(|it| it.number(1)).collect::<Vec<_>>(), started);
+    }
+}
+
 async fn is_opened_and_goes_on(schema: u32) {
     let log = Log::new();
     let position = commit(&log);
@@ -142,6 +167,7 @@ async fn is_opened_and_goes_on(schema: u32) {
     let rows = work.ask("process-instances", 0).await.rows;
     let completed = rows.iter().filter(|row| row.json.contains(r#""state":"COMPLETED""#));
     assert_eq!(completed.count(), 2);
+    assert_default_tenant(&work).await;
     work.end().await;
     assert!(has_last_index(&database));
     assert!(has_checksums(&database));

@@ -9,6 +9,7 @@ mod operation;
 pub(crate) mod password;
 mod policy;
 mod principal;
+pub(super) mod reads;
 
 use std::sync::Arc;
 

@@ -14,6 +14,7 @@ use skep_protocol::{Command, JobBatchRecord, PartitionId};
 use skep_view::{Answer as ViewResult, Asked, Changed, ProblemKind, Question as ViewQuery};
 
 use super::Scope;
+use super::reads::forbidden;
 use crate::backend::{
     Backend, BoxFuture, ClockControl, Delivery, JobStream, OpenStream, SubmitError,
 };
@@ -113,7 +114,7 @@ impl Scope {
         self.backend().open_job_stream(request).map_err(|refused| refused.error)
     }
 
-    /// Queries the engine state of a partition.
+    /// Queries the engine state of a partition, with the caller's rights.
     pub(in crate::service) async fn read_state(
         &self,
         partition: PartitionId,
@@ -121,16 +122,22 @@ impl Scope {
         timeout: Duration,
     ) -> Result<StateResult, GatewayError> {
         self.trace(partition, "state");
-        self.backend().read(partition, query, timeout).await
+        let needed = query.permissions().and_then(<[_]>::first);
+        let result = self.backend().read(partition, self.restrict_state(query)?, timeout).await?;
+        match needed {
+            Some(needed) if matches!(result, StateResult::Forbidden(())) => Err(forbidden(*needed)),
+            _ => Ok(result),
+        }
     }
 
-    /// Queries the view of a partition. The result includes all that this gateway has acknowledged.
+    /// Queries the view of a partition, with the caller's rights. The result includes all that this gateway has acknowledged.
     pub(in crate::service) async fn read_view(
         &self,
         partition: PartitionId,
         query: ViewQuery,
     ) -> Result<ViewResult, GatewayError> {
         self.trace(partition, "view");
+        let query = self.restrict_view(query)?;
         let query =
             Asked { position: self.gateway().acknowledged(partition), question: Some(query) };
         let result = self.backend().search(partition, query, REQUEST_TIMEOUT_DEFAULT).await?;

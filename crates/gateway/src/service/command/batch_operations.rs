@@ -3,6 +3,7 @@
 use skep_protocol::{
     BatchOperationCreationIntent, BatchOperationLifecycleIntent, BatchOperationRecord, Key, Payload,
 };
+use skep_view::entity::BATCH_OPERATIONS;
 
 use super::FIRST_PARTITION;
 use crate::error::GatewayError;
@@ -15,6 +16,9 @@ impl Scope {
         operation_reference: u64,
         record: BatchOperationRecord,
     ) -> Result<Key, GatewayError> {
+        let actor = self.principal().map(|it| (it.id.clone(), it.is_client));
+        let (actor_id, actor_is_client) = actor.unwrap_or_default();
+        let record = BatchOperationRecord { actor_id, actor_is_client, ..record };
         let payload = Payload::BatchOperationCreation(BatchOperationCreationIntent::Create, record);
         Ok(self.execute(FIRST_PARTITION, operation_reference, payload).await?.key)
     }
@@ -26,6 +30,10 @@ impl Scope {
         operation_reference: u64,
         intent: BatchOperationLifecycleIntent,
     ) -> Result<(), GatewayError> {
+        // Only the view knows the tenants of an operation's items.
+        if self.restriction(BATCH_OPERATIONS.access).is_some() {
+            self.batch(key).await?;
+        }
         let payload = |batch_operation_key| {
             let record = BatchOperationRecord { batch_operation_key, ..Default::default() };
             Payload::BatchOperationLifecycle(intent, record)

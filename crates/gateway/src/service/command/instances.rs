@@ -118,6 +118,10 @@ impl Scope {
         let payload = |_| Payload::HistoryDeletion(HistoryDeletionIntent::Delete, record);
         // Only the view knows ended instances. The command is sent regardless: another replica may still have it.
         let found = self.get(&skep_view::entity::PROCESS_INSTANCES, key).await;
+        // The engine cannot authorize the deletion of an instance that it no longer has.
+        if self.restriction(skep_view::entity::PROCESS_INSTANCES.access).is_some() {
+            found.as_ref().map_err(Clone::clone)?;
+        }
         self.execute_by_key(key, operation_reference, payload).await?;
         match found {
             Err(error) if error.kind == ErrorKind::NotFound => Err(error),

@@ -50,6 +50,11 @@ fn text(awaited: &Awaited, timeout: Duration) -> String {
     let Some(incident) = &awaited.incident else {
         return format!("{expected} it is still active. It has no incident and keeps running");
     };
+    if incident.key == NO_KEY {
+        return format!(
+            "{expected} an incident stops it in a called process that the caller may not read"
+        );
+    }
     let (key, record) = (incident.key, &incident.record);
     let cause = match record.error_message.char_indices().nth(CAUSE_CHARS_MAX) {
         Some((end, _)) => format!("{}...", &record.error_message[..end]),

@@ -6,18 +6,14 @@ use serde::Deserialize;
 use skep_broker::read::{BatchOperation, BatchOperationField};
 use skep_env::rfc3339;
 use skep_protocol::Key;
-use skep_search::{Cell, Condition, Field, FieldKind as Kind, Test, Value};
+use skep_search::{Condition, Field, FieldKind as Kind, Test, Value};
 use skep_view::entity::{BATCH_OPERATIONS, BATCH_STATES, BATCH_TYPES};
 
 use super::request::Query;
-use super::state::fold_constants;
 use super::{DELETED_WITH_HISTORY, Page, not_found};
 use crate::error::{ErrorKind, GatewayError};
 use crate::json::Json;
 use crate::service::Scope;
-
-/// The creator of an operation is not recorded.
-const CONSTANTS: &[(&str, Cell<'_>)] = &[("actorType", Cell::Missing), ("actorId", Cell::Missing)];
 
 const ACTORS: &[&str] = &["ANONYMOUS", "CLIENT", "UNKNOWN", "USER"];
 
@@ -32,8 +28,8 @@ pub(crate) const FIELDS: &[Field] = &[
     field("state", BatchOperationField::State, Kind::Choice(BATCH_STATES)),
     field("startDate", BatchOperationField::StartDate, Kind::Time).only_sorts(),
     field("endDate", BatchOperationField::EndDate, Kind::Time).only_sorts(),
-    Field::new("actorType", -1, Kind::Choice(ACTORS)),
-    Field::new("actorId", -2, Kind::Text),
+    field("actorType", BatchOperationField::ActorType, Kind::Choice(ACTORS)),
+    field("actorId", BatchOperationField::ActorId, Kind::Text),
 ];
 
 fn json(operation: &BatchOperation) -> Json {
@@ -46,8 +42,8 @@ fn json(operation: &BatchOperation) -> Json {
         0 => json.null("endDate"),
         ended_ms => json.string("endDate", &rfc3339(ended_ms)),
     }
-    json.null("actorType");
-    json.null("actorId");
+    json.string_or_null("actorType", operation.actor_type());
+    json.string_or_null("actorId", &operation.actor_id);
     let count = |count: u64| i64::try_from(count).unwrap_or(i64::MAX);
     json.integer("operationsTotalCount", count(operation.total));
     json.integer("operationsFailedCount", count(operation.failed));
@@ -62,15 +58,14 @@ impl Scope {
         &self,
         body: &serde_json::Value,
     ) -> Result<Page, GatewayError> {
-        let mut query = Query::read(body, FIELDS, 1)?;
+        let query = Query::read(body, FIELDS, 1)?;
         let by_key = query.conditions.iter().find(|it| {
             it.field == BatchOperationField::BatchOperationKey as i32 && it.test() == Test::In
         });
         let keys = by_key.map(|it| it.operands.clone());
         let mut operations = self.operations_with(keys).await?;
-        let can_match = fold_constants(&mut query, CONSTANTS);
         let filter = query.filter();
-        operations.retain(|operation| can_match && filter.matches(operation));
+        operations.retain(|operation| filter.matches(operation));
         Ok(Page::of_rows(&query, operations, json))
     }
 
@@ -113,6 +108,10 @@ struct Part {
     total: u64,
     failed: u64,
     waiting: u64,
+    #[serde(default)]
+    actor_id: String,
+    #[serde(default)]
+    actor_is_client: bool,
 }
 
 fn read_part(json: &str) -> Result<BatchOperation, GatewayError> {
@@ -127,6 +126,8 @@ fn read_part(json: &str) -> Result<BatchOperation, GatewayError> {
         total: part.total,
         completed: part.total.saturating_sub(part.failed + part.waiting),
         failed: part.failed,
+        actor_id: part.actor_id,
+        actor_is_client: part.actor_is_client,
     })
 }
 

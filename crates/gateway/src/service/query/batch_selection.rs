@@ -1,8 +1,8 @@
 //! Resolves the filter of a new batch operation to the keys of its items.
 
 use serde_json::{Value, json};
-use skep_protocol::{BatchOperationType, Key, NO_KEY};
-use skep_view::{Entity, Values, entity};
+use skep_protocol::{BatchOperationRecord, BatchOperationType, Key, NO_KEY};
+use skep_view::{Entity, entity};
 
 use super::ViewSearch;
 use crate::error::GatewayError;
@@ -10,38 +10,60 @@ use crate::limits::OPERATION_ITEMS_MAX;
 use crate::service::{Scope, validate};
 
 impl Scope {
-    /// The items that a filter selects. Explicit keys are not checked here, so each fails with its own
-    /// reason; a search selects only eligible items.
+    /// The items that a filter selects, among those that the caller may read and change.
+    ///
+    /// A search selects only eligible items. Explicit keys are not checked for that, so each fails with its own reason.
     pub(crate) async fn batch_items(
         &self,
         kind: BatchOperationType,
         filter: &Value,
+        plan: &BatchOperationRecord,
     ) -> Result<Vec<Key>, GatewayError> {
+        let scope = self.selecting(kind)?;
+        let tenant = match &plan.migration {
+            Some(plan) => self.migration_tenant(plan.target_process_definition_key).await?,
+            None => None,
+        };
         let (entity, key, eligible) = eligible(kind);
         let Value::Object(fields) = filter else {
             return Err(GatewayError::invalid("Expected the filter to be an object"));
         };
         let given: Vec<_> = fields.iter().filter(|(_, value)| is_set(value)).collect();
-        match given.as_slice() {
-            [] => Err(GatewayError::invalid(format!(
-                "Expected a filter that selects {}, but it is empty; to select all, use \
+        let in_tenant = ViewSearch::of_filter(entity, &json!({"tenantId": tenant}))?;
+        let mut incidents = Vec::new();
+        let search = match given.as_slice() {
+            [] => {
+                return Err(GatewayError::invalid(format!(
+                    "Expected a filter that selects {}, but it is empty; to select all, use \
                  {{\"{key}\": {{\"$exists\": true}}}}",
-                entity.name
-            ))),
+                    entity.name
+                )));
+            }
             [(name, condition)]
                 if *name == key
                     && let Some(keys) = explicit_keys(condition) =>
             {
-                keys.into_iter().map(key_of).collect()
+                let keys = keys.into_iter().map(key_of).collect::<Result<Vec<_>, _>>()?;
+                if scope.restriction(entity.access).is_none() {
+                    return Ok(keys);
+                }
+                // The engine also takes the key of an incident here.
+                if kind == BatchOperationType::ResolveIncident {
+                    let search =
+                        ViewSearch::of_keys(&entity::INCIDENTS, "incidentKey", keys.clone())?;
+                    incidents = scope.keys_in_view(&search, OPERATION_ITEMS_MAX).await?;
+                }
+                ViewSearch::of_keys(entity, key, keys)?
             }
-            _ => {
-                let search = |filter: &Value| {
-                    ViewSearch::read(entity, &json!({"filter": filter}), Values::Cut)
-                };
-                let search = search(filter)?.and(search(&eligible)?);
-                self.keys_in_view(&search, OPERATION_ITEMS_MAX).await
-            }
+            _ => ViewSearch::of_filter(entity, filter)?
+                .and(ViewSearch::of_filter(entity, &eligible)?),
+        };
+        let mut items = scope.keys_in_view(&search.and(in_tenant), OPERATION_ITEMS_MAX).await?;
+        if kind == BatchOperationType::ResolveIncident {
+            items = scope.resolvable(items).await?;
+            items.extend(incidents);
         }
+        Ok(items)
     }
 }
 

@@ -38,6 +38,6 @@ fn flow(instance: &Group, id: &str) -> Json {
     json.key("processDefinitionKey", instance.number(3).cast_unsigned());
     json.string("processDefinitionId", instance.text(4));
     json.string("elementId", id);
-    json.tenant("");
+    json.tenant(instance.text(5));
     json
 }

@@ -2,9 +2,10 @@
 
 use bytes::Bytes;
 use serde_json::Value as Json;
-use skep_protocol::{Key, PartitionId};
+use skep_protocol::access::Ids;
+use skep_protocol::{Key, PartitionId, permission};
 use skep_search::{Condition, Order, Search, Test, Value};
-use skep_view::entity::DECISION_INSTANCES;
+use skep_view::entity::{DECISION_INSTANCES, USER_TASKS};
 use skep_view::{Entity, Filed, Question, Searched, Values};
 
 use super::merge::{Chunk, Page, candidates, gather, scan};
@@ -12,6 +13,7 @@ use super::request::Query;
 use super::{DELETED_WITH_HISTORY, not_found};
 use crate::error::{ErrorKind, GatewayError};
 use crate::service::Scope;
+use crate::service::access::reads::forbidden;
 use crate::service::command::FIRST_PARTITION;
 use crate::service::validate::excerpt;
 
@@ -44,6 +46,25 @@ impl ViewSearch {
     pub(crate) fn with_key(mut self, name: &str, key: i64) -> Self {
         self.query.conditions.extend(key_condition(self.entity, name, key));
         self
+    }
+
+    /// A search for the rows that have one of `keys` in a field.
+    pub(super) fn of_keys(
+        entity: &'static Entity,
+        name: &str,
+        keys: impl IntoIterator<Item = Key>,
+    ) -> Result<Self, GatewayError> {
+        let mut search = Self::read(entity, &Json::Null, Values::Cut)?;
+        let unknown = || GatewayError::new(ErrorKind::Internal, format!("unknown field '{name}'"));
+        let condition = key_condition(entity, name, 0).ok_or_else(unknown)?;
+        let operands = keys.into_iter().map(|key| Value::from(key.cast_signed())).collect();
+        search.query.conditions.push(Condition { operands, ..condition });
+        Ok(search)
+    }
+
+    /// A search with this filter.
+    pub(super) fn of_filter(entity: &'static Entity, filter: &Json) -> Result<Self, GatewayError> {
+        Self::read(entity, &serde_json::json!({"filter": filter}), Values::Cut)
     }
 
     /// Adds the conditions of another search.
@@ -173,7 +194,35 @@ impl Scope {
         Ok(found?.json)
     }
 
-    /// The row whose first field equals `value`.
+    /// Fails unless the caller may read the variables of this task: with the right to read the task, or its instance.
+    pub(crate) async fn check_task_variables(&self, key: i64) -> Result<(), GatewayError> {
+        match self.get(&USER_TASKS, key).await {
+            Err(error) if error.kind == ErrorKind::Forbidden => {
+                let processes = self.ids(permission!(ProcessDefinition: ReadProcessInstance));
+                let scope = self.with_permission(USER_TASKS.access.permission(), processes);
+                scope.get(&USER_TASKS, key).await.map(drop)
+            }
+            found => found.map(drop),
+        }
+    }
+
+    /// Fails if the row with this key is in the caller's tenants, but the caller lacks the permission.
+    pub(super) async fn check_permission(
+        &self,
+        entity: &Entity,
+        key: i64,
+    ) -> Result<(), GatewayError> {
+        if self.restriction(entity.access).is_none() {
+            return Ok(());
+        }
+        match self.get(entity, key).await {
+            Err(error) if error.kind != ErrorKind::NotFound => Err(error),
+            _ => Ok(()),
+        }
+    }
+
+    /// The row whose first field equals `value`. A row of another tenant is not found; one of the caller's tenants without
+    /// the permission is forbidden.
     async fn lookup(
         &self,
         partition: PartitionId,
@@ -181,6 +230,28 @@ impl Scope {
         value: Value,
         key: &str,
     ) -> Result<Snapshot, GatewayError> {
+        if let Some(row) = self.find(partition, entity, value.clone()).await? {
+            return Ok(row);
+        }
+        let permission = self.granting(entity.access.permission());
+        if self.ids(permission) != Ids::All
+            && self
+                .with_permission(permission, Ids::All)
+                .find(partition, entity, value)
+                .await?
+                .is_some()
+        {
+            return Err(forbidden(permission));
+        }
+        Err(not_found(entity.one, key, DELETED_WITH_HISTORY))
+    }
+
+    async fn find(
+        &self,
+        partition: PartitionId,
+        entity: &Entity,
+        value: Value,
+    ) -> Result<Option<Snapshot>, GatewayError> {
         let first = Order { field: 0, descending: false };
         let condition =
             Condition { test: Test::In as i32, operands: vec![value], ..Condition::default() };
@@ -194,8 +265,7 @@ impl Scope {
         let searched = Searched { entity: entity_name, search, values: Values::Alone.into() };
         let result = self.read_view(partition, Question::Search(searched)).await?;
         let row = result.rows.into_iter().next();
-        row.map(|row| Snapshot { json: row.json, partition, position: result.position })
-            .ok_or_else(|| not_found(entity.one, key, DELETED_WITH_HISTORY))
+        Ok(row.map(|row| Snapshot { json: row.json, partition, position: result.position }))
     }
 
     /// The XML of a definition.
@@ -206,7 +276,11 @@ impl Scope {
     ) -> Result<Bytes, GatewayError> {
         let (partition, key) = self.gateway().locate(key)?;
         let filed = Filed { entity: entity.name.to_owned(), key };
-        self.read_view(partition, Question::File(filed)).await?.file.ok_or_else(|| {
+        let file = self.read_view(partition, Question::File(filed)).await?.file;
+        if file.is_none() {
+            self.check_permission(entity, key.cast_signed()).await?;
+        }
+        file.ok_or_else(|| {
             let reason = format!("Expected {} with key '{key}', but there is none", entity.one);
             GatewayError::new(ErrorKind::NotFound, reason)
         })

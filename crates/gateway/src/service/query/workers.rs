@@ -5,6 +5,9 @@ use std::sync::Arc;
 
 use serde_json::{Value, json};
 use skep_broker::Portrait;
+use skep_protocol::access::{Ids, Rights};
+use skep_protocol::permission;
+use skep_view::statistic;
 use tokio::sync::Mutex;
 use tokio::time::Instant;
 
@@ -30,25 +33,40 @@ pub(crate) struct Workload {
 /// Workloads by job type.
 pub(crate) type Workloads = BTreeMap<String, Workload>;
 
-/// The last count of all open jobs, and its expiry. A count scans every open job, so a slow one is
-/// cached for longer.
+/// The last counts of all open jobs. A count scans every open job, so a slow one is cached for longer.
 #[derive(Clone, Default)]
-pub(crate) struct OpenJobsCache(Arc<Mutex<Option<(Workloads, Instant)>>>);
+pub(crate) struct OpenJobsCache(Arc<Mutex<Vec<CachedCount>>>);
+
+struct CachedCount {
+    /// The rights that it was counted with; `None` if they cover every job.
+    restriction: Option<Rights>,
+    jobs: Workloads,
+    expiry: Instant,
+}
 
 impl Scope {
-    /// The open jobs of all types. Concurrent callers share one count.
+    /// The open jobs of all types that the caller may read. Concurrent callers with the same rights share one count.
     pub(crate) async fn all_open_jobs(
         &self,
         cache: &OpenJobsCache,
     ) -> Result<Workloads, GatewayError> {
+        let restriction = self.restriction(statistic::OPEN_JOBS.over.access);
+        let restriction = restriction.map(|rights| Rights { username: None, ..rights });
         let mut cached = cache.0.lock().await;
         let start = Instant::now();
-        if let Some((jobs, _)) = cached.as_ref().filter(|(_, expiry)| start < *expiry) {
-            return Ok(jobs.clone());
+        cached.retain(|count| start < count.expiry);
+        if let Some(count) = cached.iter().find(|count| count.restriction == restriction) {
+            return Ok(count.jobs.clone());
         }
         let jobs = self.open_jobs(Value::Null).await?;
-        *cached = Some((jobs.clone(), Instant::now() + start.elapsed() * OPEN_JOBS_CACHE_FACTOR));
+        let expiry = Instant::now() + start.elapsed() * OPEN_JOBS_CACHE_FACTOR;
+        cached.push(CachedCount { restriction, jobs: jobs.clone(), expiry });
         Ok(jobs)
+    }
+
+    /// Whether the caller may read the jobs of every process and tenant, and so know every job type.
+    pub(crate) fn reads_all_jobs(&self) -> bool {
+        self.restriction(statistic::OPEN_JOBS.over.access).is_none()
     }
 
     /// The workers and open jobs of these types.
@@ -64,10 +82,13 @@ impl Scope {
             self.gateway().node().portraits(CONSOLE_QUERY_TIMEOUT)
         );
         let (jobs, connected) = (jobs?, connected(brokers.values().flatten()));
+        // A worker may serve other tenants. Without SYSTEM READ the caller learns only whether there is one.
+        let reads_all = self.reads_all_jobs() || self.ids(permission!(System: Read)) == Ids::All;
+        let connected_max = if reads_all { i64::MAX } else { 1 };
         let of_type = |job_type: &String| {
             let connected = connected.get(job_type.as_str()).copied().unwrap_or_default();
             let jobs = jobs.get(job_type).copied().unwrap_or_default();
-            (job_type.clone(), Workload { connected, ..jobs })
+            (job_type.clone(), Workload { connected: connected.min(connected_max), ..jobs })
         };
         Ok(types.iter().map(of_type).collect())
     }

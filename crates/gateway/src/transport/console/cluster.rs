@@ -47,7 +47,7 @@ async fn read(scope: &Scope, cache: &OpenJobsCache) -> Result<Json, GatewayError
         missing.push("jobs".to_owned());
         BTreeMap::new()
     });
-    json.raw("workers", &all(work, &portraits).to_string());
+    json.raw("workers", &all(scope, work, &portraits).to_string());
     json.strings("missing", &missing);
     Ok(json)
 }
@@ -127,10 +127,13 @@ fn phase(exporter: &Value, partitions: &[Value]) -> &'static str {
     }
 }
 
-/// Job types that have open jobs or workers.
-fn all(mut work: Workloads, portraits: &BTreeMap<u32, Option<Portrait>>) -> Value {
+/// Job types that have open jobs or workers. A restricted caller gets only the types of the jobs that it may read.
+fn all(scope: &Scope, mut work: Workloads, portraits: &BTreeMap<u32, Option<Portrait>>) -> Value {
+    let reads_all = scope.reads_all_jobs();
     for (job_type, connected) in workers::connected(portraits.values().flatten()) {
-        work.entry(job_type.to_owned()).or_default().connected = connected;
+        if reads_all || work.contains_key(job_type) {
+            work.entry(job_type.to_owned()).or_default().connected = connected;
+        }
     }
     let shown = work.into_iter().map(|(job_type, work)| {
         let Workload { connected, waiting, taken, failed } = work;

@@ -1,6 +1,6 @@
 //! CSV exports behind a GET link, which a browser can download.
 
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
 use axum::body::Body;
 use axum::extract::Path;
@@ -12,7 +12,9 @@ use serde::Deserialize;
 use tower::ServiceExt;
 
 use crate::service::access::{Peer, Principal};
+use crate::transport::http::route::Route;
 use crate::transport::http::{Problem, Query, problem};
+use crate::transport::rest;
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -22,6 +24,23 @@ pub(super) struct Search {
     search: String,
 }
 
+/// Whether a path is that of a search of the REST API, with decimal keys as its parameters.
+fn is_search(path: &str) -> bool {
+    static SEARCHES: LazyLock<Vec<&str>> =
+        LazyLock::new(|| rest::routes().iter().filter_map(Route::search_path).collect());
+    let matches = |(declared, given): (&str, &str)| {
+        if declared.starts_with('{') {
+            !given.is_empty() && given.bytes().all(|it| it.is_ascii_digit())
+        } else {
+            declared == given
+        }
+    };
+    SEARCHES.iter().any(|declared| {
+        declared.split('/').count() == path.split('/').count()
+            && declared.split('/').zip(path.split('/')).all(matches)
+    })
+}
+
 /// Forwards to the search route of the REST API, as the same caller.
 pub(super) async fn csv(
     Extension(api): Extension<Router>,
@@ -29,7 +48,8 @@ pub(super) async fn csv(
     Query(Search { search }): Query<Search>,
     extensions: Extensions,
 ) -> Result<Response, Problem> {
-    let mut request = Request::post(format!("/v2/{list}/search"))
+    let path = format!("/v2/{list}/search");
+    let mut request = Request::post(&path)
         .header(header::CONTENT_TYPE, "application/json")
         .header(header::ACCEPT, "text/csv");
     if let Some(principal) = extensions.get::<Arc<Principal>>() {
@@ -39,8 +59,7 @@ pub(super) async fn csv(
         request = request.extension(peer.clone());
     }
     match request.body(Body::from(search)) {
-        // A decoded `?` or `#` would end the path early and select another route.
-        Ok(request) if !list.contains(['?', '#']) => Ok(api.oneshot(request).await.into_response()),
+        Ok(request) if is_search(&path) => Ok(api.oneshot(request).await.into_response()),
         _ => Err(problem::not_found().await),
     }
 }

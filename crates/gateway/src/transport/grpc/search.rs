@@ -25,9 +25,9 @@ impl SearchService {
     }
 }
 
-/// The operation that searches an entity. An unknown entity is rejected later, under any operation.
-fn operation(entity: &str) -> Operation {
-    match entity {
+/// The operation that searches an entity. It labels the request; the entity declares who may read it.
+fn operation(entity: &str) -> Option<Operation> {
+    Some(match entity {
         "wait-states" => Operation::SearchWaitStates,
         "process-instances" => Operation::SearchProcessInstances,
         "element-instances" => Operation::SearchElementInstances,
@@ -45,12 +45,14 @@ fn operation(entity: &str) -> Operation {
         "resources" => Operation::SearchResources,
         "batch-operation-parts" => Operation::SearchBatches,
         "batch-operation-items" => Operation::SearchBatchItems,
-        _ => Operation::SearchProcessDefinitions,
-    }
+        "process-definitions" => Operation::SearchProcessDefinitions,
+        _ => return None,
+    })
 }
 
 async fn search_view(scope: &Scope, request: &SearchRequest) -> Result<Page, GatewayError> {
-    let entity = Entity::named(&request.entity).ok_or_else(|| {
+    let entity = Entity::named(&request.entity).filter(|it| operation(it.name).is_some());
+    let entity = entity.ok_or_else(|| {
         let known: Vec<_> = skep_view::entity::ALL.iter().map(|it| it.name).collect();
         GatewayError::invalid(format!(
             "Expected one of {} to search for, but found '{}'",
@@ -100,7 +102,9 @@ impl Search for SearchService {
     ) -> Result<Response<SearchResponse>, Status> {
         let call = Call::new(&self.gateway, Protocol::Grpc, request.extensions());
         let request = request.into_inner();
-        let page = call.run(operation(&request.entity), async |scope| {
+        // An unknown entity is rejected after authentication.
+        let operation = operation(&request.entity).unwrap_or(Operation::SearchProcessDefinitions);
+        let page = call.run(operation, async |scope| {
             let page = if request.history {
                 search_view(&scope, &request).await?
             } else {

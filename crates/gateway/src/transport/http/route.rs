@@ -82,6 +82,11 @@ impl Route {
         }
     }
 
+    /// Its path, if it responds to a search request with a page.
+    pub(crate) fn search_path(&self) -> Option<&'static str> {
+        self.paged.then_some(self.path).filter(|path| path.ends_with("/search"))
+    }
+
     /// Adds a response.
     pub(crate) fn responds(mut self, status: u16, body: Option<(&'static str, Schema)>) -> Self {
         self.responses.push((status, body));

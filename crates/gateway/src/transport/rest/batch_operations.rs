@@ -8,11 +8,10 @@ use skep_protocol::{
     ActivateInstruction, BatchOperationLifecycleIntent, BatchOperationRecord, BatchOperationType,
     MoveInstruction, ProcessInstanceModificationRecord,
 };
-use skep_view::entity::PROCESS_INSTANCES;
 
 use super::jobs::Changeset;
 use super::modification::MigrationPlan;
-use crate::error::{ErrorKind, GatewayError};
+use crate::error::GatewayError;
 use crate::json::Json;
 use crate::service::command::source;
 use crate::service::{Call, Operation, Scope, validate};
@@ -85,7 +84,7 @@ async fn create(
 ) -> Result<Json, GatewayError> {
     call.run(Operation::CreateBatch, async |scope| {
         let mut record = plan?;
-        record.item_keys = scope.batch_items(kind, &filter).await?;
+        record.item_keys = scope.batch_items(kind, &filter, &record).await?;
         record.items_per_second = rate.items_per_second;
         submit(&scope, kind, reference, record).await
     })
@@ -135,15 +134,9 @@ pub(super) async fn resolve_incidents_of(
     PathKey(key): PathKey,
     OptionalBody(request): OptionalBody<OnlyReference>,
 ) -> Result<Json, GatewayError> {
-    call.run(Operation::CreateBatch, async |scope| {
-        // Without a view, the operation itself reports a missing instance.
-        if let Err(error) = scope.get(&PROCESS_INSTANCES, key).await
-            && error.kind == ErrorKind::NotFound
-        {
-            return Err(error);
-        }
-        let record =
-            BatchOperationRecord { item_keys: vec![key.cast_unsigned()], ..Default::default() };
+    call.run(Operation::ResolveInstanceIncidents, async |scope| {
+        let item_keys = scope.incident_items(key).await?;
+        let record = BatchOperationRecord { item_keys, ..Default::default() };
         submit(&scope, BatchOperationType::ResolveIncident, request.operation_reference, record)
             .await
     })

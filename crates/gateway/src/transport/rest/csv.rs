@@ -1,13 +1,14 @@
 //! Middleware that exports a search as CSV (RFC 4180) if the client accepts `text/csv`.
 //!
 //! The export has all matches. It fetches them page by page, as fast as the client reads. After a
-//! failure the response body is aborted, so the client sees that it is incomplete.
+//! failure the response body is aborted, so the client sees that it is incomplete. That includes a
+//! caller who loses a right meanwhile: the remaining pages would silently lack rows.
 
 use std::borrow::Cow;
 use std::io;
 
 use axum::body::{Body, to_bytes};
-use axum::extract::Request;
+use axum::extract::{Request, State};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use csv::{IntoInnerError, Terminator, WriterBuilder};
@@ -18,19 +19,28 @@ use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
 use crate::limits::{CSV_PAGE_ROWS, CSV_ROWS_MAX, REQUEST_BYTES_MAX, SEARCH_WINDOW_MAX};
+use crate::service::{Call, Gateway, Operation, Protocol, Scope};
 use crate::transport::http::{Problem, parse, problem, too_large};
 
 /// Makes Excel read the file as UTF-8.
 const BYTE_ORDER_MARK: &str = "\u{feff}";
 
 /// Exports a search as CSV if the request asks for it.
-pub(super) async fn export(request: Request, next: Next) -> Response {
+pub(super) async fn export(
+    State(gateway): State<Gateway>,
+    request: Request,
+    next: Next,
+) -> Response {
     let path = request.uri().path().to_owned();
     let is_search = request.method() == Method::POST && path.ends_with("/search");
     if !is_search || !accepts_csv(&request) {
         return next.run(request).await;
     }
-    match Download::begin(request, next).await {
+    // If this fails, so does the first page, whose error is the response.
+    let scope = Call::new(&gateway, Protocol::Rest, request.extensions())
+        .authorize(Operation::ExportCsv)
+        .ok();
+    match Download::begin(request, next, scope).await {
         Ok(Ok(download)) => download.respond(&path),
         Ok(Err(refused)) => refused,
         Err(problem) => problem::write(problem.into_response(), &path),
@@ -47,6 +57,8 @@ fn accepts_csv(request: &Request) -> bool {
 struct Download {
     head: Parts,
     next: Next,
+    /// The caller's rights when the export began.
+    scope: Option<Scope>,
     request: Value,
     rows_left: usize,
     /// The fields of the first row, which all rows share.
@@ -69,7 +81,11 @@ struct PageInfo {
 
 impl Download {
     /// Fetches the first page. An error response is passed on unchanged.
-    async fn begin(request: Request, next: Next) -> Result<Result<Self, Response>, Problem> {
+    async fn begin(
+        request: Request,
+        next: Next,
+        scope: Option<Scope>,
+    ) -> Result<Result<Self, Response>, Problem> {
         let (mut head, body) = request.into_parts();
         let bytes = to_bytes(body, REQUEST_BYTES_MAX).await.map_err(|_| too_large())?;
         head.headers.insert(header::ACCEPT, HeaderValue::from_static("application/json"));
@@ -89,7 +105,8 @@ impl Download {
         let asked = request["page"]["limit"].as_u64().and_then(|it| usize::try_from(it).ok());
         let rows_left = asked.map_or(CSV_ROWS_MAX, |asked| asked.min(CSV_ROWS_MAX));
         let page = Page { items: Vec::new(), page: PageInfo { end_cursor: None } };
-        let mut download = Self { head, next, request, rows_left, columns: Vec::new(), page };
+        let mut download =
+            Self { head, next, scope, request, rows_left, columns: Vec::new(), page };
         if let Err(refused) = download.fetch_page().await {
             return Ok(Err(refused));
         }
@@ -160,6 +177,10 @@ impl Download {
                 let status = refused.status();
                 tracing::warn!(%status, "CSV export aborted: fetching the next page failed");
                 return Some(Err(io::Error::other("fetching the next page failed")));
+            }
+            if self.scope.as_ref().is_some_and(Scope::is_revoked) {
+                tracing::warn!("CSV export aborted: the caller has lost a right");
+                return Some(Err(io::Error::other("the caller has lost a right")));
             }
         }
         let items = std::mem::take(&mut self.page.items);

@@ -24,23 +24,27 @@ pub(super) async fn evaluate(
     call: Call,
     Body(request): Body<Evaluation>,
 ) -> Result<Json, GatewayError> {
-    call.for_tenants(request.tenant_id)
-        .run(Operation::EvaluateExpression, async |scope| {
-            let variables = document("variables", request.variables.as_deref())?;
-            let scope_key = request.scope_key.map(|key| key.0);
-            let evaluated =
-                scope.evaluate_expression(&request.expression, scope_key, variables).await?;
-            let mut json = Json::object();
-            json.string("expression", &request.expression);
-            json.document("result", &evaluated.value)?;
-            let warning = |text: &String| {
-                let mut warning = Json::object();
-                warning.string("message", text);
-                warning.end()
-            };
-            json.list("warnings", evaluated.warnings.iter().map(warning));
-            json.list("referencedSecrets", []);
-            Ok(json)
-        })
-        .await
+    // An expression reads nothing of a tenant but its scope, which has its own check.
+    let call = match request.tenant_id {
+        Some(tenant_id) => call.for_tenants([tenant_id]),
+        None => call,
+    };
+    call.run(Operation::EvaluateExpression, async |scope| {
+        let variables = document("variables", request.variables.as_deref())?;
+        let scope_key = request.scope_key.map(|key| key.0);
+        let evaluated =
+            scope.evaluate_expression(&request.expression, scope_key, variables).await?;
+        let mut json = Json::object();
+        json.string("expression", &request.expression);
+        json.document("result", &evaluated.value)?;
+        let warning = |text: &String| {
+            let mut warning = Json::object();
+            warning.string("message", text);
+            warning.end()
+        };
+        json.list("warnings", evaluated.warnings.iter().map(warning));
+        json.list("referencedSecrets", []);
+        Ok(json)
+    })
+    .await
 }

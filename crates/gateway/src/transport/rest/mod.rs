@@ -40,7 +40,7 @@ pub fn router(gateway: Gateway) -> Router {
         .method_not_allowed_fallback(problem::method_not_allowed)
         .layer(DefaultBodyLimit::max(REQUEST_BYTES_MAX))
         .layer(axum::middleware::from_fn(problem::complete))
-        .layer(axum::middleware::from_fn(csv::export))
+        .layer(axum::middleware::from_fn_with_state(gateway.clone(), csv::export))
         .with_state(gateway)
 }
 

@@ -207,7 +207,7 @@ async fn variables_of_task(
     call.run(Operation::SearchUserTaskVariables, async |scope| {
         let search = ViewSearch::read(&entity::TASK_VARIABLES, request, values.values())?;
         // A missing task is 404, not an empty page.
-        scope.get(&entity::USER_TASKS, key).await?;
+        scope.check_task_variables(key).await?;
         page(&scope, search.with_key(relation, key)).await
     })
     .await

@@ -4,7 +4,6 @@ use axum::response::Response;
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::{Value, json};
-use skep_protocol::DEFAULT_TENANT;
 use skep_view::{Group, statistic};
 
 use crate::error::GatewayError;
@@ -91,7 +90,7 @@ pub(super) async fn variable_names(
     PathKey(key): PathKey,
     OptionalBody(request): OptionalBody<Value>,
 ) -> Result<Json, GatewayError> {
-    call.run(Operation::GetProcessDefinition, async |scope| {
+    call.run(Operation::ReadStatistics, async |scope| {
         let request = Aggregation::read(&reports::VARIABLE_NAMES, &request)?;
         Ok(scope.report(&request.with_key(statistic::OF_DEFINITION, key)).await?.json())
     })
@@ -185,20 +184,33 @@ pub(super) async fn usage(
     Query(window): Query<UsageWindow>,
 ) -> Result<Json, GatewayError> {
     let request = json!({"filter": {"startTime": window.start_time, "endTime": window.end_time}});
-    let tenant_id = window.tenant_id;
-    call.for_tenants(tenant_id)
-        .run(Operation::ReadUsageMetrics, async |scope| {
-            let groups = scope.aggregate(&Aggregation::read(&reports::USAGE, &request)?).await?;
-            let all = groups.into_iter().next().unwrap_or_default();
-            let is_used = all.number(1) + all.number(2) + all.members(3) > 0;
-            let mut json = reports::USAGE.json(&all);
-            json.integer("activeTenants", is_used.into());
-            let mut tenants = Json::object();
-            if window.with_tenants && is_used {
-                tenants.raw(DEFAULT_TENANT, &reports::USAGE.json(&all).end());
-            }
-            json.raw("tenants", &tenants.end());
-            Ok(json)
-        })
-        .await
+    // Without a tenant, the usage is that of all the caller's tenants.
+    let call = match window.tenant_id {
+        Some(tenant_id) => call.for_tenants([tenant_id]),
+        None => call,
+    };
+    call.run(Operation::ReadUsageMetrics, async |scope| {
+        let mut groups = scope.aggregate(&Aggregation::read(&reports::USAGE, &request)?).await?;
+        groups.retain(|it| {
+            let is_used = it.number(1) + it.number(2) + it.members(3) > 0;
+            is_used && scope.tenant_ids().iter().all(|named| named == it.text(USAGE_TENANT))
+        });
+        let listed = groups.iter().filter(|_| window.with_tenants);
+        let member = |it: &Group| {
+            format!("{}:{}", json!(it.text(USAGE_TENANT)), reports::USAGE.json(it).end())
+        };
+        let tenants = format!("{{{}}}", listed.map(member).collect::<Vec<_>>().join(","));
+        let active = i64::try_from(groups.len()).unwrap_or(i64::MAX);
+        // Without their tenants the groups merge into one, in which an assignee counts once.
+        groups.iter_mut().for_each(|group| group.values.truncate(USAGE_TENANT));
+        let mut json =
+            reports::USAGE.json(&statistic::USAGE.merge(groups).pop().unwrap_or_default());
+        json.integer("activeTenants", active);
+        json.raw("tenants", &tenants);
+        Ok(json)
+    })
+    .await
 }
+
+/// The column of the tenant in a group of [`statistic::USAGE`].
+const USAGE_TENANT: usize = 4;

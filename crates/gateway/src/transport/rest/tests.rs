@@ -14,6 +14,7 @@ mod incidents;
 mod instances;
 mod limits;
 mod listeners;
+mod read_access;
 mod reading;
 mod scaling;
 mod searches;

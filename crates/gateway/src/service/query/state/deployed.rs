@@ -2,7 +2,8 @@
 
 use serde::Deserialize;
 use skep_broker::read::{Finding, Question};
-use skep_protocol::{DeployedResourceRecord, FormRecord, Key, key::partition_of};
+use skep_protocol::access::Ids;
+use skep_protocol::{DeployedResourceRecord, FormRecord, Key, key::partition_of, permission};
 use skep_view::entity::USER_TASKS;
 
 use crate::error::{ErrorKind, GatewayError};
@@ -37,7 +38,11 @@ impl Scope {
         let form_key = task.form_key.and_then(|key| key.parse().ok());
         match form_key {
             None => Ok(None),
-            Some(form_key) => Ok(Some(self.form_of(near, form_key).await?)),
+            Some(form_key) => {
+                // The right to read the task includes its form.
+                let scope = self.with_permission(permission!(Resource: Read), Ids::All);
+                Ok(Some(scope.form_of(near, form_key).await?))
+            }
         }
     }
 

@@ -94,7 +94,7 @@ fn reject_ended<E: StateEntity>(query: &Query, fields: &[Field]) -> Result<(), G
 }
 
 /// Evaluates and removes the conditions on constant fields. False if no row can match.
-pub(super) fn fold_constants(query: &mut Query, constants: &[(&str, Cell<'_>)]) -> bool {
+fn fold_constants(query: &mut Query, constants: &[(&str, Cell<'_>)]) -> bool {
     let fold = |conditions: &mut Vec<Condition>| {
         conditions.extract_if(.., |it| it.field < 0).all(|it| {
             let constant = constants.get(it.field.unsigned_abs() as usize - 1);

@@ -5,6 +5,7 @@ pub(crate) mod reports;
 use serde_json::Value;
 use skep_env::rfc3339;
 use skep_search::{Field, FieldKind, Kind, Test};
+use skep_view::entity::PROCESS_INSTANCES;
 use skep_view::{Counted, Group, Question, Statistic};
 
 use super::merge::{Page, gather};
@@ -29,6 +30,8 @@ pub(crate) struct Column {
     index: u8,
     pub(crate) format: Format,
     sorts: bool,
+    /// It identifies a group together with the column at index 0.
+    is_also_key: bool,
 }
 
 /// How a column is written.
@@ -44,21 +47,21 @@ pub(crate) enum Format {
     Distinct,
     /// A count, and in the next value the time of the last event.
     Activity,
-    /// Always the default tenant.
-    Tenant,
 }
 
 impl Report {
-    /// The fields that requests can name. The first one identifies a group.
+    /// How many leading fields identify a group. An id does so only together with its tenant.
+    fn keys(&self) -> usize {
+        1 + usize::from(self.columns.iter().any(|column| column.is_also_key))
+    }
+
+    /// The fields that requests can name, keys first.
     pub(crate) fn fields(&self) -> Vec<Field> {
         let mut sorts: Vec<&Column> = self.columns.iter().filter(|column| column.sorts).collect();
-        sorts.sort_by_key(|column| column.index);
-        let sorts = sorts.iter().map(|column| {
-            // A constant does not affect the order.
-            let is_constant = matches!(column.format, Format::Tenant);
-            let number = if is_constant { -1 } else { column.index.into() };
-            Field::new(column.name, number, FieldKind::Text).only_sorts()
-        });
+        sorts.sort_by_key(|column| (column.index > 0, !column.is_also_key, column.index));
+        let sorts = sorts
+            .iter()
+            .map(|it| Field::new(it.name, it.index.into(), FieldKind::Text).only_sorts());
         let mut fields: Vec<Field> = sorts.collect();
         if fields.is_empty() {
             fields.push(Field::new("", 0, FieldKind::Text).only_sorts());
@@ -80,7 +83,6 @@ impl Report {
                 Format::Boolean => json.boolean(name, group.number(index) != 0),
                 Format::Time => json.string(name, &rfc3339(group.number(index))),
                 Format::Distinct => json.integer(name, group.members(index)),
-                Format::Tenant => json.tenant(""),
                 Format::Activity => {
                     let last = group.time(index + 1).map(rfc3339).unwrap_or_default();
                     let mut activity = Json::object();
@@ -104,7 +106,7 @@ pub(crate) struct Aggregation {
 impl Aggregation {
     /// Parses a request body.
     pub(crate) fn read(report: &'static Report, body: &Value) -> Result<Self, GatewayError> {
-        let query = Query::read(body, &report.fields(), 1)?;
+        let query = Query::read(body, &report.fields(), report.keys())?;
         let aggregation = Self { report, query, step_ms: 0 };
         let lacks = |name: &&&str| aggregation.single_value(name).is_none();
         let missing: Vec<&str> = report.required.iter().filter(lacks).copied().collect();
@@ -181,6 +183,10 @@ impl Scope {
         key: i64,
     ) -> Result<Vec<Group>, GatewayError> {
         let request = Aggregation::read(report, &Value::Null)?.with_key("processInstanceKey", key);
-        self.aggregate(&request).await
+        let groups = self.aggregate(&request).await?;
+        if groups.is_empty() {
+            self.check_permission(&PROCESS_INSTANCES, key).await?;
+        }
+        Ok(groups)
     }
 }

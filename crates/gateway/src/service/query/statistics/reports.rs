@@ -6,14 +6,12 @@ use super::Format::{self, Activity, Boolean, Distinct, Integer, Key, OptionalTex
 use super::{Column, Report};
 
 const fn column(name: &'static str, index: u8, format: Format) -> Column {
-    Column { name, index, format, sorts: false }
+    Column { name, index, format, sorts: false, is_also_key: false }
 }
 
 const fn sortable(name: &'static str, index: u8, format: Format) -> Column {
-    Column { name, index, format, sorts: true }
+    Column { name, index, format, sorts: true, is_also_key: false }
 }
-
-const TENANT: Column = column("tenantId", u8::MAX, Format::Tenant);
 
 /// A report whose caller interprets the groups itself.
 const fn raw(statistic: &'static Statistic) -> Report {
@@ -29,7 +27,7 @@ pub(crate) const INSTANCES_BY_PROCESS: Report = Report {
     required: &[],
     columns: &[
         sortable("processDefinitionId", 0, Text),
-        TENANT,
+        Column { is_also_key: true, ..sortable("tenantId", 5, Text) },
         column("latestProcessDefinitionName", 1, OptionalText),
         column("hasMultipleVersions", 2, Boolean),
         sortable("activeInstancesWithoutIncidentCount", 3, Integer),
@@ -44,7 +42,7 @@ pub(crate) const INSTANCES_BY_VERSION: Report = Report {
         sortable("processDefinitionId", 1, Text),
         sortable("processDefinitionKey", 0, Key),
         sortable("processDefinitionName", 2, OptionalText),
-        TENANT,
+        column("tenantId", 6, Text),
         sortable("processDefinitionVersion", 3, Integer),
         sortable("activeInstancesWithIncidentCount", 4, Integer),
         sortable("activeInstancesWithoutIncidentCount", 5, Integer),
@@ -56,7 +54,7 @@ pub(crate) const SUBSCRIPTIONS: Report = Report {
     required: &[],
     columns: &[
         column("processDefinitionId", 1, Text),
-        TENANT,
+        column("tenantId", 4, Text),
         sortable("processDefinitionKey", 0, Key),
         column("processInstancesWithActiveSubscriptions", 2, Integer),
         column("activeSubscriptions", 3, Integer),
@@ -109,7 +107,7 @@ pub(crate) const INCIDENTS_BY_DEFINITION: Report = Report {
         sortable("processDefinitionKey", 0, Key),
         column("processDefinitionName", 2, Text),
         column("processDefinitionVersion", 3, Integer),
-        Column { sorts: true, ..TENANT },
+        sortable("tenantId", 5, Text),
         sortable("activeInstancesWithErrorCount", 4, Integer),
     ],
 };

@@ -185,7 +185,7 @@ pub(super) fn of_field(kind: FieldKind) -> Schema {
 
 fn of_column(format: Format) -> Schema {
     match format {
-        Format::Text | Format::Tenant => Schema::Text,
+        Format::Text => Schema::Text,
         Format::OptionalText => Schema::Nullable(&Schema::Text),
         Format::Key => Schema::Key,
         Format::Integer | Format::Distinct => Schema::Integer,

@@ -222,7 +222,15 @@ async fn a_link_gives_a_list_as_csv() {
     assert_eq!((status, text.lines().count()), (200, 2), "{text}");
     assert_eq!(get("/console/api/csv/element-instances/wait-states").await.0, 200);
     assert_eq!(get("/console/api/csv/process-instances?search=x").await.0, 400);
-    for list in ["nothing", "jobs/search%3F", "jobs/search%23", "jobs%20"] {
+    for list in [
+        "nothing",
+        "jobs/search%3F",
+        "jobs/search%23",
+        "jobs%20",
+        "batch-operations/1%2Fcancellation%3F",
+        "../v2/jobs",
+        "user-tasks/x/variables",
+    ] {
         assert_eq!(get(&format!("/console/api/csv/{list}")).await.0, 404, "{list}");
     }
     assert_eq!(get("/console/api/nothing").await.0, 404);

@@ -46,14 +46,24 @@ impl Growth {
 
 /// A request that is measured.
 #[derive(Debug)]
-struct Read {
+pub(super) struct Read {
     /// The method and the path as the router has it.
-    route: String,
-    uri: String,
-    body: Value,
+    pub(super) route: String,
+    pub(super) uri: String,
+    pub(super) body: Value,
     growth: Growth,
     /// It is about something that exists, so an empty list would measure nothing.
     finds: bool,
+}
+
+/// A small history of the processes `p` and `q` with rows in every table, and the requests that read it.
+pub(super) async fn every_read() -> (Engine, Vec<Read>) {
+    let (engine, mut history) = history::start().await;
+    history.add_ended(&engine, 1).await;
+    let subject = history.add_subject(&engine).await;
+    history.add_open(&engine, 1).await;
+    let reads = requests::all(&engine, &subject).await;
+    (engine, reads)
 }
 
 /// The API and the console.

@@ -1,0 +1,125 @@
+//! Authorization of a new batch operation. The engine executes its items unchecked, so only permitted ones are selected.
+
+use std::collections::BTreeSet;
+
+use serde_json::{Value, json};
+use skep_protocol::access::{Ids, Permission};
+use skep_protocol::{BatchOperationType, Key, permission};
+use skep_view::entity::{INCIDENTS, PROCESS_DEFINITIONS, PROCESS_INSTANCES};
+
+use super::ViewSearch;
+use crate::error::{ErrorKind, GatewayError};
+use crate::limits::OPERATION_ITEMS_MAX;
+use crate::service::Scope;
+use crate::service::access::reads::forbidden;
+
+const READ: Permission = permission!(ProcessDefinition: ReadProcessInstance);
+const UPDATE: Permission = permission!(ProcessDefinition: UpdateProcessInstance);
+
+/// The permission to create an operation of this type, and the permission that each of its items needs.
+fn permissions(kind: BatchOperationType) -> (Permission, Permission) {
+    match kind {
+        BatchOperationType::CancelProcessInstance => (
+            permission!(Batch: CreateBatchOperationCancelProcessInstance),
+            permission!(ProcessDefinition: CancelProcessInstance),
+        ),
+        BatchOperationType::DeleteProcessInstance => (
+            permission!(Batch: CreateBatchOperationDeleteProcessInstance),
+            permission!(ProcessDefinition: DeleteProcessInstance),
+        ),
+        BatchOperationType::ModifyProcessInstance => (
+            permission!(Batch: CreateBatchOperationModifyProcessInstance),
+            permission!(ProcessDefinition: ModifyProcessInstance),
+        ),
+        BatchOperationType::SuspendProcessInstance | BatchOperationType::ResumeProcessInstance => (
+            permission!(Batch: CreateBatchOperationSuspendProcessInstance),
+            permission!(ProcessDefinition: SuspendProcessInstance),
+        ),
+        BatchOperationType::MigrateProcessInstance => {
+            (permission!(Batch: CreateBatchOperationMigrateProcessInstance), UPDATE)
+        }
+        BatchOperationType::ResolveIncident => {
+            (permission!(Batch: CreateBatchOperationResolveIncident), UPDATE)
+        }
+        BatchOperationType::UpdateJob => {
+            (permission!(Batch: CreateBatchOperationUpdateJob), UPDATE)
+        }
+        // The engine rejects it.
+        BatchOperationType::Unspecified => (permission!(Batch: Create), UPDATE),
+    }
+}
+
+impl Scope {
+    /// Checks that the caller may create such an operation. The returned scope reads only the instances that the caller may
+    /// both read and change in this way.
+    pub(super) fn selecting(&self, kind: BatchOperationType) -> Result<Self, GatewayError> {
+        let (of_kind, of_item) = permissions(kind);
+        if self.ids(permission!(Batch: Create)) != Ids::All && self.ids(of_kind) != Ids::All {
+            return Err(forbidden(of_kind));
+        }
+        let processes = match (self.ids(of_item), self.ids(READ)) {
+            (Ids::None, _) => return Err(forbidden(of_item)),
+            (_, Ids::None) => return Err(forbidden(READ)),
+            (Ids::All, ids) | (ids, Ids::All) => ids,
+            (Ids::Only(one), Ids::Only(other)) => one.intersection(&other).cloned().collect(),
+        };
+        Ok(self.with_permission(READ, processes))
+    }
+
+    /// Checks the right to migrate to a process definition, and returns its tenant; `None` if the caller is unrestricted.
+    pub(super) async fn migration_tenant(
+        &self,
+        target: Key,
+    ) -> Result<Option<Value>, GatewayError> {
+        let Some(rights) = self.rights().filter(|it| !it.covers_all(&[UPDATE])) else {
+            return Ok(None);
+        };
+        let scope = self.with_permission(PROCESS_DEFINITIONS.access.permission(), Ids::All);
+        let target = scope.get(&PROCESS_DEFINITIONS, target.cast_signed()).await?;
+        let target: Value = serde_json::from_str(&target)
+            .map_err(|error| GatewayError::new(ErrorKind::Internal, error.to_string()))?;
+        if !target["processDefinitionId"].as_str().is_some_and(|id| rights.allows(UPDATE, id)) {
+            return Err(forbidden(UPDATE));
+        }
+        Ok(Some(target["tenantId"].clone()))
+    }
+
+    /// The items that resolve all incidents of one process instance.
+    pub(crate) async fn incident_items(&self, instance: i64) -> Result<Vec<Key>, GatewayError> {
+        // Without a view, an unrestricted operation itself reports a missing instance.
+        if let Err(error) = self.get(&PROCESS_INSTANCES, instance).await
+            && (error.kind == ErrorKind::NotFound
+                || self.restriction(PROCESS_INSTANCES.access).is_some())
+        {
+            return Err(error);
+        }
+        self.resolvable(vec![instance.cast_unsigned()]).await
+    }
+
+    /// The items that resolve the incidents of these instances.
+    ///
+    /// An instance as an item includes all processes that it calls. If the caller has only some processes, the items are
+    /// therefore the permitted incidents themselves.
+    pub(super) async fn resolvable(
+        &self,
+        mut instances: Vec<Key>,
+    ) -> Result<Vec<Key>, GatewayError> {
+        if self.ids(self.granting(READ)) == Ids::All {
+            return Ok(instances);
+        }
+        let mut incidents = BTreeSet::new();
+        let mut seen: BTreeSet<Key> = instances.iter().copied().collect();
+        while !instances.is_empty() {
+            let active = ViewSearch::of_filter(&INCIDENTS, &json!({"state": "ACTIVE"}))?;
+            let own =
+                ViewSearch::of_keys(&INCIDENTS, "processInstanceKey", instances.iter().copied())?;
+            incidents.extend(self.keys_in_view(&own.and(active), OPERATION_ITEMS_MAX).await?);
+            let blocked = ViewSearch::of_filter(&PROCESS_INSTANCES, &json!({"hasIncident": true}))?;
+            let called =
+                ViewSearch::of_keys(&PROCESS_INSTANCES, "parentProcessInstanceKey", instances)?;
+            instances = self.keys_in_view(&called.and(blocked), OPERATION_ITEMS_MAX).await?;
+            instances.retain(|key| seen.insert(*key));
+        }
+        Ok(incidents.into_iter().collect())
+    }
+}

@@ -1,0 +1,98 @@
+//! Row-level access control: which permission each entity needs, and what one caller's rights select.
+//!
+//! `filter/access.rs` turns both into SQL.
+
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::rc::Rc;
+use std::sync::Arc;
+
+use skep_protocol::access::{Ids, Permission, ResourceType};
+use skep_protocol::{Key, permission};
+
+use crate::catalog::Catalog;
+use crate::question::Restricted;
+
+pub(crate) const READ_INSTANCE: Permission = permission!(ProcessDefinition: ReadProcessInstance);
+pub(crate) const READ_TASK: Permission = permission!(ProcessDefinition: ReadUserTask);
+pub(crate) const READ_BATCH: Permission = permission!(Batch: Read);
+
+/// Who may read the rows of an entity. All rules also require the row's tenant.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Access {
+    /// A permission on the id of the row's definition, whose key this SQL yields.
+    Definition(Permission, &'static str),
+    /// READ_PROCESS_INSTANCE on the process of the instance `p`. The definition of instances has an index.
+    ProcessInstance,
+    /// READ_USER_TASK on the process of the task `u`, or an authorization by one of its properties.
+    UserTask,
+    /// The right to read the task that the search names, or READ_PROCESS_INSTANCE on the definition that this SQL yields.
+    TaskVariable(&'static str),
+    /// A permission on `*`. The SQL yields the row's tenant.
+    Global(Permission, &'static str),
+    /// BATCH READ. The operation `b` has items in the caller's tenants, or the caller created it.
+    BatchOperation,
+}
+
+impl Access {
+    /// READ_PROCESS_INSTANCE on the process definition whose key this SQL yields.
+    pub(crate) const fn of_process(definition: &'static str) -> Self {
+        Self::Definition(READ_INSTANCE, definition)
+    }
+
+    /// The permission that a denial names.
+    #[must_use]
+    pub fn permission(self) -> Permission {
+        match self {
+            Self::Definition(permission, _) | Self::Global(permission, _) => permission,
+            Self::ProcessInstance => READ_INSTANCE,
+            Self::UserTask | Self::TaskVariable(_) => READ_TASK,
+            Self::BatchOperation => READ_BATCH,
+        }
+    }
+
+    /// All permissions that affect a result.
+    #[must_use]
+    pub fn permissions(self) -> Vec<Permission> {
+        match self {
+            Self::UserTask | Self::TaskVariable(_) => {
+                vec![READ_TASK, permission!(UserTask: Read), READ_INSTANCE]
+            }
+            Self::Definition(..)
+            | Self::ProcessInstance
+            | Self::Global(..)
+            | Self::BatchOperation => {
+                vec![self.permission()]
+            }
+        }
+    }
+}
+
+/// The caller of one restricted query.
+pub(crate) struct Caller<'a> {
+    pub(crate) request: &'a Restricted,
+    catalog: Arc<Catalog>,
+    /// A search has several statements, which share these.
+    keys: RefCell<BTreeMap<Permission, Rc<[Key]>>>,
+}
+
+impl<'a> Caller<'a> {
+    pub(crate) fn new(request: &'a Restricted, catalog: Arc<Catalog>) -> Self {
+        Self { request, catalog, keys: RefCell::default() }
+    }
+
+    /// The ascending keys of the definitions on which the caller has a permission.
+    pub(crate) fn definitions(&self, permission: Permission) -> Rc<[Key]> {
+        let rights = &self.request.rights;
+        let find = || self.catalog.keys(permission.0, rights.ids(permission), rights).into();
+        self.keys.borrow_mut().entry(permission).or_insert_with(find).clone()
+    }
+
+    /// The ascending keys of all process definitions of the caller's tenants.
+    pub(crate) fn processes_of_tenants(&self) -> Vec<Key> {
+        self.catalog.keys(ResourceType::ProcessDefinition, &Ids::All, &self.request.rights)
+    }
+}
+
+#[cfg(test)]
+mod tests;
