@@ -1,7 +1,7 @@
 //! Limits of settings, with unit and reason.
 
-/// Maximum number of processes with their own retention: each adds a scan of the finished instances.
-pub(crate) const HISTORY_PROCESSES_MAX: usize = 50;
+/// Maximum number of different retention periods in overrides: each adds a scan of the finished instances.
+pub(crate) const HISTORY_PERIODS_MAX: usize = 50;
 
 /// Shortest `identity-max-age`: several polls, so that a gateway outlasts an election.
 pub(crate) const IDENTITY_MAX_AGE_MIN: std::time::Duration = std::time::Duration::from_secs(2);

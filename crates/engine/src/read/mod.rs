@@ -4,6 +4,7 @@
 //! the partition does other work between two of them. Questions and findings have bytes of their own
 //! (protobuf, additive), because they travel between nodes.
 
+mod access;
 mod awaited;
 mod batch_items;
 mod batch_operations;
@@ -25,12 +26,14 @@ mod waits;
 mod walk;
 
 use prost::Message;
+use skep_protocol::access::Rights;
 use skep_protocol::{DeployedResourceRecord, FormRecord, Key};
 
 use crate::engine::Engine;
 use crate::state::BackingError;
 
 pub use crate::state::IdentityVersion;
+pub use access::Restricted;
 pub use awaited::Awaited;
 pub use batch_items::{BatchItem, BatchItemField};
 pub use batch_operations::{BatchOperation, BatchOperationField};
@@ -112,6 +115,9 @@ pub enum Question {
     /// How many elements of a process instance wait.
     #[prost(uint64, tag = "16")]
     WaitCounts(Key),
+    /// Another query, for a caller who may not read everything. Earlier releases reject this variant; they would ignore a field.
+    #[prost(message, tag = "17")]
+    Restricted(Box<Restricted>),
 }
 
 /// The answer to a [`Question`], of the same name.
@@ -168,20 +174,23 @@ pub enum Finding {
     /// The numbers.
     #[prost(message, tag = "16")]
     WaitCounts(WaitCounts),
+    /// The caller of a restricted query lacks the permission.
+    #[prost(message, tag = "17")]
+    Forbidden(()),
 }
 
 #[derive(Clone, PartialEq, Message)]
 struct Asked {
     #[prost(
         oneof = "Question",
-        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 30"
+        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 30"
     )]
     question: Option<Question>,
 }
 
 #[derive(Clone, PartialEq, Message)]
 struct Told {
-    #[prost(oneof = "Finding", tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 30")]
+    #[prost(oneof = "Finding", tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 30")]
     finding: Option<Finding>,
 }
 
@@ -195,8 +204,12 @@ impl Question {
     /// Reads a question; `None` when this version does not understand all of it.
     #[must_use]
     pub fn from_bytes(bytes: &[u8]) -> Option<Self> {
-        let question = Asked::decode(bytes).ok()?.question?;
-        let is_known = match &question {
+        Asked::decode(bytes).ok()?.question.filter(Self::is_known)
+    }
+
+    fn is_known(&self) -> bool {
+        match self {
+            Self::Restricted(it) => it.question.as_ref().is_some_and(Self::is_known),
             Self::Incidents(search) => search.is_known::<IncidentField>(),
             Self::Elements(search) => search.is_known::<ElementField>(),
             Self::UserTasks(search) => search.is_known::<UserTaskField>(),
@@ -214,8 +227,7 @@ impl Question {
             | Self::WaitCounts(_)
             | Self::Identity(_)
             | Self::Evaluation(_) => true,
-        };
-        is_known.then_some(question)
+        }
     }
 }
 
@@ -234,7 +246,11 @@ impl Finding {
 }
 
 /// A question on its way to its answer.
-pub struct Reading(Progress);
+pub struct Reading {
+    progress: Progress,
+    /// `None` if the query is unrestricted.
+    rights: Option<Rights>,
+}
 
 enum Progress {
     Incidents(Box<Searching<Incident>>),
@@ -253,14 +269,21 @@ enum Progress {
     GlobalListeners(Box<Listeners>),
     Identity(Box<IdentityQuery>),
     WaitStates(Box<Searching<WaitState>>),
-    WaitCounts(Counting),
+    WaitCounts(Key, Counting),
+    Forbidden,
 }
 
 impl Reading {
     /// Nothing is read yet.
     #[must_use]
     pub fn new(question: Question) -> Self {
-        Self(match question {
+        let progress = match question {
+            Question::Restricted(restricted) => {
+                let Restricted { question, rights } = *restricted;
+                let question = question.filter(|it| it.permissions().is_some());
+                let progress = question.map_or(Progress::Forbidden, |it| Self::new(it).progress);
+                return Self { progress, rights: Some(rights) };
+            }
             Question::Incidents(search) => Progress::Incidents(Box::new(Searching::new(search))),
             Question::Awaited(awaited_as) => Progress::Awaited(awaited_as, None),
             Question::Elements(search) => Progress::Elements(Box::new(Searching::new(search))),
@@ -283,8 +306,9 @@ impl Reading {
             }
             Question::Identity(query) => Progress::Identity(query),
             Question::WaitStates(search) => Progress::WaitStates(Box::new(Searching::new(search))),
-            Question::WaitCounts(key) => Progress::WaitCounts(Counting::new(key)),
-        })
+            Question::WaitCounts(key) => Progress::WaitCounts(key, Counting::new(key)),
+        };
+        Self { progress, rights: None }
     }
 }
 
@@ -300,12 +324,20 @@ impl Engine {
         rows_max: usize,
     ) -> Result<Option<Finding>, BackingError> {
         let (state, definitions, waiting) = self.parts_to_read();
-        let lookup = &mut Lookup::new(state, definitions, rows_max);
-        let finding = match &mut reading.0 {
+        let rights = reading.rights.as_ref();
+        if let Some(denial) = rights.and_then(|it| access::denial(state, it, &reading.progress)) {
+            return state.take_failure().map_or(Ok(Some(denial)), Err);
+        }
+        let lookup = &mut Lookup::new(state, definitions, rights, rows_max);
+        let finding = match &mut reading.progress {
+            Progress::Forbidden => Some(Finding::Forbidden(())),
             Progress::Incidents(searching) => searching.advance(lookup).map(Finding::Incidents),
             Progress::Awaited(awaited_as, trouble) => {
                 let instance_key = waiting.awaited.get(awaited_as).copied().unwrap_or_default();
-                awaited::look(lookup, instance_key, trouble).map(Finding::Awaited)
+                awaited::look(lookup, instance_key, trouble).map(|awaited| match rights {
+                    Some(rights) => Finding::Awaited(access::redact(state, rights, awaited)),
+                    None => Finding::Awaited(awaited),
+                })
             }
             Progress::Elements(searching) => searching.advance(lookup).map(Finding::Elements),
             Progress::ProcessInstance(key, trouble) => {
@@ -335,7 +367,7 @@ impl Engine {
             }
             Progress::Identity(query) => Some(Finding::Identity(identity::page(state, query))),
             Progress::WaitStates(searching) => searching.advance(lookup).map(Finding::WaitStates),
-            Progress::WaitCounts(counting) => counting.advance(lookup).map(Finding::WaitCounts),
+            Progress::WaitCounts(_, counting) => counting.advance(lookup).map(Finding::WaitCounts),
         };
         match state.take_failure() {
             Some(failure) => Err(failure),

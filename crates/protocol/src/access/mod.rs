@@ -5,6 +5,7 @@
 
 mod built_in;
 mod permission;
+mod query;
 mod rights;
 mod validation;
 

@@ -11,6 +11,7 @@ pub(crate) mod password;
 mod policy;
 mod principal;
 mod rate_limit;
+pub(super) mod reads;
 
 use std::sync::Arc;
 

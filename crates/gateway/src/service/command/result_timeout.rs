@@ -51,6 +51,11 @@ fn text(awaited: &Awaited, timeout: Duration, rights: Option<&Rights>) -> String
     let Some(incident) = &awaited.incident else {
         return format!("{expected} it is still active. It has no incident and keeps running");
     };
+    if incident.key == NO_KEY {
+        return format!(
+            "{expected} an incident stops it in a called process that the caller may not read"
+        );
+    }
     let (key, record) = (incident.key, &incident.record);
     let read = permission!(ProcessDefinition: ReadProcessInstance);
     if rights.is_some_and(|rights| !rights.allows(read, &record.bpmn_process_id)) {

@@ -87,6 +87,10 @@ mod tests {
             "/console",
             "/console/",
             "/console/{path}",
+            "/console/api/session",
+            "/oauth2/authorization/{provider}",
+            "/post-logout",
+            "/sso-callback",
             "/operate",
             "/operate/",
             "/operate/{path}",
@@ -96,7 +100,10 @@ mod tests {
             "/v2/license",
             "/v2/status",
         ];
-        assert_eq!(public, expected.map(|path| format!("get {path}")));
+        let mut expected = expected.map(|path| format!("get {path}")).to_vec();
+        expected.extend(["post /login", "post /logout", "post /v2/setup/user"].map(String::from));
+        expected.sort();
+        assert_eq!(public, expected);
         assert!(!is_denied("HEAD", "/v2/status").await);
         for (method, path) in
             [("POST", "/v2/status"), ("GET", "/v2/nothing"), ("GET", "/console/api/nothing")]

@@ -29,7 +29,7 @@ use crate::transport::http::route::{Route, route, tagged};
 
 #[rustfmt::skip]
 pub(crate) fn routes() -> Vec<Route> {
-    tagged([("Login", vec![
+    tagged([("Login", [
         route("GET /console/api/session", "Get the login methods and the current user", session).returns(SESSION)
             .note("For the console only: it can change with any version."),
         route("POST /login", "Log in with a password", log_in).errors(&[400, 401, 404])
@@ -40,7 +40,7 @@ pub(crate) fn routes() -> Vec<Route> {
             .errors(&[400, 404]).note("The query parameter `next` is the local path to open after the login."),
         route("GET /sso-callback", "Complete an OIDC login", callback).responds(303, None).errors(&[401, 404]),
         route("GET /post-logout", "Return from the provider's logout", post_logout).responds(303, None),
-    ])])
+    ].map(Route::public).into())])
 }
 
 #[rustfmt::skip]

@@ -18,6 +18,7 @@ mod instances;
 mod limits;
 mod listeners;
 mod protected;
+mod read_access;
 mod reading;
 mod scaling;
 mod searches;
