@@ -109,8 +109,7 @@ it("creates a user with a role and an authorization, and deletes the user", asyn
 });
 
 it("finds a login in the audit log", async () => {
-  const me = await as("admin", "/admin/audit-log");
-  await me.page.getByLabel("Operation").selectOption("LOGIN");
+  const me = await as("admin", "/admin/audit-log?action=login");
   await me.page.getByLabel("Result").selectOption("SUCCESS");
   const rows = me.page.locator("tbody tr");
   await expect
@@ -121,7 +120,7 @@ it("finds a login in the audit log", async () => {
       },
       { timeout: 10_000, interval: 300 },
     )
-    .toEqual([expect.stringMatching(/admin.*Login.*Success.*127\.0\.0\.1/)]);
+    .toEqual([expect.stringMatching(/admin.*login.*Success.*127\.0\.0\.1/)]);
   expect(await me.barriers()).toEqual([]);
 });
 

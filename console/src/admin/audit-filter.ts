@@ -9,24 +9,22 @@ export interface AuditField {
 
 export const AUDIT_FIELDS: readonly AuditField[] = [
   { name: "actorId", title: "Actor" },
+  { name: "action", title: "Action" },
   {
     name: "category",
     title: "Category",
-    options: ["ACCESS", "ADMIN", "DEPLOYED_RESOURCES", "USER_TASKS"],
+    options: ["ADMIN", "DEPLOYED_RESOURCES", "USER_TASKS"],
   },
   {
     name: "operationType",
     title: "Operation",
     options: [
-      "ACCESS",
       "ASSIGN",
       "CANCEL",
       "COMPLETE",
       "CREATE",
       "DELETE",
       "EVALUATE",
-      "LOGIN",
-      "LOGOUT",
       "MIGRATE",
       "MODIFY",
       "RESOLVE",

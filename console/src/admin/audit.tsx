@@ -21,7 +21,8 @@ interface Entry {
   actorId: string | null;
   actorType: string | null;
   category: string;
-  operationType: string;
+  action: string;
+  count: number;
   entityType: string | null;
   entityKey: string | null;
   result: "SUCCESS" | "FAIL";
@@ -46,7 +47,10 @@ const COLUMNS: readonly Column<Entry>[] = [
       it.actorId ? cell(it.actorId) : <span class="quiet">{words(it.actorType ?? "")}</span>,
   },
   { title: "Category", kind: "narrow", cell: (it) => words(it.category) },
-  { title: "Operation", cell: (it) => words(it.operationType) },
+  {
+    title: "Action",
+    cell: (it) => `${it.action}${it.count > 1 ? ` (${it.count} times)` : ""}`,
+  },
   {
     title: "Entity",
     kind: "narrow",

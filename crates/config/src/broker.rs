@@ -51,6 +51,8 @@ pub struct ServerConfig {
     pub history: skep_view::History,
     /// Whether the retention was set explicitly.
     pub is_history_set: bool,
+    /// See [`AUDIT_RETENTION`].
+    pub audit_retention: Duration,
     /// See [`HISTORY_WHEN_FULL`].
     pub history_when_full: WhenFull,
     /// Raft timeouts.
@@ -101,6 +103,7 @@ impl ServerConfig {
             has_view: resolver.get(&VIEW),
             history: resolver.get(&HISTORY),
             is_history_set: resolver.origin(&HISTORY).is_some(),
+            audit_retention: resolver.get(&AUDIT_RETENTION),
             history_when_full: resolver.get(&HISTORY_WHEN_FULL),
             timeouts: timeouts(resolver),
             state_check_interval: resolver.get(&STATE_CHECK_INTERVAL),

@@ -338,6 +338,9 @@ declare! {
         /// the process `order`, `@red=90d` for the tenant `red`, and `order@red=1h` for both
         HISTORY: History = broker("history", "DURATION").default("30d");
 
+        /// Retention of audit log entries
+        AUDIT_RETENTION: Duration = broker("audit-retention", "DURATION").default("90d");
+
         /// Policy when the disk is nearly full: `delete` the oldest history early, or `keep` it and reject
         /// new work
         HISTORY_WHEN_FULL: WhenFull = broker("history-when-full", "POLICY")

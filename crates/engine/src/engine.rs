@@ -184,6 +184,7 @@ impl Engine {
         steps_max: usize,
     ) -> (usize, usize) {
         let mut context = self.context(request, now_ms, command, outcome);
+        let audit = crate::audit::draft(&context, command);
         if command::purge::catch_up(&mut context, command) {
             command::process(&mut context, command);
         }
@@ -205,6 +206,9 @@ impl Engine {
                 command::process(&mut context, &command);
             } else {
                 context.spill_parked();
+                if let Some(audit) = audit {
+                    audit.write(&mut context, command);
+                }
                 context.end();
                 return (context.bytes, steps);
             }
@@ -249,6 +253,9 @@ impl Engine {
         };
         let by_client = request.is_some();
         context.reject(command, rejection_type, reason.clone());
+        if let Some(audit) = crate::audit::draft(&context, command) {
+            audit.write(&mut context, command);
+        }
         if instance_key != NO_KEY
             && !(by_client && rejection_type == RejectionType::ExceededBatchRecordSize)
         {

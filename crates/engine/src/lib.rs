@@ -14,6 +14,7 @@
 //! | `element` | the lifecycle that all elements share, and one file per element type |
 //! | `trigger` | event triggers, one file each: opening and closing subscriptions, and firing |
 //! | `behavior` | shared logic: variables, mappings, expressions, sequence flows, jobs, incidents |
+//! | `audit` | the audit log's entry for a command |
 //! | `apply` | event appliers, one file per value type: the only writers of state |
 //! | [`state`] | typed in-memory tables over a [`Backing`]; table numbers are part of the checkpoint format |
 //! | [`read`] | state queries (wait states, incidents, variables), run in slices and never logged |
@@ -90,6 +91,7 @@
 #![deny(clippy::indexing_slicing)]
 
 mod apply;
+mod audit;
 mod authorization;
 mod behavior;
 mod command;

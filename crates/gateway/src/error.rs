@@ -102,12 +102,20 @@ pub struct GatewayError {
     pub causes: Vec<GatewayError>,
     /// The request may have changed something, or may still. Otherwise sending it again cannot do it twice.
     pub may_have_been_applied: bool,
+    /// The engine rejected the command, so the log and the audit log already have this error.
+    pub(crate) is_rejection: bool,
 }
 
 impl GatewayError {
     /// An error without causes.
     pub fn new(kind: ErrorKind, message: impl Into<String>) -> Self {
-        Self { kind, message: message.into(), causes: Vec::new(), may_have_been_applied: false }
+        Self {
+            kind,
+            message: message.into(),
+            causes: Vec::new(),
+            may_have_been_applied: false,
+            is_rejection: false,
+        }
     }
 
     /// The same error of a request whose command may have been applied.
@@ -154,14 +162,12 @@ impl GatewayError {
             RejectionType::ProcessingError => ErrorKind::ProcessingError,
             RejectionType::Unauthorized | RejectionType::Forbidden => ErrorKind::Forbidden,
         };
-        Self::new(
-            kind,
-            format!(
-                "Command '{intent}' rejected with code '{}': {}",
-                rejection.kind.name(),
-                rejection.reason
-            ),
-        )
+        let message = format!(
+            "Command '{intent}' rejected with code '{}': {}",
+            rejection.kind.name(),
+            rejection.reason
+        );
+        Self { is_rejection: true, ..Self::new(kind, message) }
     }
 }
 

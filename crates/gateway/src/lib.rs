@@ -54,7 +54,9 @@ pub mod version;
 
 pub use backend::{Backend, BoxFuture, ClockControl, Delivery, JobStream, OpenStream, SubmitError};
 pub use error::{ErrorKind, GatewayError};
-pub use service::{Accepted, AccessPolicy, Address, Gateway, TenantRateLimits, authentication, identity, metrics};
+pub use service::{
+    Accepted, AccessPolicy, Address, Gateway, TenantRateLimits, authentication, identity, metrics,
+};
 pub use transport::{console, grpc, management, rest};
 
 /// The wire contract, generated from `proto/gateway.proto` (server side only).

@@ -72,6 +72,24 @@ pub const OIDC_LOGIN_TIMEOUT: Duration = Duration::from_secs(15 * 60);
 /// How long before their expiry a session's tokens are refreshed, so that they do not expire during a request.
 pub const OIDC_REFRESH_MARGIN: Duration = Duration::from_secs(30);
 
+/// Pause between a gateway's writes to the audit log: identical entries within it become one.
+pub const AUDIT_FLUSH_INTERVAL: Duration = Duration::from_secs(1);
+
+/// Different failed logins per flush: anybody can cause them, and each takes disk space for the whole retention.
+pub const AUDIT_ANONYMOUS_MAX: usize = 20;
+
+/// Different denials and other failures per flush: they need a login, but no right.
+pub const AUDIT_DENIALS_MAX: usize = 200;
+
+/// Different logins and management calls that wait for a partition: a few megabytes during an outage.
+pub const AUDIT_OTHERS_MAX: usize = 10_000;
+
+/// Audit log entries that a gateway submits at once: few enough to leave room for clients' commands.
+pub const AUDIT_IN_FLIGHT_MAX: usize = 32;
+
+/// Longest wait of a shutdown for pending audit log entries.
+pub const AUDIT_STOP_TIMEOUT: Duration = Duration::from_secs(2);
+
 /// Password hashes that run at once. Each takes a core and 19 MB, so logins cannot starve other requests.
 pub const PASSWORD_HASHES_MAX: usize = 1;
 

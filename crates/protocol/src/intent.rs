@@ -162,6 +162,8 @@ intents! {
         Delete = 4 "DELETE", Deleted = 5 "DELETED", AddEntity = 6 "ADD_ENTITY", EntityAdded = 7 "ENTITY_ADDED",
         RemoveEntity = 8 "REMOVE_ENTITY", EntityRemoved = 9 "ENTITY_REMOVED",
     }
+    /// Intents of AUDIT_LOG.
+    AuditIntent { Record = 0 "RECORD", Recorded = 1 "RECORDED", }
     /// Intents of IDENTITY_SETUP. SET_UP creates the first administrator for a client, BOOTSTRAP for a broker if there is
     /// none, and RESET for a broker in any case.
     IdentitySetupIntent {

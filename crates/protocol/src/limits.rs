@@ -24,3 +24,6 @@ pub const IDENTITY_TEXT_CHARS_MAX: usize = 1024;
 /// Variables of one command. Each is a record and a row of the state; whoever has more has a list or an
 /// object whose entries were sent one by one.
 pub const VARIABLES_MAX: usize = 10_000;
+
+/// Characters of a text in an audit log entry that a request can choose: enough for a reason, and no store for documents.
+pub const AUDIT_TEXT_CHARS_MAX: usize = 512;

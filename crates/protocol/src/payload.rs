@@ -148,6 +148,7 @@ payloads! {
     64 ConditionalEvaluation "CONDITIONAL_EVALUATION" ConditionalEvaluationIntent ConditionalEvaluationRecord,
     68 GlobalListener "GLOBAL_LISTENER" GlobalListenerIntent GlobalListenerRecord,
     74 ProcessInstanceBusinessId "PROCESS_INSTANCE_BUSINESS_ID" ProcessInstanceBusinessIdIntent ProcessInstanceBusinessIdRecord,
+    249 Audit "AUDIT_LOG" AuditIntent Box<AuditRecord>,
     251 Purge "PURGE" PurgeIntent PurgeRecord,
     252 Reader "READER" ReaderIntent ReaderRecord,
     253 Scale "SCALE" ScaleIntent ScaleRecord,

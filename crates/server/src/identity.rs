@@ -76,8 +76,10 @@ impl Identity {
             let problems: Vec<_> = self.config.problems.iter().map(ToString::to_string).collect();
             return Err(Failure::Usage(problems.join("\n")));
         }
-        let options =
-            IdentityOptions { max_age: self.config.max_age, has_identity_provider: self.has_identity_provider };
+        let options = IdentityOptions {
+            max_age: self.config.max_age,
+            has_identity_provider: self.has_identity_provider,
+        };
         let (following, gateway) = (gateway.follow_identity(options), gateway.clone());
         let initializing = async move {
             let file = loop {

@@ -56,7 +56,9 @@ impl Server {
     /// # Errors
     /// When a port or the data cannot be used; the error says what to do.
     pub async fn start(config: &ServerConfig, logs: LogControl) -> Result<Self, Failure> {
-        if let Some(warning) = config.open_cluster_port_warning(config.common.access.policy.authenticates) {
+        if let Some(warning) =
+            config.open_cluster_port_warning(config.common.access.policy.authenticates)
+        {
             tracing::warn!("{warning}");
         }
         let exporters = Exporters::build(&config.exporters)?;
@@ -173,7 +175,15 @@ impl Opened {
         let (recovery_token, rate_limits) =
             (config.recovery_token.clone(), config.tenant_rate_limits.clone());
         let policy = config.access.policy;
-        Ok(Self { listeners, certificates, addresses, recovery_token, rate_limits, metrics, policy })
+        Ok(Self {
+            listeners,
+            certificates,
+            addresses,
+            recovery_token,
+            rate_limits,
+            metrics,
+            policy,
+        })
     }
 
     fn serve(
@@ -183,7 +193,15 @@ impl Opened {
         extras: Extras,
         trusted: TrustedHosts,
     ) -> Result<Server, Failure> {
-        let Self { listeners, certificates, addresses, recovery_token, rate_limits, metrics, policy } = self;
+        let Self {
+            listeners,
+            certificates,
+            addresses,
+            recovery_token,
+            rate_limits,
+            metrics,
+            policy,
+        } = self;
         let address =
             Address { host: addresses.grpc.ip().to_string(), port: addresses.grpc.port() };
         // Request durations use the system clock, even with virtual time.
@@ -293,6 +311,7 @@ fn broker_config(
                     // A test moves the clock for its timers, and then asserts on what has ended.
                     (true, false) => RetentionTime::Stopped,
                 },
+                audit_retention: config.audit_retention,
                 forgets_when_full: config.history_when_full == WhenFull::Delete,
                 ..Keeping::new(config.history.clone(), &place)
             };

@@ -15,6 +15,7 @@ use crate::question::Restricted;
 
 pub(crate) const READ_INSTANCE: Permission = permission!(ProcessDefinition: ReadProcessInstance);
 pub(crate) const READ_TASK: Permission = permission!(ProcessDefinition: ReadUserTask);
+pub(crate) const READ_AUDIT_LOG: Permission = permission!(AuditLog: Read);
 pub(crate) const READ_BATCH: Permission = permission!(Batch: Read);
 
 /// Who may read the rows of an entity. All rules also require the row's tenant.
@@ -32,6 +33,8 @@ pub enum Access {
     Global(Permission, &'static str),
     /// BATCH READ. The operation `b` has items in the caller's tenants, or the caller created it.
     BatchOperation,
+    /// AUDIT_LOG READ on the category of the entry `a`, or the right to read the instance or the task that it is about.
+    AuditLog,
 }
 
 impl Access {
@@ -48,6 +51,7 @@ impl Access {
             Self::ProcessInstance => READ_INSTANCE,
             Self::UserTask | Self::TaskVariable(_) => READ_TASK,
             Self::BatchOperation => READ_BATCH,
+            Self::AuditLog => READ_AUDIT_LOG,
         }
     }
 
@@ -58,6 +62,7 @@ impl Access {
             Self::UserTask | Self::TaskVariable(_) => {
                 vec![READ_TASK, permission!(UserTask: Read), READ_INSTANCE]
             }
+            Self::AuditLog => [vec![READ_AUDIT_LOG], Self::UserTask.permissions()].concat(),
             Self::Definition(..)
             | Self::ProcessInstance
             | Self::Global(..)

@@ -8,9 +8,9 @@ use skep_protocol::Key;
 use crate::changes::Touched;
 use crate::entity::state::{SubscriptionKind, SubscriptionState};
 use crate::row::{
-    BatchItem, BatchOperation, DecisionDefinition, DecisionInstance, DecisionRequirements,
-    ElementInstance, Incident, Job, MessageCorrelation, MessageSubscription, ProcessDefinition,
-    ProcessInstance, Resource, Row, UserTask, Variable,
+    AuditEntry, BatchItem, BatchOperation, DecisionDefinition, DecisionInstance,
+    DecisionRequirements, ElementInstance, Incident, Job, MessageCorrelation, MessageSubscription,
+    ProcessDefinition, ProcessInstance, Resource, Row, UserTask, Variable,
 };
 use crate::tally::Tally;
 use crate::{erase, row, tenant, variables};
@@ -57,6 +57,7 @@ pub(crate) struct Batch {
     pub(crate) resources: Rows<Resource>,
     pub(crate) batch_operations: Rows<BatchOperation>,
     pub(crate) batch_items: BTreeMap<String, BatchItem>,
+    pub(crate) audit_log: Rows<AuditEntry>,
     /// What is only counted.
     pub(crate) tally: Tally,
     /// For pages that are open, if there are any.
@@ -100,6 +101,7 @@ impl Batch {
             + self.resources.len()
             + self.batch_operations.len()
             + self.batch_items.len()
+            + self.audit_log.len()
             + self.tally.len()
     }
 
@@ -135,6 +137,7 @@ impl Batch {
         rows(transaction, &self.batch_operations)?;
         rows(transaction, &self.batch_items)?;
         tenant::write(transaction, self)?;
+        rows(transaction, &self.audit_log)?;
         self.tally.write(transaction)?;
         self.write_elements(transaction)?;
         variables::write(transaction, &self.variables, &self.changed_variables)?;

@@ -111,6 +111,8 @@ impl Chores {
             let is_more = self.retention.expire(transaction, now)?;
             let old = History::begins(self.retention.usual(), now);
             let removed = erase::expire_others(transaction, old, rows_max)?;
+            let old = History::begins(self.view.kept().audit_retention, now);
+            let removed = removed + erase::expire_audit_log(transaction, old, rows_max)?;
             let is_more = self.retention.expire_decisions(transaction, now, rows_max)? || is_more;
             Ok((is_more, removed + erase::sweep(transaction, rows_max)?))
         })?;

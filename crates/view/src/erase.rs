@@ -59,6 +59,7 @@ const OTHERS: &[&str] = &[
     "resource",
     "batch_operation",
     "batch_item",
+    "audit_log",
     "job_count",
     "tenant_job_count",
     "usage",
@@ -135,6 +136,17 @@ pub(crate) fn expire_others(
         removed += transaction.prepare_cached(sql)?.execute((before, rows_max))?;
     }
     Ok(removed)
+}
+
+/// Removes at most so many entries of the audit log that are older than this time; gives how many.
+pub(crate) fn expire_audit_log(
+    transaction: &Transaction<'_>,
+    before: i64,
+    rows_max: usize,
+) -> rusqlite::Result<usize> {
+    let sql =
+        "DELETE FROM audit_log WHERE key IN (SELECT key FROM audit_log WHERE time < ? LIMIT ?)";
+    transaction.prepare_cached(sql)?.execute((before, rows_max))
 }
 
 /// Removes about so many rows of instances that are gone; gives how many it did.

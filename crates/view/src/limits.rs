@@ -208,3 +208,6 @@ pub(crate) const GIVE_BACK_STEPS: usize = 8;
 /// Interval at which per-process retention scans again the instances that it skipped, milliseconds: the scan reads every
 /// instance between the shortest and the longest retention.
 pub(crate) const RETENTION_RESCAN_MS: i64 = 24 * 60 * 60 * 1000;
+
+/// Retention of audit log entries: longer than that of instances, so that it still tells who deleted one.
+pub const AUDIT_RETENTION_DEFAULT: Duration = Duration::from_secs(90 * 24 * 60 * 60);

@@ -159,6 +159,13 @@ rows! {
         id: String, name: String, version: u32, version_tag: String, deployment: u64, is_deleted: bool,
     }
     /// See `schema`.
+    AuditEntry "audit_log" {
+        time: i64, count: u32, actor_type: usize, actor: String, address: String, action: String, category: usize,
+        operation: usize, entity_type: usize, entity: String, description: String, related_type: usize, related: String,
+        reason: String, tenant: String, process: String, definition: u64, instance: u64, element: u64, decision: u64,
+        batch_type: usize,
+    }
+    /// See `schema`.
     BatchOperation "batch_operation" {
         kind: i32, state: u8, items: u32, started: i64, ended: i64, actor_id: String, actor_is_client: bool,
     }

@@ -39,6 +39,8 @@ pub enum Place {
 pub struct Keeping {
     /// How long.
     pub history: History,
+    /// Retention of audit log entries.
+    pub audit_retention: std::time::Duration,
     /// By which clock.
     pub time: RetentionTime,
     /// What has ended goes before its time when the disk is nearly full.
@@ -64,6 +66,7 @@ impl Keeping {
         };
         Self {
             history: history.into(),
+            audit_retention: crate::limits::AUDIT_RETENTION_DEFAULT,
             time: RetentionTime::Log,
             forgets_when_full: false,
             free_bytes,

@@ -92,7 +92,9 @@ impl Banner {
         let (is_exposed, is_plaintext) = exposure(addresses);
         if is_exposed && !self.authenticates {
             let tls = if is_plaintext { " and no TLS" } else { "" };
-            text += &format!("\n  The API is unprotected: these ports have no authentication{tls} (--auth).\n");
+            text += &format!(
+                "\n  The API is unprotected: these ports have no authentication{tls} (--auth).\n"
+            );
         } else if is_exposed && is_plaintext {
             text += "\n  Credentials cross the network unencrypted: these ports have no TLS (--tls-cert).\n";
         }

@@ -141,6 +141,7 @@ pub(crate) fn apply(state: &mut State, partition_id: PartitionId, record: &Recor
         }
         Payload::Scale(intent, value) => scale::apply(state, key, *intent, value),
         Payload::Purge(intent, value) => purge::apply(state, key, *intent, value),
+        Payload::Audit(..) => {}
         Payload::Reader(intent, value) => reader::apply(state, *intent, value),
         Payload::Checkpoint(intent, value) => checkpoint::apply(state, *intent, value),
         // These state facts for exporters; what they change is in the events around them.

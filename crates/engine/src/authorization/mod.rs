@@ -13,11 +13,12 @@ use skep_protocol::access::{Ids, Permission, Rights};
 use skep_protocol::{
     AdHocSubProcessInstructionIntent, BatchOperationCreationIntent, BatchOperationLifecycleIntent,
     Command, ConditionalEvaluationIntent, DEFAULT_TENANT, DecisionEvaluationIntent,
-    DeploymentIntent, GlobalListenerIntent, HistoryDeletionIntent, IncidentIntent, JobBatchIntent,
-    JobIntent, Key, MessageCorrelationIntent, MessageIntent, NO_KEY, Payload,
-    ProcessInstanceBusinessIdIntent, ProcessInstanceCreationIntent, ProcessInstanceIntent,
-    ProcessInstanceMigrationIntent, ProcessInstanceModificationIntent, Rejection, RejectionType,
-    ResourceDeletionIntent, SignalIntent, UserTaskIntent, VariableDocumentIntent, permission,
+    DeploymentIntent, GlobalListenerIntent, HistoryDeletionIntent, IdentitySetupIntent,
+    IncidentIntent, JobBatchIntent, JobIntent, Key, MessageCorrelationIntent, MessageIntent,
+    NO_KEY, Payload, ProcessInstanceBusinessIdIntent, ProcessInstanceCreationIntent,
+    ProcessInstanceIntent, ProcessInstanceMigrationIntent, ProcessInstanceModificationIntent,
+    Rejection, RejectionType, ResourceDeletionIntent, SignalIntent, UserTaskIntent,
+    VariableDocumentIntent, permission,
 };
 
 use self::owner::Owner;
@@ -193,8 +194,12 @@ impl Check<'_, '_> {
                 _,
             ) => self.on_all(permission!(Batch: Update)),
 
+            // The gateway checks these against its identity data.
+            skep_protocol::identity_payload!() | Payload::IdentitySetup(IdentitySetupIntent::SetUp, _) => Ok(()),
+
             // Events, and commands that only Skep sends.
-            Payload::AdHocSubProcessInstruction(..) | Payload::BatchOperationCreation(..)
+            Payload::Audit(..) | Payload::IdentitySetup(..)
+            | Payload::AdHocSubProcessInstruction(..) | Payload::BatchOperationCreation(..)
             | Payload::BatchOperationExecution(..) | Payload::BatchOperationLifecycle(..) | Payload::Checkpoint(..)
             | Payload::CommandDistribution(..) | Payload::CompensationSubscription(..)
             | Payload::ConditionalEvaluation(..) | Payload::ConditionalSubscription(..) | Payload::Decision(..)

@@ -10,6 +10,7 @@ use skep_protocol::{Command, Key, MessageCorrelationRecord, NO_KEY, SignalRecord
 
 use super::{CREATE, Check, UPDATE, Verdict, require};
 use crate::definitions::Definition;
+use crate::state::TenantName;
 
 /// Requires the permission to start each of these processes.
 pub(crate) fn authorize_starts<'a>(
@@ -31,7 +32,7 @@ impl Check<'_, '_> {
         let allows = |permission, tenant_id: &str, id: &str| {
             rights.has_tenant(tenant_id) && rights.allows(permission, id)
         };
-        let name = value.name.clone();
+        let name = TenantName::new(&value.tenant_id, &value.name);
         let mut verdict = Ok(());
         let mut check = |is_allowed: bool, permission| {
             verdict = verdict.clone().and(require(is_allowed, permission));
@@ -74,7 +75,7 @@ impl Check<'_, '_> {
         if *self.rights.ids(CREATE) == Ids::All {
             return Ok(());
         }
-        let name = value.signal_name.clone();
+        let name = TenantName::new(&value.tenant_id, &value.signal_name);
         let mut is_allowed = true;
         let (from, to) = ((name.clone(), NO_KEY), (name, Key::MAX));
         self.context.state.signal_subscriptions.scan(&from, Some(&to), &mut |_, it| {

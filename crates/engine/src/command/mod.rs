@@ -162,6 +162,9 @@ pub(crate) fn process(context: &mut Context<'_>, command: &Command) {
         Payload::Checkpoint(CheckpointIntent::Create, value) => {
             checkpoint::create(context, value);
         }
+        Payload::Audit(skep_protocol::AuditIntent::Record, entry) => {
+            crate::audit::record(context, (**entry).clone());
+        }
         Payload::Reader(ReaderIntent::Acknowledge, value) => {
             reader::acknowledge(context, command, value);
         }

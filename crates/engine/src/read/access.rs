@@ -48,6 +48,7 @@ impl Question {
             | Self::Variables(_)
             | Self::BatchOperations(_)
             | Self::BatchItems(_)
+            | Self::Identity(_)
             | Self::Restricted(_) => None,
         }
     }

@@ -190,7 +190,10 @@ struct Asked {
 
 #[derive(Clone, PartialEq, Message)]
 struct Told {
-    #[prost(oneof = "Finding", tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 30")]
+    #[prost(
+        oneof = "Finding",
+        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 30"
+    )]
     finding: Option<Finding>,
 }
 

@@ -31,8 +31,8 @@ use prost::Message;
 use skep_protocol::{
     CommandDistributionRecord, CompensationSubscriptionRecord, ConditionalSubscriptionRecord,
     DecisionRecord, DecisionRequirementsRecord, DeployedResourceRecord, FormRecord,
-    GlobalListenerRecord, IdentityKey, IdentityRecord, IncidentRecord, Key,
-    MessageRecord, MessageStartEventSubscriptionRecord, NO_KEY, PartitionId, ProcessEventRecord,
+    GlobalListenerRecord, IdentityKey, IdentityRecord, IncidentRecord, Key, MessageRecord,
+    MessageStartEventSubscriptionRecord, NO_KEY, PartitionId, ProcessEventRecord,
     ProcessInstanceBatchRecord, ProcessMessageSubscriptionRecord, ProcessRecord, ReaderRecord,
     SignalSubscriptionRecord, TimerRecord, key::counter_of, key::partition_of,
 };

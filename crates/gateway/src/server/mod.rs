@@ -43,7 +43,7 @@ pub use self::rest_port::openapi_document;
 #[cfg(test)]
 pub(crate) use self::rest_port::router as rest_router;
 pub use self::tls::{PerPort, PortsTls, scheme};
-use crate::limits::{DRAIN_TIMEOUT, REQUEST_BYTES_MAX};
+use crate::limits::{AUDIT_STOP_TIMEOUT, DRAIN_TIMEOUT, REQUEST_BYTES_MAX};
 use crate::proto::gateway_server::GatewayServer;
 use crate::search_proto::search_server::SearchServer;
 use crate::service::Gateway;
@@ -269,6 +269,11 @@ impl RunningServers {
             );
             self.grpc.abort();
             self.rest.abort();
+        }
+        if tokio::time::timeout(AUDIT_STOP_TIMEOUT, self.gateway.flush_audit_log()).await.is_err() {
+            tracing::warn!(
+                "no partition took the last entries of the audit log before the shutdown"
+            );
         }
         self.stop_management.cancel();
         // Scrapers keep their connections open: do not wait for them.

@@ -38,7 +38,10 @@ pub fn openapi_document() -> &'static str {
 fn routes() -> Vec<Route> {
     let document =
         route("GET /openapi.json", "Get this document", serve).returns(Schema::Map(&Schema::Any));
-    tagged([("Cluster", vec![document.needs_login()])]).into_iter().chain(transport::login::routes()).collect()
+    tagged([("Cluster", vec![document.needs_login()])])
+        .into_iter()
+        .chain(transport::login::routes())
+        .collect()
 }
 
 async fn serve() -> Response {

@@ -2,6 +2,7 @@
 
 pub(crate) mod access;
 pub(crate) mod activation;
+mod audit;
 pub mod authentication;
 mod clock;
 pub(crate) mod command;
@@ -47,6 +48,7 @@ struct Inner {
     stop: CancellationToken,
     address: Address,
     policy: AccessPolicy,
+    audit: audit::AuditQueue,
     identity: OnceLock<Arc<dyn IdentitySource>>,
     identity_replica: Arc<IdentityReplica>,
 }
@@ -96,6 +98,7 @@ impl Gateway {
             stop: CancellationToken::new(),
             address,
             policy,
+            audit: audit::AuditQueue::default(),
             identity: OnceLock::new(),
         };
         Self { inner: Arc::new(inner) }

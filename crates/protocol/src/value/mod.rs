@@ -3,6 +3,7 @@
 //! Variable documents are MessagePack maps kept as raw bytes. Keys of 0 mean "none".
 
 mod ad_hoc;
+mod audit;
 mod change;
 mod checkpoint;
 mod decision;
@@ -26,6 +27,7 @@ mod user_task;
 mod variable;
 
 pub use ad_hoc::*;
+pub use audit::*;
 pub use change::*;
 pub use checkpoint::*;
 pub use decision::*;

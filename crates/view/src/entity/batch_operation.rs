@@ -78,7 +78,7 @@ const STATE: &str = "CASE WHEN t.error_message != '' THEN 4 WHEN t.processed IS 
 const _: () = assert!(BatchState::Canceled as u8 == 3, "the state of items has the number");
 
 /// Types of operations, by the numbers of records, the ones of the contract that Skep does not have among them.
-const TYPES: &[&str] = &[
+pub(crate) const TYPES: &[&str] = &[
     "UNSPECIFIED",
     "CANCEL_PROCESS_INSTANCE",
     "DELETE_DECISION_DEFINITION",

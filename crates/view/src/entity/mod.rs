@@ -3,7 +3,8 @@
 //! A field is the name in requests and answers, what it holds, and the SQL that says it. Cursors name fields by
 //! their number: a new field goes to the end of its list.
 
-mod batch_operation;
+pub(crate) mod audit_log;
+pub(crate) mod batch_operation;
 mod decision_definition;
 mod decision_instance;
 mod decision_requirements;
@@ -25,6 +26,7 @@ use crate::access::Access;
 use crate::question::Values;
 use crate::tenant::tenant_of;
 
+pub use audit_log::{AUDIT_LOG, AUDIT_OF_TASK};
 pub use batch_operation::{BATCH_ITEMS, BATCH_OPERATIONS, BATCH_STATES, BATCH_TYPES};
 pub use decision_definition::DECISION_DEFINITIONS;
 pub use decision_instance::DECISION_INSTANCES;
@@ -58,6 +60,7 @@ pub const ALL: &[&Entity] = &[
     &RESOURCES,
     &BATCH_OPERATIONS,
     &BATCH_ITEMS,
+    &AUDIT_LOG,
 ];
 
 /// Number of the field that has alternatives in it; no database is asked about it.

@@ -7,7 +7,8 @@ use skep_protocol::permission;
 use skep_search::{Condition, Search};
 
 use super::{Query, joined, plain, selectivity};
-use crate::access::{Access, Caller, READ_BATCH, READ_INSTANCE, READ_TASK};
+use crate::access::{Access, Caller, READ_AUDIT_LOG, READ_BATCH, READ_INSTANCE, READ_TASK};
+use crate::entity::audit_log::CATEGORIES;
 use crate::entity::{Column, Entity, Selectivity};
 use crate::error::ViewError;
 
@@ -41,6 +42,7 @@ impl Query<'_> {
             }
             Access::Global(permission, tenant) => self.global(caller, permission, tenant),
             Access::BatchOperation => self.batch_operation(caller),
+            Access::AuditLog => self.audit_entry(caller),
         }))
     }
 
@@ -142,6 +144,22 @@ impl Query<'_> {
         let readable = self.readable_task(caller);
         format!(
             "EXISTS (SELECT 1 FROM user_task u WHERE u.key = {task} AND ({readable})) OR {by_process}"
+        )
+    }
+
+    fn audit_entry(&mut self, caller: &Caller<'_>) -> String {
+        let rights = &caller.request.rights;
+        let categories =
+            CATEGORIES.iter().zip(0..).filter(|(it, _)| rights.allows(READ_AUDIT_LOG, it));
+        let categories: Vec<String> =
+            categories.map(|(_, number): (_, u8)| number.to_string()).collect();
+        let of_tenant = self.is_one_of(&rights.tenants, "a.tenant");
+        let by_process = self.permitted(READ_INSTANCE, "coalesce(a.definition, 0)");
+        let by_task = self.readable_task(caller);
+        format!(
+            "(a.category IN ({}) AND (a.tenant IS NULL OR {of_tenant})) OR {by_process} OR (a.entity_type = 1 \
+             AND EXISTS (SELECT 1 FROM user_task u WHERE u.key = CAST(a.entity AS INTEGER) AND ({by_task})))",
+            categories.join(", ")
         )
     }
 

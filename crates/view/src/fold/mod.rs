@@ -3,6 +3,7 @@
 //! An event may be about something whose beginning the log does not have any more. It is noted all the same: rows
 //! know what they were told.
 
+mod audit;
 mod batch_operation;
 mod decision;
 mod decision_evaluation;
@@ -82,6 +83,7 @@ pub(crate) fn fold(batch: &mut Batch, record: &Record) {
         Payload::BatchOperationLifecycle(intent, value) => {
             batch_operation::fold_lifecycle(batch, now, *intent, value);
         }
+        Payload::Audit(_, entry) => audit::fold(batch, key, entry),
         Payload::Purge(PurgeIntent::Purged, _) => {
             *batch = Batch { is_purge: true, times: Some((now, now)), ..Batch::default() };
         }

@@ -22,3 +22,14 @@ CREATE TABLE tenant_job_count (
     PRIMARY KEY (minute, job_type, worker, tenant)
 ) WITHOUT ROWID;
 CREATE VIEW all_job_count AS SELECT *, '<default>' AS tenant FROM job_count UNION ALL SELECT * FROM tenant_job_count;
+
+-- The audit log. Enumerations are positions in the lists of `entity/audit_log.rs`; `reason` is NULL for a success.
+CREATE TABLE audit_log (
+    key INTEGER PRIMARY KEY, time INTEGER, count INTEGER, actor_type INTEGER, actor TEXT, address TEXT, action TEXT,
+    category INTEGER, operation INTEGER, entity_type INTEGER, entity TEXT, description TEXT, related_type INTEGER,
+    related TEXT, reason TEXT, tenant TEXT, process TEXT, definition INTEGER, instance INTEGER, element INTEGER,
+    decision INTEGER, batch_type INTEGER
+);
+CREATE INDEX audit_log_by_time ON audit_log (time);
+CREATE INDEX audit_log_by_entity ON audit_log (entity);
+CREATE INDEX audit_log_by_instance ON audit_log (instance) WHERE instance IS NOT NULL;

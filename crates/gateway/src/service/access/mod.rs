@@ -4,6 +4,7 @@
 //! the tenants that it names, and global permissions. The rest depends on the resource: commands carry the caller's
 //! rights to the engine, and the reads of `node.rs` filter rows.
 
+mod audited;
 mod guards;
 mod node;
 mod operation;
@@ -15,7 +16,7 @@ pub(super) mod reads;
 
 use std::sync::Arc;
 
-use http::Extensions;
+use http::{Extensions, Method, Uri};
 use skep_protocol::access::{Ids, Permission, Rights};
 use skep_protocol::{Caller, DEFAULT_TENANT};
 
@@ -48,6 +49,8 @@ pub(crate) struct Call {
     caller: Caller,
     /// The tenants that the request names, the default one as `<default>`.
     tenant_ids: Vec<String>,
+    /// Of an authenticated HTTP request.
+    endpoint: Option<Box<(Method, Uri)>>,
 }
 
 /// A caller that is authorized for one operation. All commands and queries are its methods.
@@ -67,7 +70,14 @@ impl Call {
             Caller::authenticated(&it.id, it.is_client, request.get().map(|it: &Peer| it.address))
         });
         let caller = caller.unwrap_or_default();
-        Self { gateway: gateway.clone(), protocol, principal, caller, tenant_ids: Vec::new() }
+        Self {
+            gateway: gateway.clone(),
+            protocol,
+            principal,
+            caller,
+            tenant_ids: Vec::new(),
+            endpoint: None,
+        }
     }
 
     /// Sets the tenants that the request names. An empty id, or none at all, means the default tenant.
@@ -88,10 +98,12 @@ impl Call {
     ) -> Result<T, GatewayError> {
         let (gateway, protocol) = (self.gateway.clone(), self.protocol);
         let start_us = gateway.inner.clock.monotonic_us();
-        let result = match self.authorize(operation).and_then(Scope::within_rate_limit) {
+        let audited = self.audited(operation);
+        let result = match self.check(operation).and_then(Scope::within_rate_limit) {
             Ok(scope) => outcome::tracked(request(scope)).await,
             Err(denied) => Err(denied),
         };
+        audited.ends_with(result.as_ref().err());
         let elapsed_us = gateway.inner.clock.monotonic_us().saturating_sub(start_us);
         gateway.metrics().request(protocol, operation, elapsed_us, result.as_ref().err());
         result
@@ -99,6 +111,13 @@ impl Call {
 
     /// The scope for a long poll or a job stream, whose duration is no latency.
     pub(crate) fn authorize(self, operation: Operation) -> Result<Scope, GatewayError> {
+        let audited = self.audited(operation);
+        let scope = self.check(operation);
+        audited.ends_with(scope.as_ref().err());
+        scope
+    }
+
+    fn check(self, operation: Operation) -> Result<Scope, GatewayError> {
         let rights = self.current_rights()?;
         let scope = Scope { call: self, operation, rights };
         scope.check_tenants()?;
@@ -157,7 +176,7 @@ impl Scope {
 
     /// Authorizes the call again, with the caller's current rights: for long polls and streams.
     pub(crate) fn renewed(&self) -> Result<Self, GatewayError> {
-        self.call.clone().authorize(self.operation)
+        self.call.clone().check(self.operation)
     }
 
     /// Checks a permission on a resource that the request names.

@@ -11,8 +11,10 @@ use skep_broker::{
     DistributionStatus, Portrait, ReplicaControl, ReplicaReport, Response, StateSummary, Topology,
 };
 use skep_env::fault::Targets;
+use skep_protocol::{
+    AuditIntent, AuditRecord, IdentitySetupIntent, IdentitySetupRecord, NO_KEY, Payload,
+};
 use skep_protocol::{Command, JobBatchRecord, PartitionId};
-use skep_protocol::{IdentitySetupIntent, IdentitySetupRecord, NO_KEY, Payload};
 use skep_view::{Answer as ViewResult, Asked, Changed, ProblemKind, Question as ViewQuery};
 
 use super::Scope;
@@ -71,6 +73,16 @@ impl Node {
             StateResult::Identity(page) => Ok(page),
             _ => Err(GatewayError::unexpected_response("a query of identity data")),
         }
+    }
+
+    /// Submits an entry of the audit log. It names its actor itself, who needs no right for it.
+    pub(in crate::service) fn submit_audit(
+        &self,
+        partition: PartitionId,
+        entry: AuditRecord,
+    ) -> BoxFuture<'_, Result<Response, SubmitError>> {
+        let command = Command::new(NO_KEY, Payload::Audit(AuditIntent::Record, Box::new(entry)));
+        self.0.offer(partition, command, REQUEST_TIMEOUT_DEFAULT)
     }
 
     /// Submits configured identity data or the first administrator, which precede every login.

@@ -135,6 +135,9 @@ operations! {
     EvaluateDecision "evaluate_decision" PerResource(DecisionDefinition: CreateDecisionInstance),
 
     // Queries.
+    SearchAuditLog "search_audit_log" PerResource(AuditLog: Read),
+    GetAuditEntry "get_audit_entry" PerResource(AuditLog: Read),
+    SearchUserTaskAuditLog "search_user_task_audit_log" PerResource(ProcessDefinition: ReadUserTask, UserTask: Read),
     GetGlobalListener "get_global_listener" Global(GlobalListener: ReadTaskListener),
     SearchGlobalListeners "search_global_listeners" Global(GlobalListener: ReadTaskListener),
     SearchIncidents "search_incidents" PerResource(ProcessDefinition: ReadProcessInstance),
@@ -176,6 +179,27 @@ operations! {
     WatchChanges "watch_changes" PerResource(ProcessDefinition: ReadProcessInstance),
     ExportCsv "export_csv" Login(),
     ReadCluster "read_cluster" Global(System: Read),
+}
+
+impl Operation {
+    /// Whether it changes something without a command, so that the gateway has to audit it.
+    pub(crate) fn is_management_change(self) -> bool {
+        use Operation::*;
+        matches!(
+            self,
+            ChangeCluster
+                | PurgeCluster
+                | ControlPartitions
+                | SetLogLevel
+                | ChangeClock
+                | BanInstance
+                | ChangeExporter
+                | PauseExporting
+                | ChangeDeadLetters
+                | TakeBackup
+                | DeleteBackup
+        )
+    }
 }
 
 #[cfg(test)]

@@ -4,6 +4,7 @@ use std::collections::HashMap;
 use std::net::IpAddr;
 
 use parking_lot::Mutex;
+use skep_protocol::Caller;
 use tokio::time::Instant;
 
 use super::Authenticator;
@@ -86,6 +87,15 @@ impl Authenticator {
     /// an unknown username may be a password in the wrong field, and an unverified token can claim any name.
     fn record(&self, who: Option<&Principal>, attempt: Attempt, outcome: Outcome<'_>) {
         let Attempt { method, address } = attempt;
+        let (name, is_client) = who.map_or(("", false), |it| (it.id.as_str(), it.is_client));
+        let (action, failure) = match outcome {
+            Outcome::Success => ("login", None),
+            Outcome::Failure(rejection) => ("login", Some(rejection.cause)),
+            Outcome::Logout => ("logout", None),
+        };
+        let caller = Caller::authenticated(name, is_client, address);
+        self.0.gateway.audit(&caller, action, &format!("{method:?}").to_lowercase(), failure);
+
         let who = who.map(|principal| principal.id.as_str());
         let address = address.map(tracing::field::display);
         match outcome {

@@ -117,7 +117,10 @@ impl Scope {
     ) -> Result<(), GatewayError> {
         // Only the view knows ended instances. The command is sent regardless: another replica may still have it.
         let found = self.get(&skep_view::entity::PROCESS_INSTANCES, key).await;
-        self.authorize_deletion(key, &found)?;
+        // The engine cannot authorize the deletion of an instance that it no longer has.
+        if self.restriction(skep_view::entity::PROCESS_INSTANCES.access).is_some() {
+            found.as_ref().map_err(Clone::clone)?;
+        }
         let tenant_id = found.as_deref().ok().and_then(tenant_of_row).unwrap_or_default();
         let record = HistoryDeletionRecord { tenant_id, ..HistoryDeletionRecord::default() };
         let payload = |_| Payload::HistoryDeletion(HistoryDeletionIntent::Delete, record);

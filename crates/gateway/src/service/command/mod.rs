@@ -6,7 +6,6 @@
 mod batch_operations;
 mod evaluation;
 mod global_listeners;
-mod history;
 mod instances;
 mod jobs;
 mod messages;

@@ -42,6 +42,7 @@ fn operation(entity: &str) -> Option<Operation> {
         "message-subscriptions" | "correlated-message-subscriptions" => {
             Operation::SearchMessageSubscriptions
         }
+        "audit-logs" => Operation::SearchAuditLog,
         "resources" => Operation::SearchResources,
         "batch-operation-parts" => Operation::SearchBatches,
         "batch-operation-items" => Operation::SearchBatchItems,

@@ -26,7 +26,7 @@ impl FromRequestParts<Gateway> for Call {
     type Rejection = Infallible;
 
     async fn from_request_parts(parts: &mut Parts, gateway: &Gateway) -> Result<Self, Infallible> {
-        Ok(Self::new(gateway, Protocol::Rest, &parts.extensions))
+        Ok(Self::new(gateway, Protocol::Rest, &parts.extensions).at(&parts.method, &parts.uri))
     }
 }
 

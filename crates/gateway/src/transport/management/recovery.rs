@@ -4,6 +4,7 @@
 //! nor purge it.
 
 use axum::extract::Request;
+use skep_protocol::Caller;
 use subtle::ConstantTimeEq;
 
 use super::Management;
@@ -49,7 +50,8 @@ pub(super) fn admits(
     } else {
         None
     };
-    let address = request.extensions().get::<Peer>().map(|it| it.address.to_string());
+    let peer = request.extensions().get::<Peer>().map(|it| it.address);
+    let address = peer.map(|it| it.to_string());
     let (method, path) = (request.method().as_str(), request.uri().path());
     tracing::warn!(
         method,
@@ -58,5 +60,9 @@ pub(super) fn admits(
         is_accepted = denial.is_none(),
         "request with a recovery token"
     );
+    let (caller, reason) = (Caller::authenticated("", false, peer), denial.map(|(_, it)| it));
+    // Anybody can send a wrong token, so that counts as a failed login.
+    let action = if denial.is_some() { "login" } else { "use_recovery_token" };
+    management.gateway().audit(&caller, action, &format!("{method} {path}"), reason);
     denial.map_or(Ok(true), |(kind, reason)| Err(GatewayError::new(kind, reason)))
 }

@@ -90,7 +90,8 @@ async fn guard(
         Ok(false) => {}
         Err(denied) => return denied.into_response(),
     }
-    let call = Call::new(management.gateway(), Protocol::Rest, request.extensions());
+    let call = Call::new(management.gateway(), Protocol::Rest, request.extensions())
+        .at(request.method(), request.uri());
     let mut failed = None;
     let failure = &mut failed;
     let result = call.run(operation, |scope| async move {

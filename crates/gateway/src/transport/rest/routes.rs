@@ -28,6 +28,7 @@ pub(crate) fn routes() -> Vec<Route> {
         ("Jobs", jobs()),
         ("User tasks", user_tasks()),
         ("Incidents", incidents()),
+        ("Audit log", audit_log()),
         ("Messages and signals", messages()),
         ("Decisions and expressions", decisions()),
         ("Batch operations", batches()),
@@ -312,4 +313,14 @@ fn version_1() -> Vec<Route> {
         route("POST /v1/user-tasks/{userTaskKey}/assignment", "Assign or claim a user task", user_tasks::assign),
         route("DELETE /v1/user-tasks/{userTaskKey}/assignee", "Unassign a user task", user_tasks::unassign),
     ].map(Route::deprecated).into()
+}
+
+#[rustfmt::skip]
+fn audit_log() -> Vec<Route> {
+    vec![
+        search("POST /v2/audit-logs/search", "Search the audit log", Op::SearchAuditLog, &entity::AUDIT_LOG),
+        lookup("GET /v2/audit-logs/{auditLogKey}", "Get an audit log entry", Op::GetAuditEntry, &entity::AUDIT_LOG),
+        listing(&entity::AUDIT_LOG, route("POST /v2/user-tasks/{userTaskKey}/audit-logs/search",
+            "Search a task's audit log", search::user_task_audit_log)),
+    ]
 }

@@ -179,6 +179,19 @@ impl Truncation {
     }
 }
 
+pub(super) async fn user_task_audit_log(
+    call: Call,
+    PathKey(key): PathKey,
+    OptionalBody(request): OptionalBody<Value>,
+) -> Result<Json, GatewayError> {
+    call.run(Operation::SearchUserTaskAuditLog, async |scope| {
+        let search = ViewSearch::read(&entity::AUDIT_LOG, &request, Values::Cut)?;
+        scope.get(&entity::USER_TASKS, key).await?;
+        page(&scope, search.with_key(entity::AUDIT_OF_TASK, key)).await
+    })
+    .await
+}
+
 pub(super) async fn user_task_variables(
     call: Call,
     PathKey(key): PathKey,

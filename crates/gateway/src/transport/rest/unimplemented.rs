@@ -30,8 +30,6 @@ const ENDPOINTS: &[(&str, &[&str])] = &[
     ("/v2/agent-instances/search", &["POST"]),
     ("/v2/agent-instances/{agentInstanceKey}", &["GET", "PATCH"]),
     ("/v2/agent-instances/{agentInstanceKey}/history/search", &["POST"]),
-    ("/v2/audit-logs/search", &["POST"]),
-    ("/v2/audit-logs/{auditLogKey}", &["GET"]),
     ("/v2/backups/history", &["GET", "POST"]),
     ("/v2/backups/history/{backupId}", &["DELETE", "GET"]),
     ("/v2/backups/runtime", &["GET", "POST"]),
@@ -56,7 +54,6 @@ const ENDPOINTS: &[(&str, &[&str])] = &[
     ("/v2/restore", &["GET", "POST"]),
     ("/v2/secrets/list", &["POST"]),
     ("/v2/secrets/resolve", &["POST"]),
-    ("/v2/user-tasks/{userTaskKey}/audit-logs/search", &["POST"]),
 ];
 
 pub(super) fn routes() -> Vec<Route> {

@@ -1,0 +1,264 @@
+//! The audit log's entry for a command. It is part of the command's log entry, so neither is committed alone.
+//!
+//! Commands of authenticated callers are audited, and changes of identity data always. The gateway reports what
+//! reaches no partition, such as logins, with AUDIT_LOG RECORD.
+
+use skep_protocol::fields::Field;
+use skep_protocol::{
+    AuditIntent, AuditRecord, BatchOperationLifecycleIntent, Command, DEFAULT_TENANT, EntityType,
+    GlobalListenerIntent, IdentityIntent, IdentityRecord, IdentitySetupIntent, JobIntent, Key,
+    NO_KEY, Payload, ProcessInstanceIntent, Record, RecordType, RejectionType, UserTaskIntent,
+};
+
+use crate::context::Context;
+use crate::state::State;
+
+/// AUDIT_LOG RECORD.
+pub(crate) fn record(context: &mut Context<'_>, entry: AuditRecord) {
+    let key = context.next_key();
+    let payload = Payload::Audit(AuditIntent::Recorded, Box::new(entry.bounded()));
+    context.event(key, payload.clone());
+    context.respond_accepted(key, payload);
+}
+
+/// An entry whose command is not processed yet.
+pub(crate) struct Draft {
+    entry: AuditRecord,
+    /// The command is a worker's routine, and audited only if it is denied.
+    is_routine: bool,
+}
+
+/// Begins the entry of a command, while the entity that it names still exists.
+pub(crate) fn draft(context: &Context<'_>, command: &Command) -> Option<Draft> {
+    let payload = &command.payload;
+    let is_identity = payload.identity().is_some() || matches!(payload, Payload::IdentitySetup(..));
+    if command.caller.rights().is_none() && !is_identity {
+        return None;
+    }
+    let mut entry = AuditRecord::new(&command.caller, "", context.now_ms);
+    if let Some((intent, row)) = payload.identity() {
+        describe_identity(&mut entry, intent, row);
+        return Some(Draft { entry, is_routine: false });
+    }
+    let (action, entity_type, operation_type) = classify(payload);
+    (entry.action, entry.operation_type) = (action.to_owned(), operation_type.to_owned());
+    entry.entity_type = entity_type.to_owned();
+    entry.category = match payload {
+        Payload::UserTask(..) => "USER_TASKS",
+        Payload::IdentitySetup(..) | Payload::GlobalListener(..) => "ADMIN",
+        _ => "DEPLOYED_RESOURCES",
+    }
+    .to_owned();
+    if let Some(tenant_id) = payload.tenant_id() {
+        entry.tenant_id = if tenant_id.is_empty() { DEFAULT_TENANT } else { tenant_id }.to_owned();
+    }
+    let key = subject_key(command);
+    entry.entity_key = if key == NO_KEY { String::new() } else { key.to_string() };
+    locate(&mut entry, &context.state, payload, key);
+    describe(&mut entry, payload);
+    let is_routine = matches!(
+        payload,
+        Payload::JobBatch(..)
+            | Payload::Job(JobIntent::Complete | JobIntent::Fail | JobIntent::ThrowError, _)
+    );
+    Some(Draft { entry, is_routine })
+}
+
+impl Draft {
+    /// Completes the entry from the command's records, and writes it.
+    pub(crate) fn write(self, context: &mut Context<'_>, command: &Command) {
+        let Self { mut entry, is_routine } = self;
+        let records = &context.outcome.records;
+        let value_type = command.payload.value_type();
+        let is_own = |record: &&Record| record.payload.value_type() == value_type;
+        let rejection = records.iter().filter(is_own).find_map(|record| record.rejection.as_ref());
+        if is_routine && rejection.is_none_or(|it| it.kind != RejectionType::Forbidden) {
+            return;
+        }
+        let mut events = records.iter().filter(|record| record.record_type == RecordType::Event);
+        if let Payload::IdentitySetup(..) = command.payload {
+            // Every start repeats these commands; only a change is worth an entry.
+            let Some((_, row)) = events.find_map(|it| it.payload.identity()) else { return };
+            entry.entity_type = row.entity_type().name().to_owned();
+            entry.entity_key.clone_from(&row.id);
+        } else if let Some(rejection) = rejection {
+            entry.reason = format!("{}: {}", rejection.kind.name(), rejection.reason);
+        } else if let Some(event) = events.find(is_own) {
+            complete(&mut entry, event);
+        }
+        let key = context.next_key();
+        context.event(key, Payload::Audit(AuditIntent::Recorded, Box::new(entry.bounded())));
+    }
+}
+
+/// Action, entity type and operation type. What has no entity type in the API is a RESOURCE.
+#[rustfmt::skip]
+fn classify(payload: &Payload) -> (&'static str, &'static str, &'static str) {
+    use BatchOperationLifecycleIntent as Batch;
+    const INSTANCE: &str = "PROCESS_INSTANCE";
+    match payload {
+        Payload::Deployment(..) => ("deploy", "RESOURCE", "CREATE"),
+        Payload::ResourceDeletion(..) => ("delete_resource", "RESOURCE", "DELETE"),
+        Payload::ProcessInstanceCreation(..) => ("create_instance", INSTANCE, "CREATE"),
+        Payload::ProcessInstance(ProcessInstanceIntent::Suspend, _) => ("suspend_instance", INSTANCE, "SUSPEND"),
+        Payload::ProcessInstance(ProcessInstanceIntent::Resume, _) => ("resume_instance", INSTANCE, "RESUME"),
+        Payload::ProcessInstance(..) => ("cancel_instance", INSTANCE, "CANCEL"),
+        Payload::ProcessInstanceModification(..) => ("modify_instance", INSTANCE, "MODIFY"),
+        Payload::ProcessInstanceMigration(..) => ("migrate_instance", INSTANCE, "MIGRATE"),
+        Payload::ProcessInstanceBusinessId(..) => ("assign_business_id", INSTANCE, "UPDATE"),
+        Payload::HistoryDeletion(..) => ("delete_instance", INSTANCE, "DELETE"),
+        Payload::AdHocSubProcessInstruction(..) => ("activate_ad_hoc_elements", INSTANCE, "MODIFY"),
+        Payload::VariableDocument(..) => ("set_variables", "VARIABLE", "UPDATE"),
+        Payload::Incident(..) => ("resolve_incident", "INCIDENT", "RESOLVE"),
+        Payload::JobBatch(..) => ("activate_jobs", "JOB", "UNKNOWN"),
+        Payload::Job(JobIntent::Complete, _) => ("complete_job", "JOB", "COMPLETE"),
+        Payload::Job(JobIntent::Fail, _) => ("fail_job", "JOB", "UPDATE"),
+        Payload::Job(JobIntent::ThrowError, _) => ("throw_error", "JOB", "UPDATE"),
+        Payload::Job(..) => ("update_job", "JOB", "UPDATE"),
+        Payload::UserTask(UserTaskIntent::Complete, _) => ("complete_user_task", "USER_TASK", "COMPLETE"),
+        Payload::UserTask(UserTaskIntent::Update, _) => ("update_user_task", "USER_TASK", "UPDATE"),
+        Payload::UserTask(_, task) if task.assignee.is_empty() => ("unassign_user_task", "USER_TASK", "UNASSIGN"),
+        Payload::UserTask(..) => ("assign_user_task", "USER_TASK", "ASSIGN"),
+        Payload::DecisionEvaluation(..) => ("evaluate_decision", "DECISION", "EVALUATE"),
+        Payload::Message(..) => ("publish_message", "RESOURCE", "UNKNOWN"),
+        Payload::MessageCorrelation(..) => ("correlate_message", "RESOURCE", "UNKNOWN"),
+        Payload::Signal(..) => ("broadcast_signal", "RESOURCE", "UNKNOWN"),
+        Payload::ConditionalEvaluation(..) => ("evaluate_conditionals", "RESOURCE", "EVALUATE"),
+        Payload::GlobalListener(GlobalListenerIntent::Create, _) => ("create_global_listener", "RESOURCE", "CREATE"),
+        Payload::GlobalListener(GlobalListenerIntent::Delete, _) => ("delete_global_listener", "RESOURCE", "DELETE"),
+        Payload::GlobalListener(..) => ("update_global_listener", "RESOURCE", "UPDATE"),
+        Payload::BatchOperationCreation(..) => ("create_batch_operation", "BATCH", "CREATE"),
+        Payload::BatchOperationLifecycle(Batch::Suspend, _) => ("suspend_batch_operation", "BATCH", "SUSPEND"),
+        Payload::BatchOperationLifecycle(Batch::Resume, _) => ("resume_batch_operation", "BATCH", "RESUME"),
+        Payload::BatchOperationLifecycle(..) => ("cancel_batch_operation", "BATCH", "CANCEL"),
+        Payload::IdentitySetup(IdentitySetupIntent::Initialize, _) => ("initialize_identity", "USER", "CREATE"),
+        Payload::IdentitySetup(IdentitySetupIntent::Reset, _) => ("reset_administrator", "USER", "UPDATE"),
+        Payload::IdentitySetup(..) => ("create_administrator", "USER", "CREATE"),
+        // A command that is missing here is still audited.
+        other => (other.value_type().name(), "RESOURCE", "UNKNOWN"),
+    }
+}
+
+/// The key of the entity that a command is about; none if the command creates it.
+fn subject_key(command: &Command) -> Key {
+    match &command.payload {
+        _ if command.key != NO_KEY => command.key,
+        Payload::VariableDocument(_, value) => value.scope_key,
+        Payload::ProcessInstanceModification(_, value) => value.process_instance_key,
+        Payload::ProcessInstanceMigration(_, value) => value.process_instance_key,
+        Payload::AdHocSubProcessInstruction(_, value) => value.ad_hoc_sub_process_instance_key,
+        Payload::ResourceDeletion(_, value) => value.resource_key,
+        Payload::BatchOperationLifecycle(_, value) => value.batch_operation_key,
+        _ => NO_KEY,
+    }
+}
+
+/// Adds the element instance that a key belongs to, and its process.
+fn locate(entry: &mut AuditRecord, state: &State, payload: &Payload, key: Key) {
+    let element = match payload {
+        Payload::Job(..) => state.jobs.read(&key, |it| it.record.element_instance_key),
+        Payload::UserTask(..) => state.user_tasks.read(&key, |it| it.record.element_instance_key),
+        Payload::Incident(..) => state.incidents.read(&key, |it| it.element_instance_key),
+        _ => Some(key),
+    };
+    let Some(element) = element.filter(|key| *key != NO_KEY) else { return };
+    let of_element = state.element_instances.read(&element, |it| {
+        let it = &it.record;
+        (it.bpmn_process_id.clone(), it.process_definition_key, it.process_instance_key)
+    });
+    if let Some((id, definition, instance)) = of_element {
+        (entry.bpmn_process_id, entry.process_definition_key) = (id, definition);
+        (entry.process_instance_key, entry.element_instance_key) = (instance, element);
+    }
+}
+
+/// Adds what the command itself names.
+fn describe(entry: &mut AuditRecord, payload: &Payload) {
+    entry.entity_description = match payload {
+        Payload::Deployment(_, value) => {
+            value.resources.iter().map(|it| &*it.name).collect::<Vec<_>>().join(", ")
+        }
+        Payload::ProcessInstanceCreation(_, value) => value.bpmn_process_id.clone(),
+        Payload::ProcessInstanceMigration(_, value) => {
+            format!("to process definition {}", value.target_process_definition_key)
+        }
+        Payload::DecisionEvaluation(_, value) => value.decision_id.clone(),
+        Payload::Message(_, value) => value.name.clone(),
+        Payload::MessageCorrelation(_, value) => value.name.clone(),
+        Payload::Signal(_, value) => value.signal_name.clone(),
+        Payload::GlobalListener(_, value) => value.id.clone(),
+        Payload::BatchOperationCreation(_, value) => {
+            entry.batch_operation_type = value.batch_operation_type().name().to_owned();
+            format!("{} items", value.item_keys.len())
+        }
+        Payload::UserTask(UserTaskIntent::Assign | UserTaskIntent::Claim, task)
+            if !task.assignee.is_empty() =>
+        {
+            entry.related_entity_type = EntityType::User.name().to_owned();
+            entry.related_entity_key.clone_from(&task.assignee);
+            return;
+        }
+        _ => return,
+    };
+}
+
+/// Adds what only the resulting event knows: a new key, and the definition that was chosen.
+fn complete(entry: &mut AuditRecord, event: &Record) {
+    if let Some((_, row)) = event.payload.identity() {
+        if row.entity_type() == EntityType::Authorization {
+            entry.entity_key.clone_from(&row.id);
+            describe_authorization(entry, row);
+        }
+        return;
+    }
+    if !entry.entity_key.is_empty() {
+        return;
+    }
+    event.payload.fields().visit(&mut |name, field| match (name, field) {
+        ("bpmnProcessId", Field::Text(id)) => id.clone_into(&mut entry.bpmn_process_id),
+        ("processDefinitionKey", Field::Key(key)) => entry.process_definition_key = key,
+        ("processInstanceKey", Field::Key(key)) => entry.process_instance_key = key,
+        ("decisionKey", Field::Key(key)) => entry.decision_key = key,
+        _ => {}
+    });
+    let is_instance = matches!(event.payload, Payload::ProcessInstanceCreation(..));
+    entry.entity_key = if is_instance { entry.process_instance_key } else { event.key }.to_string();
+}
+
+fn describe_identity(entry: &mut AuditRecord, intent: IdentityIntent, row: &IdentityRecord) {
+    let operation_type = match intent {
+        IdentityIntent::AddEntity => "ASSIGN",
+        IdentityIntent::RemoveEntity => "UNASSIGN",
+        other => other.name(),
+    };
+    entry.entity_type = row.entity_type().name().to_owned();
+    entry.action = format!("{operation_type}_{}", entry.entity_type).to_lowercase();
+    entry.operation_type = operation_type.to_owned();
+    entry.entity_key.clone_from(&row.id);
+    if row.is_membership() {
+        entry.related_entity_type = row.member_type().name().to_owned();
+        entry.related_entity_key.clone_from(&row.member_id);
+    } else if row.entity_type() == EntityType::Authorization {
+        describe_authorization(entry, row);
+    } else if intent == IdentityIntent::Update && !row.password_hash.phc.is_empty() {
+        entry.entity_description = "new password".to_owned();
+    } else if !row.claim_name.is_empty() {
+        entry.entity_description = format!("{} = {}", row.claim_name, row.claim_value);
+    }
+}
+
+fn describe_authorization(entry: &mut AuditRecord, row: &IdentityRecord) {
+    // The command that deletes one has only its key.
+    if row.resource_type.is_empty() {
+        return;
+    }
+    entry.related_entity_type = row.member_type().name().to_owned();
+    entry.related_entity_key.clone_from(&row.member_id);
+    entry.entity_description = format!(
+        "{} on {} {}{}",
+        row.permission_types.join(", "),
+        row.resource_type,
+        row.resource_id,
+        row.resource_property_name
+    );
+}

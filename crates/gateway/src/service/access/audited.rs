@@ -1,0 +1,55 @@
+//! What the gateway itself adds to the audit log about a call: its denial, or the outcome of a management change.
+
+use http::{Method, Uri};
+
+use super::{Call, Operation};
+use crate::error::{ErrorKind, GatewayError};
+
+/// An authenticated call whose outcome is not known yet.
+pub(super) struct Audited {
+    /// `None` once the outcome is handled.
+    call: Option<Call>,
+    operation: Operation,
+}
+
+impl Call {
+    /// Adds the method and URI of an HTTP request, which its audit log entry names.
+    pub(crate) fn at(mut self, method: &Method, uri: &Uri) -> Self {
+        self.endpoint = self.principal.as_ref().map(|_| Box::new((method.clone(), uri.clone())));
+        self
+    }
+
+    pub(super) fn audited(&self, operation: Operation) -> Audited {
+        Audited { call: self.principal.as_ref().map(|_| self.clone()), operation }
+    }
+
+    fn audit(&self, operation: Operation, failure: Option<&str>) {
+        // The query of a CSV link has the values of a filter.
+        let endpoint =
+            self.endpoint.as_deref().map(|(method, uri)| format!("{method} {}", uri.path()));
+        self.gateway.audit(&self.caller, operation.label(), &endpoint.unwrap_or_default(), failure);
+    }
+}
+
+impl Audited {
+    pub(super) fn ends_with(mut self, error: Option<&GatewayError>) {
+        let Some(call) = self.call.take() else { return };
+        let is_denied = error.is_some_and(|it| it.kind == ErrorKind::Forbidden && !it.is_rejection);
+        if is_denied || self.operation.is_management_change() {
+            let reason = error.map(|it| format!("{}: {}", it.kind.title(), it.message));
+            call.audit(self.operation, reason.as_deref());
+        }
+    }
+}
+
+impl Drop for Audited {
+    /// A client that disconnects cancels the request, but not a change that has begun.
+    fn drop(&mut self) {
+        if let Some(call) = self.call.take().filter(|_| self.operation.is_management_change()) {
+            call.audit(
+                self.operation,
+                Some("The client disconnected; the change may have been applied"),
+            );
+        }
+    }
+}

@@ -1,0 +1,196 @@
+//! The audit log over a real broker.
+
+use std::sync::Arc;
+
+use axum::Router;
+use axum::body::Body;
+use http::Request;
+use serde_json::{Value, json};
+use skep_protocol::access::{Ids, Permission, Rights};
+use skep_protocol::permission;
+
+use super::send;
+use crate::service::Gateway;
+use crate::service::access::Peer;
+use crate::testing::{FakeIdentity, real, user};
+use crate::transport::rest::router;
+
+const MODEL: &str = r#"<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL"
+  xmlns:zeebe="http://camunda.org/schema/zeebe/1.0" targetNamespace="audit">
+  <process id="order" isExecutable="true"><startEvent id="start"/>
+    <sequenceFlow id="flow" sourceRef="start" targetRef="check"/>
+    <userTask id="check"><extensionElements><zeebe:userTask/></extensionElements></userTask>
+  </process></definitions>"#;
+
+struct Server {
+    identity: Arc<FakeIdentity>,
+    gateway: Gateway,
+    router: Router,
+}
+
+impl Server {
+    /// `root` may do everything, and has deployed the process `order` to the tenant `red`.
+    async fn start() -> Self {
+        let identity = Arc::new(FakeIdentity::default());
+        let gateway = identity.protect(Arc::new(real(2).await.1));
+        identity.grant("root", Rights::unrestricted());
+        let server = Self { identity, router: router(gateway.clone()), gateway };
+        let body = format!(
+            "--b\r\nContent-Disposition: form-data; name=\"tenantId\"\r\n\r\nred\r\n\
+             --b\r\nContent-Disposition: form-data; name=\"resources\"; filename=\"order.bpmn\"\r\n\r\n{MODEL}\r\n--b--\r\n"
+        );
+        let kind = "multipart/form-data; boundary=b";
+        assert_eq!(server.send("root", "POST /v2/deployments", kind, body).await.0, 200);
+        server
+    }
+
+    async fn send(&self, name: &str, endpoint: &str, kind: &str, body: String) -> (u16, Value) {
+        let (method, path) = endpoint.split_once(' ').unwrap();
+        let peer = Peer { address: [192, 0, 2, 7].into(), is_encrypted: false, certificate: None };
+        let request = Request::builder().method(method).uri(path).header("content-type", kind);
+        let request = request.extension(user(name)).extension(peer).body(Body::from(body));
+        let (status, body) = send(&self.router, request.unwrap()).await;
+        (status.as_u16(), body)
+    }
+
+    async fn call(&self, name: &str, endpoint: &str, body: Value) -> (u16, Value) {
+        self.send(name, endpoint, "application/json", body.to_string()).await
+    }
+
+    async fn create(&self) -> String {
+        let body = json!({"processDefinitionId": "order", "tenantId": "red", "variables": {"card": "4111"}});
+        let (_, created) = self.call("root", "POST /v2/process-instances", body).await;
+        created["processInstanceKey"].as_str().unwrap().to_owned()
+    }
+
+    async fn entries(&self, name: &str, filter: Value) -> Vec<Value> {
+        self.gateway.flush_audit_log().await;
+        let (status, page) =
+            self.call(name, "POST /v2/audit-logs/search", json!({"filter": filter})).await;
+        assert_eq!(status, 200, "{page}");
+        assert_eq!(page["page"]["totalItems"], page["items"].as_array().unwrap().len());
+        page["items"].as_array().unwrap().clone()
+    }
+
+    async fn actions(&self, name: &str) -> Vec<String> {
+        let entries = self.entries(name, json!({})).await;
+        let mut actions: Vec<_> =
+            entries.iter().map(|it| it["action"].as_str().unwrap().to_owned()).collect();
+        actions.sort();
+        actions
+    }
+
+    fn grant(&self, name: &str, tenant: &str, permissions: &[(Permission, &str)]) {
+        let permissions = permissions.iter().map(|(it, id)| (*it, Ids::from_iter([*id]))).collect();
+        let (tenants, username) = (Ids::from_iter([tenant]), Some(name.into()));
+        self.identity.grant(name, Rights { tenants, permissions, username, groups: Ids::None });
+    }
+}
+
+fn has(entry: &Value, expected: &Value) {
+    for (name, value) in expected.as_object().unwrap() {
+        assert_eq!(&entry[name], value, "{name} of {entry}");
+    }
+}
+
+#[tokio::test]
+async fn an_entry_says_who_did_what_from_where_and_outlives_its_instance() {
+    let server = Server::start().await;
+    let key = server.create().await;
+    server.grant("clerk", "red", &[]);
+    let cancel = format!("POST /v2/process-instances/{key}/cancellation");
+    assert_eq!(server.call("clerk", &cancel, json!({})).await.0, 403);
+    assert_eq!(server.call("root", &cancel, json!({})).await.0, 204);
+    let delete = format!("POST /v2/process-instances/{key}/deletion");
+    assert_eq!(server.call("root", &delete, json!({})).await.0, 204);
+
+    let entries = server.entries("root", json!({"entityKey": key})).await;
+    let summary = |it: &Value| json!([it["actorId"], it["operationType"], it["result"]]);
+    assert_eq!(
+        entries.iter().map(summary).collect::<Value>(),
+        json!([
+            ["root", "CREATE", "SUCCESS"],
+            ["clerk", "CANCEL", "FAIL"],
+            ["root", "CANCEL", "SUCCESS"],
+            ["root", "DELETE", "SUCCESS"]
+        ])
+    );
+    let expected = json!({
+        "actorType": "USER", "sourceAddress": "192.0.2.7", "tenantId": "red", "category": "DEPLOYED_RESOURCES",
+        "entityType": "PROCESS_INSTANCE", "processInstanceKey": key, "processDefinitionId": "order",
+    });
+    entries[..3].iter().for_each(|entry| has(entry, &expected));
+    assert!(entries[1]["reason"].as_str().unwrap().contains("CANCEL_PROCESS_INSTANCE"));
+    assert_eq!(server.entries("root", json!({"actorId": "clerk"})).await.len(), 1);
+    assert!(!Value::from(server.entries("root", json!({})).await).to_string().contains("\\\"4111"));
+}
+
+#[tokio::test]
+async fn denials_in_the_gateway_and_identity_changes_are_entries() {
+    let server = Server::start().await;
+    let ada = json!({"username": "ada", "password": "correct horse"});
+    for _ in 0..3 {
+        assert_eq!(server.call("clerk", "POST /v2/users", ada.clone()).await.0, 403);
+    }
+    assert_eq!(server.call("root", "POST /v2/users", ada).await.0, 201);
+    assert_eq!(server.call("root", "PUT /v2/roles/rpa/users/ada", json!({})).await.0, 204);
+
+    let denials = server.entries("root", json!({"result": "FAIL"})).await;
+    assert_eq!(denials.iter().map(|it| it["count"].as_u64().unwrap()).sum::<u64>(), 3);
+    has(
+        &denials[0],
+        &json!({"actorId": "clerk", "action": "create_user", "entityDescription": "POST /v2/users"}),
+    );
+    let changes = server.entries("root", json!({"category": "ADMIN", "result": "SUCCESS"})).await;
+    assert_eq!(changes.len(), 2);
+    has(
+        &changes[0],
+        &json!({"entityType": "USER", "entityKey": "ada", "operationType": "CREATE", "tenantId": null}),
+    );
+    has(
+        &changes[1],
+        &json!({"action": "assign_role", "entityKey": "rpa", "relatedEntityKey": "ada"}),
+    );
+    let text = Value::from(changes).to_string();
+    assert!(!text.contains("horse") && !text.contains("argon2"), "{text}");
+}
+
+#[tokio::test]
+async fn a_caller_reads_its_categories_processes_and_tasks_in_its_tenants() {
+    let server = Server::start().await;
+    server.create().await;
+    let (_, tasks) = server.call("root", "POST /v2/user-tasks/search", json!({})).await;
+    let task = format!("/v2/user-tasks/{}", tasks["items"][0]["userTaskKey"].as_str().unwrap());
+    let assigned =
+        server.call("root", &format!("POST {task}/assignment"), json!({"assignee": "ada"})).await;
+    assert_eq!(assigned.0, 204);
+
+    let by_category = [(permission!(AuditLog: Read), "DEPLOYED_RESOURCES")];
+    let by_process = [(permission!(ProcessDefinition: ReadProcessInstance), "order")];
+    let by_task = [(permission!(UserTask: Read), "assignee")];
+    for (permissions, expected) in [
+        (&[][..], &[][..]),
+        (&by_category, &["create_instance", "deploy"]),
+        (&by_process, &["assign_user_task", "create_instance"]),
+        (&by_task, &["assign_user_task"]),
+    ] {
+        server.grant("ada", "blue", permissions);
+        assert_eq!(server.actions("ada").await, [""; 0]);
+        server.grant("ada", "red", permissions);
+        assert_eq!(server.actions("ada").await, expected);
+    }
+
+    let of_task = format!("POST {task}/audit-logs/search");
+    let (_, page) = server.call("ada", &of_task, json!({})).await;
+    has(
+        &page["items"][0],
+        &json!({"operationType": "ASSIGN", "relatedEntityKey": "ada", "category": "USER_TASKS"}),
+    );
+    let get = format!("GET /v2/audit-logs/{}", page["items"][0]["auditLogKey"].as_str().unwrap());
+    server.grant("bob", "red", &by_task);
+    server.grant("eve", "blue", &by_process);
+    for (name, status) in [("ada", 200), ("bob", 403), ("eve", 404)] {
+        assert_eq!(server.call(name, &get, json!({})).await.0, status, "{name}");
+        assert_eq!(server.call(name, &of_task, json!({})).await.0, status, "{name}");
+    }
+}
