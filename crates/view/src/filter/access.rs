@@ -160,8 +160,11 @@ impl Query<'_> {
     }
 }
 
-/// Whether a filter has a lookup or a range, which SQLite would rank below the index of definitions.
+/// Whether a filter has a lookup, a range or a process, which is more selective than the list of permitted definitions.
 fn has_better_index(entity: &Entity, search: &Search) -> bool {
     let mut columns = search.conditions.iter().filter_map(|it| entity.column(it.field));
-    selectivity(entity, search) == Selectivity::Lookup || columns.any(|it| it.is_walked)
+    selectivity(entity, search) == Selectivity::Lookup
+        || columns.any(|it| {
+            it.is_walked || ["processDefinitionId", "processDefinitionKey"].contains(&it.name)
+        })
 }

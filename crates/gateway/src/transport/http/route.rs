@@ -16,6 +16,10 @@ use crate::service::{Call, Gateway};
 
 pub(crate) const JSON: &str = "application/json";
 
+/// A request extension: the path that the console made of a CSV link. The REST API responds with 404 unless it is a search.
+#[derive(Clone)]
+pub(crate) struct LinkedSearch(pub(crate) String);
+
 /// A handler with its method, path and documentation.
 pub(crate) struct Route {
     pub(super) method: &'static str,

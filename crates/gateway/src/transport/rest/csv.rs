@@ -6,6 +6,7 @@
 
 use std::borrow::Cow;
 use std::io;
+use std::sync::LazyLock;
 
 use axum::body::{Body, to_bytes};
 use axum::extract::{Request, State};
@@ -20,6 +21,7 @@ use serde_json::{Map, Value, json};
 
 use crate::limits::{CSV_PAGE_ROWS, CSV_ROWS_MAX, REQUEST_BYTES_MAX, SEARCH_WINDOW_MAX};
 use crate::service::{Call, Gateway, Operation, Protocol, Scope};
+use crate::transport::http::route::{LinkedSearch, Route};
 use crate::transport::http::{Problem, parse, problem, too_large};
 
 /// Makes Excel read the file as UTF-8.
@@ -31,6 +33,9 @@ pub(super) async fn export(
     request: Request,
     next: Next,
 ) -> Response {
+    if request.extensions().get::<LinkedSearch>().is_some_and(|link| !is_search_path(&link.0)) {
+        return problem::not_found().await.into_response();
+    }
     let path = request.uri().path().to_owned();
     let is_search = request.method() == Method::POST && path.ends_with("/search");
     if !is_search || !accepts_csv(&request) {
@@ -45,6 +50,23 @@ pub(super) async fn export(
         Ok(Err(refused)) => refused,
         Err(problem) => problem::write(problem.into_response(), &path),
     }
+}
+
+/// Whether a path is that of a search of the REST API, with decimal keys as its parameters.
+fn is_search_path(path: &str) -> bool {
+    static SEARCHES: LazyLock<Vec<&str>> =
+        LazyLock::new(|| super::routes().iter().filter_map(Route::search_path).collect());
+    let matches = |(declared, given): (&str, &str)| {
+        if declared.starts_with('{') {
+            !given.is_empty() && given.bytes().all(|it| it.is_ascii_digit())
+        } else {
+            declared == given
+        }
+    };
+    SEARCHES.iter().any(|declared| {
+        declared.split('/').count() == path.split('/').count()
+            && declared.split('/').zip(path.split('/')).all(matches)
+    })
 }
 
 fn accepts_csv(request: &Request) -> bool {
