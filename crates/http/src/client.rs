@@ -1,5 +1,6 @@
 //! The client: reqwest with Skep's policies.
 
+use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -15,7 +16,7 @@ use crate::limits::{BODY_BYTES_MAX, REDIRECTS_MAX, REQUEST_TIMEOUT};
 use crate::proxy::Proxies;
 use crate::redirect::Redirects;
 use crate::response::Response;
-use crate::tls::Tls;
+use crate::tls::{Problem, Tls};
 
 /// The settings of a [`Client`].
 #[derive(Clone)]
@@ -24,6 +25,8 @@ pub struct Options {
     pub tls: Tls,
     /// By default those of the environment.
     pub proxies: Proxies,
+    /// A host name, and the address that is used for it instead of DNS.
+    pub resolve: Option<(String, SocketAddr)>,
     /// Which redirects are followed.
     pub redirects: Redirects,
     /// Deadline of the whole request, including redirects and the response body.
@@ -43,6 +46,7 @@ impl Default for Options {
         Self {
             tls: Tls::default(),
             proxies: Proxies::from_env(),
+            resolve: None,
             redirects: Redirects::default(),
             timeout: Some(REQUEST_TIMEOUT),
             connect_timeout: None,
@@ -138,6 +142,9 @@ impl Client {
         if let Some(timeout) = options.connect_timeout {
             builder = builder.connect_timeout(timeout);
         }
+        if let Some((host, address)) = &options.resolve {
+            builder = builder.resolve(host, *address);
+        }
         if options.title_case_headers {
             builder = builder.http1_title_case_headers();
         }
@@ -218,6 +225,7 @@ impl Client {
                 && !endpoint.is_tls()
             {
                 error.message.push_str("; if the server requires TLS, use https://");
+                error.tls_problem = Some(Problem::MaybeRequired);
             }
             error
         })?;
@@ -269,10 +277,12 @@ impl Client {
             (true, false) => (ErrorKind::Connect, root_cause(error)),
             (false, _) => (ErrorKind::Transport, root_cause(error)),
         };
-        let cause = self.options.tls.explain(error, host).unwrap_or(cause);
+        let (tls_problem, explanation) = self.options.tls.diagnose(error, host).unzip();
+        let cause = explanation.unwrap_or(cause);
         let proxy = self.options.proxies.select(&endpoint.url).ok().flatten();
         let via = proxy.map(|proxy| format!(" via proxy {}", proxy.origin().ascii_serialization()));
-        Error::new(kind, format!("{endpoint}{}: {cause}", via.unwrap_or_default()))
+        let message = format!("{endpoint}{}: {cause}", via.unwrap_or_default());
+        Error { kind, message, tls_problem }
     }
 }
 

@@ -1,11 +1,14 @@
 //! Failed requests.
 
+use crate::tls::Problem;
+
 /// Why there is no response. The message never contains credentials or a query string.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{message}")]
 pub struct Error {
     pub(crate) kind: ErrorKind,
     pub(crate) message: String,
+    pub(crate) tls_problem: Option<Problem>,
 }
 
 /// The class of an [`Error`]. Except after `Invalid` and `Connect`, the server may have processed the request.
@@ -27,13 +30,19 @@ pub enum ErrorKind {
 
 impl Error {
     pub(crate) fn new(kind: ErrorKind, message: impl Into<String>) -> Self {
-        Self { kind, message: message.into() }
+        Self { kind, message: message.into(), tls_problem: None }
     }
 
     /// Its class.
     #[must_use]
     pub fn kind(&self) -> ErrorKind {
         self.kind
+    }
+
+    /// The cause, if it is TLS.
+    #[must_use]
+    pub fn tls_problem(&self) -> Option<Problem> {
+        self.tls_problem
     }
 }
 

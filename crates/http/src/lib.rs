@@ -19,7 +19,7 @@
 //! | `redirect` | decides which redirects are followed, and which headers survive them |
 //! | `response` | the buffered response, and its `Retry-After` |
 //! | `error` | failures, classified by whether the server may have processed the request |
-//! | [`tls`] | root certificates and the verifier, for HTTP and for other protocols |
+//! | [`tls`] | root certificates, client certificates and the verifier, for HTTP and for other protocols |
 //!
 //! Backoff and failover belong to the caller, who knows whether a request may be repeated.
 //!

@@ -296,7 +296,8 @@ async fn the_read_timeout_does_not_run_while_connecting() {
 }
 
 fn tls(file: &str, verification: Verification) -> Tls {
-    Tls { roots: Roots::File(format!("{CERTIFICATES}/{file}").into()), verification }
+    let roots = Roots::File(format!("{CERTIFICATES}/{file}").into());
+    Tls { roots, verification, ..Tls::default() }
 }
 
 #[tokio::test]

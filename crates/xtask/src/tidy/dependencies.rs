@@ -9,7 +9,7 @@ use super::Tree;
 const LAW: [(&str, &[&str]); 29] = [
     ("testing", &[]),
     ("yaml", &[]),
-    ("http", &["env"]),
+    ("http", &["text", "env"]),
     ("text", &[]),
     ("xml", &[]),
     ("protocol", &[]),
@@ -31,7 +31,7 @@ const LAW: [(&str, &[&str]); 29] = [
         ],
     ),
     ("gateway", &["text", "feel", "broker", "view", "search", "protocol", "env", "http"]),
-    ("client", &[]),
+    ("client", &["http"]),
     ("chaos", &["text", "yaml", "http", "client", "env"]),
     ("check", &["protocol", "engine"]),
     ("random", &["text", "feel", "dmn", "bpmn"]),

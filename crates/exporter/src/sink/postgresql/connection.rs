@@ -50,7 +50,7 @@ impl Connector {
             // Anybody can get a certificate from a public CA, so there the name is checked, too.
             (Mode::VerifyCa | Mode::VerifyFull, _) => Verification::Full,
         };
-        Ok(Self { config, mode, tls: Tls { roots, verification } })
+        Ok(Self { config, mode, tls: Tls { roots, verification, ..Tls::default() } })
     }
 
     pub(super) async fn connect(&self) -> Result<Connection, String> {
