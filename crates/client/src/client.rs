@@ -1,18 +1,15 @@
 //! The connection and one method for each RPC.
 
+use std::sync::Arc;
 use std::time::Duration;
 
-use tonic::metadata::{Ascii, MetadataValue};
-use tonic::service::Interceptor;
-use tonic::service::interceptor::InterceptedService;
-use tonic::transport::{Channel, Endpoint};
-use tonic::{Request, Response, Status};
+use http::HeaderValue;
+use tonic::metadata::{MetadataMap, MetadataValue};
+use tonic::transport::Channel;
+use tonic::{Code, Request, Response, Status};
 
 use crate::jobs::{JobPoll, JobStream};
-use crate::limits::{
-    ANSWER_GRACE, CONNECTION_WINDOW_BYTES, ERROR_BYTES_MAX, HEADER_BYTES_MAX, MESSAGE_BYTES_MAX,
-    STREAM_WINDOW_BYTES,
-};
+use crate::limits::{ANSWER_GRACE, ERROR_BYTES_MAX, MESSAGE_BYTES_MAX};
 use crate::proto::gateway_client::GatewayClient;
 use crate::proto::{
     ActivateJobsRequest, BroadcastSignalRequest, BroadcastSignalResponse,
@@ -29,107 +26,77 @@ use crate::proto::{
 };
 use crate::search_proto::search_client::SearchClient;
 use crate::search_proto::{SearchRequest, SearchResponse};
-use crate::{Error, ErrorKind, Options, retry};
-
-pub(crate) type Gateway = GatewayClient<InterceptedService<Channel, Authorization>>;
+use crate::transport::Transport;
+use crate::{ClientBuilder, Credentials, Error, Options, retry};
 
 /// A connection to a gateway. Cloning is cheap and shares the connection, which is opened again
 /// by itself when it breaks.
 #[derive(Clone, Debug)]
 pub struct Client {
-    gateway: Gateway,
-    search: SearchClient<InterceptedService<Channel, Authorization>>,
+    pub(crate) gateway: GatewayClient<Channel>,
+    search: SearchClient<Channel>,
+    pub(crate) transport: Arc<Transport>,
+    pub(crate) credentials: Credentials,
     options: Options,
+    tenant: Option<Arc<str>>,
 }
 
-/// Adds the bearer token to each call.
-#[derive(Clone)]
-pub(crate) struct Authorization(Option<MetadataValue<Ascii>>);
-
-impl std::fmt::Debug for Authorization {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str(if self.0.is_some() { "Bearer <secret>" } else { "none" })
-    }
-}
-
-impl Interceptor for Authorization {
-    fn call(&mut self, mut request: Request<()>) -> Result<Request<()>, Status> {
-        if let Some(value) = &self.0 {
-            request.metadata_mut().insert("authorization", value.clone());
-        }
-        Ok(request)
-    }
-}
-
-/// Calls a unary RPC under the retry policy and a timeout, and unwraps its answer.
+/// Calls a unary RPC of the gateway service, optionally with a metadata entry that only Skep reads.
 macro_rules! unary {
-    ($self:ident, $rpc:ident, $request:expr) => {
-        unary!($self, $rpc, $request, $self.options.request_timeout)
+    ($self:ident, $rpc:ident, $request:expr $(, $name:literal => $value:literal)?) => {
+        unary!($self, $rpc, $request, within $self.options.request_timeout $(, $name => $value)?)
     };
-    ($self:ident, $rpc:ident, $request:expr, $timeout:expr) => {{
-        let (request, timeout) = ($request, $timeout);
-        retry::call(&$self.options, || {
-            let mut gateway = $self.gateway.clone();
-            let request = timed(request.clone(), timeout);
-            async move { within(timeout, gateway.$rpc(request)).await }
-        })
-        .await
-    }};
-}
-
-/// The same, with an entry in the metadata that only Skep reads.
-macro_rules! unary_with {
-    ($self:ident, $rpc:ident, $request:expr, $name:literal, $value:literal) => {{
-        let (request, timeout) = ($request, $self.options.request_timeout);
-        retry::call(&$self.options, || {
-            let mut gateway = $self.gateway.clone();
-            let mut request = timed(request.clone(), timeout);
-            request.metadata_mut().insert($name, MetadataValue::from_static($value));
-            async move { within(timeout, gateway.$rpc(request)).await }
-        })
-        .await
-    }};
+    ($self:ident, $rpc:ident, $request:expr, within $timeout:expr $(, $name:literal => $value:literal)?) => {
+        $self
+            .call($request, $timeout, &[$(($name, $value))?], |request| {
+                let mut gateway = $self.gateway.clone();
+                async move { gateway.$rpc(request).await }
+            })
+            .await
+    };
 }
 
 impl Client {
-    /// Connects to the gateway at `address`: `host:port` or `http://host:port`.
+    /// Connects to the gateway at `address`: `host:port`, `grpc://host:port` or `http://host:port`; with `grpcs://` or
+    /// `https://`, over TLS with the system's root certificates. [`Client::builder`] has further settings.
     ///
     /// # Errors
-    /// [`ErrorKind::Invalid`] for an address or token that cannot be one, or for `https://`, which
-    /// this client does not speak; [`ErrorKind::Unavailable`] when nothing answers there.
+    /// As [`ClientBuilder::connect`].
     pub async fn connect(address: &str, options: Options) -> Result<Self, Error> {
-        let channel = endpoint(address, &options)?
-            .connect()
-            .await
-            .map_err(|error| Error::from_connect(address, &error))?;
-        Self::over(channel, options)
+        Self::builder(address).with_options(options).connect().await
     }
 
     /// Like [`Client::connect`], but opens the connection at the first call.
     ///
     /// # Errors
-    /// [`ErrorKind::Invalid`] as for [`Client::connect`].
+    /// As [`ClientBuilder::connect_lazy`].
     pub fn connect_lazy(address: &str, options: Options) -> Result<Self, Error> {
-        let channel = endpoint(address, &options)?.connect_lazy();
-        Self::over(channel, options)
+        Self::builder(address).with_options(options).connect_lazy()
     }
 
-    fn over(channel: Channel, options: Options) -> Result<Self, Error> {
-        let token = options.bearer_token.as_ref().map(|token| {
-            MetadataValue::try_from(format!("Bearer {}", token.trim())).map_err(|_| {
-                Error::new(
-                    ErrorKind::Invalid,
-                    "the bearer token has characters that are invalid in an HTTP header",
-                )
-            })
-        });
-        let authorization = Authorization(token.transpose()?);
-        let search = SearchClient::with_interceptor(channel.clone(), authorization.clone())
-            .max_decoding_message_size(MESSAGE_BYTES_MAX);
-        let gateway = GatewayClient::with_interceptor(channel, authorization)
+    /// Configures TLS, credentials and a default tenant for the gateway at `address`.
+    pub fn builder(address: &str) -> ClientBuilder {
+        ClientBuilder::new(address)
+    }
+
+    pub(crate) fn new(
+        channel: Channel,
+        transport: Transport,
+        credentials: Credentials,
+        options: Options,
+        tenant: Option<Arc<str>>,
+    ) -> Self {
+        let search =
+            SearchClient::new(channel.clone()).max_decoding_message_size(MESSAGE_BYTES_MAX);
+        let gateway = GatewayClient::new(channel)
             .max_decoding_message_size(MESSAGE_BYTES_MAX)
             .max_encoding_message_size(MESSAGE_BYTES_MAX);
-        Ok(Self { gateway, search, options })
+        Self { gateway, search, transport: Arc::new(transport), credentials, options, tenant }
+    }
+
+    /// The tenant of requests that name none.
+    pub fn tenant(&self) -> Option<&str> {
+        self.tenant.as_deref()
     }
 
     /// The options that this client was made with.
@@ -156,8 +123,9 @@ impl Client {
     /// Deploys processes, decisions and forms, all of them or none.
     pub async fn deploy_resource(
         &self,
-        request: DeployResourceRequest,
+        mut request: DeployResourceRequest,
     ) -> Result<DeployResourceResponse, Error> {
+        self.fill_tenant(&mut request.tenant_id);
         unary!(self, deploy_resource, request)
     }
 
@@ -166,26 +134,31 @@ impl Client {
     /// reaches them later.
     pub async fn deploy_resource_everywhere(
         &self,
-        request: DeployResourceRequest,
+        mut request: DeployResourceRequest,
     ) -> Result<DeployResourceResponse, Error> {
-        unary_with!(self, deploy_resource, request, "skep-wait-for", "all-partitions")
+        self.fill_tenant(&mut request.tenant_id);
+        unary!(self, deploy_resource, request, "skep-wait-for" => "all-partitions")
     }
 
     /// Starts a process instance; answers once it exists durably.
     pub async fn create_process_instance(
         &self,
-        request: CreateProcessInstanceRequest,
+        mut request: CreateProcessInstanceRequest,
     ) -> Result<CreateProcessInstanceResponse, Error> {
+        self.fill_tenant(&mut request.tenant_id);
         unary!(self, create_process_instance, request)
     }
 
     /// Starts a process instance and waits until it has completed.
     pub async fn create_process_instance_with_result(
         &self,
-        request: CreateProcessInstanceWithResultRequest,
+        mut request: CreateProcessInstanceWithResultRequest,
     ) -> Result<CreateProcessInstanceWithResultResponse, Error> {
+        if let Some(create) = &mut request.request {
+            self.fill_tenant(&mut create.tenant_id);
+        }
         let timeout = self.patience(request.request_timeout);
-        unary!(self, create_process_instance_with_result, request, timeout)
+        unary!(self, create_process_instance_with_result, request, within timeout)
     }
 
     /// Cancels a running process instance and everything in it.
@@ -210,7 +183,7 @@ impl Client {
         &self,
         request: ModifyProcessInstanceRequest,
     ) -> Result<(), Error> {
-        unary_with!(self, modify_process_instance, request, "skep-dry-run", "true").map(drop)
+        unary!(self, modify_process_instance, request, "skep-dry-run" => "true").map(drop)
     }
 
     /// Says everything that stands in the way of a migration, and changes nothing. Only Skep knows this: any other
@@ -219,7 +192,7 @@ impl Client {
         &self,
         request: MigrateProcessInstanceRequest,
     ) -> Result<(), Error> {
-        unary_with!(self, migrate_process_instance, request, "skep-dry-run", "true").map(drop)
+        unary!(self, migrate_process_instance, request, "skep-dry-run" => "true").map(drop)
     }
 
     /// Continues a running process instance on another process definition.
@@ -233,16 +206,15 @@ impl Client {
     /// Polls for jobs. The answer arrives in batches; [`JobPoll::collect`] takes them all.
     pub async fn activate_jobs(&self, request: ActivateJobsRequest) -> Result<JobPoll, Error> {
         let timeout = self.patience(request.request_timeout);
-        let batches = unary!(self, activate_jobs, request, timeout)?;
+        let batches =
+            unary!(self, activate_jobs, request.or_tenant(self.tenant()), within timeout)?;
         Ok(JobPoll::new(batches, timeout))
     }
 
     /// Opens a stream on which the server pushes jobs as they become activatable. The call is made
     /// when the stream is first polled, and the stream lives until it fails or is dropped.
     pub fn stream_activated_jobs(&self, request: StreamActivatedJobsRequest) -> JobStream {
-        let mut gateway = self.gateway.clone();
-        // Servers may send their first header together with the first job: no timeout here.
-        JobStream::new(async move { gateway.stream_activated_jobs(request).await })
+        JobStream::new(self.clone(), request.or_tenant(self.tenant()))
     }
 
     /// Completes an activated job.
@@ -289,16 +261,18 @@ impl Client {
     /// Publishes a message.
     pub async fn publish_message(
         &self,
-        request: PublishMessageRequest,
+        mut request: PublishMessageRequest,
     ) -> Result<PublishMessageResponse, Error> {
+        self.fill_tenant(&mut request.tenant_id);
         unary!(self, publish_message, request)
     }
 
     /// Broadcasts a signal.
     pub async fn broadcast_signal(
         &self,
-        request: BroadcastSignalRequest,
+        mut request: BroadcastSignalRequest,
     ) -> Result<BroadcastSignalResponse, Error> {
+        self.fill_tenant(&mut request.tenant_id);
         unary!(self, broadcast_signal, request)
     }
 
@@ -309,11 +283,9 @@ impl Client {
 
     /// Searches entities of a kind, as `POST /v2/{entity}/search` does over REST: only Skep answers it.
     pub async fn search(&self, request: SearchRequest) -> Result<SearchResponse, Error> {
-        let timeout = self.options.request_timeout;
-        retry::call(&self.options, || {
+        self.call(request, self.options.request_timeout, &[], |request| {
             let mut search = self.search.clone();
-            let request = timed(request.clone(), timeout);
-            async move { within(timeout, search.search(request)).await }
+            async move { search.search(request).await }
         })
         .await
     }
@@ -321,16 +293,18 @@ impl Client {
     /// Evaluates a decision. A failed evaluation is an answer with a failure message, not an error.
     pub async fn evaluate_decision(
         &self,
-        request: EvaluateDecisionRequest,
+        mut request: EvaluateDecisionRequest,
     ) -> Result<EvaluateDecisionResponse, Error> {
+        self.fill_tenant(&mut request.tenant_id);
         unary!(self, evaluate_decision, request)
     }
 
     /// Evaluates root-level conditional start events.
     pub async fn evaluate_conditional(
         &self,
-        request: EvaluateConditionalRequest,
+        mut request: EvaluateConditionalRequest,
     ) -> Result<EvaluateConditionalResponse, Error> {
+        self.fill_tenant(&mut request.tenant_id);
         unary!(self, evaluate_conditional, request)
     }
 
@@ -342,6 +316,44 @@ impl Client {
         unary!(self, delete_resource, request)
     }
 
+    fn fill_tenant(&self, tenant_id: &mut String) {
+        if tenant_id.is_empty() {
+            tenant_id.push_str(self.tenant().unwrap_or_default());
+        }
+    }
+
+    /// Sends a request with credentials, a timeout and the retry policy, and unwraps the response.
+    async fn call<M: Clone, T, F>(
+        &self,
+        message: M,
+        timeout: Duration,
+        metadata: &[(&'static str, &'static str)],
+        rpc: impl Fn(Request<M>) -> F,
+    ) -> Result<T, Error>
+    where
+        F: Future<Output = Result<Response<T>, Status>>,
+    {
+        let attempt = |authorization: Option<HeaderValue>| {
+            let mut request = authorized(message.clone(), authorization);
+            request.set_timeout(timeout);
+            // Servers shorten their errors for clients that do not state a limit.
+            request.metadata_mut().insert("skep-error-bytes", MetadataValue::from(ERROR_BYTES_MAX));
+            for (name, value) in metadata {
+                request.metadata_mut().insert(*name, MetadataValue::from_static(value));
+            }
+            let response = tokio::time::timeout(timeout, rpc(request));
+            async move {
+                let response = response.await.map_err(|_| Error::timed_out(timeout))?;
+                self.transport.check(response).map(Response::into_inner)
+            }
+        };
+        let attempt = &attempt;
+        retry::call(&self.options, || async move {
+            self.credentials.authorize(attempt, is_unauthenticated).await?
+        })
+        .await
+    }
+
     /// How long to wait for a call that the server may hold for `server_wait_ms`.
     fn patience(&self, server_wait_ms: i64) -> Duration {
         let server_wait = Duration::from_millis(u64::try_from(server_wait_ms).unwrap_or(0));
@@ -349,79 +361,21 @@ impl Client {
     }
 }
 
-fn endpoint(address: &str, options: &Options) -> Result<Endpoint, Error> {
-    if address.starts_with("https://") {
-        return Err(Error::new(
-            ErrorKind::Invalid,
-            "this client does not support TLS: use http://, or a TLS proxy",
-        ));
-    }
-    let uri =
-        if address.contains("://") { address.to_owned() } else { format!("http://{address}") };
-    let endpoint = Endpoint::from_shared(uri).map_err(|_| {
-        Error::new(
-            ErrorKind::Invalid,
-            format!("{address:?} is not a valid address: write host:port"),
-        )
-    })?;
-    if endpoint.uri().port().is_none() {
-        let message = format!("{address:?} has no port: write host:port, gRPC is usually 26500");
-        return Err(Error::new(ErrorKind::Invalid, message));
-    }
-    Ok(endpoint
-        .connect_timeout(options.connect_timeout)
-        // Without it, small calls wait for the acknowledgement of the one before (40 ms).
-        .tcp_nodelay(true)
-        .http2_keep_alive_interval(options.keepalive_interval)
-        .keep_alive_while_idle(true)
-        .http2_max_header_list_size(ERROR_BYTES_MAX + HEADER_BYTES_MAX)
-        .initial_stream_window_size(STREAM_WINDOW_BYTES)
-        .initial_connection_window_size(CONNECTION_WINDOW_BYTES))
-}
-
-/// Tells the server how long its answer is wanted, and how long an error may be: servers shorten their errors
-/// for clients that do not say it.
-fn timed<T>(message: T, timeout: Duration) -> Request<T> {
+pub(crate) fn authorized<T>(message: T, authorization: Option<HeaderValue>) -> Request<T> {
+    let headers = authorization.map(|value| (http::header::AUTHORIZATION, value));
     let mut request = Request::new(message);
-    request.set_timeout(timeout);
-    request.metadata_mut().insert("skep-error-bytes", MetadataValue::from(ERROR_BYTES_MAX));
+    *request.metadata_mut() = MetadataMap::from_headers(headers.into_iter().collect());
     request
 }
 
-/// The answer, or an error once `timeout` is over: a silent server must not hold the caller.
-async fn within<T>(
-    timeout: Duration,
-    answer: impl Future<Output = Result<Response<T>, Status>>,
-) -> Result<T, Error> {
-    match tokio::time::timeout(timeout, answer).await {
-        Ok(outcome) => Ok(outcome?.into_inner()),
-        Err(_) => Err(Error::timed_out(timeout)),
-    }
+pub(crate) fn is_unauthenticated<T>(outcome: &Result<T, Error>) -> bool {
+    outcome.as_ref().is_err_and(|error| error.code() == Some(Code::Unauthenticated))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    fn refusal(address: &str) -> String {
-        endpoint(address, &Options::default()).map(drop).unwrap_err().to_string()
-    }
-
-    #[test]
-    fn addresses_work_with_and_without_scheme() {
-        for address in ["127.0.0.1:26500", "http://localhost:26500", "[::1]:26500"] {
-            let endpoint = endpoint(address, &Options::default()).expect(address);
-            assert_eq!(endpoint.uri().port_u16(), Some(26500));
-            assert!(endpoint.get_tcp_nodelay());
-        }
-    }
-
-    #[test]
-    fn unusable_addresses_are_refused_with_the_reason() {
-        assert!(refusal("localhost").contains("has no port"));
-        assert!(refusal("https://cluster:443").contains("TLS"));
-        assert!(refusal("not an address:1").contains("host:port"));
-    }
+    use crate::ErrorKind;
 
     #[tokio::test]
     async fn a_closed_port_is_unavailable_and_not_accepted() {

@@ -2,7 +2,10 @@
 
 use std::error::Error as StdError;
 
+use skep_http::tls::Problem;
 use tonic::{Code, Status};
+
+use crate::AccessProblem;
 
 /// What to do about an [`Error`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
@@ -68,6 +71,7 @@ pub struct Error {
     advice: Option<&'static str>,
     code: Option<Code>,
     not_accepted: bool,
+    access_problem: Option<AccessProblem>,
     #[source]
     source: Option<Box<Status>>,
 }
@@ -81,6 +85,7 @@ impl Error {
             advice: None,
             code: None,
             not_accepted: false,
+            access_problem: None,
             source: None,
         }
     }
@@ -91,6 +96,28 @@ impl Error {
             code: Some(Code::DeadlineExceeded),
             ..Self::new(ErrorKind::Unavailable, format!("the request timed out after {after:?}"))
         }
+    }
+
+    /// No token could be obtained, so nothing was sent.
+    pub(crate) fn no_token(kind: ErrorKind, message: String) -> Self {
+        let access_problem = Some(AccessProblem::NoToken);
+        Self { not_accepted: true, access_problem, ..Self::new(kind, message) }
+    }
+
+    /// The TLS handshake failed, so the server read no request.
+    pub(crate) fn with_tls_problem(self, problem: Problem, message: String) -> Self {
+        let (kind, access_problem) = (ErrorKind::Unavailable, Some(problem.into()));
+        Self { kind, message, access_problem, not_accepted: true, ..self }
+    }
+
+    /// The connection broke as it does with this problem. The command may still have been applied.
+    pub(crate) fn suspecting(self, problem: Problem) -> Self {
+        Self { access_problem: Some(problem.into()), ..self }
+    }
+
+    /// The cause, if it is TLS, the credentials or a permission.
+    pub fn access_problem(&self) -> Option<AccessProblem> {
+        self.access_problem
     }
 
     /// What to do about it, by kind.
@@ -105,7 +132,8 @@ impl Error {
 
     /// What to do next, one sentence for people.
     pub fn advice(&self) -> &'static str {
-        self.advice.unwrap_or_else(|| self.kind.advice())
+        let advice = self.access_problem.map(AccessProblem::advice).or(self.advice);
+        advice.unwrap_or_else(|| self.kind.advice())
     }
 
     /// The gRPC status code, when the error came from a call.
@@ -168,6 +196,11 @@ impl From<Status> for Error {
             },
             code: Some(status.code()),
             not_accepted: connect || not_ready || status.code() == Code::ResourceExhausted,
+            access_problem: match status.code() {
+                Code::Unauthenticated => Some(AccessProblem::Unauthenticated),
+                Code::PermissionDenied => Some(AccessProblem::PermissionDenied),
+                _ => None,
+            },
             source: Some(Box::new(status)),
         }
     }
@@ -198,10 +231,6 @@ fn advice_of(code: Code, connect: bool) -> Option<&'static str> {
         return Some("Start the cluster, or name the right address with its gRPC port.");
     }
     match code {
-        Code::Unauthenticated => Some("Give a valid bearer token."),
-        Code::PermissionDenied => {
-            Some("Use an account that has this permission, or request the permission.")
-        }
         Code::Unimplemented => {
             Some("Check the port, and the version of the server: it does not offer this operation.")
         }

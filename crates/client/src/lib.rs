@@ -20,23 +20,57 @@
 //! to do next. A command is repeated only when it was provably not accepted (see [`Options`]), so
 //! that no call can start two instances.
 //!
+//! # TLS, credentials and tenants
+//!
+//! ```no_run
+//! # async fn example(secret: String) -> Result<(), skep_client::Error> {
+//! use skep_client::{Client, Credentials, OAuth, Tls};
+//!
+//! let oauth = OAuth::new("https://login.example.com/token", "billing", secret).with_audience("skep");
+//! let client = Client::builder("grpcs://skep.example.com:26500")
+//!     .with_tls(Tls::default().with_ca_file("ca.pem"))
+//!     .with_credentials(Credentials::oauth(oauth)?)
+//!     .with_tenant("acme")
+//!     .connect()
+//!     .await?;
+//! # Ok(())
+//! # }
+//! ```
+//!
+//! [`Credentials`] are a username and password, a bearer token, or an OAuth client. Tokens are renewed before they
+//! expire, and a call that fails with `UNAUTHENTICATED` is repeated once with a new token. Workers and job streams
+//! continue across expiries. The client's tenant applies to requests and workers that name none; see [`Tenants`].
+//! [`Error::access_problem`] classifies failures. Secrets appear in no error and no `Debug` output, and the client takes
+//! no credentials from the environment.
+//!
 //! This crate uses only the public API, never Skep's internals.
 #![forbid(unsafe_code)]
 
+mod access;
+mod builder;
 mod changes;
 mod client;
+mod credentials;
 mod error;
 mod jobs;
 mod limits;
 mod options;
 mod requests;
 mod retry;
+mod tenants;
+mod tls;
+mod transport;
 pub mod worker;
 
+pub use access::AccessProblem;
+pub use builder::ClientBuilder;
 pub use client::Client;
+pub use credentials::{Credentials, OAuth};
 pub use error::{Error, ErrorKind};
 pub use jobs::{JobPoll, JobStream};
 pub use options::Options;
+pub use tenants::Tenants;
+pub use tls::Tls;
 pub use worker::{Delivery, JobOutcome, Worker, WorkerHandle};
 
 /// The wire contract, generated from `proto/gateway.proto` (client side only).

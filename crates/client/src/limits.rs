@@ -23,6 +23,25 @@ pub(crate) const CONNECTION_WINDOW_BYTES: u32 = 16 * 1024 * 1024;
 /// client gives up.
 pub(crate) const ANSWER_GRACE: Duration = Duration::from_secs(10);
 
+/// Deadline of a token request: half of a call's default timeout.
+pub(crate) const TOKEN_REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// A token is renewed this long before it expires, or after two thirds of a shorter lifetime: calls continue through a
+/// short outage of the identity provider.
+pub(crate) const TOKEN_RENEWAL_MARGIN: Duration = Duration::from_secs(60);
+
+/// A token is not sent this close to its expiry, or in the last tenth of a shorter lifetime: it could expire in transit.
+pub(crate) const TOKEN_EXPIRY_MARGIN: Duration = Duration::from_secs(5);
+
+/// Pause after a failed token request, or after a new token was rejected: failing calls must not flood the provider.
+pub(crate) const TOKEN_RETRY_PAUSE: Duration = Duration::from_secs(1);
+
+/// Longest error description of an identity provider that is reported, characters: it is one line for people.
+pub(crate) const PROVIDER_ERROR_CHARS_MAX: usize = 500;
+
+/// A job stream that ends sooner, without a job, counts as rejected: reopening it at once could loop.
+pub(crate) const STREAM_LIFETIME_MIN: Duration = Duration::from_secs(1);
+
 /// First pause of a worker after its poll or stream failed. It doubles with each failure in a row.
 pub(crate) const WORKER_PAUSE_MIN: Duration = Duration::from_millis(50);
 

@@ -14,7 +14,8 @@ pub struct Options {
     /// Pause between HTTP/2 pings on a quiet connection. Default 45 s; gateways refuse clients
     /// that ping more often than every 30 s.
     pub keepalive_interval: Duration,
-    /// Sent with each call as `authorization: Bearer <token>`. Default none.
+    /// Sent with each call as `authorization: Bearer <token>`. Default none. For other credentials, see
+    /// [`ClientBuilder`](crate::ClientBuilder).
     pub bearer_token: Option<String>,
     /// How often a command is sent again after it was provably not accepted: the server refused
     /// it for lack of capacity, or the connection could not be opened. Default 4.

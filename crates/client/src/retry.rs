@@ -3,7 +3,7 @@
 use std::hash::{BuildHasher, RandomState};
 use std::time::Duration;
 
-use crate::{Error, Options};
+use crate::{Error, ErrorKind, Options};
 
 /// The pauses between repetitions: doubling, each between half and all of its nominal length, so
 /// that clients which were refused together do not come back together.
@@ -38,13 +38,17 @@ where
     let mut retries_left = options.retries_max;
     loop {
         match send().await {
-            Err(error) if error.is_not_accepted() && retries_left > 0 => {
+            Err(error) if is_retryable(&error) && retries_left > 0 => {
                 retries_left -= 1;
                 tokio::time::sleep(backoff.next_pause()).await;
             }
             outcome => return outcome,
         }
     }
+}
+
+fn is_retryable(error: &Error) -> bool {
+    error.is_not_accepted() && error.kind() != ErrorKind::Invalid
 }
 
 #[cfg(test)]

@@ -33,7 +33,7 @@ pub use outcome::JobOutcome;
 
 use crate::limits::{WORKER_RETRY_PAUSE, WORKER_RETRY_PAUSE_MAX};
 use crate::proto::ActivatedJob;
-use crate::{Client, Error};
+use crate::{Client, Error, Tenants};
 
 /// How jobs reach the worker.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -57,7 +57,8 @@ pub enum WorkerEvent<'a> {
     /// The server did not accept it; the job is offered again when its deadline has passed,
     /// unless it is gone.
     AnswerRefused(&'a ActivatedJob, &'a JobOutcome, &'a Error),
-    /// No jobs can be taken just now; the worker tries again by itself.
+    /// No jobs can be taken just now; the worker tries again by itself. After `PERMISSION_DENIED` or
+    /// `UNAUTHENTICATED` it waits five seconds.
     SourceFailed(&'a Error),
 }
 
@@ -75,6 +76,7 @@ pub struct Worker {
     pub(crate) poll_interval: Duration,
     pub(crate) poll_wait: Duration,
     pub(crate) fetch_variables: Vec<String>,
+    pub(crate) tenants: Tenants,
     pub(crate) jobs_max: Option<u64>,
     pub(crate) retry_pause: Duration,
     pub(crate) retry_pause_max: Duration,
@@ -94,6 +96,7 @@ impl Worker {
             poll_interval: Duration::from_secs(10),
             poll_wait: Duration::from_secs(10),
             fetch_variables: Vec::new(),
+            tenants: Tenants::Default,
             jobs_max: None,
             retry_pause: WORKER_RETRY_PAUSE,
             retry_pause_max: WORKER_RETRY_PAUSE_MAX,
@@ -135,6 +138,11 @@ impl Worker {
     /// Fetches only these variables. Default all.
     pub fn with_fetch_variables(self, fetch_variables: Vec<String>) -> Self {
         Self { fetch_variables, ..self }
+    }
+
+    /// Takes the jobs of these tenants. Default: the client's tenant.
+    pub fn with_tenants(self, tenants: Tenants) -> Self {
+        Self { tenants, ..self }
     }
 
     /// Takes exactly so many jobs and then stops by itself; [`WorkerHandle::ended`] tells when. What a stream has

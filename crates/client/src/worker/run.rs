@@ -2,9 +2,12 @@
 
 use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
+use std::time::Duration;
 
 use futures::{FutureExt, StreamExt};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
+use tokio::time::Instant;
+use tonic::Code;
 
 use super::failures::Failures;
 use super::{Delivery, JobOutcome, Worker, WorkerEvent, answer};
@@ -107,7 +110,8 @@ where
             i32::try_from(slots.num_permits()).unwrap_or(i32::MAX),
             self.worker.job_timeout,
         )
-        .with_fetch_variables(self.worker.fetch_variables.clone());
+        .with_fetch_variables(self.worker.fetch_variables.clone())
+        .with_tenants(self.worker.tenants.clone());
         // A waiting poll would keep the slots from the jobs that the stream brings.
         let request = if beside_stream {
             request.without_wait()
@@ -149,12 +153,13 @@ where
                 &self.worker.name,
                 self.worker.job_timeout,
             )
-            .with_fetch_variables(self.worker.fetch_variables.clone());
+            .with_fetch_variables(self.worker.fetch_variables.clone())
+            .with_tenants(self.worker.tenants.clone());
             let mut jobs = self.worker.client.stream_activated_jobs(request);
-            let before = left;
+            let (before, opened_at) = (left, Instant::now());
             let mut waiting = Vec::new();
             let end = self.take(&mut jobs, &mut left, &mut waiting).await;
-            if left < before {
+            if left < before || opened_at.elapsed() > WORKER_PAUSE_MAX {
                 backoff = Backoff::new(WORKER_PAUSE_MIN, WORKER_PAUSE_MAX);
             }
             match end {
@@ -223,7 +228,7 @@ where
 
     async fn pause_after(&self, error: &Error, backoff: &mut Backoff) {
         (self.worker.observer)(WorkerEvent::SourceFailed(error));
-        tokio::time::sleep(backoff.next_pause()).await;
+        tokio::time::sleep(pause(error, backoff)).await;
     }
 
     /// Waits for a free slot.
@@ -259,13 +264,21 @@ where
     }
 }
 
+/// The pause before the next poll or stream. Only an administrator can fix a denial, so an early retry is useless.
+fn pause(error: &Error, backoff: &mut Backoff) -> Duration {
+    match error.code() {
+        Some(Code::PermissionDenied | Code::Unauthenticated) => WORKER_PAUSE_MAX,
+        _ => backoff.next_pause(),
+    }
+}
+
 /// The outcome with its pause, when it leaves that to the worker.
 fn settled(outcome: JobOutcome, job: &ActivatedJob, failures: &Failures) -> JobOutcome {
     match outcome {
         JobOutcome::Fail { message, retries, backoff, variables } => {
             let is_last = retries.unwrap_or(job.retries - 1) <= 0;
             let backoff = match backoff {
-                JobOutcome::GROWING if is_last => std::time::Duration::ZERO,
+                JobOutcome::GROWING if is_last => Duration::ZERO,
                 JobOutcome::GROWING => failures.pause(job.key),
                 own => own,
             };
@@ -278,5 +291,22 @@ fn settled(outcome: JobOutcome, job: &ActivatedJob, failures: &Failures) -> JobO
             failures.forget(job.key);
             other
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tonic::Status;
+
+    use super::*;
+
+    #[test]
+    fn a_denied_worker_takes_the_longest_pause_at_once() {
+        let first = |status: Status| {
+            pause(&status.into(), &mut Backoff::new(WORKER_PAUSE_MIN, WORKER_PAUSE_MAX))
+        };
+        assert_eq!(first(Status::permission_denied("no")), WORKER_PAUSE_MAX);
+        assert_eq!(first(Status::unauthenticated("no")), WORKER_PAUSE_MAX);
+        assert!(first(Status::unavailable("no leader")) <= WORKER_PAUSE_MIN);
     }
 }
