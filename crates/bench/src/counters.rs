@@ -4,11 +4,13 @@ use bytes::Bytes;
 
 use super::rest::RestPool;
 use skep_terminal::failure::Failure;
+use skep_terminal::note;
+use skep_terminal::server::Server;
 
 /// Where the counters are read.
 pub(crate) struct Counters {
     pool: RestPool,
-    path: String,
+    path: &'static str,
 }
 
 /// What the log of a server has done so far.
@@ -20,15 +22,21 @@ pub(crate) struct Journal {
 
 impl Counters {
     /// Counters at a URL like `http://127.0.0.1:9600/metrics`.
-    pub(crate) fn new(url: &str, token: Option<&str>) -> Result<Self, Failure> {
-        let rest = url.strip_prefix("http://").unwrap_or(url);
-        let (authority, path) = rest.split_once('/').unwrap_or((rest, "metrics"));
-        Ok(Self { pool: RestPool::new(authority, token, 1)?, path: format!("/{path}") })
+    pub(crate) fn new(server: &Server) -> Result<Self, Failure> {
+        let path = if server.path().is_empty() { "/metrics" } else { "" };
+        Ok(Self { pool: RestPool::new(server, 1)?, path })
     }
 
     /// Reads the counters. A server without them, or none at all, gives none.
     pub(crate) async fn journal(&self) -> Journal {
-        let text = self.pool.get(&self.path).await.unwrap_or_else(|_| Bytes::new());
+        let text = self.pool.get(self.path).await.unwrap_or_else(|refusal| {
+            note!(
+                "warning: cannot read the server's metrics ({}): {}",
+                refusal.code,
+                refusal.message
+            );
+            Bytes::new()
+        });
         let text = String::from_utf8_lossy(&text);
         Journal {
             bytes: sum(&text, "skep_journal_bytes_total"),

@@ -12,9 +12,9 @@ use h2::client::SendRequest;
 use h2::{RecvStream, client};
 use http::header::{AUTHORIZATION, CONTENT_TYPE, TE};
 use http::{HeaderMap, HeaderValue, Method, Request, Uri, Version};
-use tokio::net::TcpStream;
+use skep_terminal::server::Server;
 
-use super::refusal::Refusal;
+use super::refusal::{Refusal, is_unauthenticated};
 use super::wire;
 use crate::limits::{CONNECTION_WINDOW_BYTES, STREAM_WINDOW_BYTES};
 use skep_terminal::failure::Failure;
@@ -24,7 +24,7 @@ use skep_terminal::failure::Failure;
 pub(crate) struct GrpcConnection {
     send: SendRequest<Bytes>,
     headers: Rc<HeaderMap>,
-    authority: Rc<str>,
+    server: Rc<Server>,
     /// Why the connection ended, when it did.
     broken: Rc<RefCell<Option<String>>>,
 }
@@ -34,14 +34,12 @@ pub(crate) struct GrpcConnection {
 pub(crate) struct Rpc(Uri);
 
 impl GrpcConnection {
-    /// Opens a connection to `host:port`.
-    pub(crate) async fn open(address: &str, token: Option<&str>) -> Result<Self, Failure> {
-        let authority = address.strip_prefix("http://").unwrap_or(address).trim_end_matches('/');
+    /// Opens a connection.
+    pub(crate) async fn open(server: &Server) -> Result<Self, Failure> {
         let fault = |error: &dyn std::fmt::Display| {
-            Failure::Unreachable(format!("cannot connect to {authority}: {error}"))
+            Failure::Unreachable(format!("cannot connect to {server}: {error}"))
         };
-        let stream = TcpStream::connect(authority).await.map_err(|error| fault(&error))?;
-        stream.set_nodelay(true).map_err(|error| fault(&error))?;
+        let stream = server.connect("h2").await?;
         let (send, connection) = client::Builder::new()
             .initial_window_size(STREAM_WINDOW_BYTES)
             .initial_connection_window_size(CONNECTION_WINDOW_BYTES)
@@ -61,22 +59,15 @@ impl GrpcConnection {
         let mut headers = HeaderMap::with_capacity(3);
         headers.insert(CONTENT_TYPE, HeaderValue::from_static("application/grpc"));
         headers.insert(TE, HeaderValue::from_static("trailers"));
-        if let Some(token) = token {
-            let value = HeaderValue::try_from(format!("Bearer {token}")).map_err(|_| {
-                Failure::Usage(
-                    "the token contains characters that are invalid in an HTTP header".into(),
-                )
-            })?;
-            headers.insert(AUTHORIZATION, value);
-        }
-        Ok(Self { send, headers: Rc::new(headers), authority: authority.into(), broken })
+        Ok(Self { send, headers: Rc::new(headers), server: Rc::new(server.clone()), broken })
     }
 
     /// Prepares an RPC of the gateway service.
     pub(crate) fn rpc(&self, name: &str) -> Result<Rpc, Failure> {
-        let uri = format!("http://{}/gateway_protocol.Gateway/{name}", self.authority);
+        let uri =
+            format!("{}://{}/gateway_protocol.Gateway/{name}", self.server.scheme(), self.server);
         uri.parse().map(Rpc).map_err(|_| {
-            Failure::Usage(format!("{:?} is not an address: expected host:port", self.authority))
+            Failure::Usage(format!("{} is not an address: expected host:port", self.server))
         })
     }
 
@@ -102,11 +93,22 @@ impl GrpcConnection {
     /// Calls an RPC whose answer is a stream. Waits for the response head, which servers may hold
     /// back until the first message.
     pub(crate) async fn call(&self, rpc: &Rpc, frame: Bytes) -> Result<GrpcStream, Refusal> {
+        let send = |authorization| self.call_as(authorization, rpc, frame.clone());
+        self.server.credentials().authorize(send, is_unauthenticated).await?
+    }
+
+    async fn call_as(
+        &self,
+        authorization: Option<HeaderValue>,
+        rpc: &Rpc,
+        frame: Bytes,
+    ) -> Result<GrpcStream, Refusal> {
         let mut request = Request::new(());
         *request.method_mut() = Method::POST;
         *request.version_mut() = Version::HTTP_2;
         *request.uri_mut() = rpc.0.clone();
         *request.headers_mut() = (*self.headers).clone();
+        request.headers_mut().extend(authorization.map(|value| (AUTHORIZATION, value)));
         let mut send = self.send.clone().ready().await?;
         let (response, mut body) = send.send_request(request, false)?;
         body.send_data(frame, true)?;

@@ -19,6 +19,7 @@ use tokio::sync::{Mutex, mpsc};
 use super::grpc::GrpcConnection;
 use super::wire;
 use skep_terminal::failure::Failure;
+use skep_terminal::server::Server;
 
 /// Calls that the probe keeps in flight.
 const CALLS_IN_FLIGHT: usize = 64;
@@ -60,13 +61,13 @@ impl NullServer {
     }
 
     /// Where it listens.
-    pub(crate) fn address(&self) -> String {
-        self.address.to_string()
+    pub(crate) fn server(&self) -> Server {
+        self.address.into()
     }
 
     /// Unary calls a second that it and the generator's client manage together.
     pub(crate) async fn calls_per_s(&self, time: Duration) -> Result<f64, Failure> {
-        let connection = GrpcConnection::open(&self.address(), None).await?;
+        let connection = GrpcConnection::open(&self.server()).await?;
         let rpc = connection.rpc("CompleteJob")?;
         let begin = Instant::now();
         let mut count = 0_u64;

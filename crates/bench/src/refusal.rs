@@ -75,6 +75,17 @@ impl From<h2::Error> for Refusal {
     }
 }
 
+impl From<skep_client::Error> for Refusal {
+    fn from(error: skep_client::Error) -> Self {
+        Self { code: "NO_TOKEN".into(), message: error.to_string(), is_backpressure: false }
+    }
+}
+
+/// Whether the server rejected the credentials, over gRPC or REST.
+pub(crate) fn is_unauthenticated<T>(outcome: &Result<T, Refusal>) -> bool {
+    outcome.as_ref().is_err_and(|refusal| matches!(&*refusal.code, "UNAUTHENTICATED" | "401"))
+}
+
 /// A gRPC message header as text: it percent-encodes what is not plain ASCII.
 fn unescaped(text: &[u8]) -> String {
     let mut bytes = Vec::with_capacity(text.len());

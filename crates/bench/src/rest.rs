@@ -11,15 +11,15 @@ use http::{HeaderMap, HeaderValue, Method, Request};
 use http_body_util::{BodyExt, Full};
 use hyper::client::conn::http1::{self, SendRequest};
 use hyper_util::rt::TokioIo;
-use tokio::net::TcpStream;
+use skep_terminal::server::Server;
 use tokio::sync::Semaphore;
 
-use super::refusal::Refusal;
+use super::refusal::{Refusal, is_unauthenticated};
 use skep_terminal::failure::Failure;
 
 /// Connections to one server. Must be used inside a `LocalSet`.
 pub(crate) struct RestPool {
-    authority: String,
+    server: Server,
     headers: HeaderMap,
     idle: RefCell<Vec<SendRequest<Full<Bytes>>>>,
     /// Bounds the open connections.
@@ -32,28 +32,16 @@ pub(crate) struct RestPool {
 const FAILURES_IN_A_ROW_MAX: u32 = 100;
 
 impl RestPool {
-    /// A pool of up to `connections_max` connections to `host:port`.
-    pub(crate) fn new(
-        address: &str,
-        token: Option<&str>,
-        connections_max: usize,
-    ) -> Result<Self, Failure> {
-        let authority = address.strip_prefix("http://").unwrap_or(address).trim_end_matches('/');
-        let value = |name: &str, text: &str| {
-            HeaderValue::try_from(text).map_err(|_| {
-                Failure::Usage(format!(
-                    "the {name} contains characters that are invalid in an HTTP header"
-                ))
-            })
-        };
+    /// A pool of up to `connections_max` connections.
+    pub(crate) fn new(server: &Server, connections_max: usize) -> Result<Self, Failure> {
+        let host = HeaderValue::try_from(server.to_string()).map_err(|_| {
+            Failure::Usage(format!("{server} has characters that are invalid in an HTTP header"))
+        })?;
         let mut headers = HeaderMap::new();
-        headers.insert(HOST, value("address", authority)?);
+        headers.insert(HOST, host);
         headers.insert(CONTENT_TYPE, HeaderValue::from_static("application/json"));
-        if let Some(token) = token {
-            headers.insert(AUTHORIZATION, value("token", &format!("Bearer {token}"))?);
-        }
         Ok(Self {
-            authority: authority.to_owned(),
+            server: server.clone(),
             headers,
             idle: RefCell::default(),
             slots: Semaphore::new(connections_max),
@@ -80,7 +68,10 @@ impl RestPool {
     async fn send(&self, method: Method, path: &str, body: Bytes) -> Result<Bytes, Refusal> {
         // The semaphore is never closed.
         let _slot = self.slots.acquire().await.map_err(|error| Refusal::connection(&error))?;
-        let outcome = self.send_on_a_connection(method, path, body).await;
+        let send = |authorization| {
+            self.send_on_a_connection(authorization, method.clone(), path, body.clone())
+        };
+        let outcome = self.server.credentials().authorize(send, is_unauthenticated).await?;
         match &outcome {
             Err(refusal) if refusal.code == "CONNECTION" => {
                 self.failures_in_a_row.set(self.failures_in_a_row.get() + 1);
@@ -95,6 +86,7 @@ impl RestPool {
 
     async fn send_on_a_connection(
         &self,
+        authorization: Option<HeaderValue>,
         method: Method,
         path: &str,
         body: Bytes,
@@ -107,8 +99,13 @@ impl RestPool {
         connection.ready().await.map_err(|error| Refusal::connection(&error))?;
         let mut request = Request::new(Full::new(body));
         *request.method_mut() = method;
-        *request.uri_mut() = path.parse().map_err(|error| Refusal::connection(&error))?;
+        let uri = match self.server.path() {
+            "" => path.parse::<http::Uri>(),
+            prefix => format!("{prefix}{path}").parse(),
+        };
+        *request.uri_mut() = uri.map_err(|error| Refusal::connection(&error))?;
         *request.headers_mut() = self.headers.clone();
+        request.headers_mut().extend(authorization.map(|value| (AUTHORIZATION, value)));
         let response =
             connection.send_request(request).await.map_err(|error| Refusal::connection(&error))?;
         let status = response.status();
@@ -125,8 +122,7 @@ impl RestPool {
 
     async fn open(&self) -> Result<SendRequest<Full<Bytes>>, Refusal> {
         let fault = |error: &dyn std::fmt::Display| Refusal::connection(error);
-        let stream = TcpStream::connect(&self.authority).await.map_err(|error| fault(&error))?;
-        stream.set_nodelay(true).map_err(|error| fault(&error))?;
+        let stream = self.server.connect("http/1.1").await.map_err(|it| fault(&it.text()))?;
         let (send, connection) =
             http1::handshake(TokioIo::new(stream)).await.map_err(|error| fault(&error))?;
         tokio::task::spawn_local(async move {

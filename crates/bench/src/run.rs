@@ -19,6 +19,7 @@ use super::target::{GrpcTarget, Plan, RestTarget, Target};
 use super::{Payload, Workload};
 use crate::limits::{DRAIN_MAX, POLLERS};
 use skep_terminal::failure::Failure;
+use skep_terminal::server::Server;
 use skep_terminal::signals::StopSignals;
 
 /// The protocol that makes the load.
@@ -62,14 +63,10 @@ pub struct RunOptions {
     pub instances: Option<u64>,
     /// Connections to the gateway.
     pub connections: usize,
-    /// Its gRPC address.
-    pub address: String,
-    /// Its REST address.
-    pub rest_address: String,
-    /// Its management address, for journal metrics.
-    pub management: Option<String>,
-    /// Bearer token.
-    pub token: Option<String>,
+    /// The port of `api`.
+    pub server: Server,
+    /// The metrics URL, for journal metrics.
+    pub management: Option<Server>,
     /// Server processes whose CPU and memory are measured.
     pub pids: Vec<u32>,
 }
@@ -87,7 +84,7 @@ struct Snapshot {
 pub async fn run_on_null_server(options: RunOptions) -> Result<Report, Failure> {
     let server = NullServer::start()
         .map_err(|error| Failure::Local(format!("cannot start the null server: {error}")))?;
-    measure(&RunOptions { address: server.address(), ..options }, 1).await
+    measure(&RunOptions { server: server.server(), ..options }, 1).await
 }
 
 /// Deploys the workload, loads the cluster and measures. Must run inside a `LocalSet`.
@@ -104,11 +101,9 @@ async fn measure(options: &RunOptions, process_definition_key: i64) -> Result<Re
         process_definition_key,
         variables: options.payload.json(),
         run_id: format!("bench-{started_ms}"),
+        tenant: options.server.tenant().map(str::to_owned),
     };
-    let counters = match &options.management {
-        Some(url) => Some(Counters::new(url, options.token.as_deref())?),
-        None => None,
-    };
+    let counters = options.management.as_ref().map(Counters::new).transpose()?;
     let load = Load::new(
         target(options, &plan).await?,
         &LoadOptions {
@@ -157,18 +152,19 @@ async fn deploy(client: &Client, workload: Workload) -> Result<i64, Failure> {
 }
 
 async fn target(options: &RunOptions, plan: &Plan) -> Result<Target, Failure> {
-    let token = options.token.as_deref();
     match options.api {
         Api::Grpc => {
             let mut connections = Vec::with_capacity(options.connections);
             for _ in 0..options.connections {
-                connections.push(GrpcConnection::open(&options.address, token).await?);
+                connections.push(GrpcConnection::open(&options.server).await?);
             }
             Ok(Target::Grpc(GrpcTarget::new(connections, plan)?))
         }
         Api::Rest => {
-            let calls = RestPool::new(&options.rest_address, token, options.connections)?;
-            let polls = RestPool::new(&options.rest_address, token, POLLERS)?;
+            // Load would only count a rejected handshake, without its cause.
+            options.server.connect("http/1.1").await?;
+            let calls = RestPool::new(&options.server, options.connections)?;
+            let polls = RestPool::new(&options.server, POLLERS)?;
             Ok(Target::Rest(RestTarget::new(calls, polls, plan)))
         }
     }

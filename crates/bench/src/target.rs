@@ -5,6 +5,7 @@ use std::cell::Cell;
 use bytes::Bytes;
 use prost::Message;
 use serde::Deserialize;
+use skep_client::Tenants;
 use skep_client::proto::{
     ActivateJobsRequest, CompleteJobRequest, CreateProcessInstanceRequest,
     CreateProcessInstanceWithResultRequest, PublishMessageRequest, StreamActivatedJobsRequest,
@@ -32,6 +33,8 @@ pub(crate) struct Plan {
     pub variables: String,
     /// Tells the messages of this run from those of others.
     pub run_id: String,
+    /// The tenant of instances, messages and jobs.
+    pub tenant: Option<String>,
 }
 
 /// The cluster under load.
@@ -107,6 +110,7 @@ pub(crate) struct GrpcTarget {
     start_frame: Bytes,
     variables: String,
     run_id: String,
+    tenant: String,
     complete_rpc: Rpc,
     complete_rest: Vec<u8>,
     activate_rpc: Rpc,
@@ -121,7 +125,10 @@ impl GrpcTarget {
         let Some(first) = connections.first() else {
             return Err(Failure::Usage("at least one connection is needed".into()));
         };
+        let tenant = plan.tenant.clone().unwrap_or_default();
+        let tenants = plan.tenant.clone().map_or(Tenants::Default, |id| Tenants::Ids(vec![id]));
         let create = CreateProcessInstanceRequest::by_key(plan.process_definition_key)
+            .with_tenant(&tenant)
             .with_variables(&plan.variables);
         let (rpc_name, start_frame) = match plan.start {
             Start::Create => ("CreateProcessInstance", wire::framed(&create)),
@@ -132,8 +139,10 @@ impl GrpcTarget {
             }
             Start::Publish => ("PublishMessage", Bytes::new()),
         };
-        let poll = ActivateJobsRequest::new(JOB_TYPE, WORKER_NAME, JOBS_PER_POLL, JOB_TIMEOUT);
-        let stream = StreamActivatedJobsRequest::new(JOB_TYPE, WORKER_NAME, JOB_TIMEOUT);
+        let poll = ActivateJobsRequest::new(JOB_TYPE, WORKER_NAME, JOBS_PER_POLL, JOB_TIMEOUT)
+            .with_tenants(tenants.clone());
+        let stream = StreamActivatedJobsRequest::new(JOB_TYPE, WORKER_NAME, JOB_TIMEOUT)
+            .with_tenants(tenants);
         let complete = CompleteJobRequest::new(0).with_variables(&plan.variables);
         Ok(Self {
             start: plan.start,
@@ -141,6 +150,7 @@ impl GrpcTarget {
             start_frame,
             variables: plan.variables.clone(),
             run_id: plan.run_id.clone(),
+            tenant,
             complete_rpc: first.rpc("CompleteJob")?,
             complete_rest: complete.encode_to_vec(),
             activate_rpc: first.rpc("ActivateJobs")?,
@@ -180,6 +190,7 @@ impl GrpcTarget {
 
     fn message(&self, sequence: i64) -> PublishMessageRequest {
         PublishMessageRequest::new(MESSAGE_NAME, format!("{}-{sequence}", self.run_id))
+            .with_tenant(&self.tenant)
             .with_variables(numbered(&self.variables, sequence))
     }
 
@@ -203,6 +214,8 @@ pub(crate) struct RestTarget {
     start_body: Bytes,
     variables: String,
     run_id: String,
+    /// The JSON member with its leading comma, or nothing.
+    tenant: String,
     complete_body: Bytes,
     activate_waiting_body: Bytes,
     activate_body: Bytes,
@@ -211,6 +224,9 @@ pub(crate) struct RestTarget {
 impl RestTarget {
     pub(crate) fn new(calls: RestPool, polls: RestPool, plan: &Plan) -> Self {
         let variables = &plan.variables;
+        let id = plan.tenant.as_deref().map(serde_json::Value::from);
+        let tenant = id.as_ref().map(|id| format!(r#","tenantId":{id}"#)).unwrap_or_default();
+        let tenants = id.map(|id| format!(r#","tenantIds":[{id}]"#)).unwrap_or_default();
         let awaiting = match plan.start {
             Start::CreateWithResult => {
                 let wait_ms = RESULT_WAIT.as_millis();
@@ -219,13 +235,13 @@ impl RestTarget {
             _ => String::new(),
         };
         let start_body = format!(
-            r#"{{"processDefinitionKey":"{}","variables":{variables}{awaiting}}}"#,
+            r#"{{"processDefinitionKey":"{}","variables":{variables}{awaiting}{tenant}}}"#,
             plan.process_definition_key
         );
         let timeout_ms = JOB_TIMEOUT.as_millis();
         let activate = |wait_ms: i64| {
             Bytes::from(format!(
-                r#"{{"type":"{JOB_TYPE}","worker":"{WORKER_NAME}","timeout":{timeout_ms},"maxJobsToActivate":{JOBS_PER_POLL},"requestTimeout":{wait_ms}}}"#
+                r#"{{"type":"{JOB_TYPE}","worker":"{WORKER_NAME}","timeout":{timeout_ms},"maxJobsToActivate":{JOBS_PER_POLL},"requestTimeout":{wait_ms}{tenants}}}"#
             ))
         };
         Self {
@@ -236,6 +252,7 @@ impl RestTarget {
             activate_body: activate(-1),
             variables: variables.clone(),
             run_id: plan.run_id.clone(),
+            tenant,
             calls,
             polls,
         }
@@ -244,9 +261,10 @@ impl RestTarget {
     async fn start(&self, sequence: i64) -> Result<i64, Refusal> {
         if self.start == Start::Publish {
             let body = format!(
-                r#"{{"name":"{MESSAGE_NAME}","correlationKey":"{}-{sequence}","timeToLive":0,"variables":{}}}"#,
+                r#"{{"name":"{MESSAGE_NAME}","correlationKey":"{}-{sequence}","timeToLive":0,"variables":{}{}}}"#,
                 self.run_id,
-                numbered(&self.variables, sequence)
+                numbered(&self.variables, sequence),
+                self.tenant
             );
             self.calls.post("/v2/messages/publication", body.into()).await?;
             return Ok(sequence);

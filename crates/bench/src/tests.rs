@@ -9,12 +9,13 @@ use super::target::{GrpcTarget, Plan, Target};
 use super::workload::{Start, Workload};
 
 async fn load_of(server: &NullServer, pace: Pace, instances: u64) -> std::rc::Rc<Load> {
-    let connection = GrpcConnection::open(&server.address(), None).await.expect("it listens");
+    let connection = GrpcConnection::open(&server.server()).await.expect("it listens");
     let plan = Plan {
         start: Start::Create,
         process_definition_key: 1,
         variables: r#"{"a":1}"#.into(),
         run_id: "test".into(),
+        tenant: None,
     };
     let target = GrpcTarget::new(vec![connection], &plan).expect("a good plan");
     let options = LoadOptions {
@@ -61,9 +62,10 @@ async fn an_open_loop_completes_every_instance_once() {
 #[tokio::test]
 async fn a_server_that_is_not_there_is_named() {
     let local = tokio::task::LocalSet::new();
-    let opened = local.run_until(GrpcConnection::open("127.0.0.1:1", None)).await;
+    let closed = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+    let opened = local.run_until(GrpcConnection::open(&closed.into())).await;
     let Err(skep_terminal::failure::Failure::Unreachable(message)) = opened else {
         panic!("refused")
     };
-    assert!(message.contains("127.0.0.1:1"));
+    assert!(message.contains(&closed.to_string()));
 }

@@ -5,7 +5,7 @@ use std::fmt;
 use std::path::PathBuf;
 
 /// A program that a built-in name stands for.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Clone, PartialEq, Eq)]
 pub struct Program {
     /// The executable.
     pub program: PathBuf,
@@ -13,6 +13,16 @@ pub struct Program {
     pub leading: Vec<OsString>,
     /// Variables that its environment gets besides the inherited ones.
     pub env: Vec<(OsString, OsString)>,
+}
+
+impl fmt::Debug for Program {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        // The environment may hold secrets.
+        f.debug_struct("Program")
+            .field("program", &self.program)
+            .field("leading", &self.leading)
+            .finish_non_exhaustive()
+    }
 }
 
 /// What is built in: a provider's `path` is asked for here first, the PATH comes second.

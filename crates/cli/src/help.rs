@@ -3,12 +3,14 @@
 //! clap wraps lines at spaces. Example lines get no-break spaces instead, which are turned back when the help is
 //! printed, so that they can be copied from a narrow terminal.
 
+use std::ffi::OsStr;
 use std::io::{IsTerminal, Write};
 use std::process::exit;
 
 use clap::{Command, CommandFactory, FromArgMatches};
 
 use crate::Cli;
+use crate::connection::SECURITY_HEADING;
 
 const NO_BREAK_SPACE: char = '\u{a0}';
 
@@ -44,7 +46,8 @@ const GROUPS: [(&str, &[&str]); 7] = [
 
 /// Parses the arguments; prints help or a usage error and exits where clap would.
 pub(crate) fn parse() -> Cli {
-    let parsed = with_whole_lines(with_groups(Cli::command())).try_get_matches();
+    let root = without_client_flags(Cli::command(), std::env::args_os().nth(1).as_deref());
+    let parsed = with_whole_lines(with_groups(root)).try_get_matches();
     parsed.and_then(|matches| Cli::from_arg_matches(&matches)).unwrap_or_else(|error| {
         let text = error.render();
         let terminal = if error.use_stderr() {
@@ -62,6 +65,19 @@ pub(crate) fn parse() -> Cli {
             std::io::stdout().write_all(text.as_bytes())
         };
         exit(error.exit_code())
+    })
+}
+
+/// Hides `--tls` and its siblings from commands that connect to nothing, where they would read as server settings.
+fn without_client_flags(root: Command, subcommand: Option<&OsStr>) -> Command {
+    let offline = ["serve", "gateway", "demo", "config", "lint", "restore", "completion"];
+    if !subcommand.is_some_and(|name| offline.iter().any(|it| name == *it)) {
+        return root;
+    }
+    root.mut_args(|arg| {
+        let is_client_flag = arg.get_help_heading() == Some(SECURITY_HEADING)
+            || matches!(arg.get_long(), Some("host" | "port"));
+        if is_client_flag { arg.hide(true) } else { arg }
     })
 }
 

@@ -8,6 +8,29 @@ use crate::Cli;
 /// Options that say which cluster a command is for.
 const PLACES: [&str; 4] = ["dir", "management", "address", "rest-address"];
 
+/// Global options that say how to connect; none is a secret.
+const GLOBALS: [&str; 16] = [
+    "host",
+    "port",
+    "ca-cert",
+    "client-cert",
+    "client-key",
+    "server-name",
+    "username",
+    "password-file",
+    "token-file",
+    "client-id",
+    "client-secret-file",
+    "token-url",
+    "audience",
+    "scope",
+    "token-resource",
+    "tenant",
+];
+
+/// Global switches that say how to connect.
+const SWITCHES: [&str; 2] = ["tls", "camunda-env"];
+
 /// Commands that do not ask a gateway, although every command takes `--address`.
 const WITHOUT_ADDRESS: [&str; 10] = [
     "serve",
@@ -51,7 +74,9 @@ fn given(arguments: impl Iterator<Item = String>) -> Vec<(&'static str, String)>
             }
         })
     };
-    PLACES.iter().filter_map(|name| Some((*name, value(name)?))).collect()
+    let options = PLACES.iter().chain(&GLOBALS).filter_map(|name| Some((*name, value(name)?)));
+    let switches = SWITCHES.iter().filter(|name| arguments.contains(&format!("--{name}")));
+    options.chain(switches.map(|name| (*name, String::new()))).collect()
 }
 
 /// What a recommended command lacks.
@@ -59,7 +84,10 @@ fn missing(command: &str, places: &[(&str, String)]) -> String {
     places
         .iter()
         .filter(|(name, _)| takes(command, name) && !command.contains(&format!("--{name}")))
-        .map(|(name, value)| format!(" --{name} {}", quoted(value)))
+        .map(|(name, value)| match SWITCHES.contains(name) {
+            true => format!(" --{name}"),
+            false => format!(" --{name} {}", quoted(value)),
+        })
         .collect()
 }
 
@@ -67,6 +95,9 @@ fn takes(command: &str, option: &str) -> bool {
     let mut words = command.split_whitespace();
     if option == "address" {
         return words.next().is_some_and(|first| !WITHOUT_ADDRESS.contains(&first));
+    }
+    if GLOBALS.contains(&option) || SWITCHES.contains(&option) {
+        return takes(command, "address") || takes(command, "management");
     }
     let mut at = Cli::command();
     while let Some(inner) = words.next().and_then(|word| at.find_subcommand(word).cloned()) {
@@ -95,5 +126,9 @@ mod tests {
         let places = given(["status", "--address", "b:2"].iter().map(ToString::to_string));
         assert_eq!(missing("status", &places), " --address b:2");
         assert_eq!(missing("cluster status", &places), "");
+        let call = ["status", "--tls", "--username", "ada", "--token", "s3cret"];
+        let places = given(call.iter().map(ToString::to_string));
+        assert_eq!(missing("backup list", &places), " --username ada --tls");
+        assert_eq!(missing("serve", &places), "");
     }
 }

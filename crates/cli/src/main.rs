@@ -46,10 +46,6 @@ struct Cli {
     #[command(flatten)]
     connection: ConnectionArgs,
 
-    /// Connect without TLS; accepted for zbctl compatibility, as connections are always plaintext
-    #[arg(long, global = true, help_heading = "Connection")]
-    insecure: bool,
-
     /// Output format; JSON fields are stable
     #[arg(long, global = true, help_heading = "Output", value_enum, default_value_t = Format::Table)]
     output: Format,
@@ -72,7 +68,7 @@ fn main() -> ExitCode {
     let cli = help::parse();
     match cli.command.run(&cli.connection, cli.output) {
         Ok(()) => ExitCode::SUCCESS,
-        Err(failure) => cli.output.failed(&failure),
+        Err(failure) => cli.output.failed(&cli.connection.explain(failure)),
     }
 }
 

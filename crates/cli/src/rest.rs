@@ -1,17 +1,19 @@
 //! REST calls, for operations that the gRPC protocol lacks. The HTTP client is `skep_terminal::http`.
 
-use std::net::{SocketAddr, TcpStream, ToSocketAddrs};
+use std::time::Duration;
 
 use clap::Args;
 use serde_json::Value;
-use skep_client::ErrorKind;
-use skep_terminal::http;
+use skep_client::{Credentials, ErrorKind};
+use skep_terminal::access;
+use skep_terminal::http::Response;
+use skep_terminal::server::Server;
 
 use crate::connection::ConnectionArgs;
 use crate::failure::Failure;
 
 /// The default REST port of a gateway.
-const PORT_DEFAULT: &str = "8080";
+const PORT_DEFAULT: u16 = 8080;
 
 /// The default gRPC port of a gateway.
 const GRPC_PORT_DEFAULT: u16 = 26_500;
@@ -33,82 +35,106 @@ impl RestArgs {
         request: (&str, &str),
         body: Option<&str>,
     ) -> Result<Value, Failure> {
+        let timeout = connection.options().request_timeout;
+        let server = match self.find(connection, timeout)? {
+            Some(server) => server,
+            None => {
+                let gateway = connection.gateway()?;
+                // Forgetting --tls must not redirect the command to whatever is on the default port.
+                gateway.check_plaintext(timeout)?;
+                let (scheme, host) = (gateway.scheme(), gateway.host());
+                connection.rest(&format!("{scheme}://{host}:{PORT_DEFAULT}"))?
+            }
+        };
+        send(&server, request, body, timeout)
+    }
+
+    /// A public resource of this gateway, without credentials; `None` unless it can be read.
+    pub(crate) fn get_public(
+        &self,
+        connection: &ConnectionArgs,
+        path: &str,
+        timeout: Duration,
+    ) -> Option<Value> {
+        let server = self.find(connection, timeout).ok()??.with_credentials(Credentials::default());
+        send(&server, ("GET", path), None, timeout).ok()
+    }
+
+    /// The REST API that the settings or the gateway name.
+    fn find(
+        &self,
+        connection: &ConnectionArgs,
+        timeout: Duration,
+    ) -> Result<Option<Server>, Failure> {
         let given = self.rest_address.clone().filter(|address| !address.is_empty());
-        let given = given.or_else(|| {
-            std::env::var("ZEEBE_REST_ADDRESS").ok().filter(|address| !address.is_empty())
-        });
-        let given = match given {
-            None => discover(connection)?,
-            given => given,
-        };
-        let address = address_of(given.as_deref(), &connection.address())?;
-        let options = connection.options();
-        let token = options.bearer_token.as_deref();
-        let answer =
-            http::request_as(token, resolved(&address)?, request, body, options.request_timeout);
-        let Some((status, text)) = answer else {
-            return Err(Failure::Unreachable(format!(
-                "no response from the REST API at {address}; set its address with --rest-address"
-            )));
-        };
-        read(status, &text)
-    }
-}
-
-/// The REST address of the gateway at `--address`. Skep's gRPC port names it in its response (421) to a REST request;
-/// other servers do not.
-fn discover(connection: &ConnectionArgs) -> Result<Option<String>, Failure> {
-    let grpc = connection.address();
-    let timeout = connection.options().request_timeout;
-    let resolved = grpc.trim_start_matches("http://").trim_end_matches('/').to_socket_addrs();
-    let candidates: Vec<SocketAddr> = resolved.into_iter().flatten().collect();
-    let is_open = |address: &&SocketAddr| TcpStream::connect_timeout(address, timeout).is_ok();
-    let Some(&address) = candidates.iter().find(is_open) else {
-        // Port 8080 beside an unusual gRPC port may belong to another cluster, which has the same keys.
-        if candidates.iter().any(|address| address.port() != GRPC_PORT_DEFAULT) {
-            return Err(Failure::Unreachable(format!("cannot connect to the gateway at {grpc}")));
+        match given.or_else(|| connection.official_rest_address()) {
+            Some(address) => connection.rest(&address).map(Some),
+            None => discover(&connection.gateway()?, timeout),
         }
-        return Ok(None);
-    };
-    let response = http::request(address, "GET", "/v2/topology", None, timeout);
-    let port = response.filter(|(status, _)| *status == 421).and_then(|(_, text)| {
-        let port_after = |words: &str| -> Option<u16> {
-            text.split_once(words)?.1.split(|it: char| !it.is_ascii_digit()).next()?.parse().ok()
-        };
-        // Behind a port mapping, the server's own port numbers are of no use.
-        port_after("http://HOST:").filter(|_| port_after("to port ") == Some(address.port()))
-    });
-    Ok(port.map(|port| SocketAddr::new(address.ip(), port).to_string()))
-}
-
-/// host:port of the given address, or the default port on the host of the gRPC address.
-fn address_of(given: Option<&str>, grpc: &str) -> Result<String, Failure> {
-    let Some(given) = given else {
-        let host = grpc.rsplit_once(':').map_or(grpc, |(host, _)| host);
-        let host = host.rsplit_once("://").map_or(host, |(_, host)| host);
-        return Ok(format!("{host}:{PORT_DEFAULT}"));
-    };
-    if given.starts_with("https://") {
-        return Err(Failure::Usage(format!(
-            "{given} requires TLS, which this command does not support; use a plaintext port"
-        )));
     }
-    let address = given.trim_start_matches("http://").trim_end_matches('/');
-    let address = address.strip_suffix("/v2").unwrap_or(address);
-    let has_port = address.rsplit_once(':').is_some_and(|(_, port)| port.parse::<u16>().is_ok());
-    Ok(if has_port { address.to_owned() } else { format!("{address}:{PORT_DEFAULT}") })
 }
 
-fn resolved(address: &str) -> Result<SocketAddr, Failure> {
-    let no_address = |why: &str| {
-        Failure::Usage(format!("{address:?} is not an address like 127.0.0.1:8080: {why}"))
+fn send(
+    server: &Server,
+    request: (&str, &str),
+    body: Option<&str>,
+    timeout: Duration,
+) -> Result<Value, Failure> {
+    let mut cause = String::new();
+    for node in server.resolve()? {
+        match node.send(request, body, timeout)? {
+            Ok(response) => return read(response.status.as_u16(), &response.text()),
+            Err(error) => {
+                cause = error.to_string();
+                if !error.is_unsent() {
+                    break;
+                }
+            }
+        }
+    }
+    Err(Failure::Unreachable(format!(
+        "no response from the REST API at {server}; set its address with --rest-address ({cause})"
+    )))
+}
+
+/// The REST API of the gateway at `--address`. Skep's gRPC port names it in its response (421) to a REST request;
+/// other servers do not.
+fn discover(gateway: &Server, timeout: Duration) -> Result<Option<Server>, Failure> {
+    for node in gateway.resolve()? {
+        let probe = node.clone().with_credentials(Credentials::default());
+        match probe.send(("GET", "/v2/topology"), None, timeout)? {
+            Ok(response) => {
+                return Ok(rest_port(&response, node.port()).map(|port| node.with_port(port)));
+            }
+            Err(error) if error.is_unsent() => {}
+            Err(_) => return Ok(None),
+        }
+    }
+    // Port 8080 beside an unusual gRPC port may belong to another cluster, which has the same keys.
+    if gateway.port() != GRPC_PORT_DEFAULT {
+        return Err(Failure::Unreachable(format!("cannot connect to the gateway at {gateway}")));
+    }
+    Ok(None)
+}
+
+/// From the header `skep-ports: grpc=N, rest=N, management=N`, or from the text of earlier releases.
+fn rest_port(response: &Response, grpc_port: u16) -> Option<u16> {
+    let header = response.headers.get("skep-ports").and_then(|value| value.to_str().ok());
+    let body = response.text();
+    let (text, grpc, rest) = match header {
+        Some(header) => (header, "grpc=", "rest="),
+        None => (&*body, "to port ", "http://HOST:"),
     };
-    let mut found = address.to_socket_addrs().map_err(|error| no_address(&error.to_string()))?;
-    found.next().ok_or_else(|| no_address("the host name does not resolve"))
+    let port_after = |words: &str| -> Option<u16> {
+        text.split_once(words)?.1.split(|it: char| !it.is_ascii_digit()).next()?.parse().ok()
+    };
+    // Behind a port mapping, the server's own port numbers are of no use.
+    port_after(rest).filter(|_| response.status == 421 && port_after(grpc) == Some(grpc_port))
 }
 
 /// The answer, or the problem that it tells.
 fn read(status: u16, text: &str) -> Result<Value, Failure> {
+    access::check(status, text)?;
     let json: Option<Value> = serde_json::from_str(text).ok();
     if (200..300).contains(&status) {
         return Ok(json.unwrap_or(Value::Null));
@@ -132,13 +158,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_port_is_beside_the_other_unless_it_is_named() {
-        let address = |given, grpc| address_of(given, grpc).expect("an address");
-        assert_eq!(address(None, "10.0.0.1:26500"), "10.0.0.1:8080");
-        assert_eq!(address(None, "http://[::1]:26500"), "[::1]:8080");
-        assert_eq!(address(Some("http://skep:88/v2/"), ""), "skep:88");
-        assert_eq!(address(Some("skep"), ""), "skep:8080");
-        assert!(address_of(Some("https://skep"), "").is_err());
+    fn the_header_names_the_rest_port_and_the_text_is_the_fallback() {
+        let body = "gRPC clients connect to port 1; the REST API is at http://HOST:2/v2".into();
+        let mut response =
+            Response { status: 421.try_into().unwrap(), body, ..Response::default() };
+        assert_eq!((rest_port(&response, 1), rest_port(&response, 9)), (Some(2), None));
+        response.headers.insert("skep-ports", "grpc=1, rest=3, management=4".parse().unwrap());
+        assert_eq!((rest_port(&response, 1), rest_port(&response, 9)), (Some(3), None));
     }
 
     #[test]

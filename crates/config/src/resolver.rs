@@ -20,7 +20,6 @@ use crate::{exporters, protection, redact, spring};
 /// `SKEP_` variables that name the file or belong to other commands.
 const OTHER_VARIABLES: &[&str] = &[
     "SKEP_ADDRESS",
-    "SKEP_TOKEN",
     "SKEP_CONFIG",
     "SKEP_CLUSTER_DIR",
     "SKEP_MANAGEMENT",
@@ -231,8 +230,9 @@ impl Resolver {
         let variables: Vec<String> =
             self.declarations().flat_map(|setting| setting.variables(self.role)).collect();
         let variables = || variables.iter().map(String::as_str);
-        let known: BTreeSet<String> =
+        let mut known: BTreeSet<String> =
             variables().chain(OTHER_VARIABLES.iter().copied()).map(canonical).collect();
+        known.extend(skep_terminal::connection::variables().map(canonical));
         let mut ignored = Vec::new();
         for (name, property) in self.properties.iter().filter(|(name, _)| !known.contains(*name)) {
             let origin = &property.origin;

@@ -102,7 +102,9 @@ impl Failure {
             Self::Answer(_) => "Check the variables against what the model expects.",
             Self::Different(_) => "Each difference is listed with its location in the tables.",
             Self::Unreachable(_) => "Check that the cluster is up and that the address is correct.",
-            Self::Cluster(error) => error.advice(),
+            Self::Cluster(error) => {
+                error.access_problem().and_then(crate::access::advice).unwrap_or(error.advice())
+            }
             Self::Guided { advice, .. } => advice,
             Self::Said(_) => "",
             Self::Start(_) => "No server was started, and no data was changed.",

@@ -1,21 +1,27 @@
 //! Blocking requests to a node's management or REST port. They never use a proxy.
 
-use std::net::{SocketAddr, SocketAddrV4, ToSocketAddrs};
+use std::net::{SocketAddr, SocketAddrV4};
 use std::time::Duration;
 
 use serde_json::Value;
+use skep_client::{AccessProblem, Credentials};
+pub use skep_http::Response;
 use skep_http::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, HeaderValue};
-use skep_http::{Client, Endpoint, ErrorKind, Method, Options, Proxies, Request, Response};
+use skep_http::tls::{Problem, Tls, Verification};
+use skep_http::{Client, Endpoint, ErrorKind, Method, Options, Proxies, Request, StatusCode};
 
+use crate::access;
 use crate::failure::Failure;
 use crate::limits::{POLL_TIMEOUT_MS, RESPONSE_BYTES_MAX};
+use crate::server::Server;
 
 /// The status and body of a GET; `None` without a response.
 pub fn get(address: SocketAddrV4, path: &str) -> Option<(u16, String)> {
     request(address.into(), "GET", path, None, Duration::from_millis(POLL_TIMEOUT_MS))
 }
 
-/// The status and body; `None` without a response. The timeout applies to connecting and to each read.
+/// The status and body, from a local node without TLS; `None` without a response. The timeout applies to connecting and
+/// to each read.
 pub fn request(
     address: SocketAddr,
     method: &str,
@@ -34,58 +40,137 @@ pub fn request_as(
     body: Option<&str>,
     timeout: Duration,
 ) -> Option<(u16, String)> {
-    let request = build(token, address, (method, path), body).ok()?;
-    let response = send(request, timeout).ok()?.ok()?;
-    Some((response.status.as_u16(), response.text().into_owned()))
+    let credentials = token.map(Credentials::bearer).transpose().ok()?.unwrap_or_default();
+    Server::from(address)
+        .with_credentials(credentials)
+        .request((method, path), body, timeout)
+        .ok()?
 }
 
-fn build(
-    token: Option<&str>,
-    address: SocketAddr,
-    (method, path): (&str, &str),
-    body: Option<&str>,
-) -> Result<Request, Box<dyn std::error::Error>> {
-    const JSON: HeaderValue = HeaderValue::from_static("application/json");
-    let endpoint = Endpoint::parse(&format!("http://{address}"))?.join(path);
-    let mut request = Request::new(method.parse::<Method>()?, endpoint);
-    request.headers.insert(ACCEPT, JSON);
-    if let Some(token) = token {
-        request.headers.insert(AUTHORIZATION, format!("Bearer {}", token.trim()).try_into()?);
+/// Why a server did not respond.
+#[derive(Debug)]
+pub struct NoResponse(skep_http::Error);
+
+impl NoResponse {
+    /// Whether the connection could not be opened, so that nothing was sent.
+    pub fn is_unsent(&self) -> bool {
+        self.0.kind() == ErrorKind::Connect
     }
-    if let Some(body) = body {
-        request.headers.insert(CONTENT_TYPE, JSON);
-        request.body = body.to_owned().into();
+}
+
+impl std::fmt::Display for NoResponse {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        self.0.fmt(f)
     }
-    Ok(request)
 }
 
-/// Sends on a thread of its own, because the caller may be inside a runtime. The outer error is a local one.
-fn send(
-    request: Request,
-    timeout: Duration,
-) -> std::io::Result<Result<Response, skep_http::Error>> {
-    let options = Options {
-        proxies: Proxies::none(),
-        timeout: None,
-        connect_timeout: Some(timeout),
-        read_timeout: Some(timeout),
-        body_bytes_max: RESPONSE_BYTES_MAX,
-        ..Options::default()
-    };
-    let thread = skep_env::task::spawn_thread("http", move || {
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-        Ok(runtime.block_on(async { Client::new(options)?.send(request).await }))
-    })?;
-    thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
-}
+impl Server {
+    /// The status and body; `None` without a response.
+    ///
+    /// # Errors
+    /// As [`Server::send`].
+    pub fn request(
+        &self,
+        request: (&str, &str),
+        body: Option<&str>,
+        timeout: Duration,
+    ) -> Result<Option<(u16, String)>, Failure> {
+        let response = self.send(request, body, timeout)?.ok();
+        Ok(response.map(|response| (response.status.as_u16(), response.text().into_owned())))
+    }
 
-/// Resolves a management address from the command line.
-pub fn management(text: &str) -> Result<Vec<SocketAddr>, Failure> {
-    let address = text.trim_start_matches("http://").trim_end_matches('/');
-    let found = address.to_socket_addrs().map_err(|error| {
-        Failure::Usage(format!("{text:?} is not a valid HOST:PORT such as 127.0.0.1:9600: {error}"))
-    })?;
-    Ok(found.collect())
+    /// Sends a request with a JSON body, and once more with a new token after a 401. It runs on a thread of its own,
+    /// because the caller may be inside a runtime.
+    ///
+    /// # Errors
+    /// When the TLS handshake is rejected, or no token can be obtained.
+    pub fn send(
+        &self,
+        request: (&str, &str),
+        body: Option<&str>,
+        timeout: Duration,
+    ) -> Result<Result<Response, NoResponse>, Failure> {
+        let request = self.build(request, body).map_err(|it| Failure::Usage(it.to_string()))?;
+        let options = Options {
+            tls: self.tls.clone().unwrap_or_default(),
+            proxies: Proxies::none(),
+            resolve: self.ip.map(|ip| (self.host().to_owned(), SocketAddr::new(ip, self.port()))),
+            timeout: None,
+            connect_timeout: Some(timeout),
+            read_timeout: Some(timeout),
+            body_bytes_max: RESPONSE_BYTES_MAX,
+            ..Options::default()
+        };
+        let local = |error: &dyn std::fmt::Display| {
+            Failure::Local(format!("cannot send a request: {error}"))
+        };
+        let client = Client::new(options).map_err(|error| local(&error))?;
+        let credentials = self.credentials.clone();
+        let thread = skep_env::task::spawn_thread("http", move || {
+            let send = |authorization: Option<HeaderValue>| {
+                let mut request = request.clone();
+                request.headers.extend(authorization.map(|value| (AUTHORIZATION, value)));
+                client.send(request)
+            };
+            let is_unauthenticated = |outcome: &Result<Response, skep_http::Error>| {
+                outcome.as_ref().is_ok_and(|it| it.status == StatusCode::UNAUTHORIZED)
+            };
+            let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+            runtime.map(|it| it.block_on(credentials.authorize(send, is_unauthenticated)))
+        });
+        let joined = thread.map_err(|error| local(&error))?.join();
+        let outcome = joined.unwrap_or_else(|panic| std::panic::resume_unwind(panic));
+        match outcome.map_err(|error| local(&error))?? {
+            Ok(response) => Ok(Ok(response)),
+            Err(error) => match error.tls_problem() {
+                // A node that is being killed ends a new connection in the same way.
+                None | Some(Problem::MaybeRequired) => Ok(Err(NoResponse(error))),
+                Some(problem) => Err(access::failure(problem.into(), error.to_string())),
+            },
+        }
+    }
+
+    /// Fails if this is a plaintext address of a port that performs a TLS handshake. It sends no credentials.
+    ///
+    /// # Errors
+    /// With the remedy.
+    pub fn check_plaintext(&self, timeout: Duration) -> Result<(), Failure> {
+        if self.tls.is_some() {
+            return Ok(());
+        }
+        let tls = Some(Tls { verification: Verification::None, ..Tls::default() });
+        let probe = Self { tls, credentials: Credentials::default(), ..self.clone() };
+        let has_tls = match probe.send(("GET", "/"), None, timeout) {
+            Ok(outcome) => !outcome.is_err_and(|error| error.is_unsent()),
+            Err(failure) => failure.is(AccessProblem::ClientCertificate),
+        };
+        if !has_tls {
+            return Ok(());
+        }
+        let advice = "Nothing was sent. Add --tls, or use a grpcs:// or https:// address.";
+        Err(Failure::guided(7, format!("{self} requires TLS"), advice))
+    }
+
+    fn build(
+        &self,
+        (method, path): (&str, &str),
+        body: Option<&str>,
+    ) -> Result<Request, Box<dyn std::error::Error>> {
+        const JSON: HeaderValue = HeaderValue::from_static("application/json");
+        // TLS needs the host name. Otherwise the IP address is sent, which needs no `trusted-hosts`.
+        let url = match self.tls {
+            Some(_) => format!("https://{}:{}{}", self.host(), self.port(), self.path()),
+            None => format!("http://{self}{}", self.path()),
+        };
+        let mut request =
+            Request::new(method.parse::<Method>()?, Endpoint::parse(&url)?.join(path));
+        request.headers.insert(ACCEPT, JSON);
+        if let Some(body) = body {
+            request.headers.insert(CONTENT_TYPE, JSON);
+            request.body = body.to_owned().into();
+        }
+        Ok(request)
+    }
 }
 
 /// How the REST port responds to a management path.
@@ -99,7 +184,7 @@ pub type Advice = fn(u16) -> &'static str;
 /// # Errors
 /// When none responds, or one responds with an error: with the exit code for that error.
 pub fn ask(
-    addresses: &[SocketAddr],
+    servers: &[Server],
     (method, path): (&str, &str),
     body: Option<&Value>,
     timeout: Duration,
@@ -107,15 +192,14 @@ pub fn ask(
 ) -> Result<Value, Failure> {
     let body = body.map(Value::to_string);
     let mut errors = Vec::new();
-    for address in addresses {
-        let request = build(None, *address, (method, path), body.as_deref());
-        let request = request.map_err(|error| Failure::Usage(error.to_string()))?;
-        let result = send(request, timeout);
-        match result.map_err(|error| Failure::Local(format!("cannot send a request: {error}")))? {
-            Ok(response) => return read_answer(response.status.as_u16(), &response.text(), advice),
-            Err(error) if method == "GET" || error.kind() == ErrorKind::Connect => {
-                errors.push(error.to_string())
+    for server in servers {
+        match server.send((method, path), body.as_deref(), timeout)? {
+            Ok(response) => {
+                let (status, text) = (response.status.as_u16(), response.text());
+                access::check(status, &text)?;
+                return read_answer(status, &text, advice);
             }
+            Err(error) if method == "GET" || error.is_unsent() => errors.push(error.to_string()),
             Err(error) => {
                 return Err(Failure::guided(
                     7,
@@ -192,7 +276,8 @@ mod tests {
         let silent = listener.local_addr().unwrap();
         let closed = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
         let ask = |method| {
-            let (nodes, patience) = ([closed, silent, silent], Duration::from_millis(500));
+            let (nodes, patience) =
+                ([closed, silent, silent].map(Server::from), Duration::from_millis(500));
             ask(&nodes, (method, "/"), None, patience, |_| "").unwrap_err()
         };
         let calls = || {

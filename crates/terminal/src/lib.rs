@@ -1,5 +1,5 @@
 //! Input and output shared by all commands, those of `skep_cli` and of `skep_lab`: connection options, parsers for
-//! variables and durations, blocking requests to a management port, lines and tables, shutdown signals, and
+//! variables and durations, blocking requests to a REST or management port, lines and tables, shutdown signals, and
 //! [`failure::Failure`], which carries a remedy and the exit code.
 //!
 //! Never: a command.
@@ -8,12 +8,15 @@
 #![allow(clippy::disallowed_methods)]
 #![forbid(unsafe_code)]
 
+pub mod access;
+mod address;
 pub mod connection;
 pub mod duration;
 pub mod failure;
 pub mod http;
 mod limits;
 pub mod print;
+pub mod server;
 pub mod signals;
 pub mod table;
 pub mod variables;

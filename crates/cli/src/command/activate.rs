@@ -6,10 +6,11 @@ use clap::{Args, Subcommand};
 use serde_json::{Value, json};
 use skep_client::proto::{ActivateJobsRequest, ActivatedJob};
 
+use super::tenants::TenantsArgs;
 use crate::connection::ConnectionArgs;
 use crate::duration;
 use crate::failure::Failure;
-use crate::output::Format;
+use crate::output::{Format, with_tenant_column};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum ActivateCommand {
@@ -45,6 +46,9 @@ pub(crate) struct JobsArgs {
     /// Fetch only these variables
     #[arg(long, value_name = "NAME", value_delimiter = ',')]
     fetch: Vec<String>,
+
+    #[command(flatten)]
+    tenants: TenantsArgs,
 }
 
 impl ActivateCommand {
@@ -55,7 +59,8 @@ impl ActivateCommand {
     ) -> Result<(), Failure> {
         let Self::Jobs(args) = self;
         let request = ActivateJobsRequest::new(args.job_type, args.worker, args.max, args.timeout)
-            .with_fetch_variables(args.fetch);
+            .with_fetch_variables(args.fetch)
+            .with_tenants(args.tenants.selection());
         let request = match args.wait {
             Duration::ZERO => request.without_wait(),
             wait => request.with_wait(wait),
@@ -66,7 +71,7 @@ impl ActivateCommand {
         if jobs.is_empty() && format == Format::Table {
             return format.done("no jobs", &Value::Null);
         }
-        format.list(&columns, &jobs)
+        format.list(&with_tenant_column(&columns, &jobs, "tenantId"), &jobs)
     }
 }
 

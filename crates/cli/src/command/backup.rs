@@ -8,6 +8,7 @@ use skep_env::{Clock, SystemClock};
 use skep_terminal::http;
 
 use super::backup_verify::VerifyArgs;
+use crate::connection::GlobalConnection;
 use crate::duration;
 use crate::failure::Failure;
 use crate::output::Format;
@@ -44,6 +45,9 @@ pub(super) struct TargetArgs {
         default_value = "127.0.0.1:9600"
     )]
     management: String,
+
+    #[command(flatten)]
+    connection: GlobalConnection,
 }
 
 #[derive(Debug, Args)]
@@ -110,7 +114,7 @@ impl BackupCommand {
 
 impl TargetArgs {
     fn ask(&self, method: &str, path: &str, body: Option<&Value>) -> Result<Value, Failure> {
-        let addresses = http::management(&self.management)?;
+        let addresses = self.connection.management(&self.management)?;
         http::ask(&addresses, (method, path), body, PATIENCE, advice)
     }
 

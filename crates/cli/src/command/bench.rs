@@ -204,10 +204,12 @@ impl BenchArgs {
             duration: self.duration,
             instances: self.instances,
             connections,
-            address: connection.address(),
-            rest_address: self.rest_address.clone(),
-            management: self.management.clone(),
-            token: connection.options().bearer_token,
+            server: match self.api {
+                Api::Grpc if self.null_server => ConnectionArgs::anonymous().gateway()?,
+                Api::Grpc => connection.gateway()?,
+                Api::Rest => connection.rest(&self.rest_address)?,
+            },
+            management: self.management.as_deref().map(|url| connection.http(url)).transpose()?,
             pids: self.pid.clone(),
         })
     }

@@ -25,10 +25,6 @@ pub(crate) struct SignalArgs {
     /// Variables: JSON object, @file, or - for stdin
     #[arg(long, value_name = "JSON|@FILE|-")]
     variables: Option<String>,
-
-    /// Tenant ID
-    #[arg(long, value_name = "ID", default_value = "")]
-    tenant: String,
 }
 
 impl BroadcastCommand {
@@ -41,7 +37,7 @@ impl BroadcastCommand {
         let request = BroadcastSignalRequest {
             signal_name: args.name,
             variables: variables::read(args.variables.as_deref())?,
-            tenant_id: args.tenant,
+            ..BroadcastSignalRequest::default()
         };
         let answer = connection.connect().await?.broadcast_signal(request).await?;
         format.record(&json!({"signalKey": answer.key.to_string(), "tenantId": answer.tenant_id}))

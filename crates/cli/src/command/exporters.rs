@@ -8,6 +8,7 @@ use clap::{Args, Subcommand};
 use serde_json::{Value, json};
 use skep_terminal::http;
 
+use crate::connection::GlobalConnection;
 use crate::duration;
 use crate::failure::Failure;
 use crate::output::{Format, print_line, rows_as_cut_table};
@@ -43,6 +44,9 @@ struct TargetArgs {
         default_value = "127.0.0.1:9600"
     )]
     management: String,
+
+    #[command(flatten)]
+    connection: GlobalConnection,
 }
 
 /// What an exporter shall do, on all brokers and until something else is wanted.
@@ -187,7 +191,7 @@ fn size(bytes: u64) -> String {
 
 impl TargetArgs {
     fn ask(&self, method: &str, path: &str) -> Result<Value, Failure> {
-        let addresses = http::management(&self.management)?;
+        let addresses = self.connection.management(&self.management)?;
         http::ask(&addresses, (method, path), None, PATIENCE, advice)
     }
 }

@@ -34,6 +34,7 @@ mod set;
 mod show;
 mod status;
 mod suspend;
+mod tenants;
 mod throw;
 mod update;
 mod worker;
@@ -145,6 +146,9 @@ pub(crate) enum Command {
 impl Command {
     /// Runs the command to its end.
     pub(crate) fn run(self, connection: &ConnectionArgs, format: Format) -> Result<(), Failure> {
+        if matches!(self, Self::Serve(_) | Self::Gateway(_) | Self::Config(_) | Self::Demo(_)) {
+            connection.reject_client_flags()?;
+        }
         match self {
             Self::Serve(args) => args.run(),
             Self::Gateway(args) => args.run(),

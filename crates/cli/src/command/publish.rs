@@ -44,10 +44,6 @@ pub(crate) struct MessageArgs {
     /// Business ID of an instance that the message starts; Skep servers do not support it
     #[arg(long, value_name = "ID")]
     business_id: Option<String>,
-
-    /// Tenant ID
-    #[arg(long, value_name = "ID", default_value = "")]
-    tenant: String,
 }
 
 impl PublishCommand {
@@ -60,7 +56,6 @@ impl PublishCommand {
         let request = PublishMessageRequest {
             message_id: args.message_id,
             variables: variables::read(args.variables.as_deref())?,
-            tenant_id: args.tenant,
             business_id: args.business_id,
             ..PublishMessageRequest::new(args.name, args.correlation_key)
                 .with_time_to_live(args.ttl)

@@ -1,19 +1,23 @@
 //! `skep status`: the topology.
 
-use std::net::ToSocketAddrs;
 use std::time::Duration;
 
 use clap::Args;
 use serde_json::{Value, json};
+use skep_client::AccessProblem;
 use skep_client::proto::{BrokerInfo, TopologyResponse};
 use skep_terminal::http;
 
 use crate::connection::ConnectionArgs;
 use crate::failure::Failure;
-use crate::output::{Format, print_line, rows_as_table};
+use crate::output::{Format, note, print_line, rows_as_table};
+use crate::rest::RestArgs;
 
 /// How long the management port may take to answer.
 const PATIENCE: Duration = Duration::from_secs(5);
+
+/// Timeout of the optional session request: a firewall that drops the REST port must not stall the command.
+const SESSION_TIMEOUT: Duration = Duration::from_secs(1);
 
 #[derive(Debug, Args)]
 #[command(
@@ -24,6 +28,9 @@ pub(crate) struct StatusArgs {
     /// node's view
     #[arg(long, env = "SKEP_MANAGEMENT", value_name = "ADDRESS")]
     management: Option<String>,
+
+    #[command(flatten)]
+    rest: RestArgs,
 }
 
 impl StatusArgs {
@@ -34,11 +41,18 @@ impl StatusArgs {
     ) -> Result<(), Failure> {
         let topology = connection.connect().await?.topology().await?;
         let mut json = topology_json(&topology);
-        let management = self.management.as_deref();
-        let distributions =
-            management.map(|it| told_by(it, "/actuator/distributions", "distributions"));
-        let distributions = distributions.transpose()?;
-        let view = management.map(|it| told_by(it, "/actuator/view", "view")).transpose()?;
+        let session = self.rest.get_public(connection, "/console/api/session", SESSION_TIMEOUT);
+        if let Some(is_exposed) = session.and_then(|session| session["exposed"].as_bool()) {
+            json["exposed"] = is_exposed.into();
+            if is_exposed {
+                note!(
+                    "warning: this server listens beyond loopback without authentication, so anybody who \
+                     reaches it can do everything; see docs/operating/security.md"
+                );
+            }
+        }
+        let distributions = self.actuator(connection, "distributions")?;
+        let view = self.actuator(connection, "view")?;
         if let Some(distributions) = &distributions {
             json["distributions"] = distributions.clone();
         }
@@ -87,22 +101,24 @@ impl StatusArgs {
             None => Ok(()),
         }
     }
-}
 
-/// A field of what a node says on its management port.
-fn told_by(address: &str, path: &str, field: &str) -> Result<Value, Failure> {
-    let plain = address.trim_start_matches("http://").trim_end_matches('/');
-    let found = plain.to_socket_addrs().map_err(|error| {
-        Failure::Usage(format!("{address:?} is not an address like 127.0.0.1:9600: {error}"))
-    })?;
-    for address in found {
-        let answer = http::request(address, "GET", path, None, PATIENCE);
-        if let Some((200, text)) = answer {
-            let mut json: Value = serde_json::from_str(&text).unwrap_or(Value::Null);
-            return Ok(json[field].take());
+    /// The field `name` of `/actuator/NAME`; `None` without `--management`, or without the permission.
+    fn actuator(&self, connection: &ConnectionArgs, name: &str) -> Result<Option<Value>, Failure> {
+        let Some(address) = &self.management else { return Ok(None) };
+        let (nodes, path) = (connection.management(address)?, format!("/actuator/{name}"));
+        match http::ask(&nodes, ("GET", &path), None, PATIENCE, |_| "Check --management.") {
+            Ok(json) => Ok(Some(json[name].clone())),
+            Err(failure) if failure.is(AccessProblem::PermissionDenied) => {
+                note!("warning: {path} is left out: {}", failure.text());
+                Ok(None)
+            }
+            Err(failure) if failure.is_access_error() => Err(failure),
+            Err(failure) => Err(Failure::Unreachable(format!(
+                "no response from the management port {address}: {}",
+                failure.text()
+            ))),
         }
     }
-    Err(Failure::Unreachable(format!("no response from the management port {address}")))
 }
 
 fn topology_json(topology: &TopologyResponse) -> Value {

@@ -132,7 +132,7 @@ fn processes_are_listed_with_their_latest_version_and_counts() {
     let expected = json!([{
         "processDefinitionId": "order", "name": "order", "version": 2, "versionTag": null,
         "processDefinitionKey": latest, "active": 3, "incidents": 1, "suspended": 1, "completed": 1,
-        "cappedCounts": [],
+        "cappedCounts": [], "tenantId": "<default>",
     }]);
     assert_eq!(server.json(&["list", "processes", "--process", "o*"]), expected);
     let page = |offset| {

@@ -4,9 +4,11 @@
 mod backup;
 #[cfg(all(feature = "lab", target_os = "linux"))]
 mod cluster;
+mod connecting;
 mod exporters;
 mod instances;
 mod models;
+mod proxy;
 mod server;
 #[cfg(all(feature = "lab", target_os = "linux"))]
 mod testbench;

@@ -105,7 +105,7 @@ pub(super) fn now_ms() -> i64 {
 fn states(cluster: &Option<ClusterState>) -> States {
     let mut states = States::new();
     for node in cluster.iter().flat_map(|cluster| cluster.of_kind(NodeKind::Broker)) {
-        let replicas = states_of(node.addresses.management.into());
+        let replicas = states_of(&node.addresses.management.into()).unwrap_or_default();
         for (partition, replica) in replicas.into_iter().flatten() {
             let (Some(position), Some(digest)) =
                 (replica["position"].as_u64(), replica["digest"].as_str())

@@ -7,9 +7,11 @@ use parking_lot::Mutex;
 use serde_json::Value;
 use skep_client::Client;
 use skep_client::proto::ActivatedJob;
+use skep_terminal::connection::ConnectionArgs;
 use skep_terminal::failure::Failure;
 
 use super::course::Course;
+use super::{Existing, Settings};
 use crate::automation::ledger::Ledger;
 
 /// See the module.
@@ -20,12 +22,27 @@ pub(super) struct Bench {
     pub(super) ledger: Ledger,
     /// Experiments under way, by the id of their cluster.
     pub(super) courses: Mutex<BTreeMap<String, Course>>,
+    settings: Settings,
 }
 
 impl Bench {
-    pub(super) fn new(folder: &Path, client: Client) -> Result<Self, Failure> {
+    pub(super) fn new(folder: &Path, client: Client, settings: &Settings) -> Result<Self, Failure> {
         let ledger = Ledger::new(&folder.join("steps"))?;
-        Ok(Self { folder: folder.to_owned(), client, ledger, courses: Mutex::default() })
+        Ok(Self {
+            folder: folder.to_owned(),
+            client,
+            ledger,
+            courses: Mutex::default(),
+            settings: settings.clone(),
+        })
+    }
+
+    /// Only the cluster of this command line gets its credentials: anybody who starts a test can name addresses.
+    pub(super) fn connection(&self, cluster: &Existing) -> ConnectionArgs {
+        if self.settings.existing.as_ref() == Some(cluster) {
+            return self.settings.connection.clone();
+        }
+        ConnectionArgs::anonymous()
     }
 
     /// The folder of a cluster.

@@ -22,6 +22,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use serde_json::{Value, json};
+use skep_terminal::connection::ConnectionArgs;
 
 pub use history::{Run, runs, under_way};
 pub use run::Tested;
@@ -38,6 +39,8 @@ pub struct Settings {
     pub image: PathBuf,
     /// A cluster that is tested in place of those that are made of the binary.
     pub existing: Option<Existing>,
+    /// TLS and credentials for `existing`, or without it for `on`.
+    pub connection: ConnectionArgs,
     /// Cluster plans, one after the other.
     pub plans: Vec<String>,
     /// Only experiments whose path is like one of these, if there are any.

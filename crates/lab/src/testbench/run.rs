@@ -6,9 +6,10 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
+use skep_client::Client;
 use skep_client::proto::CreateProcessInstanceRequest;
 use skep_client::search_proto::SearchRequest;
-use skep_client::{Client, Options};
+use skep_terminal::connection::ConnectionArgs;
 use skep_terminal::failure::Failure;
 use skep_terminal::print::note;
 use skep_terminal::signals::StopSignals;
@@ -60,10 +61,15 @@ impl Stage {
         let address = own
             .as_ref()
             .map_or_else(|| settings.on.clone().unwrap_or_default(), |own| own.address.clone());
-        let client = connect(&address).await?;
+        // Credentials are for one cluster: that under test if one is named, else the orchestrator.
+        let connection = match (&settings.on, &settings.existing) {
+            (Some(_), None) => settings.connection.clone(),
+            _ => ConnectionArgs::anonymous(),
+        };
+        let client = connect(&connection.to(&address)).await?;
         let variables = settings.variables();
         models::deploy(&client, schedule.map(|time| (time, &variables))).await?;
-        let bench = Arc::new(Bench::new(&folder, client)?);
+        let bench = Arc::new(Bench::new(&folder, client, settings)?);
         let workers = work::start(&bench);
         match &own {
             Some(own) => {
@@ -87,16 +93,18 @@ impl Stage {
     }
 }
 
-async fn connect(address: &str) -> Result<Client, Failure> {
+async fn connect(connection: &ConnectionArgs) -> Result<Client, Failure> {
     let began = Instant::now();
     loop {
-        let tried = match Client::connect(address, Options::default()).await {
-            Ok(client) => client.topology().await.map(|_| client),
+        let tried = match connection.connect().await {
+            Ok(client) => client.topology().await.map(|_| client).map_err(Failure::from),
             Err(error) => Err(error),
         };
         match tried {
             Ok(client) => return Ok(client),
-            Err(error) if began.elapsed() > READY_MAX => return Err(error.into()),
+            Err(error) if error.is_access_error() || began.elapsed() > READY_MAX => {
+                return Err(error);
+            }
             Err(_) => tokio::time::sleep(LOOK_PAUSE).await,
         }
     }

@@ -46,7 +46,7 @@ pub(super) async fn test(scene: &Scene, demand: Demand) -> Result<Value, Failure
     let address =
         entrance.ok_or_else(|| Failure::Local("the cluster has no gateway".to_owned()))?;
     let options = Options { request_timeout: demand.iteration_max, ..Options::default() };
-    let client = Client::connect(address, options).await?;
+    let client = scene.connection.to(address).connect_with(options).await?;
     let process = format!("sequential-test-{}", demand.steps);
     let request =
         DeployResourceRequest::new(format!("{process}.bpmn"), model(&process, demand.steps));

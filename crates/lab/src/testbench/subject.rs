@@ -1,14 +1,13 @@
 //! The cluster under test: one that is made for the test in a folder of the bench, or one that somebody runs anyway and
 //! that is known by its addresses.
 
-use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use skep_client::{Client, Options};
+use skep_terminal::connection::ConnectionArgs;
 use skep_terminal::failure::Failure;
-use skep_terminal::http;
+use skep_terminal::server::Server;
 
 use super::bench::{Bench, Given};
 use super::cluster;
@@ -39,14 +38,17 @@ pub struct Existing {
 #[derive(Debug, Clone)]
 pub(super) enum Subject {
     Made(PathBuf),
-    Existing(Existing),
+    Existing(Existing, Box<ConnectionArgs>),
 }
 
 impl Subject {
     /// That of a job, by the id of its cluster.
     pub(super) fn of(bench: &Bench, given: &Given) -> Result<Self, String> {
         match existing(given)? {
-            Some(existing) => Ok(Self::Existing(existing)),
+            Some(existing) => {
+                let connection = Box::new(bench.connection(&existing));
+                Ok(Self::Existing(existing, connection))
+            }
             None => Ok(Self::Made(bench.cluster(given.id("clusterId")?))),
         }
     }
@@ -55,11 +57,10 @@ impl Subject {
     pub(super) fn environment(&self) -> Environment {
         match self {
             Self::Made(folder) => vec![("SKEP_CLUSTER_DIR", folder.into())],
-            Self::Existing(Existing { addresses, management, token_file }) => {
-                let mut environment = vec![
-                    ("SKEP_ADDRESS", addresses.first().cloned().unwrap_or_default().into()),
-                    ("SKEP_MANAGEMENT", management.join(",").into()),
-                ];
+            Self::Existing(Existing { addresses, management, token_file }, connection) => {
+                let address = addresses.first().map_or("", String::as_str);
+                let mut environment = connection.to(address).environment();
+                environment.push(("SKEP_MANAGEMENT", management.join(",").into()));
                 environment.extend(
                     token_file.iter().map(|file| ("SKEP_CHAOS_TOKEN_FILE", file.clone().into())),
                 );
@@ -72,11 +73,12 @@ impl Subject {
     pub(super) async fn scene(&self) -> Result<Scene, Failure> {
         match self {
             Self::Made(folder) => Scene::of(folder),
-            Self::Existing(existing) => {
-                let partitions = existing.topology().await?.partitions_count;
+            Self::Existing(existing, connection) => {
+                let partitions = existing.topology(connection).await?.partitions_count;
                 Ok(Scene {
                     addresses: existing.addresses.clone(),
                     partitions: u32::try_from(partitions).unwrap_or(0),
+                    connection: ConnectionArgs::clone(connection),
                 })
             }
         }
@@ -84,16 +86,16 @@ impl Subject {
 
     /// Whether every node takes requests; else which do not.
     pub(super) fn trouble(&self) -> Result<Option<String>, Failure> {
-        let existing = match self {
+        let ports = match self {
             Self::Made(folder) => return cluster::trouble(folder),
-            Self::Existing(existing) => existing,
+            Self::Existing(existing, connection) => existing.ports(connection)?,
         };
-        let is_ready = |address: &SocketAddr| {
-            http::request(*address, "GET", "/ready", None, READY_MAX)
-                .is_some_and(|(status, _)| status == 200)
-        };
-        let unwell = existing.ports()?.into_iter().filter(|address| !is_ready(address));
-        let unwell: Vec<String> = unwell.map(|it| format!("{it} is not ready")).collect();
+        let mut unwell = Vec::new();
+        for port in ports {
+            if !matches!(port.request(("GET", "/ready"), None, READY_MAX)?, Some((200, _))) {
+                unwell.push(format!("{port} is not ready"));
+            }
+        }
         Ok((!unwell.is_empty()).then(|| unwell.join(", ")))
     }
 
@@ -101,9 +103,11 @@ impl Subject {
     pub(super) fn clear_faults(&self) -> Result<(), Failure> {
         match self {
             Self::Made(folder) => faults::clear(folder, &Which::All).map(drop),
-            Self::Existing(Existing { token_file: None, .. }) => Ok(()),
-            Self::Existing(existing @ Existing { token_file: Some(file), .. }) => {
-                Remote::find(&existing.ports()?, &token::read(file)?)?.clear(&Which::All).map(drop)
+            Self::Existing(Existing { token_file: None, .. }, _) => Ok(()),
+            Self::Existing(existing @ Existing { token_file: Some(file), .. }, connection) => {
+                Remote::find(&existing.ports(connection)?, &token::read(file)?)?
+                    .clear(&Which::All)
+                    .map(drop)
             }
         }
     }
@@ -118,15 +122,19 @@ pub(super) fn existing(given: &Given) -> Result<Option<Existing>, String> {
 
 impl Existing {
     /// What its gateway knows.
-    pub(super) async fn topology(&self) -> Result<skep_client::proto::TopologyResponse, Failure> {
+    pub(super) async fn topology(
+        &self,
+        connection: &ConnectionArgs,
+    ) -> Result<skep_client::proto::TopologyResponse, Failure> {
         let address = self.addresses.first().map_or("", String::as_str);
-        Ok(Client::connect(address, Options::default()).await?.topology().await?)
+        Ok(connection.to(address).connect().await?.topology().await?)
     }
 
-    fn ports(&self) -> Result<Vec<SocketAddr>, Failure> {
+    fn ports(&self, connection: &ConnectionArgs) -> Result<Vec<Server>, Failure> {
+        let connection = connection.to(self.addresses.first().map_or("", String::as_str));
         let mut ports = Vec::new();
         for text in &self.management {
-            ports.extend(http::management(text)?);
+            ports.extend(connection.management(text)?);
         }
         Ok(ports)
     }
@@ -142,10 +150,11 @@ mod tests {
     fn a_cluster_that_is_there_is_found_by_its_addresses_alone() {
         let told = json!({ "addresses": ["a:26500"], "management": ["a:9600", "b:9600"], "tokenFile": "/t" });
         let found = existing(&Given::from(json!({ VARIABLE: told }))).unwrap().unwrap();
-        let environment = Subject::Existing(found).environment();
+        let environment =
+            Subject::Existing(found, Box::new(ConnectionArgs::anonymous())).environment();
         let has = |name, value: &str| environment.contains(&(name, value.into()));
         assert!(has("SKEP_ADDRESS", "a:26500") && has("SKEP_MANAGEMENT", "a:9600,b:9600"));
-        assert!(has("SKEP_CHAOS_TOKEN_FILE", "/t"));
+        assert!(has("SKEP_CHAOS_TOKEN_FILE", "/t") && has("SKEP_TOKEN", ""));
         assert_eq!(existing(&Given::from(json!({}))), Ok(None));
         let wrong = existing(&Given::from(json!({ VARIABLE: 5 }))).unwrap_err();
         assert!(wrong.contains(VARIABLE), "{wrong}");

@@ -128,7 +128,7 @@ fn outcome(job: &ActivatedJob, done: Result<Value, Trouble>) -> JobOutcome {
 async fn begin(bench: &Bench, job: &ActivatedJob, given: &Given) -> Result<Value, Trouble> {
     let run = job.process_instance_key.to_string();
     if let Some(existing) = subject::existing(given).map_err(Trouble::Stuck)? {
-        let version = existing.topology().await?.gateway_version;
+        let version = existing.topology(&bench.connection(&existing)).await?.gateway_version;
         let build = builds::Build { binary: PathBuf::new(), version };
         report::begin(&bench.run(&run), &build, &existing.addresses.join(", "))?;
         return Ok(json!({ "run": run, "zeebeImage": build.version }));
@@ -234,7 +234,7 @@ async fn keep_cluster(
     let id = given.id("clusterId").map_err(Trouble::Stuck)?;
     let subject = Subject::of(bench, given).map_err(Trouble::Stuck)?;
     course::leave(bench, id, &subject).await?;
-    if let Subject::Existing(existing) = subject {
+    if let Subject::Existing(existing, _) = subject {
         note!("{} is as the test left it, without faults", existing.addresses.join(", "));
         cluster::destroy(&bench.cluster(id)).await?;
         return Ok(json!({ "clusterId": null }));

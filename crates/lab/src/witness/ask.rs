@@ -9,7 +9,7 @@ use skep_check::ledger::{Answer, Ledger};
 use skep_client::proto::{
     ActivateJobsRequest, ActivatedJob, CompleteJobRequest, PublishMessageRequest,
 };
-use skep_client::{Client, ErrorKind, Options};
+use skep_client::{Client, ClientBuilder, ErrorKind};
 use skep_protocol::key;
 
 use super::Shared;
@@ -55,9 +55,8 @@ impl Entrances {
 }
 
 /// Asks until it is stopped, and then until nothing is open any more.
-pub(super) async fn ask(shared: &Shared, addresses: &[String], options: &Options, partitions: u32) {
-    let clients =
-        addresses.iter().filter_map(|address| Client::connect_lazy(address, options.clone()).ok());
+pub(super) async fn ask(shared: &Shared, clients: Vec<ClientBuilder>, partitions: u32) {
+    let clients = clients.into_iter().filter_map(|client| client.connect_lazy().ok());
     let entrances = Entrances { clients: clients.collect(), at: Cell::new(0) };
     let asked = Cell::new(false);
     let asking = async {

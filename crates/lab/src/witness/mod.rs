@@ -17,9 +17,10 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 use skep_check::ledger::Ledger;
+use skep_client::Options;
 use skep_client::proto::DeployResourceRequest;
-use skep_client::{Client, Options};
 use skep_env::{OsRandom, Random};
+use skep_terminal::connection::ConnectionArgs;
 use skep_terminal::failure::Failure;
 
 use crate::cluster::admin;
@@ -39,11 +40,13 @@ const CONNECT_MAX: Duration = Duration::from_millis(500);
 const DEPLOY_MAX: Duration = Duration::from_secs(60);
 
 /// Where a witness asks.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone)]
 pub(crate) struct Scene {
     /// gRPC addresses.
     pub(crate) addresses: Vec<String>,
     pub(crate) partitions: u32,
+    /// TLS and credentials for those addresses.
+    pub(crate) connection: ConnectionArgs,
 }
 
 impl Scene {
@@ -51,13 +54,17 @@ impl Scene {
     pub(crate) fn of(folder: &Path) -> Result<Self, Failure> {
         let cluster = admin::existing(folder)?;
         let addresses = cluster.entrances().into_iter().map(|node| node.addresses.grpc.to_string());
-        Ok(Self { addresses: addresses.collect(), partitions: cluster.partitions })
+        Ok(Self {
+            addresses: addresses.collect(),
+            partitions: cluster.partitions,
+            connection: ConnectionArgs::anonymous(),
+        })
     }
 
     /// The version of Zeebe that its gateways say to follow.
     pub(crate) async fn version(&self) -> Result<String, Failure> {
         let address = self.addresses.first().map_or("", String::as_str);
-        let client = Client::connect(address, Options::default()).await?;
+        let client = self.connection.to(address).connect().await?;
         Ok(client.topology().await?.gateway_version)
     }
 }
@@ -132,13 +139,18 @@ impl Witness {
             let mut refused = None;
             for address in &scene.addresses {
                 let request = DeployResourceRequest::new("witness.bpmn", MODEL.as_bytes().to_vec());
-                let deployed = match Client::connect(address, options.clone()).await {
-                    Ok(client) => client.deploy_resource_everywhere(request).await.map(drop),
-                    Err(error) => Err(error),
-                };
+                let deployed =
+                    match scene.connection.to(address).connect_with(options.clone()).await {
+                        Ok(client) => client
+                            .deploy_resource_everywhere(request)
+                            .await
+                            .map(drop)
+                            .map_err(Failure::from),
+                        Err(error) => Err(error),
+                    };
                 match deployed {
                     Ok(()) => return Ok(()),
-                    Err(error) => refused = Some(Failure::from(error)),
+                    Err(error) => refused = Some(error),
                 }
             }
             Err(refused.unwrap_or_else(|| {
@@ -159,10 +171,14 @@ impl Witness {
         let shared = Arc::clone(&self.shared);
         shared.stopped.store(false, Ordering::Release);
         let asking = Arc::clone(&shared);
-        let Scene { addresses, partitions } = scene.clone();
+        let client = |address: &String| -> Result<_, Failure> {
+            Ok(scene.connection.to(address).gateway()?.client().with_options(options.clone()))
+        };
+        let clients = scene.addresses.iter().map(client).collect::<Result<Vec<_>, _>>()?;
+        let partitions = scene.partitions;
         let thread = std::thread::Builder::new()
             .name("witness".to_owned())
-            .spawn(move || runtime.block_on(ask::ask(&asking, &addresses, &options, partitions)))
+            .spawn(move || runtime.block_on(ask::ask(&asking, clients, partitions)))
             .map_err(|error| Failure::Local(format!("the witness cannot start: {error}")))?;
         Ok(Watch { shared, thread })
     }

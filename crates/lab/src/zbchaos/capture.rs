@@ -1,10 +1,10 @@
 //! `zbchaos capture`: how the cluster is now, so that later commands can say what has changed.
 
 use std::collections::BTreeMap;
-use std::net::SocketAddr;
 
 use clap::Args;
 use skep_terminal::failure::Failure;
+use skep_terminal::server::Server;
 
 use super::context::Context;
 use super::memory::Captured;
@@ -58,7 +58,7 @@ pub(super) fn deployments(
 ) -> Result<Vec<(u32, u32, u64)>, Failure> {
     let mut counted = Vec::new();
     for (broker, address) in counters(context)? {
-        let Some(text) = ask_one(address, "/metrics") else { continue };
+        let Some(text) = ask_one(&address, "/metrics")? else { continue };
         let of_broker = deployments_of(&text, metric).into_iter();
         counted.extend(of_broker.map(|(id, count)| (broker, id, count)));
     }
@@ -66,8 +66,8 @@ pub(super) fn deployments(
 }
 
 /// Who can be asked for its counters, by number; of addresses the place in the list is the number.
-fn counters(context: &Context) -> Result<Vec<(u32, SocketAddr)>, Failure> {
-    if let Target::Addresses(_) = context.target {
+fn counters(context: &Context) -> Result<Vec<(u32, Server)>, Failure> {
+    if let Target::Addresses(..) = context.target {
         return Ok((0..).zip(context.target.brokers()?).collect());
     }
     let cluster = context.target.cluster()?;
@@ -97,7 +97,7 @@ fn deployments_of(metrics: &str, metric: &str) -> Vec<(u32, u64)> {
 pub(super) fn incidents(context: &Context) -> Result<BTreeMap<u32, u64>, Failure> {
     let mut incidents = BTreeMap::new();
     for address in context.target.brokers()? {
-        for (partition, replica) in states_of(address).into_iter().flatten() {
+        for (partition, replica) in states_of(&address)?.into_iter().flatten() {
             let count = replica["tables"]["incidents"].as_u64().unwrap_or(0);
             let most = incidents.entry(partition).or_insert(0);
             *most = count.max(*most);

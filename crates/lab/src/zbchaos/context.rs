@@ -38,15 +38,28 @@ impl Context {
         let target = if globals.management.is_empty() {
             Target::Folder(admin::full_path(&globals.dir)?)
         } else {
-            Target::Addresses(globals.management.clone())
+            Target::Addresses(globals.management.clone(), Box::new(connection.clone()))
         };
         let say = Say { verbose: globals.verbose, json: globals.json_logging };
         Ok(Self { globals, connection, target, say, run: Run::of_environment() })
     }
 
+    fn has_address(&self) -> bool {
+        !self.has_folder() || self.connection.is_given()
+    }
+
+    /// The settings for the target's gateways. A local cluster gets no credentials: those are for another one.
+    pub(super) fn gateway(&self) -> ConnectionArgs {
+        if self.has_address() {
+            self.connection.clone()
+        } else {
+            self.connection.without_security()
+        }
+    }
+
     /// The gRPC addresses that clients may use, those of running nodes.
     pub(super) fn entrances(&self) -> Result<Vec<String>, Failure> {
-        if let (Target::Addresses(_), _) | (_, true) = (&self.target, self.connection.is_given()) {
+        if self.has_address() {
             return Ok(vec![self.connection.address()]);
         }
         let cluster: ClusterState = self.target.cluster()?;
@@ -64,15 +77,14 @@ impl Context {
         };
         let mut refused = None;
         for address in self.entrances()? {
-            match Client::connect(&address, options.clone()).await {
+            match self.gateway().to(&address).connect_with(options.clone()).await {
                 Ok(client) => return Ok(client),
                 Err(error) => refused = Some(error),
             }
         }
-        Err(refused.map_or_else(
-            || Failure::Unreachable("no gateway of the cluster is running".to_owned()),
-            Failure::from,
-        ))
+        Err(refused.unwrap_or_else(|| {
+            Failure::Unreachable("no gateway of the cluster is running".to_owned())
+        }))
     }
 
     /// Who leads and follows what, as a gateway knows it.
@@ -86,7 +98,9 @@ impl Context {
         loop {
             match self.client().await {
                 Ok(client) => return Ok(client),
-                Err(error) if began.elapsed() > patience => return Err(error),
+                Err(error) if error.is_access_error() || began.elapsed() > patience => {
+                    return Err(error);
+                }
                 Err(_) => tokio::time::sleep(LOOK_PAUSE).await,
             }
         }
@@ -98,7 +112,9 @@ impl Context {
         loop {
             match self.topology().await {
                 Ok(topology) if topology.partitions > 0 => return Ok(topology),
-                Err(error) if began.elapsed() > patience => return Err(error),
+                Err(error) if error.is_access_error() || began.elapsed() > patience => {
+                    return Err(error);
+                }
                 Ok(_) if began.elapsed() > patience => {
                     return Err(Failure::Unreachable("the gateway knows no partition".to_owned()));
                 }

@@ -94,7 +94,8 @@ fn launch_one(context: &Context, polling_delay_ms: u64) -> Result<Process, Failu
         format!("--jobType={}", context.run.name(JOB_TYPE)),
         format!("--pollingDelay={polling_delay_ms}"),
     ];
-    let command = launch::in_namespace(None, &launch::own_binary()?, &arguments);
+    let mut command = launch::in_namespace(None, &launch::own_binary()?, &arguments);
+    command.envs(context.gateway().environment());
     launch::detached(command, &folder.join(LOG))
 }
 

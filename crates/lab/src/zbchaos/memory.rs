@@ -104,7 +104,7 @@ impl Memory {
     pub(super) fn load(target: &Target, run: &Run) -> Result<Self, Failure> {
         let path = match target {
             Target::Folder(folder) => folder.join(MEMORY),
-            Target::Addresses(addresses) => {
+            Target::Addresses(addresses, _) => {
                 let name: String = addresses.join("-");
                 let plain = |c: char| if c.is_ascii_alphanumeric() { c } else { '-' };
                 let name: String = name.chars().map(plain).collect();

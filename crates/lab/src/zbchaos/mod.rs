@@ -69,8 +69,8 @@ const AFTER_HELP: &str = "The target is a local cluster created by `skep cluster
 lose use the fault points of nodes started with --chaos: pass all their management ports and the token
 (--chaos-token-file, SKEP_CHAOS_TOKEN). SKEP_CHAOS_RUN=NAME isolates a run from others: the ids, job types,
 decisions and messages of the built-in models get that suffix.
-The Kubernetes options --namespace, --kubeconfig, --dockerImageTag, --audience, --authServer, --clientId and
---clientSecret are accepted and ignored.
+TLS and credential options, including --authServer, --clientId and --clientSecret, apply only to a cluster given by
+address. The Kubernetes options --namespace, --kubeconfig and --dockerImageTag are accepted and ignored.
 
 Examples:
   skep zbchaos topology
@@ -144,18 +144,6 @@ struct Foreign {
 
     #[arg(long = "dockerImageTag", global = true, hide = true)]
     docker_image_tag: Option<String>,
-
-    #[arg(long, global = true, hide = true)]
-    audience: Option<String>,
-
-    #[arg(long = "authServer", global = true, hide = true)]
-    auth_server: Option<String>,
-
-    #[arg(long = "clientId", global = true, hide = true)]
-    client_id: Option<String>,
-
-    #[arg(long = "clientSecret", global = true, hide = true)]
-    client_secret: Option<String>,
 }
 
 impl Foreign {
@@ -165,10 +153,6 @@ impl Foreign {
             ("--kubeconfig", &self.kubeconfig),
             ("--namespace", &self.namespace),
             ("--dockerImageTag", &self.docker_image_tag),
-            ("--audience", &self.audience),
-            ("--authServer", &self.auth_server),
-            ("--clientId", &self.client_id),
-            ("--clientSecret", &self.client_secret),
         ]
         .into_iter()
         .filter(|(_, value)| value.is_some())

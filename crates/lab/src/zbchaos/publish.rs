@@ -65,7 +65,7 @@ async fn partitions(context: &Context) -> Result<u32, Failure> {
                 .ok()
                 .and_then(|json| json["routing"]["messageCorrelation"]["partitionCount"].as_u64())
         }
-        Target::Addresses(_) => None,
+        Target::Addresses(..) => None,
     };
     match routed.and_then(|count| u32::try_from(count).ok()).filter(|count| *count > 0) {
         Some(count) => Ok(count),

@@ -3,6 +3,7 @@
 use std::ffi::OsString;
 
 use clap::{Args, Parser};
+use skep_terminal::connection::ConnectionArgs;
 use skep_terminal::failure::Failure;
 
 use super::ZbchaosArgs;
@@ -69,6 +70,8 @@ fn known(path: &str) -> Option<&'static str> {
 struct Line {
     #[command(flatten)]
     args: ZbchaosArgs,
+    #[command(flatten)]
+    connection: ConnectionArgs,
 }
 
 impl ScriptArgs {
@@ -86,7 +89,8 @@ impl ScriptArgs {
             words.extend(line.iter().map(OsString::from));
             let line = Line::try_parse_from(words)
                 .map_err(|error| Failure::Usage(error.to_string().trim().to_owned()))?;
-            Box::pin(line.args.run(&context.connection)).await?;
+            let connection = context.connection.with_flags_of(&line.connection);
+            Box::pin(line.args.run(&connection)).await?;
         }
         Ok(())
     }

@@ -194,7 +194,9 @@ impl Wanted {
                         return Ok(id);
                     }
                 }
-                Err(error) if began.elapsed() > ROLE_MAX => return Err(error),
+                Err(error) if error.is_access_error() || began.elapsed() > ROLE_MAX => {
+                    return Err(error);
+                }
                 Err(_) => {}
             }
             if began.elapsed() > ROLE_MAX {

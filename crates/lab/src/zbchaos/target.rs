@@ -1,12 +1,13 @@
 //! The cluster that is troubled: one that this machine started, or any by its addresses.
 
-use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use serde_json::Value;
+use skep_terminal::connection::ConnectionArgs;
 use skep_terminal::failure::Failure;
-use skep_terminal::http;
+use skep_terminal::server::Server;
+use skep_terminal::{access, http};
 
 use crate::cluster::admin::{self, Admin};
 use crate::cluster::layout::NodeKind;
@@ -16,12 +17,12 @@ use crate::cluster::state::{ClusterState, Node, NodeState};
 const PATIENCE: Duration = Duration::from_secs(15);
 
 /// Where the cluster is.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone)]
 pub(super) enum Target {
     /// In a folder of this machine.
     Folder(PathBuf),
     /// Behind these management ports.
-    Addresses(Vec<String>),
+    Addresses(Vec<String>, Box<ConnectionArgs>),
 }
 
 impl Target {
@@ -29,7 +30,7 @@ impl Target {
     pub(super) fn folder(&self) -> Result<&Path, Failure> {
         match self {
             Self::Folder(folder) => Ok(folder),
-            Self::Addresses(_) => Err(Failure::guided(
+            Self::Addresses(..) => Err(Failure::guided(
                 2,
                 "this command needs a local cluster".to_owned(),
                 "Start one with `skep cluster start` and name its folder with --dir.",
@@ -48,7 +49,7 @@ impl Target {
     }
 
     /// The management ports of the brokers that are running, or of all nodes that are known.
-    pub(super) fn brokers(&self) -> Result<Vec<SocketAddr>, Failure> {
+    pub(super) fn brokers(&self) -> Result<Vec<Server>, Failure> {
         match self {
             Self::Folder(_) => Ok(self
                 .cluster()?
@@ -56,12 +57,12 @@ impl Target {
                 .filter(|node| node.state() == NodeState::Running)
                 .map(|node| node.addresses.management.into())
                 .collect()),
-            Self::Addresses(addresses) => resolve(addresses),
+            Self::Addresses(addresses, connection) => resolve(addresses, connection),
         }
     }
 
     /// The management ports of all nodes that are running, gateways first.
-    fn all(&self) -> Result<Vec<SocketAddr>, Failure> {
+    fn all(&self) -> Result<Vec<Server>, Failure> {
         match self {
             Self::Folder(_) => {
                 let cluster = self.cluster()?;
@@ -70,14 +71,13 @@ impl Target {
                 let running = nodes.filter(|node| node.state() == NodeState::Running);
                 Ok(running.map(|node: &Node| node.addresses.management.into()).collect())
             }
-            Self::Addresses(addresses) => resolve(addresses),
+            Self::Addresses(addresses, connection) => resolve(addresses, connection),
         }
     }
 
     /// Asks every node; those that do not answer are left out.
     pub(super) fn ask_each(&self, path: &str) -> Result<Vec<Value>, Failure> {
-        let answers = self.all()?.into_iter().filter_map(|address| ask_one(address, path));
-        Ok(answers.filter_map(|text| serde_json::from_str(&text).ok()).collect())
+        ask_each(&self.all()?, path)
     }
 
     /// Asks whichever node answers first.
@@ -88,40 +88,53 @@ impl Target {
         body: Option<&Value>,
     ) -> Result<Value, Failure> {
         let body = body.map(Value::to_string);
+        let mut cause = String::new();
         for address in self.all()? {
-            if let Some((status, text)) =
-                http::request(address, method, path, body.as_deref(), PATIENCE)
-            {
-                return read(status, &text);
+            match address.send((method, path), body.as_deref(), PATIENCE)? {
+                Ok(response) => return read(response.status.as_u16(), &response.text()),
+                Err(error) => cause = format!(": {error}"),
             }
         }
-        Err(Failure::Unreachable(
-            "no node of the cluster responds on its management port".to_owned(),
-        ))
+        Err(Failure::Unreachable(format!(
+            "no node of the cluster responds on its management port{cause}"
+        )))
     }
 }
 
-/// Asks one node; nothing when it does not answer or refuses.
-pub(super) fn ask_one(address: SocketAddr, path: &str) -> Option<String> {
-    match http::request(address, "GET", path, None, PATIENCE) {
-        Some((200, body)) => Some(body),
-        _ => None,
+/// The JSON responses of these nodes; those that do not respond are left out.
+pub(super) fn ask_each(nodes: &[Server], path: &str) -> Result<Vec<Value>, Failure> {
+    let mut responses = Vec::new();
+    for node in nodes {
+        responses
+            .extend(ask_one(node, path)?.and_then(|it| serde_json::from_str::<Value>(&it).ok()));
     }
+    Ok(responses)
+}
+
+/// The body of a successful GET; `None` without one. A lack of access is an error, so that no check passes because of it.
+pub(super) fn ask_one(node: &Server, path: &str) -> Result<Option<String>, Failure> {
+    let Some((status, body)) = node.request(("GET", path), None, PATIENCE)? else {
+        return Ok(None);
+    };
+    access::check(status, &body)?;
+    Ok((status == 200).then_some(body))
 }
 
 /// The whole states of the replicas of a broker, by partition; nothing when it does not answer. Reading
 /// one takes its partition's time.
-pub(crate) fn states_of(address: SocketAddr) -> Option<Vec<(u32, Value)>> {
-    let text = ask_one(address, "/actuator/partitions/state")?;
+pub(crate) fn states_of(node: &Server) -> Result<Option<Vec<(u32, Value)>>, Failure> {
+    let Some(text) = ask_one(node, "/actuator/partitions/state")? else { return Ok(None) };
     let shown: Value = serde_json::from_str(&text).unwrap_or_default();
     let replicas = shown.as_object().into_iter().flatten();
-    Some(replicas.filter_map(|(id, replica)| Some((id.parse().ok()?, replica.clone()))).collect())
+    Ok(Some(
+        replicas.filter_map(|(id, replica)| Some((id.parse().ok()?, replica.clone()))).collect(),
+    ))
 }
 
-fn resolve(addresses: &[String]) -> Result<Vec<SocketAddr>, Failure> {
+fn resolve(addresses: &[String], connection: &ConnectionArgs) -> Result<Vec<Server>, Failure> {
     let mut found = Vec::new();
     for text in addresses {
-        found.extend(http::management(text)?);
+        found.extend(connection.management(text)?);
     }
     if found.is_empty() {
         return Err(Failure::Usage(
@@ -133,6 +146,7 @@ fn resolve(addresses: &[String]) -> Result<Vec<SocketAddr>, Failure> {
 
 /// What a node answered, or why it refused, with the status for those who know what it means.
 fn read(status: u16, text: &str) -> Result<Value, Failure> {
+    access::check(status, text)?;
     http::read_answer(status, text, |_| "Nothing was changed.").map_err(|refusal| match refusal {
         Failure::Guided { code, message, advice } => {
             Failure::Guided { code, message: format!("{message} (HTTP {status})"), advice }
@@ -147,11 +161,12 @@ mod tests {
 
     #[test]
     fn a_cluster_behind_addresses_has_no_processes() {
-        let target = Target::Addresses(vec!["127.0.0.1:9600".to_owned()]);
+        let at = |addresses| Target::Addresses(addresses, Box::new(ConnectionArgs::anonymous()));
+        let target = at(vec!["127.0.0.1:9600".to_owned()]);
         assert_eq!(target.admin().map(|_| ()).unwrap_err().exit_code(), 2);
         assert_eq!(target.brokers().unwrap().len(), 1);
-        assert!(Target::Addresses(vec!["nonsense".to_owned()]).brokers().is_err());
-        assert!(Target::Addresses(vec![]).brokers().is_err());
+        assert!(at(vec!["nonsense".to_owned()]).brokers().is_err());
+        assert!(at(vec![]).brokers().is_err());
     }
 
     #[test]

@@ -11,6 +11,8 @@ use super::{Verb, ZbchaosArgs};
 struct Line {
     #[command(flatten)]
     args: ZbchaosArgs,
+    #[command(flatten)]
+    _connection: skep_terminal::connection::ConnectionArgs,
 }
 
 fn parse(line: &str) -> Result<ZbchaosArgs, String> {
@@ -21,7 +23,7 @@ fn parse(line: &str) -> Result<ZbchaosArgs, String> {
 #[test]
 fn options_of_kubernetes_are_accepted_anywhere() {
     let args = parse("verify readiness --namespace n --kubeconfig k --clientId c").unwrap();
-    assert_eq!(args.globals.foreign.given(), ["--kubeconfig", "--namespace", "--clientId"]);
+    assert_eq!(args.globals.foreign.given(), ["--kubeconfig", "--namespace"]);
     assert!(matches!(args.verb, Verb::Verify(_)));
 }
 

@@ -19,7 +19,7 @@ impl BrokersArgs {
                 let cluster = context.target.cluster()?;
                 cluster.of_kind(NodeKind::Broker).map(|node| node.name.clone()).collect()
             }
-            Target::Addresses(_) => {
+            Target::Addresses(..) => {
                 context.topology().await?.brokers.keys().map(|id| broker_name(*id)).collect()
             }
         };

@@ -9,7 +9,7 @@ use std::time::Duration;
 use clap::Args;
 use serde_json::{Value, json};
 use skep_client::proto::ActivatedJob;
-use skep_client::{Client, JobOutcome, Worker};
+use skep_client::{JobOutcome, Worker};
 use skep_terminal::failure::Failure;
 use skep_terminal::signals::StopSignals;
 
@@ -43,7 +43,7 @@ impl WorkerArgs {
     pub(super) async fn run(self, context: &Context) -> Result<(), Failure> {
         let address = self.orchestrator.unwrap_or_else(|| context.connection.address());
         let mut stop = StopSignals::new()?;
-        let client = Client::connect(&address, context.connection.options()).await?;
+        let client = context.connection.to(&address).connect().await?;
         let cluster = context.target.folder()?.to_owned();
         let ledger = Arc::new(Ledger::new(&cluster.join(STEPS))?);
         let worker = |job_type: &str| {

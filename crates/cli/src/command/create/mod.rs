@@ -67,10 +67,6 @@ pub(crate) struct InstanceArgs {
     /// Business ID, such as an order number; unique among the running instances of the process
     #[arg(long, value_name = "ID", allow_hyphen_values = true)]
     business_id: Option<String>,
-
-    /// Tenant ID
-    #[arg(long, value_name = "ID")]
-    tenant: Option<String>,
 }
 
 impl CreateCommand {
@@ -150,7 +146,6 @@ impl InstanceArgs {
         Ok(CreateProcessInstanceRequest {
             version: self.version.unwrap_or(request.version),
             variables: variables::read(self.variables.as_deref())?,
-            tenant_id: self.tenant.clone().unwrap_or_default(),
             operation_reference: self.operation_reference,
             business_id: self.business_id.clone(),
             ..request

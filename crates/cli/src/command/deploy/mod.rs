@@ -42,10 +42,6 @@ pub(crate) struct DeployArgs {
     #[arg(required = true, value_name = "FILE|FOLDER")]
     files: Vec<PathBuf>,
 
-    /// Tenant ID
-    #[arg(long, value_name = "ID")]
-    tenant: Option<String>,
-
     /// Wait until the reachable partitions have the deployment, or until all have it, up to --request-timeout
     #[arg(long, value_enum, default_value_t = Wait::Reachable)]
     wait: Wait,
@@ -99,7 +95,6 @@ impl DeployArgs {
         for ModelFile { resource, .. } in files {
             request = request.with_resource(&resource.name, resource.content.to_vec());
         }
-        request.tenant_id = self.tenant.clone().unwrap_or_default();
         match self.wait {
             Wait::Reachable => client.deploy_resource(request).await,
             Wait::AllPartitions => client.deploy_resource_everywhere(request).await,

@@ -21,10 +21,6 @@ pub(crate) struct DecisionArgs {
     /// Variables: JSON object, @file, or - for stdin
     #[arg(long, value_name = "JSON|@FILE|-")]
     variables: Option<String>,
-
-    /// Tenant ID
-    #[arg(long, value_name = "ID", default_value = "")]
-    tenant: String,
 }
 
 impl DecisionArgs {
@@ -39,7 +35,6 @@ impl DecisionArgs {
         };
         let request = EvaluateDecisionRequest {
             variables: variables::read(self.variables.as_deref())?,
-            tenant_id: self.tenant,
             ..request
         };
         let answer = connection.connect().await?.evaluate_decision(request).await?;

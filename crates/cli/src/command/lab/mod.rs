@@ -29,10 +29,13 @@ pub(crate) enum LabCommand {
 
 impl LabCommand {
     pub(crate) fn run(self, connection: &ConnectionArgs, format: Format) -> Result<(), Failure> {
+        if let Self::Cluster(cluster::ClusterCommand::Start(_)) = self {
+            connection.reject_client_flags()?;
+        }
         match self {
             Self::Cluster(command) => command.run(format),
             Self::Chaos(command) => command.run(format),
-            Self::Testbench(command) => worker_runtime()?.block_on(command.run(format)),
+            Self::Testbench(command) => worker_runtime()?.block_on(command.run(connection, format)),
             Self::Zbchaos(args) => worker_runtime()?.block_on(args.run(connection)),
         }
     }

@@ -7,6 +7,7 @@ use clap::{Args, Subcommand};
 use serde_json::{Value, json};
 use skep_lab::testbench::{Existing, Run, Settings, runs, under_way};
 
+use crate::connection::ConnectionArgs;
 use crate::duration;
 use crate::failure::Failure;
 use crate::output::{Format, rows_as_table};
@@ -35,6 +36,7 @@ struct FolderArgs {
 #[command(after_help = "\
 Tests are BPMN processes. For each plan they start a cluster of the build, run a smoke test and every
 experiment, and write a report. Without --on, an engine is started to run them; its console shows them.
+TLS and credential options apply to --cluster, or without it to --on.
 
 Exit codes: 0 the build passed; 8 it failed; 13 interrupted; 1 internal error; 2 wrong usage.
 
@@ -129,10 +131,16 @@ pub(crate) struct WatchArgs {
 }
 
 impl TestbenchCommand {
-    pub(crate) async fn run(self, format: Format) -> Result<(), Failure> {
+    pub(crate) async fn run(
+        self,
+        connection: &ConnectionArgs,
+        format: Format,
+    ) -> Result<(), Failure> {
         match self {
-            Self::Start(args) => args.run(format).await,
-            Self::Worker(args) => settings(&args.folder.dir, Some(args.on))?.work().await,
+            Self::Start(args) => args.run(connection, format).await,
+            Self::Worker(args) => {
+                settings(&args.folder.dir, Some(args.on), connection)?.work().await
+            }
             Self::Watch(args) => args.run(format).await,
         }
     }
@@ -142,13 +150,18 @@ impl TestbenchCommand {
 const STEP_MAX: Duration = Duration::from_secs(300);
 
 /// Of a test of this binary.
-pub(crate) fn settings(folder: &Path, on: Option<String>) -> Result<Settings, Failure> {
+pub(crate) fn settings(
+    folder: &Path,
+    on: Option<String>,
+    connection: &ConnectionArgs,
+) -> Result<Settings, Failure> {
     let image = launch::own_binary()?;
     Ok(Settings {
         folder: folder.to_owned(),
         on,
         image,
         existing: None,
+        connection: connection.clone(),
         plans: Vec::new(),
         only: Vec::new(),
         has_namespaces: false,
@@ -160,8 +173,8 @@ pub(crate) fn settings(folder: &Path, on: Option<String>) -> Result<Settings, Fa
 }
 
 impl StartArgs {
-    async fn run(self, format: Format) -> Result<(), Failure> {
-        let mut settings = settings(&self.folder.dir, self.on)?;
+    async fn run(self, connection: &ConnectionArgs, format: Format) -> Result<(), Failure> {
+        let mut settings = settings(&self.folder.dir, self.on, connection)?;
         if let Some(image) = self.image {
             // The worker may have another working directory.
             settings.image = std::path::absolute(&image)

@@ -68,7 +68,8 @@ impl HistoryArgs {
     ) -> Result<Found, Failure> {
         let mut missing = Vec::new();
         if let (Process::Key(field), Some(id)) = (kind.process, &self.place.process) {
-            let wanted = json!({"processDefinitionId": {"$like": id}});
+            let wanted =
+                json!({"processDefinitionId": {"$like": id}, "tenantId": self.place.tenant()});
             let sort = json!([{"field": "processDefinitionKey", "order": "DESC"}]);
             let found =
                 search_history(client, "process-definitions", &wanted, sort, DEFINITIONS_MAX);
@@ -88,7 +89,7 @@ impl HistoryArgs {
     }
 
     fn filter(&self, kind: &Kind) -> Result<Value, Failure> {
-        let mut filter = json!({});
+        let mut filter = json!({"tenantId": self.place.tenant()});
         let like = |pattern: &String| json!({ "$like": pattern });
         if let Some(key) = self.place.instance
             && kind.is_of_instances
@@ -145,7 +146,7 @@ impl HistoryArgs {
                 .map(|(heading, field)| ((*heading).to_owned(), shown(field, &item[*field])));
             Value::Object(cells.collect())
         };
-        self.narrow.print(format, found, &headings, row, |rows| {
+        self.narrow.print(format, found, &headings, row, |headings, rows| {
             if rows.is_empty() {
                 return if found.missing.is_empty() {
                     print_line(&format!("no {}", kind.plural))
@@ -153,7 +154,7 @@ impl HistoryArgs {
                     Ok(())
                 };
             }
-            print_line(&rows_as_cut_table(&headings, rows))?;
+            print_line(&rows_as_cut_table(headings, rows))?;
             found.rest().map_or(Ok(()), |rest| print_line(&rest))
         })
     }

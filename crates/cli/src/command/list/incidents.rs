@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use clap::Args;
 use serde_json::{Value, json};
-use skep_client::Client;
+use skep_client::{AccessProblem, Client};
 
 use super::narrow::{NarrowArgs, keys};
 use super::place::PlaceArgs;
@@ -83,7 +83,8 @@ impl IncidentsArgs {
 
     fn print(&self, format: Format, found: &Found) -> Result<(), Failure> {
         let columns = if self.narrow.state.is_some() { COLUMNS_WITH_STATE } else { COLUMNS };
-        self.narrow.print(format, found, columns, row, |rows| print_table(found, columns, rows))
+        self.narrow
+            .print(format, found, columns, row, |columns, rows| print_table(found, columns, rows))
     }
 }
 
@@ -94,8 +95,11 @@ async fn with_names(client: &Client, mut found: Found) -> Result<Found, Failure>
     }
     let filter = json!({"elementInstanceKey": keys(&found, "elementInstanceKey")});
     let order = json!([{"field": "elementInstanceKey"}]);
-    let elements =
-        search_history(client, "element-instances", &filter, order, found.items.len()).await?;
+    let elements = search_history(client, "element-instances", &filter, order, found.items.len());
+    let elements = match elements.await {
+        Err(failure) if failure.is(AccessProblem::PermissionDenied) => return Ok(found),
+        elements => elements?,
+    };
     let key = |item: &Value| item["elementInstanceKey"].as_str().map(str::to_owned);
     let names = elements.items.iter().map(|it| (key(it), &it["elementName"]));
     let names: BTreeMap<_, _> = names.collect();

@@ -10,7 +10,7 @@ use super::condition;
 use super::csv::print_csv;
 use super::place::PlaceArgs;
 use crate::failure::Failure;
-use crate::output::{Format, note, print_line};
+use crate::output::{Format, note, print_line, with_tenant_column};
 use crate::search::{Found, search_history};
 
 /// Pause between two looks of `--watch`.
@@ -77,6 +77,7 @@ impl NarrowArgs {
         let filter = json!({
             "processInstanceKey": place.instance.map(|key| key.to_string()),
             "processDefinitionId": place.process.as_ref().map(|id| json!({ "$like": id })),
+            "tenantId": place.tenant(),
             "hasIncident": has_incident,
             "variables": self.variables(),
             "businessId": self.business_id(),
@@ -108,9 +109,15 @@ impl NarrowArgs {
         found: &Found,
         headings: &[&str],
         row: impl Fn(&Value) -> Value,
-        table: impl FnOnce(&[Value]) -> Result<(), Failure>,
+        table: impl FnOnce(&[&str], &[Value]) -> Result<(), Failure>,
     ) -> Result<(), Failure> {
-        let rows = || found.items.iter().map(&row).collect::<Vec<_>>();
+        let headings = &with_tenant_column(headings, &found.items, "tenant");
+        let with_tenant = |item: &Value| {
+            let mut row = row(item);
+            row["tenant"] = item["tenantId"].clone();
+            row
+        };
+        let rows = || found.items.iter().map(with_tenant).collect::<Vec<_>>();
         if self.csv || format == Format::Json {
             if self.csv {
                 print_csv(headings, &rows())?;
@@ -126,7 +133,7 @@ impl NarrowArgs {
         if self.watch {
             print_line(CLEAR)?;
         }
-        table(&rows())
+        table(headings, &rows())
     }
 }
 

@@ -3,6 +3,8 @@
 use clap::Args;
 use serde_json::{Value, json};
 
+use crate::connection::GlobalConnection;
+
 // A comment for documentation would become that of the command.
 #[derive(Debug, Args)]
 pub(super) struct PlaceArgs {
@@ -17,9 +19,17 @@ pub(super) struct PlaceArgs {
     /// Filter by element ID; * matches any characters
     #[arg(long, value_name = "ELEMENT_ID")]
     pub(super) element: Option<String>,
+
+    #[command(flatten)]
+    connection: GlobalConnection,
 }
 
 impl PlaceArgs {
+    /// The tenant to filter by.
+    pub(super) fn tenant(&self) -> Option<String> {
+        self.connection.tenant()
+    }
+
     /// The filter of a search, with a field of its own kind.
     pub(super) fn filter(&self, name: &str, value: Option<&str>) -> Value {
         let like = |pattern: &String| json!({ "$like": pattern });
@@ -27,6 +37,7 @@ impl PlaceArgs {
             "processInstanceKey": self.instance.map(|key| key.to_string()),
             "processDefinitionId": self.process.as_ref().map(like),
             "elementId": self.element.as_ref().map(like),
+            "tenantId": self.tenant(),
             name: value,
         })
     }

@@ -3,13 +3,13 @@
 use clap::Args;
 use futures::{StreamExt, TryStreamExt, stream};
 use serde_json::{Value, json};
-use skep_client::Client;
+use skep_client::{AccessProblem, Client};
 
 use super::csv::print_csv;
 use crate::connection::ConnectionArgs;
 use crate::failure::Failure;
 use crate::limits::PROCESSES_COUNTED_CONCURRENTLY;
-use crate::output::{Format, note, print_line, rows_as_table};
+use crate::output::{Format, note, print_line, rows_as_table, with_tenant_column};
 use crate::search::{Found, most, search_history};
 
 const COLUMNS: &[&str] = &[
@@ -60,6 +60,7 @@ impl ProcessesArgs {
         let client = connection.connect().await?;
         let filter = json!({
             "isLatestVersion": true,
+            "tenantId": connection.tenant(),
             "processDefinitionId": self.process.as_ref().map(|id| json!({"$like": id})),
         });
         let sort = json!([{"field": "processDefinitionId"}]);
@@ -74,11 +75,12 @@ impl ProcessesArgs {
             found = found.also_missing(counted.missing);
         }
         let rows: Vec<Value> = processes.iter().map(row).collect();
+        let columns = with_tenant_column(COLUMNS, &processes, "tenant");
         match format {
-            _ if self.csv => print_csv(COLUMNS, &rows)?,
+            _ if self.csv => print_csv(&columns, &rows)?,
             Format::Json => format.list(&[], &processes)?,
             Format::Table if rows.is_empty() => print_line("no processes")?,
-            Format::Table => print_line(&rows_as_table(COLUMNS, &rows))?,
+            Format::Table => print_line(&rows_as_table(&columns, &rows))?,
         }
         if found.is_truncated() && found.items.len() == end {
             note!(
@@ -102,6 +104,7 @@ async fn process(client: &Client, latest: &Value) -> Result<(Value, Found), Fail
         "version": latest["version"],
         "versionTag": latest["versionTag"],
         "processDefinitionKey": latest["processDefinitionKey"],
+        "tenantId": latest["tenantId"],
     });
     let (mut capped, mut counted) = (Vec::new(), Found::default());
     for (name, mut filter) in [
@@ -111,7 +114,14 @@ async fn process(client: &Client, latest: &Value) -> Result<(Value, Found), Fail
         ("completed", json!({"state": "COMPLETED"})),
     ] {
         filter["processDefinitionId"] = json!({"$eq": id});
-        let found = search_history(client, "process-instances", &filter, json!([]), 0).await?;
+        filter["tenantId"] = latest["tenantId"].clone();
+        let found = match search_history(client, "process-instances", &filter, json!([]), 0).await {
+            Err(failure) if failure.is(AccessProblem::PermissionDenied) => {
+                process[name] = Value::Null;
+                continue;
+            }
+            found => found?,
+        };
         process[name] = found.total.into();
         capped.extend(found.has_more.then_some(name));
         counted = counted.also_missing(found.missing);
@@ -123,6 +133,7 @@ async fn process(client: &Client, latest: &Value) -> Result<(Value, Found), Fail
 fn row(process: &Value) -> Value {
     let mut row = process.clone();
     row["process"] = process["processDefinitionId"].clone();
+    row["tenant"] = process["tenantId"].clone();
     for name in process["cappedCounts"].as_array().into_iter().flatten().filter_map(Value::as_str) {
         row[name] = format!("{}+", process[name]).into();
     }

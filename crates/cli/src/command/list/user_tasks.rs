@@ -52,7 +52,9 @@ impl UserTasksArgs {
         let client = connection.connect().await?;
         loop {
             let found = self.find(&client).await?;
-            self.narrow.print(format, &found, COLUMNS, row, |rows| print_table(&found, rows))?;
+            self.narrow.print(format, &found, COLUMNS, row, |columns, rows| {
+                print_table(&found, columns, rows)
+            })?;
             if !self.narrow.again().await {
                 return found.unless_missing("user tasks");
             }
@@ -82,11 +84,11 @@ impl UserTasksArgs {
     }
 }
 
-fn print_table(found: &Found, rows: &[Value]) -> Result<(), Failure> {
+fn print_table(found: &Found, columns: &[&str], rows: &[Value]) -> Result<(), Failure> {
     if rows.is_empty() {
         return if found.missing.is_empty() { print_line("no user tasks") } else { Ok(()) };
     }
-    print_line(&rows_as_table(COLUMNS, rows))?;
+    print_line(&rows_as_table(columns, rows))?;
     found.rest().map_or(Ok(()), |rest| print_line(&rest))
 }
 

@@ -88,8 +88,9 @@ impl ShowArgs {
             report_truncated_values(&[entity]);
             return Ok(());
         }
-        let matching = newest(&client, json!({"businessId": {"$eq": id}}), max).await?;
-        let Some(chosen) = choose(&client, id, &matching).await? else {
+        let filter = json!({"businessId": {"$eq": id}, "tenantId": connection.tenant()});
+        let matching = newest(&client, filter.clone(), max).await?;
+        let Some(chosen) = choose(&client, filter, &matching).await? else {
             matching.unless_missing("process instances")?;
             let what = if key.is_some() { "key or business ID" } else { "business ID" };
             return Err(Failure::guided(
@@ -129,10 +130,13 @@ async fn newest(client: &Client, filter: Value, max: usize) -> Result<Found, Fai
 
 /// The instance that a business ID most likely means. Called instances inherit the ID of their root, and an ID can be
 /// reused by another process or after its instance has ended.
-async fn choose(client: &Client, id: &str, matching: &Found) -> Result<Option<Value>, Failure> {
+async fn choose(
+    client: &Client,
+    mut root: Value,
+    matching: &Found,
+) -> Result<Option<Value>, Failure> {
     if matching.total > 1 {
-        let root =
-            json!({"businessId": {"$eq": id}, "parentProcessInstanceKey": {"$exists": false}});
+        root["parentProcessInstanceKey"] = json!({"$exists": false});
         let mut running = root.clone();
         running["endDate"] = json!({"$exists": false});
         for filter in [running, root] {

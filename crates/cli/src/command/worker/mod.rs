@@ -11,6 +11,7 @@ use skep_client::worker::WorkerEvent;
 use skep_client::{Delivery, JobOutcome, Worker};
 use tokio::sync::{mpsc, watch};
 
+use super::tenants::TenantsArgs;
 use crate::connection::ConnectionArgs;
 use crate::duration;
 use crate::failure::Failure;
@@ -54,6 +55,9 @@ pub(crate) struct WorkerArgs {
     /// Fetch only these variables
     #[arg(long, value_name = "NAME", value_delimiter = ',')]
     fetch: Vec<String>,
+
+    #[command(flatten)]
+    tenants: TenantsArgs,
 
     /// Exit after this many jobs
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
@@ -122,6 +126,7 @@ impl WorkerArgs {
             .with_jobs_active_max(self.max_jobs)
             .with_delivery(self.delivery.into())
             .with_fetch_variables(self.fetch.clone())
+            .with_tenants(self.tenants.selection())
             .with_observer(move |event| {
                 if let Some(line) = line_of(&event) {
                     // A full queue means that nobody reads; the work goes on.
@@ -201,7 +206,10 @@ fn line_of(event: &WorkerEvent<'_>) -> Option<JobLine> {
             }),
         },
         WorkerEvent::SourceFailed(error) => JobLine {
-            text: format!("cannot activate jobs, retrying: {error}"),
+            text: match error.access_problem().and_then(skep_terminal::access::advice) {
+                Some(advice) => format!("cannot activate jobs, retrying: {error}\n{advice}"),
+                None => format!("cannot activate jobs, retrying: {error}"),
+            },
             json: json!({
                 "sourceFailed": {"kind": error.kind().as_str(), "message": error.message()}
             }),

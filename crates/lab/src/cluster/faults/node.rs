@@ -1,13 +1,14 @@
 //! Fault points of one node, over its management port.
 
-use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
+use skep_client::Credentials;
 use skep_env::fault::{FaultKind, FaultSpec, FaultStatus};
 use skep_env::process::ProcessState;
 use skep_terminal::failure::Failure;
-use skep_terminal::http::{read_answer, request_as};
+use skep_terminal::http::read_answer;
+use skep_terminal::server::Server;
 
 use super::{Backend, ClusterFault};
 use crate::cluster::admin::LOOK_PAUSE;
@@ -29,7 +30,7 @@ pub struct NodePort {
     /// Its name, for people.
     pub name: String,
     /// Its management port.
-    pub address: SocketAddr,
+    pub address: Server,
     /// What says that one may ask.
     pub token: String,
     /// Its process, when it is on this machine: what it does can be seen then.
@@ -102,9 +103,10 @@ pub fn points(port: &NodePort) -> Result<Value, Failure> {
 }
 
 fn ask(port: &NodePort, what: (&str, &str), body: Option<&str>) -> Result<Value, Failure> {
-    let answer = request_as(Some(&port.token), port.address, what, body, PATIENCE);
+    let server = port.address.clone().with_credentials(Credentials::bearer(&port.token)?);
+    let answer = server.request(what, body, PATIENCE)?;
     let Some((status, text)) = answer else {
-        let (name, address) = (&port.name, port.address);
+        let (name, address) = (&port.name, &port.address);
         return Err(Failure::Unreachable(format!("{name} does not respond on {address}")));
     };
     let named = |failure| match failure {
@@ -168,7 +170,7 @@ mod tests {
         let process = Process { pid: identity.id, start_ticks: identity.start_ticks };
         let port = NodePort {
             name: "broker-0".to_owned(),
-            address: free,
+            address: free.into(),
             token: "token".to_owned(),
             process: Some(process),
         };

@@ -1,10 +1,10 @@
 //! Fault points of a cluster that is known by the management ports of its nodes only.
 
-use std::net::SocketAddr;
 use std::time::Duration;
 
 use skep_env::fault::FaultSpec;
 use skep_terminal::failure::Failure;
+use skep_terminal::server::Server;
 
 use super::node::{self, NodePort};
 use super::{ClusterFault, Which, at_each, check_ttl, clear_at, cut, directions, is_meant};
@@ -23,10 +23,10 @@ impl Remote {
     ///
     /// # Errors
     /// One of them does not answer, has no fault points, or does not take the token.
-    pub fn find(addresses: &[SocketAddr], token: &str) -> Result<Self, Failure> {
+    pub fn find(addresses: &[Server], token: &str) -> Result<Self, Failure> {
         let named = addresses.iter().map(|address| {
             let (name, token) = (address.to_string(), token.to_owned());
-            let port = NodePort { name, address: *address, token, process: None };
+            let port = NodePort { name, address: address.clone(), token, process: None };
             let name = node::own_name(&port)?;
             Ok(NodePort { name, ..port })
         });
@@ -148,7 +148,7 @@ mod tests {
     use super::*;
 
     /// A node of this name that takes every fault; it tells of what was armed there.
-    fn node(name: &'static str) -> (SocketAddr, mpsc::Receiver<Value>) {
+    fn node(name: &'static str) -> (Server, mpsc::Receiver<Value>) {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let address = listener.local_addr().unwrap();
         let (tell, told) = mpsc::channel();
@@ -189,7 +189,7 @@ mod tests {
                 stream.write_all(answer.as_bytes()).unwrap();
             }
         });
-        (address, told)
+        (address.into(), told)
     }
 
     fn status(id: &str, spec: Value) -> Value {

@@ -108,6 +108,7 @@ async fn deploy(
                 Err(error) if !may_pass(error.kind()) => return Err(error.into()),
                 Err(error) => error.into(),
             },
+            Err(failure) if failure.is_access_error() => return Err(failure),
             Err(failure) => failure,
         };
         if began.elapsed() > RETRY_MAX {

@@ -47,7 +47,7 @@ pub(super) fn pending(context: &Context) -> Result<Option<String>, Failure> {
     let mut pending = Vec::new();
     // Only leaders know.
     for address in context.target.brokers()? {
-        let Some(text) = ask_one(address, "/actuator/distributions") else {
+        let Some(text) = ask_one(&address, "/actuator/distributions")? else {
             return Ok(Some(format!("{address} does not report its distributions")));
         };
         let shown: Value = serde_json::from_str(&text).unwrap_or_default();
@@ -166,7 +166,7 @@ impl LogArgs {
 fn positions(context: &Context, partition: u32) -> Result<BTreeMap<String, u64>, Failure> {
     let mut positions = BTreeMap::new();
     for address in context.target.brokers()? {
-        let Some(text) = ask_one(address, "/actuator/partitions") else { continue };
+        let Some(text) = ask_one(&address, "/actuator/partitions")? else { continue };
         let shown: Value = serde_json::from_str(&text).unwrap_or_default();
         let position = shown[partition.to_string()]["processedPosition"].as_u64();
         positions.extend(position.map(|position| (address.to_string(), position)));

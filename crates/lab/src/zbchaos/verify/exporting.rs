@@ -1,13 +1,13 @@
 //! `zbchaos verify exporting`: what this run was told of comes out of the exporter that `exporting setup` made.
 
 use std::collections::BTreeSet;
-use std::net::SocketAddr;
 use std::time::Duration;
 
 use clap::Args;
 use serde_json::Value;
+use skep_terminal::access;
 use skep_terminal::failure::Failure;
-use skep_terminal::http;
+use skep_terminal::server::Server;
 
 use super::until_right;
 use crate::zbchaos::context::Context;
@@ -79,16 +79,18 @@ fn absent(started: &BTreeSet<i64>, arrived: &BTreeSet<i64>) -> Option<String> {
 }
 
 /// Reads what a partition has, from whichever broker leads it.
-fn read(brokers: &[SocketAddr], partition: u32, arrived: &mut Arrived) -> Result<(), Failure> {
+fn read(brokers: &[Server], partition: u32, arrived: &mut Arrived) -> Result<(), Failure> {
     let mut after = 0;
     loop {
         let path =
             format!("/actuator/records?partition={partition}&after={after}&exporter={EXPORTER}");
-        let answers =
-            brokers.iter().filter_map(|it| http::request(*it, "GET", &path, None, PATIENCE));
         let mut refused = "no broker responds".to_owned();
         let mut found = None;
-        for (status, text) in answers {
+        for broker in brokers {
+            let Some((status, text)) = broker.request(("GET", &path), None, PATIENCE)? else {
+                continue;
+            };
+            access::check(status, &text)?;
             if status == 200 {
                 found = Some(text);
                 break;

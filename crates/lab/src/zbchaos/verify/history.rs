@@ -1,7 +1,6 @@
 //! `zbchaos verify search` and `view`: what happened can be found.
 
 use std::collections::BTreeMap;
-use std::net::SocketAddr;
 use std::time::Duration;
 
 use clap::Args;
@@ -52,7 +51,7 @@ impl SearchArgs {
         // It was acknowledged: whichever gateway is asked next has to know it, at once.
         let gateways = context.entrances()?;
         for address in &gateways {
-            let client = Client::connect(address, context.connection.options()).await?;
+            let client = context.gateway().to(address).connect().await?;
             if find(&client, created).await? != 1 {
                 return Err(Failure::guided(
                     8,
@@ -99,7 +98,7 @@ impl ViewArgs {
             let now = views(context)?;
             for (place, view) in &now {
                 // What comes from here on does not count: the log may never be at rest.
-                wanted.entry(*place).or_insert(view.end);
+                wanted.entry(place.clone()).or_insert(view.end);
             }
             Ok(behind(&now, &wanted))
         })
@@ -109,7 +108,7 @@ impl ViewArgs {
 }
 
 /// Broker and partition.
-type Place = (SocketAddr, u64);
+type Place = (String, u64);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct View {
@@ -122,7 +121,7 @@ struct View {
 fn views(context: &Context) -> Result<BTreeMap<Place, View>, Failure> {
     let mut views = BTreeMap::new();
     for address in context.target.brokers()? {
-        let text = ask_one(address, "/actuator/view").ok_or_else(|| {
+        let text = ask_one(&address, "/actuator/view")?.ok_or_else(|| {
             Failure::Unreachable(format!("{address} does not report the status of its views"))
         })?;
         let shown: Value = serde_json::from_str(&text).unwrap_or_default();
@@ -130,7 +129,7 @@ fn views(context: &Context) -> Result<BTreeMap<Place, View>, Failure> {
             let position = one["position"].as_u64();
             let end = position.unwrap_or(0) + one["lagRecords"].as_u64().unwrap_or(0);
             let partition = one["partitionId"].as_u64().unwrap_or(0);
-            views.insert((address, partition), View { position, end });
+            views.insert((address.to_string(), partition), View { position, end });
         }
     }
     Ok(views)
@@ -142,7 +141,7 @@ fn behind(now: &BTreeMap<Place, View>, wanted: &BTreeMap<Place, u64>) -> Option<
         return Some("no broker has a view".to_owned());
     }
     wanted.iter().find_map(|((address, partition), wanted)| {
-        let position = now.get(&(*address, *partition)).and_then(|view| view.position);
+        let position = now.get(&(address.clone(), *partition)).and_then(|view| view.position);
         let is_there = position.is_some_and(|position| position >= *wanted);
         (!is_there).then(|| {
             format!("the view of partition {partition} at {address} is at {position:?} of {wanted}")
@@ -156,9 +155,9 @@ mod tests {
 
     #[test]
     fn a_view_is_up_to_date_when_it_has_what_was_there_at_the_beginning() {
-        let place = (SocketAddr::from(([127, 0, 0, 1], 9600)), 2);
-        let at = |position, end| BTreeMap::from([(place, View { position, end })]);
-        let wanted = BTreeMap::from([(place, 40)]);
+        let place = || ("127.0.0.1:9600".to_owned(), 2);
+        let at = |position, end| BTreeMap::from([(place(), View { position, end })]);
+        let wanted = BTreeMap::from([(place(), 40)]);
         assert_eq!(behind(&at(Some(40), 70), &wanted), None);
         let text = behind(&at(Some(39), 70), &wanted).unwrap();
         assert!(text.contains("partition 2") && text.contains("Some(39) of 40"), "{text}");

@@ -137,6 +137,7 @@ impl InstanceArgs {
             let client = context.client().await?;
             let started = match start.once(&client).await {
                 Ok(started) => started,
+                Err(failure) if failure.is_access_error() => return Err(failure),
                 Err(failure) => {
                     let text = failure.text();
                     context.say.verbose(&format!(

@@ -89,7 +89,9 @@ async fn until_right(
             Ok(None) => return Ok(()),
             Ok(Some(wrong)) => wrong,
             // What cannot be asked now may answer in a moment; what is asked wrongly never will.
-            Err(failure) if failure.exit_code() == 2 => return Err(failure),
+            Err(failure) if failure.exit_code() == 2 || failure.is_access_error() => {
+                return Err(failure);
+            }
             Err(failure) => failure.text(),
         };
         if began.elapsed() > patience {

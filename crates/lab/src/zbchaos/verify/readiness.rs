@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use clap::Args;
-use serde_json::Value;
 use skep_terminal::failure::Failure;
 
 use super::{replicas, until_right};
@@ -13,7 +12,7 @@ use crate::cluster::health::{Health, health};
 use crate::cluster::state::NodeState;
 use crate::quiet::Quiet;
 use crate::zbchaos::context::Context;
-use crate::zbchaos::target::{Target, ask_one};
+use crate::zbchaos::target::{Target, ask_each};
 
 /// How long it may take, as in the original.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(300);
@@ -89,11 +88,7 @@ fn nodes(context: &Context) -> Result<Option<String>, Failure> {
 
 /// A replica that has not reached its leader's position of the first look.
 fn lag(context: &Context, wanted: &mut BTreeMap<u64, u64>) -> Result<Option<String>, Failure> {
-    let brokers = context.target.brokers()?;
-    let shown: Vec<Value> = brokers
-        .into_iter()
-        .filter_map(|address| serde_json::from_str(&ask_one(address, "/actuator/partitions")?).ok())
-        .collect();
+    let shown = ask_each(&context.target.brokers()?, "/actuator/partitions")?;
     let replicas = || shown.iter().flat_map(|node| node.as_object().into_iter().flatten());
     for (partition, replica) in replicas().filter(|(_, replica)| replica["role"] == "LEADER") {
         let Ok(partition) = partition.parse() else { continue };

@@ -36,7 +36,7 @@ type States = BTreeMap<u32, Vec<(u64, String)>>;
 pub(super) fn different(context: &Context) -> Result<Option<String>, Failure> {
     let mut states = States::new();
     for address in context.target.brokers()? {
-        let Some(replicas) = states_of(address) else {
+        let Some(replicas) = states_of(&address)? else {
             return Ok(Some(format!("{address} does not report its state digests")));
         };
         for (partition, replica) in replicas {

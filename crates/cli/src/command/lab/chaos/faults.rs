@@ -2,12 +2,11 @@
 
 mod spec;
 
-use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
 use serde_json::{Value, json};
-use skep_terminal::http::management;
+use skep_terminal::connection::GlobalConnection;
 
 use crate::failure::Failure;
 use crate::output::Format;
@@ -60,13 +59,16 @@ struct WhereArgs {
         hide_env_values = true
     )]
     chaos_token: Option<String>,
+
+    #[command(flatten)]
+    connection: GlobalConnection,
 }
 
 impl WhereArgs {
     /// The one node that is meant, unless it is a folder.
     fn port(&self) -> Result<Option<NodePort>, Failure> {
         let Some(text) = &self.management else { return Ok(None) };
-        let address: SocketAddr = management(text)?.into_iter().next().ok_or_else(|| {
+        let address = self.connection.management(text)?.into_iter().next().ok_or_else(|| {
             Failure::Usage(format!("{text:?} is not an address like 127.0.0.1:9600"))
         })?;
         let token = self.chaos_token.clone().ok_or_else(|| {

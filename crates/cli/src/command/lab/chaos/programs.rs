@@ -6,11 +6,14 @@ use std::path::{Path, PathBuf};
 use skep_chaos::{Program, Programs};
 use skep_lab::zbchaos::SCRIPTS;
 
+use crate::connection::ConnectionArgs;
+
 /// Resolves built-in names to this program itself.
 #[derive(Debug, Clone)]
 pub(crate) struct BuiltIn {
     program: PathBuf,
     env: Vec<(OsString, OsString)>,
+    connection: Option<ConnectionArgs>,
 }
 
 impl BuiltIn {
@@ -18,7 +21,12 @@ impl BuiltIn {
     pub(crate) fn new(program: PathBuf, cluster: Option<&Path>) -> Self {
         let env = cluster
             .map(|folder| (OsString::from("SKEP_CLUSTER_DIR"), folder.as_os_str().to_owned()));
-        Self { program, env: env.into_iter().collect() }
+        Self { program, env: env.into_iter().collect(), connection: None }
+    }
+
+    /// Passes these connection settings in the environment.
+    pub(crate) fn with_connection(self, connection: &ConnectionArgs) -> Self {
+        Self { connection: Some(connection.clone()), ..self }
     }
 }
 
@@ -31,10 +39,12 @@ impl Programs for BuiltIn {
                 &["zbchaos", "script", SCRIPTS.iter().find(|known| **known == stem)?]
             }
         };
+        let connection = self.connection.iter().flat_map(ConnectionArgs::environment);
+        let connection = connection.map(|(name, value)| (OsString::from(name), value));
         Some(Program {
             program: self.program.clone(),
             leading: leading.iter().map(OsString::from).collect(),
-            env: self.env.clone(),
+            env: self.env.iter().cloned().chain(connection).collect(),
         })
     }
 }

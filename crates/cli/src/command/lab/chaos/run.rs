@@ -16,6 +16,7 @@ use super::programs::BuiltIn;
 use super::report::ReportFormat;
 use super::watch::Watch;
 use super::{lock, report};
+use crate::connection::GlobalConnection;
 use crate::failure::Failure;
 use crate::output::Format;
 use skep_lab::cluster::launch;
@@ -97,6 +98,9 @@ pub(crate) struct RunArgs {
 
     #[command(flatten)]
     log: LogArgs,
+
+    #[command(flatten)]
+    connection: GlobalConnection,
 }
 
 const HYPOTHESIS_STRATEGIES: [&str; 6] = [
@@ -181,7 +185,8 @@ impl RunArgs {
         };
         let lock = lock::take(&self.dir)?;
         let program = launch::own_binary()?;
-        let programs = BuiltIn::new(program, lock.as_ref().map(|(folder, _)| folder.as_path()));
+        let programs = BuiltIn::new(program, lock.as_ref().map(|(folder, _)| folder.as_path()))
+            .with_connection(&self.connection);
         let (sender, signals) = Signals::channel();
         listen(&sender)
             .map_err(|error| Failure::Local(format!("cannot install signal handlers: {error}")))?;

@@ -7,6 +7,7 @@ use serde_json::json;
 use skep_lab::suite::Settings;
 
 use crate::command::lab::testbench;
+use crate::connection::GlobalConnection;
 use crate::failure::Failure;
 use crate::output::Format;
 use skep_lab::cluster::plan::PlanName;
@@ -62,12 +63,16 @@ pub(crate) struct SuiteArgs {
     /// List the experiments without running them
     #[arg(long)]
     list: bool,
+
+    #[command(flatten)]
+    connection: GlobalConnection,
 }
 
 impl SuiteArgs {
     pub(super) fn run(self, format: Format) -> Result<(), Failure> {
         if let (Some(on), false) = (&self.on, self.list) {
-            let mut settings = testbench::settings(&self.report, Some(on.clone()))?;
+            let mut settings =
+                testbench::settings(&self.report, Some(on.clone()), &self.connection)?;
             settings.plans = vec![self.plan.text().to_owned()];
             settings.only = self.only;
             settings.has_namespaces = !self.no_netns;

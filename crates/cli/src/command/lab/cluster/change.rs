@@ -1,11 +1,12 @@
 //! `skep cluster scale`, `rebalance`, `changes`: a cluster changed while it works, here or elsewhere.
 
-use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
 use clap::Args;
 use serde_json::{Value, json};
+use skep_terminal::connection::GlobalConnection;
 use skep_terminal::http;
+use skep_terminal::server::Server;
 
 use super::FolderArgs;
 use crate::duration;
@@ -30,13 +31,16 @@ struct TargetArgs {
 
     #[command(flatten)]
     folder: FolderArgs,
+
+    #[command(flatten)]
+    connection: GlobalConnection,
 }
 
 impl TargetArgs {
     /// The addresses that may be asked, in this order.
-    fn addresses(&self) -> Result<Vec<SocketAddr>, Failure> {
+    fn addresses(&self) -> Result<Vec<Server>, Failure> {
         if let Some(text) = &self.management {
-            return http::management(text);
+            return self.connection.management(text);
         }
         let folder = admin::full_path(&self.folder.dir)?;
         let cluster: ClusterState = admin::existing(&folder)?;
