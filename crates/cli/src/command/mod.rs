@@ -35,6 +35,7 @@ mod set;
 mod show;
 mod status;
 mod suspend;
+mod tenants;
 mod throw;
 mod update;
 mod worker;
@@ -148,6 +149,9 @@ pub(crate) enum Command {
 impl Command {
     /// Runs the command to its end.
     pub(crate) fn run(self, connection: &ConnectionArgs, format: Format) -> Result<(), Failure> {
+        if matches!(self, Self::Serve(_) | Self::Gateway(_) | Self::Config(_) | Self::Demo(_)) {
+            connection.reject_client_flags()?;
+        }
         match self {
             Self::Serve(args) => args.run(),
             Self::Gateway(args) => args.run(),

@@ -6,10 +6,12 @@ mod backup;
 mod cluster;
 #[cfg(all(feature = "lab", target_os = "linux"))]
 mod cluster_tls;
+mod connecting;
 mod exporters;
 mod identity;
 mod instances;
 mod models;
+mod proxy;
 mod server;
 #[cfg(all(feature = "lab", target_os = "linux"))]
 mod testbench;

@@ -9,7 +9,7 @@ use super::Tree;
 const LAW: [(&str, &[&str]); 30] = [
     ("testing", &[]),
     ("yaml", &[]),
-    ("http", &["env"]),
+    ("http", &["text", "env"]),
     ("tls", &["env", "text"]),
     ("text", &[]),
     ("xml", &[]),
@@ -32,7 +32,7 @@ const LAW: [(&str, &[&str]); 30] = [
         ],
     ),
     ("gateway", &["text", "feel", "broker", "view", "search", "protocol", "env", "http", "tls"]),
-    ("client", &[]),
+    ("client", &["http"]),
     ("chaos", &["text", "yaml", "http", "client", "env"]),
     ("check", &["protocol", "engine"]),
     ("random", &["text", "feel", "dmn", "bpmn"]),
