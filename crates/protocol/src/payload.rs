@@ -246,7 +246,7 @@ impl Payload {
                 value.error_message.len() + value.retry_step.len() + path
             }
             Self::ProcessInstanceBusinessId(_, value) => value.business_id.len(),
-            identity_payload!() | Self::IdentitySetup(..) => self.encoded_len(),
+            identity_payload!() | Self::IdentitySetup(..) | Self::Audit(..) => self.encoded_len(),
             Self::Error(_, value) => value.exception_message.len(),
             Self::Decision(..)
             | Self::Timer(..)

@@ -103,6 +103,16 @@ impl Identity {
         let initialized = gateway.initialize_identity(&self.config.initialization).await;
         let has_administrator = initialized.map_err(message)?;
         match &mut self.administrator {
+            // A stored user could not log in.
+            _ if self.has_identity_provider => {
+                if !has_administrator {
+                    tracing::warn!(
+                        "nobody has the role admin: name a user or client of the identity provider in \
+                         CAMUNDA_SECURITY_INITIALIZATION_DEFAULTROLES_ADMIN_USERS or _CLIENTS"
+                    );
+                }
+                Ok(None)
+            }
             Some(administrator) => administrator.ensure(gateway, has_administrator).await,
             None => Ok(None),
         }

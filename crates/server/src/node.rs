@@ -207,9 +207,11 @@ impl Opened {
         // Request durations use the system clock, even with virtual time.
         let gateway =
             Gateway::with_policy(Arc::new(node.clone()), Arc::new(SystemClock), address, policy);
-        if gateway.is_exposed() {
+        let ports = [addresses.rest, addresses.grpc, addresses.management];
+        if let Some(port) = ports.iter().find(|it| !policy.authenticates && !it.ip().is_loopback())
+        {
             tracing::warn!(
-                bind = %addresses.rest.ip(),
+                bind = %port.ip(),
                 "authentication is off: anybody who reaches these ports may do everything; set --auth basic or \
                  --auth oidc"
             );

@@ -40,7 +40,7 @@ pub struct Keeping {
     /// How long.
     pub history: History,
     /// Retention of audit log entries.
-    pub audit_retention: std::time::Duration,
+    pub audit_retention: Duration,
     /// By which clock.
     pub time: RetentionTime,
     /// What has ended goes before its time when the disk is nearly full.

@@ -112,6 +112,7 @@ pub(super) fn denial(state: &State, rights: &Rights, progress: &Progress) -> Opt
         | Progress::Variables(_)
         | Progress::BatchOperations(_)
         | Progress::BatchItems(_)
+        | Progress::Identity(_)
         | Progress::Forbidden => Some(Finding::Forbidden(())),
     }
 }

@@ -98,7 +98,7 @@ impl Scope {
 }
 
 impl Gateway {
-    pub(super) fn has_identity_provider(&self) -> bool {
+    pub(crate) fn has_identity_provider(&self) -> bool {
         self.identity_replica().options.get().is_some_and(|it| it.has_identity_provider)
     }
 

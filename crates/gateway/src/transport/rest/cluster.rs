@@ -104,7 +104,8 @@ pub(super) fn anonymous() -> Json {
     json
 }
 
-pub(super) async fn configuration() -> Json {
+pub(super) async fn configuration(State(gateway): State<Gateway>) -> Json {
+    let policy = gateway.policy();
     let mut job_metrics = Json::object();
     // The view counts them by the minute.
     job_metrics.boolean("enabled", true);
@@ -116,11 +117,11 @@ pub(super) async fn configuration() -> Json {
     let mut components = Json::object();
     components.strings("active", &[]);
     let mut deployment = Json::object();
-    deployment.boolean("isMultiTenancyEnabled", false);
+    deployment.boolean("isMultiTenancyEnabled", policy.has_tenants);
     deployment.integer("maxRequestSize", i64::try_from(REQUEST_BYTES_MAX).unwrap_or(i64::MAX));
     let mut authentication = Json::object();
-    authentication.boolean("canLogout", false);
-    authentication.boolean("isLoginDelegated", false);
+    authentication.boolean("canLogout", policy.authenticates);
+    authentication.boolean("isLoginDelegated", gateway.has_identity_provider());
     let mut cloud = Json::object();
     cloud.null("stage");
 

@@ -221,7 +221,14 @@ async fn the_grpc_port_takes_large_tokens_and_rejects_bad_ones() {
     let provider = MockProvider::start().await;
     let gateway = serve([]).gateway;
     let bind = "127.0.0.1".parse().unwrap();
-    let ports = ListenAddresses { bind, rest_port: 0, grpc_port: 0, management_port: 0 };
+    let ports = ListenAddresses {
+        bind,
+        rest_bind: None,
+        management_bind: None,
+        rest_port: 0,
+        grpc_port: 0,
+        management_port: 0,
+    };
     let listeners = Listeners::bind(&ports).await.unwrap();
     let url = format!("http://{}", listeners.addresses().unwrap().grpc);
     let settings =

@@ -66,19 +66,24 @@ impl Backend for Switch {
 
     async fn activate_jobs(
         &self,
+        caller: skep_protocol::Caller,
         partition: PartitionId,
         request: JobBatchRecord,
         timeout: Duration,
     ) -> Result<Box<dyn Delivery>, SubmitError> {
-        Backend::activate_jobs(&self.node(), partition, request, timeout).await
+        Backend::activate_jobs(&self.node(), caller, partition, request, timeout).await
     }
 
     fn jobs_available(&self, job_type: &str) -> BoxFuture<'static, ()> {
         Backend::jobs_available(&self.node(), job_type)
     }
 
-    fn open_job_stream(&self, request: JobBatchRecord) -> Result<Box<dyn JobStream>, SubmitError> {
-        Backend::open_job_stream(&self.node(), request)
+    fn open_job_stream(
+        &self,
+        caller: skep_protocol::Caller,
+        request: JobBatchRecord,
+    ) -> Result<Box<dyn JobStream>, SubmitError> {
+        Backend::open_job_stream(&self.node(), caller, request)
     }
 
     fn job_streams(&self) -> Vec<OpenStream> {
