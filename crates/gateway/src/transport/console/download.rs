@@ -42,7 +42,8 @@ pub(super) async fn csv(
         request = request.extension(peer.clone());
     }
     match request.body(Body::from(search)) {
-        Ok(request) => Ok(api.oneshot(request).await.into_response()),
-        Err(_) => Err(problem::not_found().await),
+        // A decoded `?` or `#` would end the path early and select another route.
+        Ok(request) if !list.contains(['?', '#']) => Ok(api.oneshot(request).await.into_response()),
+        _ => Err(problem::not_found().await),
     }
 }
