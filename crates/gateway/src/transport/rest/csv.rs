@@ -33,10 +33,10 @@ pub(super) async fn export(
     request: Request,
     next: Next,
 ) -> Response {
-    if request.extensions().get::<LinkedSearch>().is_some_and(|link| !is_search_path(&link.0)) {
-        return problem::not_found().await.into_response();
-    }
     let path = request.uri().path().to_owned();
+    if request.extensions().get::<LinkedSearch>().is_some_and(|link| !is_search_path(&link.0)) {
+        return problem::write(problem::not_found().await.into_response(), &path);
+    }
     let is_search = request.method() == Method::POST && path.ends_with("/search");
     if !is_search || !accepts_csv(&request) {
         return next.run(request).await;
