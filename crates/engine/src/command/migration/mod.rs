@@ -59,8 +59,9 @@ pub(super) fn migrate(
         ProcessInstanceMigrationRecord { process_instance_key: key, ..value.clone() },
     );
     if value.dry_run {
-        context.respond_accepted(key, done);
-        return context.forget_command();
+        // In this order: later searches wait for the position in the response, so it has to exist.
+        context.forget_command();
+        return context.respond_accepted(key, done);
     }
     let old = instance.record.process_definition_key;
     context.event(key, done.clone());

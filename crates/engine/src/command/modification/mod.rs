@@ -39,8 +39,9 @@ pub(super) fn modify(
         ProcessInstanceModificationRecord { process_instance_key: key, ..value.clone() },
     );
     if value.dry_run {
-        context.respond_accepted(key, done);
-        return context.forget_command();
+        // In this order: later searches wait for the position in the response, so it has to exist.
+        context.forget_command();
+        return context.respond_accepted(key, done);
     }
     for ((scope_key, flow_id), count) in &plan.tokens {
         context.delete_tokens(*scope_key, flow_id, *count);
