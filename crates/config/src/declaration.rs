@@ -27,7 +27,7 @@ pub struct Declaration {
     pub(crate) roles: u8,
     pub(crate) default: Option<&'static str>,
     default_help: Option<&'static str>,
-    aliases: &'static [&'static str],
+    pub(crate) aliases: &'static [&'static str],
     pub(crate) section: &'static str,
     pub(crate) help: &'static str,
     pub(crate) kind: Kind,

@@ -30,7 +30,7 @@ mod tests {
     }
 
     #[test]
-    fn what_feature_protection_is_refused_with_its_name_and_without_its_value() {
+    fn an_unknown_security_variable_is_refused_with_its_name_and_without_its_value() {
         for (name, value, what) in [
             ("SKEP_SSL_CERT", "/certs/secret-place.pem", "protection"),
             ("SKEP_AUTH_ENABLED", "true", "protection"),
@@ -42,7 +42,21 @@ mod tests {
     }
 
     #[test]
-    fn who_feature_none_gets_none() {
+    fn two_names_of_a_tls_switch_must_agree() {
+        for (off, on) in [
+            ("CAMUNDA_API_GRPC_SSL_ENABLED", "ZEEBE_BROKER_GATEWAY_SECURITY_ENABLED"),
+            (
+                "ZEEBE_BROKER_NETWORK_SECURITY_ENABLED",
+                "ZEEBE_BROKER_GATEWAY_CLUSTER_SECURITY_ENABLED",
+            ),
+        ] {
+            let text = refused(&[(off, "false"), (on, "true")]).expect("is refused");
+            assert!(text.contains(off) && text.contains(on), "{text}");
+        }
+    }
+
+    #[test]
+    fn settings_that_leave_protection_off_are_accepted() {
         let open = "CAMUNDA_SECURITY_AUTHENTICATION_UNPROTECTEDAPI";
         for pairs in [
             &[("ZEEBE_BROKER_GATEWAY_SECURITY_ENABLED", "false")][..],

@@ -7,10 +7,11 @@ use skep_protocol::fields::Field;
 use skep_protocol::{
     AuditIntent, AuditRecord, BatchOperationLifecycleIntent, Command, DEFAULT_TENANT, EntityType,
     GlobalListenerIntent, IdentityIntent, IdentityRecord, IdentitySetupIntent, JobIntent, Key,
-    NO_KEY, Payload, ProcessInstanceIntent, Record, RecordType, RejectionType, UserTaskIntent,
+    NO_KEY, Payload, ProcessInstanceIntent, RecordType, RejectionType, UserTaskIntent,
 };
 
 use crate::context::Context;
+use crate::outcome::{Effect, RequestId, Response};
 use crate::state::State;
 
 /// AUDIT_LOG RECORD.
@@ -26,6 +27,7 @@ pub(crate) struct Draft {
     entry: AuditRecord,
     /// The command is a worker's routine, and audited only if it is denied.
     is_routine: bool,
+    request: Option<RequestId>,
 }
 
 /// Begins the entry of a command, while the entity that it names still exists.
@@ -38,7 +40,7 @@ pub(crate) fn draft(context: &Context<'_>, command: &Command) -> Option<Draft> {
     let mut entry = AuditRecord::new(&command.caller, "", context.now_ms);
     if let Some((intent, row)) = payload.identity() {
         describe_identity(&mut entry, intent, row);
-        return Some(Draft { entry, is_routine: false });
+        return Some(Draft { entry, is_routine: false, request: context.request });
     }
     let (action, entity_type, operation_type) = classify(payload);
     (entry.action, entry.operation_type) = (action.to_owned(), operation_type.to_owned());
@@ -56,26 +58,42 @@ pub(crate) fn draft(context: &Context<'_>, command: &Command) -> Option<Draft> {
     entry.entity_key = if key == NO_KEY { String::new() } else { key.to_string() };
     locate(&mut entry, &context.state, payload, key);
     describe(&mut entry, payload);
-    let is_routine = matches!(
-        payload,
-        Payload::JobBatch(..)
-            | Payload::Job(JobIntent::Complete | JobIntent::Fail | JobIntent::ThrowError, _)
-    );
-    Some(Draft { entry, is_routine })
+    let is_foreign = entry.process_instance_key != NO_KEY
+        && command.caller.rights().is_some_and(|it| !it.has_tenant(&entry.tenant_id));
+    let is_veto = describe_veto(&mut entry, &context.state, payload);
+    let is_routine = !is_foreign
+        && !is_veto
+        && matches!(
+            payload,
+            Payload::JobBatch(..)
+                | Payload::Job(JobIntent::Complete | JobIntent::Fail | JobIntent::ThrowError, _)
+        );
+    Some(Draft { entry, is_routine, request: context.request })
 }
 
 impl Draft {
-    /// Completes the entry from the command's records, and writes it.
+    /// Completes the entry from the command's records and its response, and writes it.
     pub(crate) fn write(self, context: &mut Context<'_>, command: &Command) {
-        let Self { mut entry, is_routine } = self;
-        let records = &context.outcome.records;
-        let value_type = command.payload.value_type();
-        let is_own = |record: &&Record| record.payload.value_type() == value_type;
-        let rejection = records.iter().filter(is_own).find_map(|record| record.rejection.as_ref());
+        let Self { mut entry, is_routine, request } = self;
+        let outcome = &*context.outcome;
+        // A dry run, or an activation that found no job, writes nothing.
+        if outcome.records.is_empty() {
+            return;
+        }
+        // The records do not tell: a repeated creation is rejected and succeeds, a correlation has events and fails.
+        let response = outcome.effects.iter().rev().find_map(|effect| match effect {
+            Effect::Respond { request: to, response } if Some(*to) == request => Some(response),
+            _ => None,
+        });
+        let rejection = match response {
+            Some(Response::Rejected { rejection, .. }) => Some(rejection),
+            _ => None,
+        };
         if is_routine && rejection.is_none_or(|it| it.kind != RejectionType::Forbidden) {
             return;
         }
-        let mut events = records.iter().filter(|record| record.record_type == RecordType::Event);
+        let mut events = outcome.records.iter().filter(|it| it.record_type == RecordType::Event);
+        let value_type = command.payload.value_type();
         if let Payload::IdentitySetup(..) = command.payload {
             // Every start repeats these commands; only a change is worth an entry.
             let Some((_, row)) = events.find_map(|it| it.payload.identity()) else { return };
@@ -83,8 +101,10 @@ impl Draft {
             entry.entity_key.clone_from(&row.id);
         } else if let Some(rejection) = rejection {
             entry.reason = format!("{}: {}", rejection.kind.name(), rejection.reason);
-        } else if let Some(event) = events.find(is_own) {
-            complete(&mut entry, event);
+        } else if let Some(event) = events.find(|it| it.payload.value_type() == value_type) {
+            complete(&mut entry, event.key, &event.payload);
+        } else if let Some(Response::Accepted { key, payload, .. }) = response {
+            complete(&mut entry, *key, payload);
         }
         let key = context.next_key();
         context.event(key, Payload::Audit(AuditIntent::Recorded, Box::new(entry.bounded())));
@@ -159,7 +179,15 @@ fn locate(entry: &mut AuditRecord, state: &State, payload: &Payload, key: Key) {
         Payload::Job(..) => state.jobs.read(&key, |it| it.record.element_instance_key),
         Payload::UserTask(..) => state.user_tasks.read(&key, |it| it.record.element_instance_key),
         Payload::Incident(..) => state.incidents.read(&key, |it| it.element_instance_key),
-        _ => Some(key),
+        // Only commands that inherit the tenant of an element: any other would put its process into the caller's tenant.
+        Payload::ProcessInstance(..)
+        | Payload::ProcessInstanceBusinessId(..)
+        | Payload::ProcessInstanceModification(..)
+        | Payload::ProcessInstanceMigration(..)
+        | Payload::HistoryDeletion(..)
+        | Payload::AdHocSubProcessInstruction(..)
+        | Payload::VariableDocument(..) => Some(key),
+        _ => None,
     };
     let Some(element) = element.filter(|key| *key != NO_KEY) else { return };
     let of_element = state.element_instances.read(&element, |it| {
@@ -202,9 +230,27 @@ fn describe(entry: &mut AuditRecord, payload: &Payload) {
     };
 }
 
+/// If a task listener denies a change, makes the entry one of that task: the change itself was recorded as accepted.
+fn describe_veto(entry: &mut AuditRecord, state: &State, payload: &Payload) -> bool {
+    let Payload::Job(JobIntent::Complete, job) = payload else { return false };
+    let Some(result) = job.result.as_ref().filter(|result| result.denied) else { return false };
+    let task = state.element_instances.read(&entry.element_instance_key, |it| it.user_task_key);
+    let Some(task) = task.filter(|key| *key != NO_KEY) else { return false };
+    *entry = AuditRecord {
+        action: "deny_user_task_change".to_owned(),
+        category: "USER_TASKS".to_owned(),
+        operation_type: "UNKNOWN".to_owned(),
+        entity_type: "USER_TASK".to_owned(),
+        entity_key: task.to_string(),
+        entity_description: result.denied_reason.clone(),
+        ..std::mem::take(entry)
+    };
+    true
+}
+
 /// Adds what only the resulting event knows: a new key, and the definition that was chosen.
-fn complete(entry: &mut AuditRecord, event: &Record) {
-    if let Some((_, row)) = event.payload.identity() {
+fn complete(entry: &mut AuditRecord, key: Key, event: &Payload) {
+    if let Some((_, row)) = event.identity() {
         if row.entity_type() == EntityType::Authorization {
             entry.entity_key.clone_from(&row.id);
             describe_authorization(entry, row);
@@ -214,15 +260,15 @@ fn complete(entry: &mut AuditRecord, event: &Record) {
     if !entry.entity_key.is_empty() {
         return;
     }
-    event.payload.fields().visit(&mut |name, field| match (name, field) {
+    event.fields().visit(&mut |name, field| match (name, field) {
         ("bpmnProcessId", Field::Text(id)) => id.clone_into(&mut entry.bpmn_process_id),
         ("processDefinitionKey", Field::Key(key)) => entry.process_definition_key = key,
         ("processInstanceKey", Field::Key(key)) => entry.process_instance_key = key,
         ("decisionKey", Field::Key(key)) => entry.decision_key = key,
         _ => {}
     });
-    let is_instance = matches!(event.payload, Payload::ProcessInstanceCreation(..));
-    entry.entity_key = if is_instance { entry.process_instance_key } else { event.key }.to_string();
+    let is_instance = matches!(event, Payload::ProcessInstanceCreation(..));
+    entry.entity_key = if is_instance { entry.process_instance_key } else { key }.to_string();
 }
 
 fn describe_identity(entry: &mut AuditRecord, intent: IdentityIntent, row: &IdentityRecord) {

@@ -244,7 +244,8 @@ fn awaits_switch(resolver: &mut Resolver, certificate: &Declaration, key: &Decla
     awaits
 }
 
-/// Rejects a leftover `enabled: false` of another product that would cancel a certificate set for Skep.
+/// Rejects a leftover `enabled: false` of another product that would cancel a certificate set for Skep, or another
+/// name of the same switch.
 fn reject_contradiction(
     resolver: &mut Resolver,
     switch: &Declaration,
@@ -253,6 +254,14 @@ fn reject_contradiction(
     let is_foreign = |setting: &Declaration| {
         is_set_as(resolver, setting, &["ZEEBE", "CAMUNDA", "SERVER", "MANAGEMENT"])
     };
+    let is_on = |name: &&&str| {
+        let value = resolver.properties.get(name).map(|it| it.value.to_lowercase());
+        value.is_some_and(|it| ["true", "on", "yes", "1"].contains(&&*it))
+    };
+    if let Some(other) = switch.aliases.iter().find(is_on).filter(|_| is_foreign(switch)) {
+        let error = format!("turns TLS off, but {other} turns it on; remove one of them");
+        return resolver.reject(&[switch], error);
+    }
     let own = certificates.iter().find(|it| resolver.origin(it).is_some() && !is_foreign(it));
     if let Some(certificate) = own.filter(|_| is_foreign(switch)) {
         let error = format!(

@@ -53,7 +53,6 @@ impl Check<'_, '_> {
     fn run(&mut self) -> Verdict {
         let command = self.command;
         let key = command.key;
-        let key_or = |other: Key| if key == NO_KEY { other } else { key };
         match &command.payload {
             Payload::Deployment(DeploymentIntent::Create, value) => {
                 self.member_of(&value.tenant_id)?;
@@ -75,66 +74,10 @@ impl Check<'_, '_> {
                     (id, _) => self.member_of(&value.tenant_id).and_then(|()| self.on_named(CREATE, id)),
                 }
             }
-            Payload::ProcessInstance(ProcessInstanceIntent::Cancel, _) => {
-                self.on_element(permission!(ProcessDefinition: CancelProcessInstance), key, || {
-                    format!("Expected to cancel a process instance with key '{key}', but no such process was found")
-                })
-            }
-            Payload::ProcessInstance(intent @ (ProcessInstanceIntent::Suspend | ProcessInstanceIntent::Resume), _) => {
-                self.on_element(permission!(ProcessDefinition: SuspendProcessInstance), key, || {
-                    let verb = intent.name().to_lowercase();
-                    format!("Expected to {verb} process instance '{key}', but no such process instance was found")
-                })
-            }
-            Payload::ProcessInstanceBusinessId(ProcessInstanceBusinessIdIntent::Assign, value) => {
-                self.on_element(UPDATE, key, || format!(
-                    "Expected to assign the business id '{}' to process instance '{key}', but no such process \
-                     instance is active",
-                    value.business_id
-                ))
-            }
-            Payload::ProcessInstanceModification(ProcessInstanceModificationIntent::Modify, value) => {
-                let key = key_or(value.process_instance_key);
-                self.on_element(permission!(ProcessDefinition: ModifyProcessInstance), key, || {
-                    format!("Expected to modify process instance but no process instance found with key '{key}'")
-                })
-            }
-            Payload::ProcessInstanceMigration(ProcessInstanceMigrationIntent::Migrate, value) => {
-                let (key, target) = (key_or(value.process_instance_key), value.target_process_definition_key);
-                self.on_element(UPDATE, key, || {
-                    format!("Expected to migrate process instance but no process instance found with key '{key}'")
-                })?;
-                self.on_definition(UPDATE, target, || format!(
-                    "Expected to migrate process instance '{key}' to process definition '{target}', but no such \
-                     process definition was found"
-                ))
-            }
-            // Only the view knows the process of an ended instance, so the gateway checks that one.
-            Payload::HistoryDeletion(HistoryDeletionIntent::Delete, _) => match self.element(key) {
-                None => self.on_any(DELETE),
-                owner => self.on_owner(DELETE, owner, || {
-                    format!("Expected to delete process instance '{key}', but no such process instance was found")
-                }),
-            },
-            Payload::VariableDocument(VariableDocumentIntent::Update, value) => {
-                let key = value.scope_key;
-                self.on_element(UPDATE, key, || {
-                    format!("Expected to update variables for element with key '{key}', but no such element was found")
-                })
-            }
-            Payload::AdHocSubProcessInstruction(AdHocSubProcessInstructionIntent::Activate, value) => {
-                let key = key_or(value.ad_hoc_sub_process_instance_key);
-                self.on_element(UPDATE, key, || format!(
-                    "Expected to activate elements of ad-hoc sub-process '{key}', but no such ad-hoc sub-process is \
-                     active"
-                ))
-            }
-            Payload::Incident(IncidentIntent::Resolve, _) => {
-                let owner = self.context.state.incidents.read(&key, |it| Owner::new(&it.tenant_id, &it.bpmn_process_id));
-                self.on_owner(UPDATE, owner, || {
-                    format!("Expected to resolve incident with key '{key}', but no such incident was found")
-                })
-            }
+            Payload::ProcessInstance(..) | Payload::ProcessInstanceBusinessId(..)
+            | Payload::ProcessInstanceModification(..) | Payload::ProcessInstanceMigration(..)
+            | Payload::HistoryDeletion(..) | Payload::VariableDocument(..) | Payload::AdHocSubProcessInstruction(..)
+            | Payload::Incident(..) => self.on_instance(),
             Payload::Job(JobIntent::Complete, _) => self.on_job("complete job"),
             Payload::Job(JobIntent::Fail, _) => self.on_job("fail job"),
             Payload::Job(JobIntent::ThrowError, _) => self.on_job("throw an error for job"),
@@ -198,28 +141,101 @@ impl Check<'_, '_> {
             skep_protocol::identity_payload!() | Payload::IdentitySetup(IdentitySetupIntent::SetUp, _) => Ok(()),
 
             // Events, and commands that only Skep sends.
-            Payload::Audit(..) | Payload::IdentitySetup(..)
-            | Payload::AdHocSubProcessInstruction(..) | Payload::BatchOperationCreation(..)
-            | Payload::BatchOperationExecution(..) | Payload::BatchOperationLifecycle(..) | Payload::Checkpoint(..)
-            | Payload::CommandDistribution(..) | Payload::CompensationSubscription(..)
-            | Payload::ConditionalEvaluation(..) | Payload::ConditionalSubscription(..) | Payload::Decision(..)
-            | Payload::DecisionEvaluation(..) | Payload::DecisionRequirements(..) | Payload::Deployment(..)
-            | Payload::Error(..) | Payload::Escalation(..) | Payload::Form(..) | Payload::GlobalListener(..)
-            | Payload::HistoryDeletion(..) | Payload::Incident(..) | Payload::Job(..) | Payload::JobBatch(..)
-            | Payload::Message(..) | Payload::MessageBatch(..) | Payload::MessageCorrelation(..)
-            | Payload::MessageStartEventSubscription(..) | Payload::MessageSubscription(..)
-            | Payload::MultiInstance(..) | Payload::Process(..) | Payload::ProcessEvent(..)
-            | Payload::ProcessInstance(..) | Payload::ProcessInstanceBatch(..) | Payload::ProcessInstanceBusinessId(..)
-            | Payload::ProcessInstanceCreation(..) | Payload::ProcessInstanceMigration(..)
-            | Payload::ProcessInstanceModification(..) | Payload::ProcessInstanceResult(..)
-            | Payload::ProcessMessageSubscription(..) | Payload::Purge(..) | Payload::Reader(..) | Payload::Resource(..)
-            | Payload::ResourceDeletion(..) | Payload::Scale(..) | Payload::Signal(..) | Payload::SignalSubscription(..)
-            | Payload::Timer(..) | Payload::UserTask(..) | Payload::Variable(..) | Payload::VariableDocument(..) => {
-                let (value_type, intent) = (command.payload.value_type().name(), command.payload.intent_name());
-                let reason = format!("Expected a command that clients may send, but {value_type} {intent} is not one");
-                Err(Rejection::new(RejectionType::Forbidden, reason))
-            }
+            Payload::Audit(..) | Payload::BatchOperationCreation(..) | Payload::BatchOperationExecution(..)
+            | Payload::BatchOperationLifecycle(..) | Payload::Checkpoint(..) | Payload::CommandDistribution(..)
+            | Payload::CompensationSubscription(..) | Payload::ConditionalEvaluation(..)
+            | Payload::ConditionalSubscription(..) | Payload::Decision(..) | Payload::DecisionEvaluation(..)
+            | Payload::DecisionRequirements(..) | Payload::Deployment(..) | Payload::Error(..)
+            | Payload::Escalation(..) | Payload::Form(..) | Payload::GlobalListener(..) | Payload::IdentitySetup(..)
+            | Payload::Job(..) | Payload::JobBatch(..) | Payload::Message(..) | Payload::MessageBatch(..)
+            | Payload::MessageCorrelation(..) | Payload::MessageStartEventSubscription(..)
+            | Payload::MessageSubscription(..) | Payload::MultiInstance(..) | Payload::Process(..)
+            | Payload::ProcessEvent(..) | Payload::ProcessInstanceBatch(..) | Payload::ProcessInstanceCreation(..)
+            | Payload::ProcessInstanceResult(..) | Payload::ProcessMessageSubscription(..) | Payload::Purge(..)
+            | Payload::Reader(..) | Payload::Resource(..) | Payload::ResourceDeletion(..) | Payload::Scale(..)
+            | Payload::Signal(..) | Payload::SignalSubscription(..) | Payload::Timer(..) | Payload::UserTask(..)
+            | Payload::Variable(..) => self.internal(),
         }
+    }
+
+    /// The rules of commands that change a process instance.
+    #[rustfmt::skip]
+    fn on_instance(&mut self) -> Verdict {
+        let command = self.command;
+        let key = command.key;
+        let key_or = |other: Key| if key == NO_KEY { other } else { key };
+        match &command.payload {
+            Payload::ProcessInstance(ProcessInstanceIntent::Cancel, _) => {
+                self.on_element(permission!(ProcessDefinition: CancelProcessInstance), key, || {
+                    format!("Expected to cancel a process instance with key '{key}', but no such process was found")
+                })
+            }
+            Payload::ProcessInstance(intent @ (ProcessInstanceIntent::Suspend | ProcessInstanceIntent::Resume), _) => {
+                self.on_element(permission!(ProcessDefinition: SuspendProcessInstance), key, || {
+                    let verb = intent.name().to_lowercase();
+                    format!("Expected to {verb} process instance '{key}', but no such process instance was found")
+                })
+            }
+            Payload::ProcessInstanceBusinessId(ProcessInstanceBusinessIdIntent::Assign, value) => {
+                self.on_element(UPDATE, key, || format!(
+                    "Expected to assign the business id '{}' to process instance '{key}', but no such process \
+                     instance is active",
+                    value.business_id
+                ))
+            }
+            Payload::ProcessInstanceModification(ProcessInstanceModificationIntent::Modify, value) => {
+                let key = key_or(value.process_instance_key);
+                self.on_element(permission!(ProcessDefinition: ModifyProcessInstance), key, || {
+                    format!("Expected to modify process instance but no process instance found with key '{key}'")
+                })
+            }
+            Payload::ProcessInstanceMigration(ProcessInstanceMigrationIntent::Migrate, value) => {
+                let (key, target) = (key_or(value.process_instance_key), value.target_process_definition_key);
+                self.on_element(UPDATE, key, || {
+                    format!("Expected to migrate process instance but no process instance found with key '{key}'")
+                })?;
+                self.on_definition(UPDATE, target, || format!(
+                    "Expected to migrate process instance '{key}' to process definition '{target}', but no such \
+                     process definition was found"
+                ))
+            }
+            // Only the view knows the process of an ended instance, so the gateway checks that one.
+            Payload::HistoryDeletion(HistoryDeletionIntent::Delete, _) => match self.element(key) {
+                None => self.on_any(DELETE),
+                owner => self.on_owner(DELETE, owner, || {
+                    format!("Expected to delete process instance '{key}', but no such process instance was found")
+                }),
+            },
+            Payload::VariableDocument(VariableDocumentIntent::Update, value) => {
+                let key = value.scope_key;
+                self.on_element(UPDATE, key, || {
+                    format!("Expected to update variables for element with key '{key}', but no such element was found")
+                })
+            }
+            Payload::AdHocSubProcessInstruction(AdHocSubProcessInstructionIntent::Activate, value) => {
+                let key = key_or(value.ad_hoc_sub_process_instance_key);
+                self.on_element(UPDATE, key, || format!(
+                    "Expected to activate elements of ad-hoc sub-process '{key}', but no such ad-hoc sub-process is \
+                     active"
+                ))
+            }
+            Payload::Incident(IncidentIntent::Resolve, _) => {
+                let owner = self.context.state.incidents.read(&key, |it| Owner::new(&it.tenant_id, &it.bpmn_process_id));
+                self.on_owner(UPDATE, owner, || {
+                    format!("Expected to resolve incident with key '{key}', but no such incident was found")
+                })
+            }
+            _ => self.internal(),
+        }
+    }
+
+    fn internal(&self) -> Verdict {
+        let payload = &self.command.payload;
+        let (value_type, intent) = (payload.value_type().name(), payload.intent_name());
+        let reason = format!(
+            "Expected a command that clients may send, but {value_type} {intent} is not one"
+        );
+        Err(Rejection::new(RejectionType::Forbidden, reason))
     }
 
     /// Requires membership of a tenant that the command names.

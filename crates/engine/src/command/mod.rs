@@ -34,16 +34,17 @@ mod user_task;
 mod variable_document;
 
 use skep_protocol::{
-    AdHocSubProcessInstructionIntent, BatchOperationCreationIntent, BatchOperationExecutionIntent,
-    CheckpointIntent, Command, CommandDistributionIntent, ConditionalEvaluationIntent,
-    DecisionEvaluationIntent, DeploymentIntent, HistoryDeletionIntent, IncidentIntent,
-    MessageBatchIntent, MessageCorrelationIntent, MessageIntent, Payload,
+    AdHocSubProcessInstructionIntent, AuditIntent, BatchOperationCreationIntent,
+    BatchOperationExecutionIntent, CheckpointIntent, Command, CommandDistributionIntent,
+    ConditionalEvaluationIntent, DecisionEvaluationIntent, DeploymentIntent, HistoryDeletionIntent,
+    IncidentIntent, MessageBatchIntent, MessageCorrelationIntent, MessageIntent, Payload,
     ProcessInstanceBatchIntent, ProcessInstanceBusinessIdIntent, ProcessInstanceCreationIntent,
     ProcessInstanceIntent, ProcessInstanceMigrationIntent, ProcessInstanceModificationIntent,
-    ReaderIntent, RejectionType, ResourceDeletionIntent, SignalIntent, TimerIntent,
+    ReaderIntent, Rejection, RejectionType, ResourceDeletionIntent, SignalIntent, TimerIntent,
     VariableDocumentIntent,
 };
 
+use crate::audit;
 use crate::authorization;
 use crate::context::Context;
 use crate::distribute;
@@ -52,18 +53,8 @@ use crate::document;
 /// Processes one command: exactly one event or rejection fulfils it.
 pub(crate) fn process(context: &mut Context<'_>, command: &Command) {
     context.begin(command);
-    if command.checkpoint_id > context.state.meta.checkpoint_id {
-        let reason = format!(
-            "Expected checkpoint '{}' to exist before a command that was sent after it, but it does not",
-            command.checkpoint_id
-        );
-        return context.reject(command, RejectionType::InvalidState, reason);
-    }
-    if let Err(denial) = authorization::authorize(context, command) {
-        return context.reject(command, denial.kind, denial.reason);
-    }
-    if let Some(reason) = document::refusal(variables_of_client(&command.payload)) {
-        return context.reject(command, RejectionType::InvalidArgument, reason);
+    if let Err(rejection) = admit(context, command) {
+        return context.reject(command, rejection.kind, rejection.reason);
     }
     match &command.payload {
         Payload::Deployment(DeploymentIntent::Create, value) => {
@@ -162,9 +153,7 @@ pub(crate) fn process(context: &mut Context<'_>, command: &Command) {
         Payload::Checkpoint(CheckpointIntent::Create, value) => {
             checkpoint::create(context, value);
         }
-        Payload::Audit(skep_protocol::AuditIntent::Record, entry) => {
-            crate::audit::record(context, (**entry).clone());
-        }
+        Payload::Audit(AuditIntent::Record, entry) => audit::record(context, (**entry).clone()),
         Payload::Reader(ReaderIntent::Acknowledge, value) => {
             reader::acknowledge(context, command, value);
         }
@@ -177,6 +166,20 @@ pub(crate) fn process(context: &mut Context<'_>, command: &Command) {
             context.reject(command, RejectionType::InvalidArgument, reason);
         }
     }
+}
+
+/// The checks that all commands share.
+fn admit(context: &mut Context<'_>, command: &Command) -> Result<(), Rejection> {
+    if command.checkpoint_id > context.state.meta.checkpoint_id {
+        let reason = format!(
+            "Expected checkpoint '{}' to exist before a command that was sent after it, but it does not",
+            command.checkpoint_id
+        );
+        return Err(Rejection::new(RejectionType::InvalidState, reason));
+    }
+    authorization::authorize(context, command)?;
+    let refusal = document::refusal(variables_of_client(&command.payload));
+    refusal.map_or(Ok(()), |reason| Err(Rejection::new(RejectionType::InvalidArgument, reason)))
 }
 
 /// The variables that a client sent with its command.

@@ -228,7 +228,8 @@ fn internal_commands_are_denied_whatever_the_rights() {
         let outcome = partition.run(&admin, key, payload);
         let kinds: Vec<_> =
             outcome.records.iter().map(|it| it.rejection.as_ref().map(|it| it.kind)).collect();
-        assert_eq!(kinds, [None, Some(RejectionType::Forbidden)]);
+        // The command, its rejection, and its entry in the audit log.
+        assert_eq!(kinds, [None, Some(RejectionType::Forbidden), None]);
     }
 }
 

@@ -77,10 +77,23 @@ impl Pending {
 impl Gateway {
     /// Adds an entry to the audit log of a protected server. `failure` is the reason, if the action failed.
     pub(crate) fn audit(&self, caller: &Caller, action: &str, detail: &str, failure: Option<&str>) {
+        self.audit_in_tenant("", caller, action, detail, failure);
+    }
+
+    /// The same for an action in a tenant, which only its members can read.
+    pub(super) fn audit_in_tenant(
+        &self,
+        tenant_id: &str,
+        caller: &Caller,
+        action: &str,
+        detail: &str,
+        failure: Option<&str>,
+    ) {
         if !self.policy().authenticates {
             return;
         }
         let entry = AuditRecord {
+            tenant_id: tenant_id.to_owned(),
             entity_description: detail.to_owned(),
             reason: failure.unwrap_or_default().to_owned(),
             ..AuditRecord::new(caller, action, self.inner.clock.now_ms())

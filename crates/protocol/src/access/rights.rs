@@ -68,7 +68,7 @@ impl TaskProperty {
 /// The rights of one caller. The default has none.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Rights {
-    /// The caller's tenants, the default one as `<default>`; all if multi-tenancy is off.
+    /// The caller's tenants, the default one as `<default>`; all if multi-tenancy is off and there is no other.
     pub tenants: Ids,
     /// Resource ids by permission. The ids of USER_TASK are names of [`TaskProperty`].
     pub permissions: BTreeMap<Permission, Ids>,

@@ -107,6 +107,7 @@ impl AuditRecord {
             &mut self.related_entity_key,
             &mut self.reason,
             &mut self.bpmn_process_id,
+            &mut self.tenant_id,
         ] {
             if let Some((end, _)) = text.char_indices().nth(AUDIT_TEXT_CHARS_MAX) {
                 text.replace_range(end.., "…");

@@ -27,7 +27,20 @@ impl Call {
         // The query of a CSV link has the values of a filter.
         let endpoint =
             self.endpoint.as_deref().map(|(method, uri)| format!("{method} {}", uri.path()));
-        self.gateway.audit(&self.caller, operation.label(), &endpoint.unwrap_or_default(), failure);
+        let endpoint = endpoint.unwrap_or_default();
+        // An entry of a tenant that does not exist could be read by nobody.
+        let rights = self.current_rights().ok().flatten();
+        let tenant_id = match &self.tenant_ids[..] {
+            [only] if rights.is_some_and(|it| it.has_tenant(only)) => only,
+            _ => "",
+        };
+        self.gateway.audit_in_tenant(
+            tenant_id,
+            &self.caller,
+            operation.label(),
+            &endpoint,
+            failure,
+        );
     }
 }
 

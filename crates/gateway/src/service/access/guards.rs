@@ -23,7 +23,8 @@ impl Scope {
     /// A caller who may update every tenant could join each of them, so this grants it nothing new.
     pub(crate) fn require_all_data(&self) -> Result<(), GatewayError> {
         self.require_on_all(permission!(ProcessDefinition: ReadProcessInstance))?;
-        if self.gateway().policy().has_tenants {
+        let has_hidden_tenants = self.rights().is_some_and(|rights| rights.tenants != Ids::All);
+        if has_hidden_tenants || self.gateway().policy().has_tenants {
             self.require_on_all(permission!(Tenant: Update))?;
         }
         Ok(())

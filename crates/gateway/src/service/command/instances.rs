@@ -118,8 +118,15 @@ impl Scope {
         // Only the view knows ended instances. The command is sent regardless: another replica may still have it.
         let found = self.get(&skep_view::entity::PROCESS_INSTANCES, key).await;
         // The engine cannot authorize the deletion of an instance that it no longer has.
-        if self.restriction(skep_view::entity::PROCESS_INSTANCES.access).is_some() {
-            found.as_ref().map_err(Clone::clone)?;
+        if self.restriction(skep_view::entity::PROCESS_INSTANCES.access).is_some()
+            && let Err(mut error) = found.clone()
+        {
+            if error.kind == ErrorKind::NotFound {
+                error.message = format!(
+                    "Expected to delete process instance '{key}', but no such process instance was found"
+                );
+            }
+            return Err(error);
         }
         let tenant_id = found.as_deref().ok().and_then(tenant_of_row).unwrap_or_default();
         let record = HistoryDeletionRecord { tenant_id, ..HistoryDeletionRecord::default() };

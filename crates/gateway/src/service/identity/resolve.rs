@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
+use skep_protocol::DEFAULT_TENANT;
 use skep_protocol::EntityType;
 use skep_protocol::access::{Ids, Permission, Rights};
 
@@ -114,7 +115,15 @@ pub(super) fn rights(
     let (kind, id) = &subject.principal;
     let tenants = memberships.ids(EntityType::Tenant);
     let rights = Rights {
-        tenants: if policy.has_tenants { tenants.collect() } else { Ids::All },
+        tenants: if policy.has_tenants {
+            tenants.collect()
+        } else if directory.all(EntityType::Tenant).any(|it| it.id != DEFAULT_TENANT) {
+            // Their data stays hidden on a node that was started without multi-tenancy.
+            Ids::from_iter([DEFAULT_TENANT])
+        } else {
+            // The same in effect, and queries need no filter.
+            Ids::All
+        },
         permissions: if policy.authorizes {
             parts.into_iter().map(|(permission, parts)| (permission, union(parts))).collect()
         } else {

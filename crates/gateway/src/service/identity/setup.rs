@@ -248,9 +248,10 @@ impl Gateway {
     ) -> Result<IdentityRecord, GatewayError> {
         // Checked here too, so that anonymous callers can neither make the gateway hash nor fill the log.
         let is_set_up = self.with_cached_directory(|directory| directory.is_set_up).await?;
-        if is_set_up || self.has_identity_provider() {
-            let reason = "Expected to create the first administrator, but the setup has been completed, or users \
-                          come from an identity provider";
+        // A protected cluster gets its administrator from a broker, which a standalone gateway may not have seen yet.
+        if is_set_up || self.policy().authenticates {
+            let reason = "Expected to create the first administrator, but the setup has been completed, or \
+                          authentication is on: then a broker creates it";
             return Err(GatewayError::new(ErrorKind::Forbidden, reason));
         }
         normalize(&mut user).map_err(GatewayError::invalid)?;

@@ -48,6 +48,8 @@ async fn check(State(guard): State<Arc<Guard>>, request: Request, next: Next) ->
 
 #[cfg(test)]
 mod tests {
+    use std::sync::atomic::{AtomicBool, Ordering};
+
     use axum::body::Body;
     use futures::stream;
     use tower::ServiceExt;
@@ -63,12 +65,16 @@ mod tests {
         let gateway = Arc::new(FakeIdentity::default()).protect(Arc::new(FakeBroker::echo(1)));
         let router = rest_router(&gateway, Console::default());
         let is_denied = async |method: &str, path: &str| {
-            let body = stream::poll_fn(|_| -> std::task::Poll<Option<std::io::Result<String>>> {
-                panic!("the body was read")
+            let is_read = Arc::new(AtomicBool::new(false));
+            let reads = is_read.clone();
+            let body = stream::poll_fn(move |_| {
+                reads.store(true, Ordering::Relaxed);
+                std::task::Poll::Ready(None::<std::io::Result<String>>)
             });
             let request = Request::builder().method(method).uri(path.replace(['{', '}'], ""));
             let request = request.header("accept", "text/csv, */*").body(Body::from_stream(body));
-            router.clone().oneshot(request.unwrap()).await.unwrap().status() == 401
+            let status = router.clone().oneshot(request.unwrap()).await.unwrap().status();
+            status == 401 && !is_read.load(Ordering::Relaxed)
         };
         let document: serde_json::Value = serde_json::from_str(openapi_document()).unwrap();
         let mut public = Vec::new();

@@ -111,7 +111,7 @@ macro_rules! members {
 pub(in crate::transport::rest) fn routes() -> Vec<(&'static str, Vec<Route>)> {
     let mut users = entity!(User "/v2/users" "{username}" "a user", NewUser, UserUpdate, USER);
     users.push(route("POST /v2/setup/user", "Create the first administrator", set_up)
-        .note("Needs no login. Responds with 403 once the role `admin` has had a member.")
+        .note("Responds with 403 once the role `admin` has had a member, and whenever authentication is on.")
         .responds(201, Some((JSON, USER))).errors(&[409, 500, 504]).public());
 
     let mut groups = entity!(Group "/v2/groups" "{groupId}" "a group", NewGroup, ContainerUpdate, GROUP);

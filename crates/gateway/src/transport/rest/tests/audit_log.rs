@@ -194,3 +194,46 @@ async fn a_caller_reads_its_categories_processes_and_tasks_in_its_tenants() {
         assert_eq!(server.call(name, &of_task, json!({})).await.0, status, "{name}");
     }
 }
+
+#[tokio::test]
+async fn the_result_is_that_of_the_response_and_a_dry_run_has_no_entry() {
+    let server = Server::start().await;
+    let body = json!({"processDefinitionId": "order", "tenantId": "red", "operationReference": 7});
+    let (_, created) = server.call("root", "POST /v2/process-instances", body.clone()).await;
+    assert_eq!(server.call("root", "POST /v2/process-instances", body).await.0, 200);
+    let key = created["processInstanceKey"].as_str().unwrap();
+    let dry_run = format!("POST /v2/process-instances/{key}/modification?dryRun=true");
+    let body = json!({"activateInstructions": [{"elementId": "check"}]});
+    assert!(server.call("root", &dry_run, body).await.0 < 300);
+    let body = json!({"name": "paid", "correlationKey": "1", "tenantId": "red"});
+    assert_eq!(server.call("root", "POST /v2/messages/correlation", body).await.0, 404);
+
+    let entries = server.entries("root", json!({"entityKey": key, "result": "SUCCESS"})).await;
+    assert_eq!(entries.iter().map(|it| &it["action"]).collect::<Vec<_>>(), ["create_instance"; 2]);
+    let failed = server.entries("root", json!({"result": "FAIL"})).await;
+    assert_eq!(failed.iter().map(|it| &it["action"]).collect::<Vec<_>>(), ["correlate_message"]);
+}
+
+#[tokio::test]
+async fn a_foreign_key_puts_nothing_of_its_tenant_into_the_callers_entries() {
+    let server = Server::start().await;
+    let keys = [server.create().await, server.create().await];
+    server.grant("eve", "<default>", &[(permission!(AuditLog: Read), "DEPLOYED_RESOURCES")]);
+    for key in keys {
+        for path in
+            [format!("resources/{key}/deletion"), format!("process-instances/{key}/cancellation")]
+        {
+            assert_eq!(server.call("eve", &format!("POST /v2/{path}"), json!({})).await.0, 404);
+        }
+    }
+    let entries = server.entries("eve", json!({})).await;
+    assert!(!entries.is_empty());
+    for entry in entries {
+        has(
+            &entry,
+            &json!({"action": "delete_resource", "processDefinitionId": null, "processInstanceKey": null}),
+        );
+    }
+    let of_red = server.entries("root", json!({"actorId": "eve", "tenantId": "red"})).await;
+    assert_eq!(of_red.len(), 2);
+}

@@ -58,10 +58,14 @@ fn administrator(name: &str) -> IdentityRecord {
 impl Protected {
     /// With the administrator `root`.
     async fn start(backend: impl Backend) -> Self {
+        Self::start_with(backend, true).await
+    }
+
+    async fn start_with(backend: impl Backend, has_tenants: bool) -> Self {
         let policy = AccessPolicy {
             authenticates: true,
             authorizes: true,
-            has_tenants: true,
+            has_tenants,
             ..AccessPolicy::default()
         };
         let address = Address { host: "127.0.0.1".to_owned(), port: 26_500 };
@@ -347,6 +351,23 @@ async fn setup_works_once_and_the_last_administrator_stays() {
     ] {
         assert_eq!(status(endpoint, None).await, expected, "{endpoint}");
     }
+}
+
+#[tokio::test]
+async fn setup_is_closed_on_a_protected_gateway_without_an_administrator() {
+    let identity = Arc::new(crate::testing::FakeIdentity::default());
+    let router = router(identity.protect(Arc::new(broker().await)));
+    let body = Some(json!({"username": "ada", "password": "secret"}));
+    assert_eq!(call(&router, "POST", "/v2/setup/user", body).await.0, 403);
+}
+
+#[tokio::test]
+async fn without_multi_tenancy_other_tenants_stay_out_of_reach() {
+    let api = Protected::start_with(broker().await, false).await;
+    api.create("tenant", "red").await;
+    api.ok("PUT /tenants/red/roles/admin", Value::Null).await;
+    let rights = api.gateway.identity().unwrap().rights(&user("root")).unwrap();
+    assert!(rights.has_tenant("") && !rights.has_tenant("red"));
 }
 
 #[tokio::test]

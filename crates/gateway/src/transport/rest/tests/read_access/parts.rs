@@ -27,7 +27,9 @@ async fn grpc(client: &Client, entity: &str, history: bool) -> Result<Value, ton
 async fn grpc_searches_need_the_permission_of_their_entity() {
     let (engine, _) = every_read().await;
     let client = Client::new(&engine, "eve", Rights::default());
-    let of_view = skep_view::entity::ALL.iter().map(|it| (it.name, true));
+    // This history has no audit log; `audit_log.rs` tests its rule.
+    let of_view =
+        skep_view::entity::ALL.iter().map(|it| (it.name, true)).filter(|it| it.0 != "audit-logs");
     let of_state =
         ["incidents", "element-instances", "user-tasks", "wait-states"].map(|it| (it, false));
     let mut totals = Vec::new();
@@ -207,7 +209,7 @@ async fn a_timeout_names_no_incident_of_a_process_that_the_caller_may_not_read()
     .await;
     let client = Client::new(&engine, "eve", Rights::default());
     for (process, readable, is_named) in
-        [("p", "other", false), ("p", "q", true), ("q", "other", true)]
+        [("p", "other", false), ("p", "q", true), ("q", "other", false), ("q", "q", true)]
     {
         client.grant(rights(&[(CREATE, &[process]), (READ, &[readable])]));
         let body = json!({"processDefinitionId": process, "awaitCompletion": true, "requestTimeout": 1_000});

@@ -73,10 +73,9 @@ pub(super) async fn all(engine: &Engine, subject: &Subject) -> Vec<Read> {
     let listener = json!({"id": "audit", "type": "audit", "eventTypes": ["updating"]});
     succeed(engine, "/v2/global-task-listeners", listener).await;
     let mut rows = Vec::new();
-    for entity in entity::ALL
-        .iter()
-        .filter(|it| !["user-task-variables", "batch-operation-parts"].contains(&it.name))
-    {
+    for entity in entity::ALL.iter().filter(|it| {
+        !["user-task-variables", "batch-operation-parts", "audit-logs"].contains(&it.name)
+    }) {
         let filter = match entity.name {
             _ if entity.is_everywhere => json!({}),
             "element-instances" => json!({"elementId": "rare-job"}),

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::*;
 
-/// Commands, static pages, and the endless stream of changes.
+/// Commands, static pages, the endless stream of changes, and the audit log, which is empty without authentication.
 const NOT_MEASURED: &str = "
     PUT /v2/clock, POST /v2/clock/reset, POST /v2/deployments, POST /v2/resources/{}/deletion,
     POST /v2/expression/evaluation, POST /v2/decision-definitions/evaluation, POST /v2/conditionals/evaluation,
@@ -26,6 +26,7 @@ const NOT_MEASURED: &str = "
     DELETE /v1/user-tasks/{}/assignee,
     PATCH /v2/user-tasks/{}, POST /v2/user-tasks/{}/completion, POST /v2/user-tasks/{}/assignment,
     DELETE /v2/user-tasks/{}/assignee,
+    POST /v2/audit-logs/search, GET /v2/audit-logs/{}, POST /v2/user-tasks/{}/audit-logs/search,
     GET /, GET /console, GET /console/, GET /console/{}, GET /operate, GET /operate/, GET /operate/{}, GET /tasklist,
     GET /tasklist/, GET /tasklist/{}, GET /console/api/changes";
 
