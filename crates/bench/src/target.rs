@@ -38,6 +38,7 @@ pub(crate) struct Plan {
 }
 
 /// The cluster under load.
+#[allow(clippy::large_enum_variant, reason = "there is one for each connection")]
 pub(crate) enum Target {
     Grpc(GrpcTarget),
     Rest(RestTarget),

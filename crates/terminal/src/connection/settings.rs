@@ -15,6 +15,7 @@ macro_rules! keys {
     ($($key:ident: $variable:literal, $flag:literal;)*) => {
         /// A setting.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+        #[allow(clippy::enum_variant_names, reason = "ClientKey is a private key")]
         pub(super) enum Key {
             $($key,)*
         }

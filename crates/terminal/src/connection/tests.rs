@@ -103,7 +103,7 @@ fn the_official_strategy_selects_complete_credentials() {
 fn a_scheme_decides_on_tls_then_flags_then_variables() {
     let zeebe = ("ZEEBE_ADDRESS", "a.test:1");
     let secure = ("ZEEBE_INSECURE_CONNECTION", "false");
-    let cases: [(&str, &[(&str, &str)], &str); 9] = [
+    let cases: [(&str, &[_], &str); 9] = [
         ("--tls", &[], "https"),
         ("--authority a.test:443", &[], "https"),
         ("--tls --address grpc://a.test:1", &[], "http"),
