@@ -79,6 +79,7 @@ func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 
+	// The client reads its TLS and OAuth settings from ZEEBE_* variables, which override these.
 	client, err := zbc.NewClient(&zbc.ClientConfig{
 		GatewayAddress:         cmp.Or(os.Getenv("ZEEBE_ADDRESS"), "localhost:26500"),
 		UsePlaintextConnection: true,

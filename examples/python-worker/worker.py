@@ -1,9 +1,16 @@
 """Job worker for the `payment` task of the tutorial's checkout process."""
 
 import asyncio
+import os
 import signal
 
-from pyzeebe import Job, JobController, ZeebeWorker, create_insecure_channel
+from pyzeebe import (
+    Job,
+    JobController,
+    ZeebeWorker,
+    create_insecure_channel,
+    create_oauth2_client_credentials_channel,
+)
 
 
 class CardDeclinedError(Exception):
@@ -41,8 +48,15 @@ async def main() -> None:
         asyncio.get_running_loop().add_signal_handler(number, stopping.set)
 
     # Connects to ZEEBE_ADDRESS, by default localhost:26500.
-    async with create_insecure_channel() as channel:
-        worker = ZeebeWorker(channel, exception_handler=handle_error)
+    if os.getenv("CAMUNDA_CLIENT_ID") or os.getenv("ZEEBE_CLIENT_ID"):
+        # Uses TLS, and reads the other OAuth settings from the environment too.
+        channel = create_oauth2_client_credentials_channel()
+    else:
+        channel = create_insecure_channel()
+    streaming = os.getenv("ZEEBE_CLIENT_WORKER_STREAM_ENABLED") == "true"
+
+    async with channel:
+        worker = ZeebeWorker(channel, exception_handler=handle_error, stream_enabled=streaming)
         # mypy cannot infer the union of sync and async functions that pyzeebe declares.
         worker.task("payment", timeout_ms=60_000)(handle_payment)  # type: ignore[arg-type]
 
