@@ -4,6 +4,8 @@
 //! that they run side by side and none sees what another does. The example job workers of `examples/` follow, see [`workers`].
 
 mod cluster;
+mod keycloak;
+pub(crate) mod login;
 mod options;
 mod process_test;
 pub(crate) mod toolchains;
@@ -278,6 +280,15 @@ fn run_suite(suite: &Suite, session: &Session<'_>) -> Verdict {
             Some(against) => execute(suite, &places, session, against),
             None => execute_on_own_server(suite, &places, session),
         });
+    conclude(suite.name, outcome, session)
+}
+
+/// Prints a suite's output and reads its summary.
+fn conclude(
+    name: &str,
+    outcome: Result<(String, Duration), String>,
+    session: &Session<'_>,
+) -> Verdict {
     let (text, verdict) = match outcome {
         Ok((text, time)) => match last_counts(&text) {
             Some((passed, failed)) => (text, Verdict::Ran { passed, failed, time }),
@@ -291,7 +302,7 @@ fn run_suite(suite: &Suite, session: &Session<'_>) -> Verdict {
         Err(message) => (String::new(), Verdict::Broken(message)),
     };
     let _quiet = session.terminal.lock();
-    println!("--- {}", suite.name);
+    println!("--- {name}");
     print!("{text}");
     verdict
 }

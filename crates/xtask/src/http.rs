@@ -25,6 +25,13 @@ impl Http {
         self.send("GET", path, "").is_ok_and(|response| response.status() == 200)
     }
 
+    /// The body of a GET that does not return JSON.
+    pub(crate) fn text(&self, path: &str) -> Result<String, String> {
+        let response =
+            self.send("GET", path, "").map_err(|error| format!("GET {path}: {error}"))?;
+        Ok(response.into_body())
+    }
+
     pub(crate) fn get(&self, path: &str) -> Result<Value, String> {
         self.json("GET", path, "")
     }

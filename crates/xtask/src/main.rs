@@ -74,6 +74,8 @@ enum Task {
     Lint,
     /// Run the official clients (Java, Node, Python, Go) against a real server
     Compat(compat::Options),
+    /// Log in with the official clients and the console against a real Keycloak
+    LoginTest(compat::login::Options),
     /// Check the golden files of `skep chaos run --compat` against the real Chaos Toolkit
     ChaosCompat {
         /// Only cases with this in their name
@@ -138,6 +140,7 @@ fn main() -> ExitCode {
         Task::Deny => deny::run(),
         Task::Lint => lint::run(),
         Task::Compat(options) => compat::run(&options),
+        Task::LoginTest(options) => compat::login::run(&options),
         Task::ChaosCompat { only, write } => chaos_compat::run(only.as_deref(), write),
         Task::Dist => dist::run(),
         Task::InstallTest => install::run(),

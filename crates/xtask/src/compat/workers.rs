@@ -19,6 +19,9 @@ const TIMEOUT: Duration = Duration::from_secs(120);
 /// Well below the time that the workers' simulated payment takes, so that SIGTERM reaches a running handler.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
+/// Between two runs of `skep show`, each of which is a process and perhaps a login.
+const SHOW_INTERVAL: Duration = Duration::from_millis(400);
+
 /// `retries` of the service task in the model.
 const ATTEMPTS: usize = 3;
 
@@ -89,14 +92,14 @@ const fn worker(
     }
 }
 
-type Check = fn(&mut Fixture<'_>) -> Outcome;
+pub(super) type Check<'a> = (&'a str, &'a dyn Fn(&mut Fixture<'_>) -> Outcome);
 
 /// The last check stops the worker.
-const CHECKS: [(&str, Check); 4] = [
-    ("completes a job with variables", completes),
-    ("throws a BPMN error", throws_bpmn_error),
-    ("fails a job until an incident is raised, and completes it after the repair", fails),
-    ("finishes its job on SIGTERM", shuts_down_gracefully),
+pub(super) const CHECKS: [Check<'static>; 4] = [
+    ("completes a job with variables", &completes),
+    ("throws a BPMN error", &throws_bpmn_error),
+    ("fails a job until an incident is raised, and completes it after the repair", &fails),
+    ("finishes its job on SIGTERM", &shuts_down_gracefully),
 ];
 
 /// Starts the worker and runs the checks. Returns a report in the format of the client suites, and its duration.
@@ -108,51 +111,42 @@ pub(super) fn verify(
 ) -> Result<(String, Duration), String> {
     let started = Instant::now();
     let mut command = (suite.run)(places);
-    let log = places.made.join("worker.log");
-    let unwritable = |error| format!("cannot write {}: {error}", log.display());
-    let output = File::create(&log).map_err(unwritable)?;
-    // Each client reads its address from its own variable. Inherited ones could name another cluster.
-    for (name, _) in std::env::vars_os() {
-        if ["ZEEBE_", "CAMUNDA_"].iter().any(|prefix| name.to_string_lossy().starts_with(prefix)) {
-            command.env_remove(name);
-        }
-    }
+    clear_client_variables(&mut command);
+    // Each client reads its address from its own variable.
     let (variable, address) = match suite.name {
         "java-worker" => ("CAMUNDA_REST_ADDRESS", format!("http://{}", against.rest)),
         "node-worker" => ("ZEEBE_GRPC_ADDRESS", format!("grpc://{}", against.grpc)),
         _ => ("ZEEBE_ADDRESS", against.grpc.clone()),
     };
-    let worker = command
-        .env(variable, address)
-        .stdin(Stdio::null())
-        .stderr(output.try_clone().map_err(unwritable)?)
-        .stdout(output)
-        .spawn()
-        .map_err(|error| format!("cannot start `{}`: {error}", shell::shown(&command)))?;
-    let mut fixture = Fixture { session, against, worker, log };
-    let model = session.root.join("models/order/checkout.bpmn");
-    fixture.skep(&["deploy", &model.to_string_lossy()])?;
+    command.env(variable, address);
+    let log = places.made.join("worker.log");
+    let mut fixture = Fixture::start(session, &["--address", &against.grpc], command, log)?;
+    Ok((fixture.check(&CHECKS), started.elapsed()))
+}
 
-    let (mut report, mut failed) = (String::new(), 0);
-    for (name, check) in CHECKS {
-        report += &match check(&mut fixture) {
-            Ok(()) => format!("ok   {name}\n"),
-            Err(message) => {
-                failed += 1;
-                format!("FAIL {name}: {message}\n")
-            }
-        };
+/// Removes inherited settings of the official clients, which could name another cluster.
+pub(super) fn clear_client_variables(command: &mut Command) {
+    for (name, _) in std::env::vars_os() {
+        if ["ZEEBE_", "CAMUNDA_"].iter().any(|prefix| name.to_string_lossy().starts_with(prefix)) {
+            command.env_remove(name);
+        }
     }
-    if failed > 0 {
-        report += &format!("output of the worker:\n{}\n", fixture.output());
-    }
-    report += &format!("{} passed, {failed} failed\n", CHECKS.len() - failed);
-    Ok((report, started.elapsed()))
+}
+
+/// A report in the format of the client suites. `details` is added if a check has failed.
+pub(super) fn report(results: &[(&str, Outcome)], details: impl FnOnce() -> String) -> String {
+    let line = |(name, outcome): &(&str, Outcome)| match outcome {
+        Ok(()) => format!("ok   {name}\n"),
+        Err(message) => format!("FAIL {name}: {message}\n"),
+    };
+    let lines: String = results.iter().map(line).collect();
+    let failed = results.iter().filter(|(_, outcome)| outcome.is_err()).count();
+    let details = if failed > 0 { details() } else { String::new() };
+    format!("{lines}{details}{} passed, {failed} failed\n", results.len() - failed)
 }
 
 fn completes(fixture: &mut Fixture<'_>) -> Outcome {
-    let key = fixture.place_order("A-1", 30.5, "EUR")?;
-    expect_paid(&fixture.settled(&key)?, "A-1")
+    fixture.pay("A-1")
 }
 
 fn throws_bpmn_error(fixture: &mut Fixture<'_>) -> Outcome {
@@ -193,21 +187,56 @@ fn shuts_down_gracefully(fixture: &mut Fixture<'_>) -> Outcome {
 }
 
 /// A running worker and its server. The worker is killed on drop.
-struct Fixture<'a> {
+pub(super) struct Fixture<'a> {
     session: &'a Session<'a>,
-    against: &'a Against,
+    /// Options with which the CLI reaches the server.
+    connection: Vec<String>,
     worker: Child,
     log: PathBuf,
 }
 
-impl Fixture<'_> {
+impl<'a> Fixture<'a> {
+    /// Starts the worker and deploys its process.
+    pub(super) fn start(
+        session: &'a Session<'a>,
+        connection: &[&str],
+        mut command: Command,
+        log: PathBuf,
+    ) -> Result<Self, String> {
+        let unwritable = |error| format!("cannot write {}: {error}", log.display());
+        let output = File::create(&log).map_err(unwritable)?;
+        let worker = command
+            .stdin(Stdio::null())
+            .stderr(output.try_clone().map_err(unwritable)?)
+            .stdout(output)
+            .spawn()
+            .map_err(|error| format!("cannot start `{}`: {error}", shell::shown(&command)))?;
+        let connection = connection.iter().map(ToString::to_string).collect();
+        let fixture = Self { session, connection, worker, log };
+        let model = session.root.join("models/order/checkout.bpmn");
+        fixture.skep(&["deploy", &model.to_string_lossy()])?;
+        Ok(fixture)
+    }
+
+    /// Runs the checks in order and returns their report.
+    pub(super) fn check(&mut self, checks: &[Check<'_>]) -> String {
+        let results: Vec<_> = checks.iter().map(|(name, check)| (*name, check(self))).collect();
+        report(&results, || format!("output of the worker:\n{}\n", self.output()))
+    }
+
+    /// Places a valid order and waits until the worker has completed it.
+    pub(super) fn pay(&mut self, order: &str) -> Outcome {
+        let key = self.place_order(order, 30.5, "EUR")?;
+        expect_paid(&self.settled(&key)?, order)
+    }
+
     fn skep(&self, arguments: &[&str]) -> Result<Value, String> {
-        let output = shell::output(Command::new(self.session.binary).args(arguments).args([
-            "--address",
-            &self.against.grpc,
-            "--output",
-            "json",
-        ]))?;
+        let output = shell::output(
+            Command::new(self.session.binary)
+                .args(arguments)
+                .args(&self.connection)
+                .args(["--output", "json"]),
+        )?;
         serde_json::from_str(&output)
             .map_err(|error| format!("`skep {}` printed no JSON: {error}", arguments.join(" ")))
     }
@@ -222,6 +251,7 @@ impl Fixture<'_> {
     /// Waits until the instance has completed or has an incident.
     fn settled(&mut self, key: &str) -> Result<Value, String> {
         poll("the instance to complete or raise an incident", || {
+            std::thread::sleep(SHOW_INTERVAL);
             self.expect_running()?;
             let instance = self.skep(&["show", key])?;
             let is_settled = instance["state"] == "COMPLETED" || instance["hasIncident"] == true;
@@ -234,7 +264,7 @@ impl Fixture<'_> {
         status.map_or(Ok(()), |status| Err(format!("the worker ended with {status}")))
     }
 
-    fn output(&self) -> String {
+    pub(super) fn output(&self) -> String {
         std::fs::read_to_string(&self.log).unwrap_or_default()
     }
 
@@ -252,7 +282,7 @@ impl Drop for Fixture<'_> {
     }
 }
 
-fn poll<T>(
+pub(super) fn poll<T>(
     awaited: &str,
     mut attempt: impl FnMut() -> Result<Option<T>, String>,
 ) -> Result<T, String> {
@@ -273,7 +303,7 @@ fn expect_paid(instance: &Value, order: &str) -> Outcome {
     expect(is_paid, &format!("the end event `paid` and the receipt {expected}"), instance)
 }
 
-fn expect(holds: bool, expected: &str, actual: &Value) -> Outcome {
+pub(super) fn expect(holds: bool, expected: &str, actual: &Value) -> Outcome {
     if holds { Ok(()) } else { Err(format!("expected {expected}, got {actual}")) }
 }
 
