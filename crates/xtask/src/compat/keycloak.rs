@@ -40,7 +40,7 @@ pub(super) const CONSOLE: &str = "console";
 pub(super) const USER: &str = "clerk";
 pub(super) const GROUP: &str = "accounting";
 
-/// A running Keycloak; it is killed on drop.
+/// A running Keycloak; it is stopped on drop.
 pub(super) struct Keycloak {
     child: Child,
     port: u16,
@@ -62,7 +62,6 @@ impl Keycloak {
         let port = Ports::free()?.rest;
         let log = folder.join("keycloak.log");
         let output = File::create(&log).map_err(failed)?;
-        // The script ends by replacing itself with the JVM, so the child is the server.
         let child = script(&home)
             .args(["start", "--optimized", "--http-enabled", "true", "--hostname-strict", "false"])
             .args(["--http-host", "127.0.0.1", "--http-port", &port.to_string()])
@@ -94,7 +93,10 @@ impl Keycloak {
 
 impl Drop for Keycloak {
     fn drop(&mut self) {
-        let _ = self.child.kill();
+        // The script forwards SIGTERM to its JVM. SIGKILL would leave that running.
+        if matches!(self.child.try_wait(), Ok(None)) {
+            let _ = run_quietly(Command::new("kill").args(["-TERM", &self.child.id().to_string()]));
+        }
         let _ = self.child.wait();
     }
 }
