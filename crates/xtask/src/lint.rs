@@ -19,6 +19,9 @@ const LANGUAGES: [Language; 4] = [
     (workers::GO, "go vet, gofmt", go),
 ];
 
+/// Test programs that are newer than this check. They need no type annotations.
+const PYTHON_TESTS: [&str; 1] = ["tests/compat/contract/identity.py"];
+
 /// Checks every language, also after one has failed.
 pub(crate) fn run() -> Outcome {
     let root = workspace::root();
@@ -58,6 +61,11 @@ fn python(places: &Places) -> Outcome {
         command
     };
     run_quietly(tool("ruff").args(["check", "--no-cache"]))?;
+    run_quietly(
+        tool("ruff")
+            .args(["check", "--no-cache", "--config", "pyproject.toml", "--ignore", "ANN"])
+            .args(PYTHON_TESTS.map(|file| workspace::root().join(file))),
+    )?;
     run_quietly(tool("ruff").args(["format", "--diff", "--no-cache"]))?;
     run_quietly(
         tool("mypy")

@@ -20,6 +20,9 @@ INSIDE = "generated/bundled_spec.yaml"
 
 Schema = dict[str, Any]
 
+# The fields that Skep adds to an audit log entry.
+AUDIT_EXTENSIONS = {"action", "sourceAddress", "reason", "count"}
+
 
 class Missing(Exception):
     """The contract cannot be had here."""
@@ -124,7 +127,7 @@ class Contract:
                 found += self.violations(one, known[name], f"{place}.{name}")
             elif isinstance(others, dict) and others:
                 found += self.violations(one, others, f"{place}.{name}")
-            elif known:
+            elif known and not ("auditLogKey" in value and name in AUDIT_EXTENSIONS):
                 found.append(f"{place}.{name} is unknown")
         return found
 

@@ -19,10 +19,13 @@ from contract import Contract, Schema
 from identity import Identity
 
 # Operations that come with agents and other things that Skep does not have yet.
-LATER = re.compile(r"^/(agent-|audit-logs|cluster-variables)|audit-logs/search$")
+LATER = re.compile(r"^/(agent-|cluster-variables)")
 
 # An anonymous caller has no authorizations; `identity.py` checks the empty result.
 OWN_AUTHORIZATIONS = "/authentication/me/authorizations/search"
+
+# Without authentication only identity changes are audited; the gateway's tests cover a task's entries.
+TASK_AUDIT_LOG = "/user-tasks/{userTaskKey}/audit-logs/search"
 
 WINDOW = 10_000
 
@@ -125,7 +128,8 @@ class Search:
             items = self.find(sort=[{"field": name, "order": order}], page={"limit": WINDOW})["items"]
             assert sorted(map(identity, items)) == sorted(map(identity, self.rows)), f"{order} finds other rows"
             if name in items[0]:
-                values = [field_of(row, name) for row in items]
+                # An audit entry's entity has a key or an id, so both sort as text.
+                values = [row[name] if name == "entityKey" else field_of(row, name) for row in items]
                 is_sorted = truth.is_sorted(values, order == "desc", self.is_time(name))
                 assert is_sorted, f"{order} gives {values[:10]}"
 
@@ -223,7 +227,7 @@ def search_all(checks: Checks, server: data.Server, known: Contract, ids: dict[s
     # Those with a key in their path need one from the others; incidents are at few elements, so they come first.
     searches.sort(key=lambda search: ("{" in search[0], search[0] != "/incidents/search", search[0]))
     for template, operation in searches:
-        if template == OWN_AUTHORIZATIONS:
+        if template in (OWN_AUTHORIZATIONS, TASK_AUDIT_LOG):
             continue
         path = fill(template, keys) if template.count("{") < 2 else None
         if LATER.search(template) and (path is None or server.post(path, {})[0] == 501):

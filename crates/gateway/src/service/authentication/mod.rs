@@ -1,4 +1,4 @@
-//! Authentication: turns credentials into a [`Principal`]. `access` decides what a principal may do.
+//! Authentication: turns credentials into a `Principal`. `access` decides what a principal may do.
 //!
 //! | module | job |
 //! |---|---|
