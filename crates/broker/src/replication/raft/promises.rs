@@ -35,8 +35,8 @@
 //! # Groups of two
 //! A replica that lost its data votes for nobody until it has followed a leader. In a group of two there
 //! is no leader then, unless the other one led all the time. When the answer with the newest log is that of
-//! the other one of two, and names just the two as committed, this replica may vote at once for who has at least
-//! that log ([`Promises::helps`]):
+//! the other one of two or of a learner, and names just the two as committed, this replica may vote at once for who has
+//! at least the other one's log ([`Promises::helps`]):
 //!
 //! - The candidate has the membership of the two, since a log that is not older than one in which an entry
 //!   is committed has that entry. So no earlier membership elects it, with other members who may lack entries.
@@ -105,7 +105,9 @@ impl Promises {
         let is_pair = |set: &BTreeSet<u64>| set.len() == 2 && set.contains(&self.node_id);
         let all_answered =
             self.named().all(|node| node == self.node_id || self.heard.contains_key(&node));
-        newest.last_log_id.filter(|_| all_answered && newest.voters.iter().any(is_pair))
+        // A learner may have more, but cannot be elected, and an entry that only it has is not committed.
+        let of_voters = self.named().filter_map(|node| self.heard.get(&node)?.last_log_id).max();
+        of_voters.filter(|_| all_answered && newest.voters.iter().any(is_pair))
     }
 
     /// Takes the membership of two as committed when the configuration names only the other one, and

@@ -105,7 +105,7 @@ fn only_the_other_one_of_two_is_helped() {
     let behind = (3, standing(3, (2, 40), &[[1, 2, 3].into()]));
     assert_eq!(helps(&[other.clone(), behind]), Some(new_log_id(3, 10)));
     let ahead = (3, standing(3, (3, 11), std::slice::from_ref(&two)));
-    assert_eq!(helps(&[other.clone(), ahead]), Some(new_log_id(3, 11)), "the other one lacks that");
+    assert_eq!(helps(&[other.clone(), ahead]), Some(new_log_id(3, 10)), "a learner has no quorum");
     let changing = (2, standing(3, (3, 10), &[two, [1, 2, 3].into()]));
     assert_eq!(helps(std::slice::from_ref(&changing)), None, "a change is under way");
     let third = (3, standing(3, (3, 9), &[[1, 2, 3].into()]));
