@@ -147,6 +147,33 @@ pub(super) fn accepted(
     read.into_iter().map(entry).collect()
 }
 
+/// The beginning of this replica's log, when it lies between these places.
+pub(super) async fn log_start(
+    journal: &dyn OlderLog,
+    stream: &StreamHandle,
+    begins: u64,
+    after: Place,
+    stored: Place,
+) -> Result<Option<Place>, ReadError> {
+    let first = begins.max(stream.first_index());
+    let (mut start, mut reached) = (None, Place { next: first, position: 0 });
+    while after.next < first && reached.next < stored.next {
+        let Some(read) = journal.read(reached.next, stored.next, begins, false).await? else {
+            return Ok(None);
+        };
+        if start.is_none() {
+            let positions = read.iter().find_map(|(_, batch)| codec::positions(batch).transpose());
+            start = positions.transpose()?.map(|(first, _)| first - 1);
+            reached.position = start.unwrap_or_default();
+        }
+        let Some(last) = accepted(reached, read)?.pop() else { return Ok(None) };
+        reached = last.end();
+    }
+    // A first batch that the partition did not accept would not lead to the checkpoint.
+    let start = start.filter(|position| reached == stored && *position >= after.position);
+    Ok(start.map(|position| Place { next: first, position }))
+}
+
 impl Cursor {
     /// What comes after a place that is before `end`; nothing while a state is being taken over.
     async fn read(&self, after: Place, end: Place) -> Result<Option<News>, ReadError> {
@@ -174,34 +201,14 @@ impl Cursor {
             }
             // A new reader begins at the checkpoint, and one on replicas reads the state there.
             let resumes = asks_others && after.position > 0;
-            let start = if resumes { self.log_start(after, stored).await? } else { None };
+            let start = if resumes {
+                log_start(&*self.journal, &self.stream, begins, after, stored).await?
+            } else {
+                None
+            };
             return Ok(Some(News::Gap(start.unwrap_or(stored))));
         };
         Ok(Some(News::Entries(accepted(after, read)?)))
-    }
-
-    /// The beginning of this replica's log, when it lies between these places.
-    async fn log_start(&self, after: Place, stored: Place) -> Result<Option<Place>, ReadError> {
-        let begins = self.log.begins();
-        let first = begins.max(self.stream.first_index());
-        let (mut start, mut reached) = (None, Place { next: first, position: 0 });
-        while after.next < first && reached.next < stored.next {
-            let Some(read) = self.journal.read(reached.next, stored.next, begins, false).await?
-            else {
-                return Ok(None);
-            };
-            if start.is_none() {
-                let positions =
-                    read.iter().find_map(|(_, batch)| codec::positions(batch).transpose());
-                start = positions.transpose()?.map(|(first, _)| first - 1);
-                reached.position = start.unwrap_or_default();
-            }
-            let Some(last) = accepted(reached, read)?.pop() else { return Ok(None) };
-            reached = last.end();
-        }
-        // A first batch that the partition did not accept would not lead to the checkpoint.
-        let start = start.filter(|position| reached == stored && *position >= after.position);
-        Ok(start.map(|position| Place { next: first, position }))
     }
 
     fn is_deposed(&self, head: Head) -> bool {

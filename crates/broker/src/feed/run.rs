@@ -70,6 +70,7 @@ struct Running {
     places: Arc<Places>,
     values: Arc<Mutex<Values>>,
     journal: Arc<dyn OlderLog>,
+    stream: StreamHandle,
     /// Closed when all readers have ended.
     ended: mpsc::Receiver<()>,
 }
@@ -120,7 +121,7 @@ impl Feeds {
             let body = tasks.dedicated(&name, Box::new(move || Box::pin(seat.run())));
             body.map_err(|source| FeedError::Thread { name, source })?;
         }
-        Ok(Self(Some(Running { log, places, values, journal, ended })))
+        Ok(Self(Some(Running { log, places, values, journal, stream, ended })))
     }
 
     /// An entry is committed, and its last record is at this position.
@@ -173,9 +174,15 @@ impl Feeds {
 
     /// The log that readers on leaders need when they are at these places.
     pub(crate) fn backlog(&self, on_leaders: &[ReaderRecord]) -> Option<Backlog> {
-        let Running { log, places, journal, .. } = self.0.as_ref()?;
+        let Running { log, places, journal, stream, .. } = self.0.as_ref()?;
         let place = places.slowest(on_leaders)?;
-        Some(Backlog { journal: journal.clone(), begins: log.begins(), place })
+        Some(Backlog {
+            journal: journal.clone(),
+            begins: log.begins(),
+            stream: stream.clone(),
+            place,
+            stored: log.last_stored(),
+        })
     }
 
     /// On a leader, the first entry that an exporter has not sent.

@@ -174,6 +174,16 @@ fn two_empty_replicas_do_not_wait_for_each_other() {
 }
 
 #[test]
+fn a_learner_with_the_newest_log_does_not_block_an_election() {
+    holds("a-learner-has-the-newest-log");
+}
+
+#[test]
+fn a_backup_has_the_unsent_records_after_a_move() {
+    holds("a-backup-after-the-oldest-log-has-left");
+}
+
+#[test]
 fn every_file_is_read() {
     let folder = format!("{}/scenarios", env!("CARGO_MANIFEST_DIR"));
     let mut count = 0;
