@@ -107,7 +107,7 @@ impl Fields {
     }
 }
 
-/// Takes the known properties under a prefix, by the part of their name in front of the field: the provider's id.
+/// Takes the known properties under a prefix, grouped by provider id.
 fn take(resolver: &mut Resolver, prefix: &str) -> BTreeMap<String, Fields> {
     let mut providers = BTreeMap::<String, Fields>::new();
     let is_id = |id: &str| id.is_empty() == (prefix == MAIN_PREFIX);

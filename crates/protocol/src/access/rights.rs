@@ -1,4 +1,4 @@
-//! What one caller may do, resolved from its groups, roles and authorizations.
+//! A caller's effective permissions and tenants, resolved from its groups, roles and authorizations.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

@@ -3,7 +3,7 @@
 use super::batch_operation::TYPES as BATCH_TYPES;
 use super::{Access, Column, Entity, choice, integer, key, relation, text, time};
 
-/// See the module.
+/// The searchable audit log.
 pub const AUDIT_LOG: Entity = Entity {
     name: "audit-logs",
     one: "an audit log entry",

@@ -1,4 +1,4 @@
-//! What the gateway itself adds to the audit log about a call: its denial, or the outcome of a management change.
+//! The gateway's audit log entries for calls: denials, and the outcomes of management changes.
 
 use http::{Method, Uri};
 

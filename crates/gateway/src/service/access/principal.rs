@@ -1,4 +1,4 @@
-//! What the server knows of a request's sender. Both types travel in the request's extensions.
+//! The peer and the authenticated principal of a request, as request extensions.
 
 use std::net::IpAddr;
 use std::sync::Arc;

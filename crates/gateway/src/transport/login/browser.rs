@@ -1,4 +1,4 @@
-//! What a login needs to know of a browser's request: its cookies, its URL, and the page that sent it.
+//! Cookies, public URL and origin of a browser's request.
 
 use std::net::IpAddr;
 
