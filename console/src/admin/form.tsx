@@ -4,7 +4,7 @@ import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { useAccess } from "../access/context.ts";
 import { go } from "../address.ts";
 import { call, post } from "../api/client.ts";
-import { Dialog } from "../parts/dialog.tsx";
+import { Dialog, DialogFooter } from "../parts/dialog.tsx";
 import { Failed } from "../parts/small.tsx";
 import { apiPath, idOf, pageOf, useChange } from "./api.ts";
 import { applicable, bodyOf, type Entity, type Field, type Row } from "./entities.ts";
@@ -68,11 +68,7 @@ export function FormDialog(props: FormProps) {
           />
         ))}
         <Failed error={submit.error} />
-        <footer class="row">
-          <span class="end" />
-          <button type="button" onClick={onClose}>
-            Cancel
-          </button>
+        <DialogFooter onCancel={onClose}>
           <button
             type="submit"
             class={isDangerous ? "main danger" : "main"}
@@ -80,7 +76,7 @@ export function FormDialog(props: FormProps) {
           >
             {action}
           </button>
-        </footer>
+        </DialogFooter>
       </form>
     </Dialog>
   );

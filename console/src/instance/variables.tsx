@@ -8,7 +8,7 @@ import { call, get, Raw } from "../api/client.ts";
 import type { InstancePage, Variable } from "../api/types.ts";
 import { fault, object, pretty } from "../json.ts";
 import { useKeys } from "../keys.ts";
-import { Dialog } from "../parts/dialog.tsx";
+import { Dialog, DialogFooter } from "../parts/dialog.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { More } from "../parts/more.tsx";
 import { Copy, Failed, Loading, Nothing } from "../parts/small.tsx";
@@ -216,11 +216,7 @@ function EditorForm({
         </details>
       )}
       <Failed error={save.error} />
-      <footer class="row">
-        <span class="end" />
-        <button type="button" onClick={onClose}>
-          Cancel
-        </button>
+      <DialogFooter onCancel={onClose}>
         <button
           type="submit"
           class="main"
@@ -228,7 +224,7 @@ function EditorForm({
         >
           Save
         </button>
-      </footer>
+      </DialogFooter>
     </form>
   );
 }

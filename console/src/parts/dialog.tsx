@@ -45,3 +45,22 @@ export function Dialog({ title, onClose, isDrawer = false, children }: Props) {
     </dialog>
   );
 }
+
+/** A dialog's buttons: Cancel, then its own. */
+export function DialogFooter({
+  onCancel,
+  children,
+}: {
+  onCancel: () => void;
+  children: ComponentChildren;
+}) {
+  return (
+    <footer class="row">
+      <span class="end" />
+      <button type="button" onClick={onCancel}>
+        Cancel
+      </button>
+      {children}
+    </footer>
+  );
+}

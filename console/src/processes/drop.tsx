@@ -8,7 +8,7 @@ import { address } from "../address.ts";
 import { Refusal } from "../api/client.ts";
 import { Diagram } from "../diagram/diagram.tsx";
 import { bytes } from "../format.ts";
-import { Dialog } from "../parts/dialog.tsx";
+import { Dialog, DialogFooter } from "../parts/dialog.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { Failed, Loading } from "../parts/small.tsx";
 import { accused, type Deployment, type Dropped, deploy, KINDS, look } from "./deploy.ts";
@@ -122,11 +122,7 @@ function DeployDialog({ files, onClose }: { files: File[]; onClose: () => void }
         {sent.data ? (
           <Deployed deployment={sent.data} tenant={tenant} onClose={onClose} />
         ) : (
-          <footer class="row">
-            <span class="end" />
-            <button type="button" onClick={onClose}>
-              Cancel
-            </button>
+          <DialogFooter onCancel={onClose}>
             <button
               type="button"
               class="main"
@@ -135,7 +131,7 @@ function DeployDialog({ files, onClose }: { files: File[]; onClose: () => void }
             >
               Deploy
             </button>
-          </footer>
+          </DialogFooter>
         )}
       </div>
     </Dialog>
