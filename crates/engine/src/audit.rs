@@ -5,14 +5,16 @@
 
 use skep_protocol::fields::Field;
 use skep_protocol::{
-    AuditIntent, AuditRecord, BatchOperationLifecycleIntent, Command, DEFAULT_TENANT, EntityType,
+    AuditIntent, AuditRecord, BatchOperationLifecycleIntent, Command, EntityType,
     GlobalListenerIntent, IdentityIntent, IdentityRecord, IdentitySetupIntent, JobIntent, Key,
     NO_KEY, Payload, ProcessInstanceIntent, RecordType, RejectionType, UserTaskIntent,
+    tenant_or_default,
 };
 
 use crate::context::Context;
 use crate::outcome::{Effect, RequestId, Response};
 use crate::state::State;
+use crate::target;
 
 /// AUDIT_LOG RECORD.
 pub(crate) fn record(context: &mut Context<'_>, entry: AuditRecord) {
@@ -24,10 +26,16 @@ pub(crate) fn record(context: &mut Context<'_>, entry: AuditRecord) {
 
 /// An entry whose command is not processed yet.
 pub(crate) struct Draft {
+    /// `None` for a worker's routine, which almost never gets an entry. A rejection leaves the state as it was, so the
+    /// entry can be begun afterwards.
+    begun: Option<Begun>,
+    request: Option<RequestId>,
+}
+
+struct Begun {
     entry: AuditRecord,
     /// The command is a worker's routine, and audited only if it is denied.
     is_routine: bool,
-    request: Option<RequestId>,
 }
 
 /// Begins the entry of a command, while the entity that it names still exists.
@@ -37,10 +45,30 @@ pub(crate) fn draft(context: &Context<'_>, command: &Command) -> Option<Draft> {
     if command.caller.rights().is_none() && !is_identity {
         return None;
     }
+    let is_deferred = is_of_worker(payload) && denied_reason(payload).is_none();
+    Some(Draft { begun: (!is_deferred).then(|| begin(context, command)), request: context.request })
+}
+
+fn is_of_worker(payload: &Payload) -> bool {
+    matches!(
+        payload,
+        Payload::JobBatch(..)
+            | Payload::Job(JobIntent::Complete | JobIntent::Fail | JobIntent::ThrowError, _)
+    )
+}
+
+/// The reason of a task listener that denies a change.
+fn denied_reason(payload: &Payload) -> Option<&str> {
+    let Payload::Job(JobIntent::Complete, job) = payload else { return None };
+    job.result.as_ref().filter(|result| result.denied).map(|result| &*result.denied_reason)
+}
+
+fn begin(context: &Context<'_>, command: &Command) -> Begun {
+    let payload = &command.payload;
     let mut entry = AuditRecord::new(&command.caller, "", context.now_ms);
     if let Some((intent, row)) = payload.identity() {
         describe_identity(&mut entry, intent, row);
-        return Some(Draft { entry, is_routine: false, request: context.request });
+        return Begun { entry, is_routine: false };
     }
     let (action, entity_type, operation_type) = classify(payload);
     (entry.action, entry.operation_type) = (action.to_owned(), operation_type.to_owned());
@@ -52,29 +80,22 @@ pub(crate) fn draft(context: &Context<'_>, command: &Command) -> Option<Draft> {
     }
     .to_owned();
     if let Some(tenant_id) = payload.tenant_id() {
-        entry.tenant_id = if tenant_id.is_empty() { DEFAULT_TENANT } else { tenant_id }.to_owned();
+        entry.tenant_id = tenant_or_default(tenant_id).to_owned();
     }
-    let key = subject_key(command);
+    let key = target::key(command);
     entry.entity_key = if key == NO_KEY { String::new() } else { key.to_string() };
-    locate(&mut entry, &context.state, payload, key);
+    locate(&mut entry, &context.state, command);
     describe(&mut entry, payload);
     let is_foreign = entry.process_instance_key != NO_KEY
         && command.caller.rights().is_some_and(|it| !it.has_tenant(&entry.tenant_id));
     let is_veto = describe_veto(&mut entry, &context.state, payload);
-    let is_routine = !is_foreign
-        && !is_veto
-        && matches!(
-            payload,
-            Payload::JobBatch(..)
-                | Payload::Job(JobIntent::Complete | JobIntent::Fail | JobIntent::ThrowError, _)
-        );
-    Some(Draft { entry, is_routine, request: context.request })
+    Begun { entry, is_routine: is_of_worker(payload) && !is_foreign && !is_veto }
 }
 
 impl Draft {
     /// Completes the entry from the command's records and its response, and writes it.
     pub(crate) fn write(self, context: &mut Context<'_>, command: &Command) {
-        let Self { mut entry, is_routine, request } = self;
+        let Self { begun, request } = self;
         let outcome = &*context.outcome;
         // A dry run, or an activation that found no job, writes nothing.
         if outcome.records.is_empty() {
@@ -89,6 +110,8 @@ impl Draft {
             Some(Response::Rejected { rejection, .. }) => Some(rejection),
             _ => None,
         };
+        let begun = begun.or_else(|| rejection.map(|_| begin(context, command)));
+        let Some(Begun { mut entry, is_routine }) = begun else { return };
         if is_routine && rejection.is_none_or(|it| it.kind != RejectionType::Forbidden) {
             return;
         }
@@ -159,36 +182,9 @@ fn classify(payload: &Payload) -> (&'static str, &'static str, &'static str) {
     }
 }
 
-/// The key of the entity that a command is about; none if the command creates it.
-fn subject_key(command: &Command) -> Key {
-    match &command.payload {
-        _ if command.key != NO_KEY => command.key,
-        Payload::VariableDocument(_, value) => value.scope_key,
-        Payload::ProcessInstanceModification(_, value) => value.process_instance_key,
-        Payload::ProcessInstanceMigration(_, value) => value.process_instance_key,
-        Payload::AdHocSubProcessInstruction(_, value) => value.ad_hoc_sub_process_instance_key,
-        Payload::ResourceDeletion(_, value) => value.resource_key,
-        Payload::BatchOperationLifecycle(_, value) => value.batch_operation_key,
-        _ => NO_KEY,
-    }
-}
-
-/// Adds the element instance that a key belongs to, and its process.
-fn locate(entry: &mut AuditRecord, state: &State, payload: &Payload, key: Key) {
-    let element = match payload {
-        Payload::Job(..) => state.jobs.read(&key, |it| it.record.element_instance_key),
-        Payload::UserTask(..) => state.user_tasks.read(&key, |it| it.record.element_instance_key),
-        Payload::Incident(..) => state.incidents.read(&key, |it| it.element_instance_key),
-        // Only commands that inherit the tenant of an element: any other would put its process into the caller's tenant.
-        Payload::ProcessInstance(..)
-        | Payload::ProcessInstanceBusinessId(..)
-        | Payload::ProcessInstanceModification(..)
-        | Payload::ProcessInstanceMigration(..)
-        | Payload::HistoryDeletion(..)
-        | Payload::AdHocSubProcessInstruction(..)
-        | Payload::VariableDocument(..) => Some(key),
-        _ => None,
-    };
+/// Adds the element instance of a command's target, and its process.
+fn locate(entry: &mut AuditRecord, state: &State, command: &Command) {
+    let element = target::read(state, command, |it| it.element_instance_key);
     let Some(element) = element.filter(|key| *key != NO_KEY) else { return };
     let of_element = state.element_instances.read(&element, |it| {
         let it = &it.record;
@@ -232,8 +228,7 @@ fn describe(entry: &mut AuditRecord, payload: &Payload) {
 
 /// If a task listener denies a change, makes the entry one of that task: the change itself was recorded as accepted.
 fn describe_veto(entry: &mut AuditRecord, state: &State, payload: &Payload) -> bool {
-    let Payload::Job(JobIntent::Complete, job) = payload else { return false };
-    let Some(result) = job.result.as_ref().filter(|result| result.denied) else { return false };
+    let Some(reason) = denied_reason(payload) else { return false };
     let task = state.element_instances.read(&entry.element_instance_key, |it| it.user_task_key);
     let Some(task) = task.filter(|key| *key != NO_KEY) else { return false };
     *entry = AuditRecord {
@@ -242,7 +237,7 @@ fn describe_veto(entry: &mut AuditRecord, state: &State, payload: &Payload) -> b
         operation_type: "UNKNOWN".to_owned(),
         entity_type: "USER_TASK".to_owned(),
         entity_key: task.to_string(),
-        entity_description: result.denied_reason.clone(),
+        entity_description: reason.to_owned(),
         ..std::mem::take(entry)
     };
     true

@@ -191,7 +191,7 @@ impl<'a> Context<'a> {
         let (source_position, intent) = (self.source_position, self.intent);
         let before = self.outcome.records.len();
         let mut command = command.clone();
-        crate::tenant::inherit(&self.state, &mut command);
+        crate::target::inherit_tenant(&self.state, &mut command);
         crate::command::process(self, &command);
         (self.source_position, self.intent) = (source_position, intent);
         let records = self.outcome.records.get(before..).unwrap_or_default();

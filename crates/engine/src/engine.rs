@@ -97,7 +97,7 @@ impl Engine {
         outcome: &mut Outcome,
     ) {
         assert!(outcome.records.is_empty(), "the outcome has records of another command");
-        crate::tenant::inherit(&self.state, &mut command);
+        crate::target::inherit_tenant(&self.state, &mut command);
         let effects_before = outcome.effects.len();
         let mut attempt = self.attempt(&command, request, now_ms, outcome, SLICE_STEPS_MAX);
         if matches!(attempt, Attempt::TooLarge { steps: 1.., .. }) {

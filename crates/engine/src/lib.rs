@@ -24,7 +24,7 @@
 //! | `schedule` | due work; of a backlog, the oldest entries of each process |
 //! | `resend` | retries of message subscription commands until the other partition acknowledges them |
 //! | `retell` | the state as synthetic events, for log readers that start late |
-//! | `tenant` | the tenant of a command that names its subject by key |
+//! | `target` | the entity that a command names by key, and its tenant |
 //! | `step` | follow-up work inside a command, encoded into a record when a slice is full |
 //!
 //! # Execution
@@ -116,7 +116,7 @@ mod schedule;
 pub mod state;
 mod step;
 mod subject;
-mod tenant;
+mod target;
 mod trigger;
 
 pub use command::deployment::{Trial, try_deployment};

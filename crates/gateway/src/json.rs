@@ -5,7 +5,7 @@
 
 use std::fmt::Write;
 
-use skep_protocol::{DEFAULT_TENANT, Key, NO_KEY};
+use skep_protocol::{Key, NO_KEY, tenant_or_default};
 
 use crate::error::{ErrorKind, GatewayError};
 use crate::transcode::{append_json, append_json_string};
@@ -60,7 +60,7 @@ impl Json {
 
     /// The tenant that a record names.
     pub(crate) fn tenant(&mut self, tenant_id: &str) {
-        self.string("tenantId", if tenant_id.is_empty() { DEFAULT_TENANT } else { tenant_id });
+        self.string("tenantId", tenant_or_default(tenant_id));
     }
 
     pub(crate) fn integer(&mut self, name: &str, value: i64) {

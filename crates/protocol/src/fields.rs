@@ -5,7 +5,7 @@
 
 use bytes::Bytes;
 
-use crate::{DEFAULT_TENANT, Header, Key, NO_KEY, Path};
+use crate::{Header, Key, NO_KEY, Path, tenant_or_default};
 
 /// What a field holds.
 #[derive(Clone, Copy, Debug)]
@@ -133,7 +133,7 @@ as_field! {
 
 /// The tenant of a record, by its name.
 pub(crate) fn tenant(tenant_id: &str) -> Field<'_> {
-    Field::Text(if tenant_id.is_empty() { DEFAULT_TENANT } else { tenant_id })
+    Field::Text(tenant_or_default(tenant_id))
 }
 
 /// The process instance at the top of the calls: the instance itself when nobody called it.

@@ -48,3 +48,9 @@ pub const COMPATIBLE_VERSION: &str = "8.9.0";
 
 /// The tenant of everything while multi-tenancy is off.
 pub const DEFAULT_TENANT: &str = "<default>";
+
+/// A tenant id as the API shows it. Records store the default tenant as an empty id.
+#[must_use]
+pub fn tenant_or_default(tenant_id: &str) -> &str {
+    if tenant_id.is_empty() { DEFAULT_TENANT } else { tenant_id }
+}

@@ -1,6 +1,6 @@
 //! Values as searches compare them.
 
-use skep_protocol::{DEFAULT_TENANT, Key, NO_KEY};
+use skep_protocol::{Key, NO_KEY, tenant_or_default};
 
 /// What a field of a row holds. Missing values come first, and differ from everything.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -46,7 +46,7 @@ impl<'a> Cell<'a> {
 
     /// A tenant as records name it.
     pub fn tenant(tenant_id: &'a str) -> Self {
-        Self::Text(if tenant_id.is_empty() { DEFAULT_TENANT } else { tenant_id })
+        Self::Text(tenant_or_default(tenant_id))
     }
 }
 

@@ -12,18 +12,19 @@ mod triggers;
 use skep_protocol::access::{Ids, Permission, Rights};
 use skep_protocol::{
     AdHocSubProcessInstructionIntent, BatchOperationCreationIntent, BatchOperationLifecycleIntent,
-    Command, ConditionalEvaluationIntent, DEFAULT_TENANT, DecisionEvaluationIntent,
-    DeploymentIntent, GlobalListenerIntent, HistoryDeletionIntent, IdentitySetupIntent,
-    IncidentIntent, JobBatchIntent, JobIntent, Key, MessageCorrelationIntent, MessageIntent,
-    NO_KEY, Payload, ProcessInstanceBusinessIdIntent, ProcessInstanceCreationIntent,
-    ProcessInstanceIntent, ProcessInstanceMigrationIntent, ProcessInstanceModificationIntent,
-    Rejection, RejectionType, ResourceDeletionIntent, SignalIntent, UserTaskIntent,
-    VariableDocumentIntent, permission,
+    Command, ConditionalEvaluationIntent, DecisionEvaluationIntent, DeploymentIntent,
+    GlobalListenerIntent, HistoryDeletionIntent, IdentitySetupIntent, IncidentIntent,
+    JobBatchIntent, JobIntent, MessageCorrelationIntent, MessageIntent, NO_KEY, Payload,
+    ProcessInstanceBusinessIdIntent, ProcessInstanceCreationIntent, ProcessInstanceIntent,
+    ProcessInstanceMigrationIntent, ProcessInstanceModificationIntent, Rejection, RejectionType,
+    ResourceDeletionIntent, SignalIntent, UserTaskIntent, VariableDocumentIntent, permission,
+    tenant_or_default,
 };
 
 use self::owner::Owner;
 pub(crate) use self::triggers::authorize_starts;
 use crate::context::Context;
+use crate::target;
 
 const CREATE: Permission = permission!(ProcessDefinition: CreateProcessInstance);
 const DELETE: Permission = permission!(ProcessDefinition: DeleteProcessInstance);
@@ -162,36 +163,34 @@ impl Check<'_, '_> {
     #[rustfmt::skip]
     fn on_instance(&mut self) -> Verdict {
         let command = self.command;
-        let key = command.key;
-        let key_or = |other: Key| if key == NO_KEY { other } else { key };
+        let key = target::key(command);
         match &command.payload {
             Payload::ProcessInstance(ProcessInstanceIntent::Cancel, _) => {
-                self.on_element(permission!(ProcessDefinition: CancelProcessInstance), key, || {
+                self.on_target(permission!(ProcessDefinition: CancelProcessInstance), || {
                     format!("Expected to cancel a process instance with key '{key}', but no such process was found")
                 })
             }
             Payload::ProcessInstance(intent @ (ProcessInstanceIntent::Suspend | ProcessInstanceIntent::Resume), _) => {
-                self.on_element(permission!(ProcessDefinition: SuspendProcessInstance), key, || {
+                self.on_target(permission!(ProcessDefinition: SuspendProcessInstance), || {
                     let verb = intent.name().to_lowercase();
                     format!("Expected to {verb} process instance '{key}', but no such process instance was found")
                 })
             }
             Payload::ProcessInstanceBusinessId(ProcessInstanceBusinessIdIntent::Assign, value) => {
-                self.on_element(UPDATE, key, || format!(
+                self.on_target(UPDATE, || format!(
                     "Expected to assign the business id '{}' to process instance '{key}', but no such process \
                      instance is active",
                     value.business_id
                 ))
             }
-            Payload::ProcessInstanceModification(ProcessInstanceModificationIntent::Modify, value) => {
-                let key = key_or(value.process_instance_key);
-                self.on_element(permission!(ProcessDefinition: ModifyProcessInstance), key, || {
+            Payload::ProcessInstanceModification(ProcessInstanceModificationIntent::Modify, _) => {
+                self.on_target(permission!(ProcessDefinition: ModifyProcessInstance), || {
                     format!("Expected to modify process instance but no process instance found with key '{key}'")
                 })
             }
             Payload::ProcessInstanceMigration(ProcessInstanceMigrationIntent::Migrate, value) => {
-                let (key, target) = (key_or(value.process_instance_key), value.target_process_definition_key);
-                self.on_element(UPDATE, key, || {
+                let target = value.target_process_definition_key;
+                self.on_target(UPDATE, || {
                     format!("Expected to migrate process instance but no process instance found with key '{key}'")
                 })?;
                 self.on_definition(UPDATE, target, || format!(
@@ -200,28 +199,25 @@ impl Check<'_, '_> {
                 ))
             }
             // Only the view knows the process of an ended instance, so the gateway checks that one.
-            Payload::HistoryDeletion(HistoryDeletionIntent::Delete, _) => match self.element(key) {
+            Payload::HistoryDeletion(HistoryDeletionIntent::Delete, _) => match self.target() {
                 None => self.on_any(DELETE),
                 owner => self.on_owner(DELETE, owner, || {
                     format!("Expected to delete process instance '{key}', but no such process instance was found")
                 }),
             },
-            Payload::VariableDocument(VariableDocumentIntent::Update, value) => {
-                let key = value.scope_key;
-                self.on_element(UPDATE, key, || {
+            Payload::VariableDocument(VariableDocumentIntent::Update, _) => {
+                self.on_target(UPDATE, || {
                     format!("Expected to update variables for element with key '{key}', but no such element was found")
                 })
             }
-            Payload::AdHocSubProcessInstruction(AdHocSubProcessInstructionIntent::Activate, value) => {
-                let key = key_or(value.ad_hoc_sub_process_instance_key);
-                self.on_element(UPDATE, key, || format!(
+            Payload::AdHocSubProcessInstruction(AdHocSubProcessInstructionIntent::Activate, _) => {
+                self.on_target(UPDATE, || format!(
                     "Expected to activate elements of ad-hoc sub-process '{key}', but no such ad-hoc sub-process is \
                      active"
                 ))
             }
             Payload::Incident(IncidentIntent::Resolve, _) => {
-                let owner = self.context.state.incidents.read(&key, |it| Owner::new(&it.tenant_id, &it.bpmn_process_id));
-                self.on_owner(UPDATE, owner, || {
+                self.on_target(UPDATE, || {
                     format!("Expected to resolve incident with key '{key}', but no such incident was found")
                 })
             }
@@ -243,7 +239,7 @@ impl Check<'_, '_> {
         if self.rights.has_tenant(tenant_id) {
             return Ok(());
         }
-        let tenant_id = if tenant_id.is_empty() { DEFAULT_TENANT } else { tenant_id };
+        let tenant_id = tenant_or_default(tenant_id);
         let reason = format!(
             "Expected to perform the operation for tenant '{tenant_id}', but the caller is not assigned to this tenant"
         );

@@ -5,6 +5,7 @@ use skep_protocol::{Key, Rejection, RejectionType, UserTaskIntent, permission};
 
 use super::{Check, UPDATE, Verdict, require};
 use crate::state::UserTask;
+use crate::target;
 
 /// The tenant of an entity, and the resource id that authorizations on it name.
 pub(super) struct Owner {
@@ -32,18 +33,19 @@ impl Check<'_, '_> {
         }
     }
 
-    pub(super) fn element(&self, key: Key) -> Option<Owner> {
-        let instances = &self.context.state.element_instances;
-        instances.read(&key, |it| Owner::new(&it.record.tenant_id, &it.record.bpmn_process_id))
+    pub(super) fn target(&self) -> Option<Owner> {
+        target::read(&self.context.state, self.command, |it| {
+            Owner::new(it.tenant_id, it.bpmn_process_id)
+        })
     }
 
-    pub(super) fn on_element(
+    /// Requires the permission on the process of the command's target.
+    pub(super) fn on_target(
         &self,
         permission: Permission,
-        key: Key,
         not_found: impl FnOnce() -> String,
     ) -> Verdict {
-        self.on_owner(permission, self.element(key), not_found)
+        self.on_owner(permission, self.target(), not_found)
     }
 
     pub(super) fn on_definition(
@@ -58,10 +60,8 @@ impl Check<'_, '_> {
     }
 
     pub(super) fn on_job(&self, action: &str) -> Verdict {
-        let (jobs, key) = (&self.context.state.jobs, self.command.key);
-        let owner =
-            jobs.read(&key, |it| Owner::new(&it.record.tenant_id, &it.record.bpmn_process_id));
-        self.on_owner(UPDATE, owner, || {
+        let key = self.command.key;
+        self.on_target(UPDATE, || {
             format!("Expected to {action} with key '{key}', but no such job was found")
         })
     }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use prost::Message;
 
 use super::{Permission, PermissionType, ResourceType};
-use crate::DEFAULT_TENANT;
+use crate::tenant_or_default;
 
 /// A set of resource ids or tenant ids. Cheap to clone.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -101,7 +101,7 @@ impl Rights {
     /// Whether the caller is a member of this tenant. An empty id is the default tenant, as in records.
     #[must_use]
     pub fn has_tenant(&self, tenant_id: &str) -> bool {
-        self.tenants.contains(if tenant_id.is_empty() { DEFAULT_TENANT } else { tenant_id })
+        self.tenants.contains(tenant_or_default(tenant_id))
     }
 
     /// Whether a USER_TASK authorization of this type selects a task with these properties.
@@ -222,7 +222,7 @@ impl From<WireIds> for Ids {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::permission;
+    use crate::{DEFAULT_TENANT, permission};
 
     const READ: Permission = permission!(ProcessDefinition: ReadProcessInstance);
     const CLAIM: Permission = permission!(UserTask: Claim);

@@ -4,10 +4,9 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::value::RawValue;
 use skep_feel::MsgpackError;
-use skep_protocol::{EvaluatedDecisionRecord, Key, NO_KEY};
+use skep_protocol::{EvaluatedDecisionRecord, Key, NO_KEY, tenant_or_default};
 use skep_view::trace;
 
-use super::resources::tenant;
 use crate::error::{ErrorKind, GatewayError};
 use crate::json::Json;
 use crate::service::command::{Evaluated, value_out};
@@ -68,7 +67,7 @@ fn evaluation_json(evaluated: &Evaluated) -> Result<Json, GatewayError> {
     json.string_or_null("failedDecisionDefinitionId", &record.failed_decision_id);
     json.string_or_null("failureMessage", &record.evaluation_failure_message);
     json.string("output", &value_out(&record.decision_output)?);
-    json.string("tenantId", tenant(&record.tenant_id));
+    json.string("tenantId", tenant_or_default(&record.tenant_id));
     Ok(json)
 }
 

@@ -5,7 +5,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::value::RawValue;
 use skep_protocol::{
-    DEFAULT_TENANT, Key, NO_KEY, ProcessInstanceCreationRecord, ProcessInstanceIntent,
+    Key, NO_KEY, ProcessInstanceCreationRecord, ProcessInstanceIntent, tenant_or_default,
 };
 
 use crate::error::GatewayError;
@@ -129,7 +129,7 @@ impl Created<'_> {
         let mut json = Json::object();
         json.string("processDefinitionId", self.bpmn_process_id);
         json.integer("processDefinitionVersion", self.version);
-        let tenant_id = if self.tenant_id.is_empty() { DEFAULT_TENANT } else { self.tenant_id };
+        let tenant_id = tenant_or_default(self.tenant_id);
         json.string("tenantId", tenant_id);
         json.document("variables", self.variables)?;
         json.key("processDefinitionKey", self.process_definition_key);

@@ -6,8 +6,8 @@ use http::StatusCode;
 use schemars::JsonSchema;
 use serde::Deserialize;
 use skep_protocol::{
-    DEFAULT_TENANT, DecisionMetadata, DecisionRequirementsMetadata, DeploymentRecord, FormMetadata,
-    Key, NO_KEY, ProcessMetadata, ResourceMetadata, ResourceRecord,
+    DecisionMetadata, DecisionRequirementsMetadata, DeploymentRecord, FormMetadata, Key, NO_KEY,
+    ProcessMetadata, ResourceMetadata, ResourceRecord, tenant_or_default,
 };
 
 use crate::error::GatewayError;
@@ -73,15 +73,11 @@ async fn read_parts(mut multipart: Multipart) -> Result<(Vec<ResourceRecord>, St
     Ok((resources, tenant_id))
 }
 
-pub(super) fn tenant(tenant_id: &str) -> &str {
-    if tenant_id.is_empty() { DEFAULT_TENANT } else { tenant_id }
-}
-
 fn deployment_json(deployed: &DeploymentRecord) -> Json {
     let mut json = Json::object();
     json.key("deploymentKey", deployed.deployment_key);
-    json.string("tenantId", tenant(&deployed.tenant_id));
-    let tenant_id = tenant(&deployed.tenant_id);
+    json.string("tenantId", tenant_or_default(&deployed.tenant_id));
+    let tenant_id = tenant_or_default(&deployed.tenant_id);
     let processes = deployed
         .processes
         .iter()
