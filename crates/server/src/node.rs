@@ -207,15 +207,6 @@ impl Opened {
         // Request durations use the system clock, even with virtual time.
         let gateway =
             Gateway::with_policy(Arc::new(node.clone()), Arc::new(SystemClock), address, policy);
-        let ports = [addresses.rest, addresses.grpc, addresses.management];
-        if let Some(port) = ports.iter().find(|it| !policy.authenticates && !it.ip().is_loopback())
-        {
-            tracing::warn!(
-                bind = %port.ip(),
-                "authentication is off: anybody who reaches these ports may do everything; set --auth basic or \
-                 --auth oidc"
-            );
-        }
         let (mut tasks, initialized) = extras.identity.start(&gateway)?;
         let management = Management::new(gateway.clone(), metrics.clone(), logs);
         let management = match extras.chaos {

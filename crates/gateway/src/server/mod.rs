@@ -174,6 +174,7 @@ impl Listeners {
     pub fn serve(self, gateway: &Gateway, management: Management) -> RunningServers {
         let shares = Shares::of(OpenFiles::now());
         let (addresses, trusted) = (self.addresses, self.trusted);
+        gateway.listen_on([addresses.rest, addresses.grpc, addresses.management].map(|it| it.ip()));
         let tls = self.tls;
         let authentication = Authentication::start(gateway, self.authentication, &management);
         let endpoint = move |purpose, router| {

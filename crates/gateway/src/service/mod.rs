@@ -12,7 +12,8 @@ pub(crate) mod query;
 pub(crate) mod validate;
 
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicU32, Ordering};
+use std::net::IpAddr;
+use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use parking_lot::Mutex;
@@ -48,6 +49,8 @@ struct Inner {
     stop: CancellationToken,
     address: Address,
     policy: AccessPolicy,
+    /// One of its ports listens beyond loopback.
+    is_reachable: AtomicBool,
     audit: audit::AuditQueue,
     identity: OnceLock<Arc<dyn IdentitySource>>,
     identity_replica: Arc<IdentityReplica>,
@@ -98,6 +101,7 @@ impl Gateway {
             stop: CancellationToken::new(),
             address,
             policy,
+            is_reachable: AtomicBool::new(false),
             audit: audit::AuditQueue::default(),
             identity: OnceLock::new(),
         };
@@ -128,6 +132,25 @@ impl Gateway {
     #[must_use]
     pub fn policy(&self) -> AccessPolicy {
         self.inner.policy
+    }
+
+    /// Whether other machines can use one of its ports without credentials.
+    #[must_use]
+    pub fn is_exposed(&self) -> bool {
+        !self.policy().authenticates && self.inner.is_reachable.load(Ordering::Relaxed)
+    }
+
+    /// Notes where its ports listen, and warns if that exposes it.
+    pub(crate) fn listen_on(&self, addresses: impl IntoIterator<Item = IpAddr>) {
+        let Some(bind) = addresses.into_iter().find(|it| !it.is_loopback()) else { return };
+        self.inner.is_reachable.store(true, Ordering::Relaxed);
+        if self.is_exposed() {
+            tracing::warn!(
+                %bind,
+                "authentication is off: anybody who reaches these ports may do everything; set --auth basic or \
+                 --auth oidc"
+            );
+        }
     }
 
     /// Sets the source of rights, once.

@@ -178,9 +178,10 @@ async fn send(router: &Router, request: Request) -> Reply {
 
 #[tokio::test]
 async fn an_unprotected_server_ignores_credentials_and_says_if_it_is_exposed() {
-    for (host, is_exposed) in [("127.0.0.1", false), ("0.0.0.0", true)] {
-        let address = Address { host: host.to_owned(), port: 26500 };
+    for (management, is_exposed) in [("::1", false), ("0.0.0.0", true)] {
+        let address = Address { host: "127.0.0.1".to_owned(), port: 26500 };
         let gateway = Gateway::new(Arc::new(FakeBroker::echo(1)), Arc::new(SystemClock), address);
+        gateway.listen_on(["127.0.0.1", "127.0.0.1", management].map(|it| it.parse().unwrap()));
         let router = Authentication::start(&gateway, Default::default(), &management_of(&gateway))
             .around(Purpose::Rest, conforming(rest_port::router(&gateway, Console::default())));
         let junk = [("authorization", "Bearer junk")];

@@ -132,15 +132,6 @@ impl Authenticator {
     }
 }
 
-impl Gateway {
-    /// Whether other machines can use the API without credentials.
-    #[must_use]
-    pub fn is_exposed(&self) -> bool {
-        let host = self.address().host.parse::<IpAddr>();
-        !self.policy().authenticates && !host.is_ok_and(|host| host.is_loopback())
-    }
-}
-
 /// The principals of verified credentials, by their digest.
 struct Verified(Mutex<LruCache<Digest, Arc<Principal>>>);
 
