@@ -25,7 +25,7 @@ pub(crate) struct Catalog(BTreeMap<ResourceType, Definitions>);
 
 #[derive(Debug, Default)]
 struct Definitions {
-    /// The distinct pairs of id and tenant.
+    /// The distinct pairs of id and tenant, in ascending byte order.
     names: Vec<(String, String)>,
     /// All versions by ascending key, each with its index in `names`.
     versions: Vec<(Key, usize)>,
@@ -61,8 +61,19 @@ impl Catalog {
         let Some(Definitions { names, versions }) = self.0.get(&resource) else {
             return Vec::new();
         };
-        let is_permitted =
-            |(id, tenant): &(String, String)| rights.has_tenant(tenant) && ids.contains(id);
+        // Both lists ascend, so a merge join finds the ids: a lookup for each costs more than a search by key.
+        let mut listed = match ids {
+            Ids::None => return Vec::new(),
+            Ids::Only(ids) => Some(ids.iter().peekable()),
+            Ids::All => None,
+        };
+        let is_permitted = |(id, tenant): &(String, String)| {
+            let is_listed = listed.as_mut().is_none_or(|listed| {
+                while listed.next_if(|it| *it < id).is_some() {}
+                listed.peek() == Some(&id)
+            });
+            is_listed && rights.has_tenant(tenant)
+        };
         let permitted: Vec<bool> = names.iter().map(is_permitted).collect();
         let versions = versions.iter().filter(|(_, name)| permitted.get(*name) == Some(&true));
         versions.map(|(key, _)| *key).collect()

@@ -6,7 +6,6 @@ use prost::Message;
 use skep_protocol::DEFAULT_TENANT;
 use skep_protocol::access::{PermissionType, Rights};
 use skep_search::{Condition, Order, Search, Value};
-use tokio::time::Instant;
 
 use super::*;
 use crate::batch::Batch;
@@ -237,27 +236,6 @@ fn rights_on_many_processes_keep_the_query_plan() {
         assert!(
             restricted <= 4 * base,
             "{name}: {restricted} steps, and {base} without a restriction"
-        );
-    }
-}
-
-#[test]
-#[ignore = "a benchmark; run it with --release --ignored --nocapture"]
-fn cost_of_a_restriction() {
-    let partition = history(100_000);
-    for (name, queries) in searches() {
-        let mut times = [Vec::new(), Vec::new()];
-        for _ in 0..41 {
-            for (query, times) in queries.iter().zip(&mut times) {
-                let start = Instant::now();
-                assert!(partition.answer(query, None).unwrap().total > 0);
-                times.push(start.elapsed());
-            }
-        }
-        let [admin, user] = times.map(|mut times| *times.select_nth_unstable(20).1);
-        println!(
-            "{name}: {admin:.2?} unrestricted, {user:.2?} restricted, ratio {:.2}",
-            user.div_duration_f64(admin)
         );
     }
 }
