@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::value::RawValue;
 use skep_feel::MsgpackError;
-use skep_protocol::{EvaluatedDecisionRecord, Key, NO_KEY, tenant_or_default};
+use skep_protocol::{EvaluatedDecisionRecord, Key, NO_KEY};
 use skep_view::trace;
 
 use crate::error::{ErrorKind, GatewayError};
@@ -67,7 +67,7 @@ fn evaluation_json(evaluated: &Evaluated) -> Result<Json, GatewayError> {
     json.string_or_null("failedDecisionDefinitionId", &record.failed_decision_id);
     json.string_or_null("failureMessage", &record.evaluation_failure_message);
     json.string("output", &value_out(&record.decision_output)?);
-    json.string("tenantId", tenant_or_default(&record.tenant_id));
+    json.tenant(&record.tenant_id);
     Ok(json)
 }
 
@@ -82,7 +82,7 @@ fn evaluated_decision(
     json.integer("decisionDefinitionVersion", i64::from(decision.decision_version));
     json.string("decisionDefinitionType", &decision.decision_type);
     json.string("output", &value_out(&decision.decision_output)?);
-    json.string("tenantId", tenant(tenant_id));
+    json.tenant(tenant_id);
     let broken = |error: MsgpackError| GatewayError::new(ErrorKind::Internal, error.to_string());
     json.raw("matchedRules", &trace::rules(&decision.matched_rules).map_err(broken)?);
     json.raw("evaluatedInputs", &trace::inputs(&decision.evaluated_inputs).map_err(broken)?);

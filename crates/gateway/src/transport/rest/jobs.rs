@@ -12,7 +12,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::value::RawValue;
 use skep_broker::ActivatedJob;
-use skep_protocol::{JobIntent, JobRecord, NO_KEY, UserTaskRecord, tenant_or_default};
+use skep_protocol::{JobIntent, JobRecord, NO_KEY, UserTaskRecord};
 
 use super::job_result::JobResult;
 use crate::backend::Delivery;
@@ -132,7 +132,7 @@ pub(super) fn job_json(activated: &ActivatedJob) -> Result<String, GatewayError>
     json.integer("retries", i64::from(job.retries));
     json.integer("deadline", job.deadline_ms);
     json.document("variables", &activated.variables)?;
-    json.string("tenantId", tenant_or_default(&job.tenant_id));
+    json.tenant(&job.tenant_id);
     json.string("physicalTenantId", "default");
     json.key("jobKey", activated.key);
     json.key("processInstanceKey", job.process_instance_key);
