@@ -2,7 +2,9 @@
 //!
 //! Starts, loads, stops and kills the server; the load itself and its figures are those of `skep bench`.
 //! With `--decisions`: expressions and decisions beside a rival, which needs no server. With `--view`: what the view costs.
+//! With `--access`: the cost of access control.
 
+mod access;
 mod figures;
 mod load;
 mod system;
@@ -27,6 +29,12 @@ pub(crate) struct Options {
     /// Measure what the view costs and how quick its searches are, with and without it in one run
     #[arg(long, conflicts_with_all = ["against", "decisions", "only"])]
     view: bool,
+    /// Measure the cost of TLS, tokens and 10 000 authorizations; needs Java and Maven for Keycloak
+    #[arg(long, conflicts_with_all = ["against", "decisions", "view", "only"])]
+    access: bool,
+    /// An earlier `skep` to compare the unprotected server of `--access` with
+    #[arg(long, value_name = "FILE", requires = "access")]
+    baseline: Option<PathBuf>,
     /// Instances in the history in which `--view` searches
     #[arg(long, default_value_t = 1_000_000, requires = "view")]
     instances: u64,
@@ -136,6 +144,11 @@ pub(crate) fn run(options: Options) -> Outcome {
         let root = options.binary.is_none().then_some(root.as_path());
         let measured = Measured { root, binary: &binary, load: &load, seconds, instances };
         return finish(&measured.run()?, options.output.as_deref());
+    }
+    if options.access {
+        let table =
+            access::run(&binary, options.baseline.as_deref(), &load, &target, options.seconds)?;
+        return finish(&table, options.output.as_deref());
     }
     let bench = Bench { system, load, options };
     let mut table =

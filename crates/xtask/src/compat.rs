@@ -4,7 +4,6 @@
 //! that they run side by side and none sees what another does. The example job workers of `examples/` follow, see [`workers`].
 
 mod cluster;
-mod keycloak;
 pub(crate) mod login;
 mod options;
 mod process_test;

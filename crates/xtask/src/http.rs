@@ -9,6 +9,7 @@ use ureq::http::{Request, Response};
 pub(crate) struct Http {
     agent: ureq::Agent,
     port: u16,
+    token: Option<String>,
 }
 
 impl Http {
@@ -17,7 +18,12 @@ impl Http {
             .proxy(None)
             .http_status_as_error(false)
             .timeout_global(Some(timeout));
-        Self { agent: config.build().into(), port }
+        Self { agent: config.build().into(), port, token: None }
+    }
+
+    /// Sends this bearer token with each request.
+    pub(crate) fn with_token(self, token: String) -> Self {
+        Self { token: Some(token), ..self }
     }
 
     /// Whether a GET of this path has the status 200.
@@ -40,21 +46,47 @@ impl Http {
         self.json("POST", path, &body.to_string())
     }
 
+    pub(crate) fn post_form(&self, path: &str, fields: &[(&str, &str)]) -> Result<Value, String> {
+        let failed = |error: &dyn std::fmt::Display| format!("POST {path}: {error}");
+        let response = self.agent.post(self.url(path)).send_form(fields.iter().copied());
+        let body =
+            response.and_then(|it| it.into_body().read_to_string()).map_err(|it| failed(&it))?;
+        serde_json::from_str(&body).map_err(|error| failed(&error))
+    }
+
+    pub(crate) fn put(&self, path: &str) -> Result<(), String> {
+        self.succeed("PUT", path, "").map(drop)
+    }
+
+    pub(crate) fn delete(&self, path: &str) -> Result<(), String> {
+        self.succeed("DELETE", path, "").map(drop)
+    }
+
+    fn url(&self, path: &str) -> String {
+        format!("http://127.0.0.1:{}{path}", self.port)
+    }
+
     fn json(&self, method: &str, path: &str, body: &str) -> Result<Value, String> {
+        let body = self.succeed(method, path, body)?;
+        serde_json::from_str(&body).map_err(|error| format!("{method} {path}: {error}"))
+    }
+
+    /// The body of a response with a 2xx status.
+    pub(crate) fn succeed(&self, method: &str, path: &str, body: &str) -> Result<String, String> {
         let response =
             self.send(method, path, body).map_err(|error| format!("{method} {path}: {error}"))?;
-        if response.status() != 200 {
+        if !response.status().is_success() {
             return Err(format!("{method} {path}: {}: {}", response.status(), response.body()));
         }
-        serde_json::from_str(response.body()).map_err(|error| format!("{method} {path}: {error}"))
+        Ok(response.into_body())
     }
 
     fn send(&self, method: &str, path: &str, body: &str) -> Result<Response<String>, ureq::Error> {
-        let request = Request::builder()
-            .method(method)
-            .uri(format!("http://127.0.0.1:{}{path}", self.port))
-            .header("Content-Type", "application/json")
-            .body(body)?;
+        let mut request = Request::builder().method(method).uri(self.url(path));
+        if let Some(token) = &self.token {
+            request = request.header("Authorization", format!("Bearer {token}"));
+        }
+        let request = request.header("Content-Type", "application/json").body(body)?;
         let (head, mut body) = self.agent.run(request)?.into_parts();
         Ok(Response::from_parts(head, body.read_to_string()?))
     }

@@ -1,4 +1,4 @@
-//! A real Keycloak on loopback, with one realm for the login test.
+//! A real Keycloak on loopback, with one realm for the login test and the benchmark.
 
 use std::fs::File;
 use std::path::Path;
@@ -13,6 +13,7 @@ use crate::shell::run_quietly;
 
 const VERSION: &str = "26.7.3";
 const REALM_PATH: &str = "/realms/skep";
+const TOKEN_PATH: &str = "/protocol/openid-connect/token";
 
 /// Marks a complete installation.
 const INSTALLED: &str = "installed";
@@ -20,35 +21,32 @@ const INSTALLED: &str = "installed";
 /// Longest start, on a busy machine.
 const START_TIMEOUT: Duration = Duration::from_secs(600);
 
-/// Lifetime of access tokens.
-pub(super) const TOKEN_LIFETIME: Duration = Duration::from_secs(5);
-
-pub(super) const AUDIENCE: &str = "skep-api";
+pub(crate) const AUDIENCE: &str = "skep-api";
 
 /// The secret of every client, and the password of [`USER`].
-pub(super) const SECRET: &str = "only-for-this-test";
+pub(crate) const SECRET: &str = "only-for-this-test";
 
 /// Clients with service accounts. The tokens of [`STRANGER`] lack the audience.
-pub(super) const OPERATOR: &str = "operator";
-pub(super) const WORKER: &str = "worker";
-pub(super) const STRANGER: &str = "stranger";
+pub(crate) const OPERATOR: &str = "operator";
+pub(crate) const WORKER: &str = "worker";
+pub(crate) const STRANGER: &str = "stranger";
 
 /// The client for the console's login; it requires PKCE.
-pub(super) const CONSOLE: &str = "console";
+pub(crate) const CONSOLE: &str = "console";
 
 /// A user in the group [`GROUP`].
-pub(super) const USER: &str = "clerk";
-pub(super) const GROUP: &str = "accounting";
+pub(crate) const USER: &str = "clerk";
+pub(crate) const GROUP: &str = "accounting";
 
 /// A running Keycloak; it is stopped on drop.
-pub(super) struct Keycloak {
+pub(crate) struct Keycloak {
     child: Child,
     port: u16,
 }
 
 impl Keycloak {
     /// Installs it from Maven Central into `folder`, and starts it with an empty database.
-    pub(super) fn start(folder: &Path) -> Result<Self, String> {
+    pub(crate) fn start(folder: &Path, token_lifetime: Duration) -> Result<Self, String> {
         let home = folder.join(format!("keycloak-{VERSION}"));
         let failed = |error| format!("cannot set up {}: {error}", home.display());
         if !home.join(INSTALLED).exists() {
@@ -56,7 +54,7 @@ impl Keycloak {
         }
         let _ = std::fs::remove_dir_all(home.join("data"));
         std::fs::create_dir_all(home.join("data/import")).map_err(failed)?;
-        let realm = realm().to_string();
+        let realm = realm(token_lifetime).to_string();
         std::fs::write(home.join("data/import/skep-realm.json"), realm).map_err(failed)?;
 
         let port = Ports::free()?.rest;
@@ -82,12 +80,25 @@ impl Keycloak {
         Ok(keycloak)
     }
 
-    pub(super) fn issuer(&self) -> String {
+    pub(crate) fn issuer(&self) -> String {
         format!("http://127.0.0.1:{}{REALM_PATH}", self.port)
     }
 
-    pub(super) fn token_url(&self) -> String {
-        format!("{}/protocol/openid-connect/token", self.issuer())
+    pub(crate) fn token_url(&self) -> String {
+        format!("{}{TOKEN_PATH}", self.issuer())
+    }
+
+    /// An access token of a service account.
+    pub(crate) fn token(&self, client: &str) -> Result<String, String> {
+        let form = [
+            ("grant_type", "client_credentials"),
+            ("client_id", client),
+            ("client_secret", SECRET),
+        ];
+        let response = Http::to(self.port, START_TIMEOUT)
+            .post_form(&format!("{REALM_PATH}{TOKEN_PATH}"), &form)?;
+        let token = response["access_token"].as_str().map(str::to_owned);
+        token.ok_or_else(|| format!("Keycloak gave no token: {response}"))
     }
 }
 
@@ -128,7 +139,7 @@ fn install(folder: &Path, home: &Path) -> Result<(), String> {
         .map_err(|error| format!("cannot write to {}: {error}", home.display()))
 }
 
-fn realm() -> Value {
+fn realm(token_lifetime: Duration) -> Value {
     let mapper = |kind: &str, config: Value| json!({"name": kind, "protocol": "openid-connect", "protocolMapper": kind, "config": config});
     let audience = mapper(
         "oidc-audience-mapper",
@@ -142,7 +153,7 @@ fn realm() -> Value {
     json!({
         "realm": "skep",
         "enabled": true,
-        "accessTokenLifespan": TOKEN_LIFETIME.as_secs(),
+        "accessTokenLifespan": token_lifetime.as_secs(),
         "groups": [{"name": GROUP}],
         "users": [{
             "username": USER, "enabled": true, "groups": [GROUP],

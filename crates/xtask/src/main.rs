@@ -19,6 +19,7 @@ mod deny;
 mod dist;
 mod http;
 mod install;
+mod keycloak;
 mod licence;
 mod lint;
 mod notices;

@@ -24,11 +24,13 @@ pub(super) struct Run {
     pub(super) rest: bool,
     /// Create exactly so many that stay, instead of running for a time.
     pub(super) create_only: Option<u64>,
+    /// Environment variables with the TLS settings and credentials of a protected server.
+    pub(super) login: Vec<(&'static str, String)>,
 }
 
 impl Default for Run {
     fn default() -> Self {
-        Self { in_flight: 1, seconds: 20, rest: false, create_only: None }
+        Self { in_flight: 1, seconds: 20, rest: false, create_only: None, login: Vec::new() }
     }
 }
 
@@ -47,7 +49,15 @@ impl Load {
     /// Loads the server as `run` says.
     pub(super) fn run(&self, instance: &Instance, run: &Run) -> Result<Report, String> {
         let mut command = Command::new(&self.binary);
-        command.args(["--output", "json", "--address", &instance.grpc_address(), "bench"]);
+        let scheme = if run.login.is_empty() { "" } else { "grpcs://" };
+        command.envs(run.login.iter().cloned());
+        command.args([
+            "--output",
+            "json",
+            "--address",
+            &format!("{scheme}{}", instance.grpc_address()),
+            "bench",
+        ]);
         command.args(["--in-flight", &run.in_flight.to_string(), "--no-probes"]);
         match run.create_only {
             Some(instances) => {

@@ -8,15 +8,18 @@ mod clients;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::Mutex;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use serde_json::json;
 
-use super::keycloak::{self, Keycloak};
 use super::{Session, Verdict, conclude};
+use crate::keycloak::{self, Keycloak};
 use crate::server::{Ports, Server};
 use crate::shell::{self, Outcome, run_quietly};
 use crate::workspace;
+
+/// Lifetime of access tokens.
+const TOKEN_LIFETIME: Duration = Duration::from_secs(5);
 
 /// The name of the case that has no worker.
 const CONSOLE: &str = "console";
@@ -123,7 +126,7 @@ impl<'a> Setup<'a> {
         }}});
         write(&folder.join("skep.yaml"), &settings.to_string())?;
         write(&folder.join("secret"), keycloak::SECRET)?;
-        let keycloak = Keycloak::start(&session.target.join("compat/keycloak"))?;
+        let keycloak = Keycloak::start(&session.target.join("compat/keycloak"), TOKEN_LIFETIME)?;
         Ok(Self { session, keycloak, folder })
     }
 

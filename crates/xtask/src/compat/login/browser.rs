@@ -4,9 +4,9 @@ use std::process::Command;
 
 use serde_json::{Value, json};
 
-use super::{Node, Setup};
-use crate::compat::keycloak::{AUDIENCE, GROUP, SECRET, STRANGER, TOKEN_LIFETIME, USER};
+use super::{Node, Setup, TOKEN_LIFETIME};
 use crate::compat::workers::{self, expect};
+use crate::keycloak::{AUDIENCE, GROUP, SECRET, STRANGER, USER};
 use crate::shell::{self, Outcome};
 
 /// Needs a login, but no permission.

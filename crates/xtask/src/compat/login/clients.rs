@@ -3,11 +3,11 @@
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-use super::{Node, Setup};
-use crate::compat::keycloak::{AUDIENCE, OPERATOR, SECRET, TOKEN_LIFETIME, WORKER};
+use super::{Node, Setup, TOKEN_LIFETIME};
 use crate::compat::workers::{self, CHECKS, Check, Fixture, GO, JAVA, NODE, PYTHON};
 use crate::compat::{Places, Suite};
 use crate::http::Http;
+use crate::keycloak::{AUDIENCE, OPERATOR, SECRET, WORKER};
 use crate::shell::Outcome;
 
 /// Token lifetimes that a worker has to outlast. pyzeebe gives up at the tenth error of some kinds, and
