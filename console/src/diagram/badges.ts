@@ -8,14 +8,24 @@ export interface ElementBadge {
   /** Without those that have incidents. */
   active: number;
   incidents: number;
+  /** Tokens that a planned modification adds and removes. */
+  added?: number;
+  removed?: number;
 }
+
+const PARTS = [
+  { field: "active", style: "active", prefix: "", title: "active" },
+  { field: "incidents", style: "incident", prefix: "⚠ ", title: "with incidents" },
+  { field: "removed", style: "removed", prefix: "−", title: "to be canceled" },
+  { field: "added", style: "added", prefix: "+", title: "to be added" },
+] as const;
 
 interface Overlays {
   add(element: string, overlay: { position: object; html: HTMLElement }): string;
 }
 
 export class Badges {
-  readonly #made = new Map<string, { active: HTMLElement; incidents: HTMLElement }>();
+  readonly #made = new Map<string, HTMLElement>();
 
   constructor(
     private readonly overlays: Overlays,
@@ -23,41 +33,26 @@ export class Badges {
   ) {}
 
   show(badges: ReadonlyMap<string, ElementBadge>): void {
-    for (const [element, { active, incidents }] of this.#made) {
-      if (!badges.has(element)) active.hidden = incidents.hidden = true;
+    for (const element of badges.keys()) {
+      if (!this.#made.has(element) && this.has(element)) this.#make(element);
     }
-    for (const [element, badge] of badges) {
-      if (!this.has(element)) continue;
-      const made = this.#made.get(element) ?? this.#make(element);
-      set(made.active, badge.active, "running");
-      set(made.incidents, badge.incidents, "with incidents");
+    for (const [element, box] of this.#made) {
+      PARTS.forEach(({ field, prefix, title }, at) => {
+        const [part, number] = [box.children[at] as HTMLElement, badges.get(element)?.[field] ?? 0];
+        const text = prefix + count(number);
+        part.hidden = number <= 0;
+        if (part.textContent !== text) part.textContent = text;
+        part.title = `${count(number)} ${title}`;
+      });
     }
   }
 
-  #make(element: string) {
-    const [box, active, incidents] = [
-      document.createElement("div"),
-      part("active"),
-      part("incident"),
-    ];
+  #make(element: string): void {
+    const box = document.createElement("div");
     box.className = "badge";
-    box.append(active, incidents);
+    for (const { style } of PARTS)
+      box.appendChild(document.createElement("span")).className = style;
     this.overlays.add(element, { position: { bottom: 12, left: -8 }, html: box });
-    const made = { active, incidents };
-    this.#made.set(element, made);
-    return made;
+    this.#made.set(element, box);
   }
-}
-
-function part(kind: string): HTMLElement {
-  const part = document.createElement("span");
-  part.className = kind;
-  return part;
-}
-
-function set(part: HTMLElement, number: number, what: string): void {
-  part.hidden = number <= 0;
-  const text = what === "running" ? count(number) : `⚠ ${count(number)}`;
-  if (part.textContent !== text) part.textContent = text;
-  part.title = `${count(number)} ${what}`;
 }

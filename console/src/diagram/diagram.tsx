@@ -1,11 +1,13 @@
 /**
- * A BPMN diagram with what happens on it. It is drawn by bpmn.io's viewer, which is loaded when the first diagram is;
- * its watermark has to stay as it is. Whatever the diagram tells stands in a list beside it, too.
+ * A BPMN diagram with what happens on it. It is drawn by bpmn.io's viewer, whose watermark has to stay as it is. A page
+ * also shows in text whatever its diagram shows.
  */
-import type NavigatedViewer from "bpmn-js/lib/NavigatedViewer";
-import { useEffect, useRef, useState } from "preact/hooks";
+import type { ComponentChildren, RefObject } from "preact";
+import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { Loading } from "../parts/small.tsx";
-import { Badges, type ElementBadge } from "./badges.ts";
+import type { ElementBadge } from "./badges.ts";
+import { type Drawn, draw } from "./draw.ts";
+import { Resizer, useHeight } from "./resizer.tsx";
 import "./diagram.css";
 
 interface Props {
@@ -16,140 +18,137 @@ interface Props {
   badges?: ReadonlyMap<string, ElementBadge>;
   /** Elements and flows that were passed. */
   taken?: ReadonlySet<string>;
+  /** CSS classes by element id; several are separated by spaces. */
+  markers?: Readonly<Record<string, string>>;
   selected?: string | undefined;
   onSelect?: (element: string | undefined) => void;
+  /** Makes the diagram resizable. Its height is remembered under this name. */
+  resizable?: string;
+  /** Controls below the diagram, which stay with it in full screen. */
+  children?: ComponentChildren;
 }
 
-interface Canvas {
-  zoom(to?: "fit-viewport" | number, center?: "auto"): number;
-  addMarker(element: string, marker: string): void;
-  removeMarker(element: string, marker: string): void;
-  resized(): void;
-}
-
-interface Drawn {
-  viewer: NavigatedViewer;
-  canvas: Canvas;
-  badges: Badges;
-  has: (element: string) => boolean;
-}
+const ZOOM_STEP = 1.25;
 
 export function Diagram(props: Props) {
-  const { xml, label, process, badges, taken, selected, onSelect } = props;
+  const { xml, label, process, badges, taken, markers, selected, resizable } = props;
+  const frame = useRef<HTMLElement>(null);
   const place = useRef<HTMLDivElement>(null);
   const [drawn, setDrawn] = useState<Drawn>();
   const [fault, setFault] = useState("");
-  const select = useRef(onSelect);
-  select.current = onSelect;
+  const [height, setHeight] = useHeight(resizable ?? "");
+  const isFullScreen = useIsFullScreen(frame);
+  const clicked = useRef<string | undefined>(undefined);
+  const onSelect = useRef(props.onSelect);
+  onSelect.current = props.onSelect;
 
   useEffect(() => {
-    let viewer: NavigatedViewer | undefined;
+    let current: Drawn | undefined;
     let isGone = false;
     setFault("");
-    draw(place.current, xml, process, (element) => select.current?.(element))
+    const onClick = (element: string | undefined) => {
+      clicked.current = element;
+      onSelect.current?.(element);
+    };
+    draw(place.current, xml, process, onClick)
       .then((it) => {
-        viewer = it.viewer;
-        if (isGone) viewer.destroy();
+        current = it;
+        if (isGone) it.destroy();
         else setDrawn(it);
       })
       .catch((error: Error) => !isGone && setFault(error.message));
     return () => {
       isGone = true;
       setDrawn(undefined);
-      viewer?.destroy();
+      current?.destroy();
     };
   }, [xml, process]);
 
+  const [failed, active] = useMemo(() => {
+    const having = (field: keyof ElementBadge) =>
+      [...(badges ?? [])].filter(([, it]) => it[field]).map(([id]) => id);
+    return [having("incidents"), having("active")];
+  }, [badges]);
+  useLayoutEffect(() => {
+    drawn?.camera.follow([selected ? [selected] : [], failed, active]);
+  }, [drawn, selected, failed, active]);
+  useLayoutEffect(() => {
+    // What was clicked is in view already, if only in part.
+    if (selected && selected !== clicked.current) drawn?.camera.reveal(selected);
+    clicked.current = undefined;
+  }, [drawn, selected]);
   useEffect(() => drawn?.badges.show(badges ?? new Map()), [drawn, badges]);
-  useMarker(drawn, "taken", taken ?? NONE);
-  useMarker(drawn, "chosen", selected ? new Set([selected]) : NONE);
-  const zoom = (by: number) => drawn?.canvas.zoom(drawn.canvas.zoom() * by, "auto");
 
+  const all = (ids: Iterable<string>, marker: string) => [...ids].map((id): Marker => [id, marker]);
+  useMarkers(drawn, all(taken ?? [], "taken"));
+  useMarkers(drawn, all(drawn?.camera.innermost(failed).map((it) => it.id) ?? [], "has-incident"));
+  useMarkers(drawn, all(selected ? [selected] : [], "chosen"));
+  useMarkers(
+    drawn,
+    Object.entries(markers ?? {}).flatMap(([id, names]) =>
+      (names.match(/\S+/g) ?? []).map((name): Marker => [id, name]),
+    ),
+  );
+
+  const control = (text: string, title: string, action: () => unknown) => (
+    <button
+      type="button"
+      class="bare"
+      title={title}
+      aria-label={text.length === 1 ? title : undefined}
+      onClick={action}
+    >
+      {text}
+    </button>
+  );
   return (
-    <section class="diagram" aria-label={label}>
-      <div class="drawing" ref={place} />
-      {fault !== "" && <p class="nothing">The diagram cannot be drawn: {fault}</p>}
-      {!drawn && fault === "" && <Loading />}
-      {drawn && (
-        <div class="zoom">
-          <button type="button" class="bare" aria-label="Zoom in" onClick={() => zoom(1.25)}>
-            +
-          </button>
-          <button type="button" class="bare" aria-label="Zoom out" onClick={() => zoom(0.8)}>
-            −
-          </button>
-          <button type="button" class="bare" onClick={() => drawn && showAll(drawn.canvas)}>
-            Fit
-          </button>
-        </div>
-      )}
+    <section class="diagram" aria-label={label} ref={frame}>
+      <div class="canvas">
+        <div class="drawing" ref={place} style={resizable && { height: `${height}px` }} />
+        {fault !== "" && <p class="nothing">The diagram cannot be drawn: {fault}</p>}
+        {!drawn && fault === "" && <Loading />}
+        {drawn && (
+          <div class="zoom">
+            {control("+", "Zoom in", () => drawn.camera.zoom(ZOOM_STEP))}
+            {control("−", "Zoom out", () => drawn.camera.zoom(1 / ZOOM_STEP))}
+            {control("Fit", "Show the whole diagram", () => drawn.camera.fit())}
+            {(selected || failed.length + active.length > 0) &&
+              control("Locate", "Zoom to the selected, failed or active element", () =>
+                drawn.camera.locate(),
+              )}
+            {document.fullscreenEnabled &&
+              (isFullScreen
+                ? control("Exit full screen", "Escape", () => document.exitFullscreen())
+                : control("Full screen", "", () => frame.current?.requestFullscreen()))}
+          </div>
+        )}
+      </div>
+      {resizable && !isFullScreen && <Resizer height={height} onChange={setHeight} />}
+      {props.children}
     </section>
   );
 }
 
-const NONE: ReadonlySet<string> = new Set();
+type Marker = [element: string, name: string];
 
-/** Gives a marker to these elements, and takes it from those that had it. */
-function useMarker(drawn: Drawn | undefined, marker: string, elements: ReadonlySet<string>): void {
+/** Adds these markers, and removes the ones that it added before. */
+function useMarkers(drawn: Drawn | undefined, markers: readonly Marker[]): void {
   useEffect(() => {
     if (!drawn) return;
-    const there = [...elements].filter(drawn.has);
-    for (const element of there) drawn.canvas.addMarker(element, marker);
+    const drawable = () => markers.filter(([element]) => drawn.has(element));
+    for (const marker of drawable()) drawn.canvas.addMarker(...marker);
     return () => {
-      for (const element of there) {
-        if (drawn.has(element)) drawn.canvas.removeMarker(element, marker);
-      }
+      for (const marker of drawable()) drawn.canvas.removeMarker(...marker);
     };
-  }, [drawn, marker, elements]);
+  }, [drawn, markers.join(" ")]);
 }
 
-async function draw(
-  place: HTMLDivElement | null,
-  xml: string,
-  process: string | undefined,
-  onClick: (element: string | undefined) => void,
-): Promise<Drawn> {
-  const { Viewer } = await import("./diagram-viewer.ts");
-  if (!place) throw new Error("the page is gone");
-  const viewer = new Viewer({ container: place });
-  await viewer.importXML(xml);
-  await openDiagramOf(viewer, process);
-  const canvas = viewer.get<Canvas>("canvas");
-  const registry = viewer.get<{ get(id: string): unknown }>("elementRegistry");
-  showAll(canvas);
-  viewer.on(
-    "element.click",
-    ({ element }: { element: { id: string; parent?: unknown; labelTarget?: { id: string } } }) =>
-      onClick(element.parent ? (element.labelTarget?.id ?? element.id) : undefined),
-  );
-  return {
-    viewer,
-    canvas,
-    badges: new Badges(viewer.get("overlays"), (id) => registry.get(id) !== undefined),
-    has: (id) => registry.get(id) !== undefined,
-  };
-}
-
-/** A margin keeps the outermost elements from the edge. */
-const MARGIN = 0.92;
-
-const showAll = (canvas: Canvas): number =>
-  canvas.zoom(canvas.zoom("fit-viewport", "auto") * MARGIN, "auto");
-
-/** A file may have a diagram for each of its processes. */
-async function openDiagramOf(viewer: NavigatedViewer, process: string | undefined): Promise<void> {
-  const { diagrams = [] } = viewer.getDefinitions() as unknown as {
-    diagrams?: {
-      id: string;
-      plane: { bpmnElement?: { id: string; participants?: { processRef?: { id: string } }[] } };
-    }[];
-  };
-  const shows = diagrams.find(({ plane: { bpmnElement } }) => {
-    const processes = [
-      bpmnElement?.id,
-      ...(bpmnElement?.participants ?? []).map((it) => it.processRef?.id),
-    ];
-    return process !== undefined && processes.includes(process);
-  });
-  if (shows && shows !== diagrams[0]) await viewer.open(shows.id);
+function useIsFullScreen(element: RefObject<HTMLElement | null>): boolean {
+  const [isFullScreen, setIsFullScreen] = useState(false);
+  useEffect(() => {
+    const changed = () => setIsFullScreen(document.fullscreenElement === element.current);
+    document.addEventListener("fullscreenchange", changed);
+    return () => document.removeEventListener("fullscreenchange", changed);
+  }, [element]);
+  return isFullScreen;
 }
