@@ -194,7 +194,7 @@ it("offers a reader no actions", async () => {
 
   const me = await as("reader", "/");
   const actions =
-    /^(Retry|Repair|Modify|Migrate|Suspend|Cancel|Delete|Edit|Add|Remove|Start|Select|Create|Change|choose)/;
+    /^(Retry|Repair|Modify|Step|Migrate|Suspend|Cancel|Delete|Edit|Add|Remove|Start|Select|Create|Change|choose)/;
   for (const [path, content] of [
     ["/", /Stuck · Pay/],
     ["/instances", key],

@@ -36,12 +36,11 @@ it("warns before the last token is removed", async () => {
   const { processInstanceKey: key } = await start("act-token-process");
   const me = await at(`/instances/${key}`);
   await me.press("Modify");
-  await me.page.getByLabel("What").selectOption("end");
-  await me.page.getByLabel("From").selectOption("act-token");
-  await me.press("Add");
+  await me.page.getByLabel("Element", { exact: true }).selectOption("act-token");
+  await me.press("Cancel tokens");
   await me.sees("This removes the last token");
   await me.press("Apply and cancel instance");
-  await me.page.getByRole("dialog").waitFor({ state: "detached" });
+  await me.sees("The instance was canceled.");
   expect(await stateOf(key)).toBe("TERMINATED");
 });
 

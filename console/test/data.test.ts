@@ -1,8 +1,8 @@
 /** Pages show all of their data, or say what is missing. */
 import { readFileSync } from "node:fs";
 import { expect, it } from "vitest";
-import { decision, forEach, line, needs, script, task, twoDecisions } from "./models.ts";
-import { deploy, search, start, startWithJson, take } from "./server.ts";
+import { decision, line, task, twoDecisions } from "./models.ts";
+import { deploy, start, startWithJson } from "./server.ts";
 import { session } from "./session.ts";
 
 const at = session("data-");
@@ -45,42 +45,6 @@ it("reports a failed background request, and repeats it", async () => {
   await me.page.getByRole("alert").waitFor({ state: "detached" });
 });
 
-it("shows root variables, early steps and the failed iteration of a multi-instance of 1 500", async () => {
-  const steps = [
-    script("zeta", "Prepare", "1"),
-    forEach("each", "Each", "items", needs("work", "Work", "item")),
-  ];
-  await deploy({ "large.bpmn": line("data-large", "Large", steps) });
-  const items = Array.from({ length: 1_500 }, (_, index) =>
-    index === 2 ? null : "data-large-work",
-  );
-  const { processInstanceKey: key } = await start("data-large", { items, zone: "EU" });
-  // Iterations start in batches; the last job shows that all have started.
-  await expect
-    .poll(async () => (await search("jobs", { processInstanceKey: key })).length, {
-      timeout: 30_000,
-    })
-    .toBe(1_499);
-  const me = await at(`/instances/${key}`);
-  await me.page.getByRole("cell", { name: "zone", exact: true }).waitFor();
-  await me.page.locator(".badge .active", { hasText: /^1\s499$/ }).waitFor();
-  await me.page.locator(".badge .incident", { hasText: /^⚠ 1$/ }).waitFor();
-  const timeline = me.page.getByRole("region", { name: "Timeline" });
-  await me.type("Find an element", "Prepare");
-  await timeline.getByRole("link", { name: "Prepare" }).waitFor();
-  await me.type("Find an element", "");
-  await timeline.getByRole("button", { name: "failed" }).click();
-  await timeline.getByRole("link", { name: "Work" }).waitFor();
-  await me.page.locator(".incident-line").getByRole("button", { name: "Repair" }).click();
-  const drawer = me.page.getByRole("dialog");
-  await drawer.getByRole("button", { name: "Set a variable" }).click();
-  await drawer.getByPlaceholder("name").fill("item");
-  await drawer.getByLabel("Value of item").fill("data-large-fixed");
-  await drawer.getByRole("button", { name: "Save and retry" }).click();
-  await drawer.getByText('Work waits for a worker of type "data-large-fixed"').waitFor();
-  expect(await take("data-large-fixed")).toHaveLength(1);
-});
-
 it("copies all of a long value", async () => {
   await deploy({ "copy.bpmn": line("data-copy", "Copy", [task("data-copy-work", "Work")]) });
   const long = "x".repeat(16_579);
@@ -112,7 +76,7 @@ it("shows the result of the called decision, and draws its graph", async () => {
   });
   const { processInstanceKey: key } = await start("data-price");
   const me = await at(`/instances/${key}?tab=decisions`);
-  await me.page.getByRole("region", { name: "Timeline" }).getByText("Price: 40").waitFor();
+  await me.page.getByRole("region", { name: "History" }).getByText("Price: 40").waitFor();
   await me.press("Price");
   await me.page.locator('.graph .taken[data-element-id="base"]').waitFor();
   await me.page.locator(".graph .bjs-powered-by").waitFor();

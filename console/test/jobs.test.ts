@@ -88,7 +88,7 @@ it("why does it stand still? the page says what it waits for, the newest first",
   await me.sees(/Waits for/);
   await me.sees("why-second");
   await me.sees(/0 connected/);
-  const lines = me.page.getByRole("region", { name: "Timeline" }).getByRole("listitem");
+  const lines = me.page.getByRole("region", { name: "History" }).getByRole("listitem");
   expect(await lines.first().innerText()).toContain("Second");
   // bpmn.io's mark has to be seen in every diagram.
   await me.page.locator(".bjs-powered-by").waitFor();

@@ -3,14 +3,12 @@ import { useQuery } from "@tanstack/preact-query";
 import { get } from "../api/client.ts";
 import { isPartial, searchAll } from "../api/paging.ts";
 import type { ElementCount, ElementInstance, Found, InstancePage, Variable } from "../api/types.ts";
+import { ELEMENTS, VARIABLES } from "./scopes.ts";
 
 /** Rows of each list that are loaded at first, and with each "Show more". */
 export const ROWS_STEP = 5_000;
-/** During a repair the page also polls, to notice incidents in called instances. */
-const REPAIR_POLL_MS = 2_000;
-
-const ELEMENTS = "/v2/element-instances/search";
-const VARIABLES = "/v2/variables/search";
+/** While the user acts on the instance, the page also polls, to notice incidents in called instances. */
+const POLL_MS = 2_000;
 
 const descending = (...fields: string[]) => fields.map((field) => ({ field, order: "DESC" }));
 
@@ -24,7 +22,6 @@ function searches(key: string) {
       `/v2/process-instances/${key}/incidents/search`,
       { sort: [{ field: "state", order: "ASC" }, ...descending("creationTime", "incidentKey")] },
     ],
-    ["variables", VARIABLES, { filter, sort: [{ field: "name", order: "ASC" }] }],
     ["jobs", "/v2/jobs/search", { filter, sort: descending("creationTime", "jobKey") }],
     [
       "userTasks",
@@ -55,6 +52,7 @@ function searches(key: string) {
 async function readInstance(key: string, max: number, signal: AbortSignal): Promise<InstancePage> {
   const page = await get<InstancePage>(`/console/api/instances/${key}`, signal);
   page.workers ??= {};
+  page.variables ??= { items: [], page: { totalItems: 0 } };
   await Promise.all(
     searches(key).map(async ([name, path, search]) => {
       // The server omits a list that the user may not read.
@@ -99,11 +97,11 @@ const newestFirst = (one: ElementInstance, other: ElementInstance): number =>
   Date.parse(other.startDate) - Date.parse(one.startDate) ||
   Number(BigInt(other.elementInstanceKey) - BigInt(one.elementInstanceKey));
 
-export function useInstance(key: string, rows: number, isRepairing: boolean) {
+export function useInstance(key: string, rows: number, isPolled: boolean) {
   return useQuery({
     queryKey: ["changing", "instance", key, rows],
     queryFn: ({ signal }) => readInstance(key, rows, signal),
     placeholderData: (before) => before,
-    refetchInterval: isRepairing && REPAIR_POLL_MS,
+    refetchInterval: isPolled && POLL_MS,
   });
 }

@@ -1,7 +1,7 @@
-/** What stands below diagram and timeline, a part at a time. */
+/** The details of the selection, or of the whole instance, in tabs. */
 
 import { useAccess } from "../access/context.ts";
-import { address } from "../address.ts";
+import { address, changed } from "../address.ts";
 import { isPartial } from "../api/paging.ts";
 import type {
   DecisionInstance,
@@ -11,24 +11,35 @@ import type {
   ProcessInstance,
 } from "../api/types.ts";
 import { words } from "../format.ts";
+import { nameOf } from "../model/elements.ts";
 import type { Element, Mapping, Model } from "../model/model.ts";
 import { Csv } from "../parts/csv.tsx";
 import { More } from "../parts/more.tsx";
-import { Nothing, Time } from "../parts/small.tsx";
+import { Failed, Nothing, Time } from "../parts/small.tsx";
 import { State } from "../parts/state.tsx";
 import { type Column, Table } from "../parts/table.tsx";
 import { Tabs, useTab } from "../parts/tabs.tsx";
+import { isActivated } from "./jobs.ts";
+import { BODY, pathText } from "./scopes.ts";
+import { NO_SELECTION, type Selection } from "./selection.ts";
 import { Variables } from "./variables.tsx";
 
 interface Props {
   page: InstancePage;
   model: Model | undefined;
-  element: string | undefined;
+  selection: Selection;
 }
 
-export function Details({ page, model, element, onMore }: Props & { onMore: () => void }) {
-  const at = <T extends { elementId: string | null }>(items: readonly T[]) =>
-    element ? items.filter((it) => it.elementId === element) : items;
+export function Details({ page, model, selection, onMore }: Props & { onMore: () => void }) {
+  const { element } = selection;
+  // The jobs and subscriptions of a multi-instance activity belong to its iterations.
+  const key = selection.path?.at(-1)?.element.type === BODY ? undefined : selection.key;
+  const at = <T extends { elementId: string | null; elementInstanceKey: string | null }>(
+    items: readonly T[],
+  ) =>
+    items.filter((it) =>
+      key ? it.elementInstanceKey === key : !element || it.elementId === element,
+    );
   const jobs = at(page.jobs.items);
   const messages = at(page.messageSubscriptions.items);
   const access = useAccess();
@@ -37,7 +48,7 @@ export function Details({ page, model, element, onMore }: Props & { onMore: () =
     model: access.canProcess("READ_PROCESS_DEFINITION", page.instance.processDefinitionId),
   };
   const all = [
-    { id: "variables", title: "Variables", count: page.variables.items.length },
+    { id: "variables", title: "Variables" },
     { id: "jobs", title: "Jobs", count: jobs.length },
     { id: "messages", title: "Messages", count: messages.length },
     { id: "decisions", title: "Decisions", count: page.decisions.items.length },
@@ -47,24 +58,21 @@ export function Details({ page, model, element, onMore }: Props & { onMore: () =
   const tabs = all.filter(({ id }) => isReadable[id] ?? true);
   const open = useTab(tabs) ?? "variables";
   const loaded = {
-    variables: page.variables,
+    variables: undefined,
     jobs: page.jobs,
     messages: page.messageSubscriptions,
     decisions: page.decisions,
     called: page.called,
     model: undefined,
   }[open];
-  const search = LISTS[open]?.(page.instance.processInstanceKey, element);
+  const search = LISTS[open]?.(
+    page.instance.processInstanceKey,
+    key ? { elementInstanceKey: key } : { elementId: element },
+  );
   const parts: Record<(typeof tabs)[number]["id"], () => preact.ComponentChildren> = {
-    variables: () => <Variables page={page} element={element} />,
+    variables: () => <Variables page={page} model={model} selection={selection} />,
     jobs: () => (
-      <List
-        label="Jobs"
-        rows={jobs}
-        columns={JOBS}
-        keyOf={(it) => it.jobKey}
-        none="No job was made here."
-      />
+      <List label="Jobs" rows={jobs} columns={JOBS} keyOf={(it) => it.jobKey} none="No jobs." />
     ),
     messages: () => (
       <List
@@ -72,7 +80,7 @@ export function Details({ page, model, element, onMore }: Props & { onMore: () =
         rows={messages}
         columns={MESSAGES}
         keyOf={(it) => it.messageSubscriptionKey}
-        none="It waits for no message, and got none."
+        none="No message subscriptions."
       />
     ),
     decisions: () => (
@@ -81,7 +89,7 @@ export function Details({ page, model, element, onMore }: Props & { onMore: () =
         rows={page.decisions.items}
         columns={DECISIONS}
         keyOf={(it) => it.decisionEvaluationInstanceKey}
-        none="Nothing was decided here."
+        none="No evaluated decisions."
       />
     ),
     called: () => (
@@ -90,13 +98,15 @@ export function Details({ page, model, element, onMore }: Props & { onMore: () =
         rows={page.called.items}
         columns={CALLED}
         keyOf={(it) => it.processInstanceKey}
-        none="It called no other process."
+        none="No called instances."
       />
     ),
-    model: () => <ModelFacts page={page} model={model} element={element} />,
+    model: () => <ModelFacts page={page} model={model} selection={selection} />,
   };
   return (
-    <section class="sheet">
+    <section class="sheet details" aria-label="Details">
+      <Selected page={page} model={model} selection={selection} />
+      <Failed error={selection.error} />
       <div class="row">
         <Tabs label="Details" tabs={tabs} />
         <span class="end" />
@@ -110,15 +120,32 @@ export function Details({ page, model, element, onMore }: Props & { onMore: () =
   );
 }
 
+function Selected({ model, selection: { element, key, path } }: Props) {
+  if (!element && !key) return null;
+  const missing = key ? `No element instance ${key} in this instance` : "Not reached";
+  return (
+    <header class="row">
+      <h2>{pathText(path ?? [], model) || nameOf(model, element ?? "")}</h2>
+      {path?.length === 0 && <span class="quiet">{missing}</span>}
+      <a class="end" href={changed(NO_SELECTION)}>
+        Clear selection
+      </a>
+    </header>
+  );
+}
+
 /** The search behind a part, whose answer can be taken as a file. */
 const LISTS: Partial<
-  Record<string, (instance: string, element?: string) => { list: string; filter: object }>
+  Record<string, (instance: string, selected: object) => { list: string; filter: object }>
 > = {
   variables: (instance) => ({ list: "variables", filter: { processInstanceKey: instance } }),
-  jobs: (instance, element) => ({ list: "jobs", filter: of(instance, element) }),
-  messages: (instance, element) => ({
+  jobs: (instance, selected) => ({
+    list: "jobs",
+    filter: { processInstanceKey: instance, ...selected },
+  }),
+  messages: (instance, selected) => ({
     list: "message-subscriptions",
-    filter: of(instance, element),
+    filter: { processInstanceKey: instance, ...selected },
   }),
   decisions: (instance) => ({
     list: "decision-instances",
@@ -129,11 +156,6 @@ const LISTS: Partial<
     filter: { parentProcessInstanceKey: instance },
   }),
 };
-
-const of = (instance: string, element?: string): object => ({
-  processInstanceKey: instance,
-  ...(element && { elementId: element }),
-});
 
 interface ListProps<T> {
   label: string;
@@ -149,7 +171,7 @@ function List<T>({ none, ...table }: ListProps<T>) {
 
 const JOBS: readonly Column<Job>[] = [
   { title: "Type", cell: (it) => <span title={it.type}>{it.type}</span> },
-  { title: "State", cell: (it) => <State state={it.state} /> },
+  { title: "State", cell: (it) => <State state={isActivated(it) ? "ACTIVATED" : it.state} /> },
   { title: "Element", kind: "narrow", cell: (it) => it.elementId },
   {
     title: "Worker",
@@ -167,10 +189,10 @@ const JOBS: readonly Column<Job>[] = [
 
 const MESSAGES: readonly Column<MessageSubscription>[] = [
   { title: "Message", cell: (it) => it.messageName },
-  { title: "Key", cell: (it) => it.correlationKey },
+  { title: "Correlation key", cell: (it) => it.correlationKey },
   { title: "State", cell: (it) => words(it.messageSubscriptionState) },
   { title: "Element", kind: "narrow", cell: (it) => it.elementId },
-  { title: "Last change", kind: "narrow", cell: (it) => <Time at={it.lastUpdatedDate} /> },
+  { title: "Updated", kind: "narrow", cell: (it) => <Time at={it.lastUpdatedDate} /> },
 ];
 
 const DECISIONS: readonly Column<DecisionInstance>[] = [
@@ -189,7 +211,7 @@ const DECISIONS: readonly Column<DecisionInstance>[] = [
     kind: "wide",
     cell: (it) => <span class="value">{it.result || it.evaluationFailure}</span>,
   },
-  { title: "Decided", kind: "narrow", cell: (it) => <Time at={it.evaluationDate} /> },
+  { title: "Evaluated", kind: "narrow", cell: (it) => <Time at={it.evaluationDate} /> },
 ];
 
 const CALLED: readonly Column<ProcessInstance>[] = [
@@ -210,7 +232,7 @@ const CALLED: readonly Column<ProcessInstance>[] = [
   { title: "Started", kind: "narrow", cell: (it) => <Time at={it.startDate} /> },
 ];
 
-function ModelFacts({ page, model, element }: Props) {
+function ModelFacts({ page, model, selection: { element } }: Props) {
   const it = element ? model?.elements.get(element) : undefined;
   const file = `/v2/process-definitions/${page.instance.processDefinitionKey}/xml`;
   return (

@@ -1,41 +1,6 @@
-/** The element instances of a process instance as rows with bars. */
+/** The bars and notes in the rows of an instance's history. */
 import type { ElementInstance, InstancePage } from "../api/types.ts";
 import { duration } from "../format.ts";
-
-/** So many of one element in a row are one row that opens: loops and multi-instances. */
-const GROUP_MIN = 4;
-
-export interface Row {
-  /** The first of them stands for all. */
-  first: ElementInstance;
-  items: readonly ElementInstance[];
-}
-
-/** The process itself is what the page is about. */
-const isShown = (it: ElementInstance): boolean => it.type !== "PROCESS";
-
-export type Kind = "all" | "active" | "failed";
-
-export function rows(elements: readonly ElementInstance[], kind: Kind, text: string): Row[] {
-  const wanted = text.trim().toLowerCase();
-  const rows: { first: ElementInstance; items: ElementInstance[] }[] = [];
-  for (const it of elements) {
-    if (
-      !isShown(it) ||
-      (kind === "active" && it.endDate !== null) ||
-      (kind === "failed" && !it.hasIncident)
-    )
-      continue;
-    if (wanted !== "" && !`${it.elementName} ${it.elementId}`.toLowerCase().includes(wanted))
-      continue;
-    const before = rows.at(-1);
-    if (before?.first.elementId === it.elementId) before.items.push(it);
-    else rows.push({ first: it, items: [it] });
-  }
-  return rows.flatMap((row) =>
-    row.items.length < GROUP_MIN ? row.items.map((it) => ({ first: it, items: [it] })) : [row],
-  );
-}
 
 /**
  * Where times stand in a bar. Hours of waiting beside milliseconds of work would make the work invisible, so each

@@ -1,6 +1,7 @@
 /** The tokens of a process instance. */
-import type { ElementInstance, InstancePage } from "../api/types.ts";
+import type { ElementInstance, InstancePage, WaitState } from "../api/types.ts";
 import type { ElementBadge } from "../diagram/badges.ts";
+import { ancestorsOf } from "../model/elements.ts";
 import type { Model } from "../model/model.ts";
 
 /** Active element instances by element id. */
@@ -35,20 +36,48 @@ export function tokensOf(page: InstancePage): Map<string, ElementBadge> {
   return tokens;
 }
 
-/** Whether terminating these elements leaves no token, which cancels the instance. */
+/** Joining gateways at which tokens wait. They have no element instance; the key is that of their scope. */
+export const joinsOf = (page: InstancePage): WaitState[] =>
+  page.waitStates.items.filter((it) => it.details.missingSequenceFlowIds);
+
+/** The tokens of `tokensOf`, and one for each waiting join. */
+export function tokensAndJoins(page: InstancePage): Map<string, ElementBadge> {
+  const tokens = tokensOf(page);
+  for (const { elementId } of joinsOf(page)) {
+    const badge = tokens.get(elementId) ?? { active: 0, incidents: 0 };
+    tokens.set(elementId, { ...badge, active: badge.active + 1 });
+  }
+  return tokens;
+}
+
+/** How many multi-instance bodies of an element are active. */
+export const activeBodies = (page: InstancePage, id: string): number =>
+  page.elementInstances.items.filter(
+    (it) => it.elementId === id && it.type === "MULTI_INSTANCE_BODY" && it.endDate === null,
+  ).length;
+
+export const tokenCount = (badge: ElementBadge | undefined): number =>
+  badge ? badge.active + badge.incidents : 0;
+
+/** The elements that have a token, without the sub-processes around them. */
+export function innermostActive(page: InstancePage, model: Model | undefined): string[] {
+  const active = [...tokensAndJoins(page).keys()].filter((id) => !id.includes("#"));
+  const containers = new Set(model ? active.flatMap((id) => ancestorsOf(model, id)) : []);
+  return active.filter((id) => !containers.has(id));
+}
+
+/**
+ * Whether terminating these elements leaves no token, which cancels the instance. With `scope`, only the tokens at or
+ * inside that element count.
+ */
 export function leavesNoToken(
   page: InstancePage,
   model: Model,
   terminated: readonly string[],
+  scope?: string,
 ): boolean {
-  const ancestors = (id: string): string[] => {
-    const parent = model.elements.get(id)?.parent;
-    return parent ? [parent, ...ancestors(parent)] : [];
-  };
-  const joins = page.waitStates.items.filter((it) => it.details.missingSequenceFlowIds);
-  const active = [...tokensOf(page).keys(), ...joins.map((it) => it.elementId)];
-  const containers = new Set(active.flatMap(ancestors));
-  return active
-    .filter((id) => !containers.has(id))
-    .every((id) => [id, ...ancestors(id)].some((it) => terminated.includes(it)));
+  return innermostActive(page, model)
+    .map((id) => [id, ...ancestorsOf(model, id)])
+    .filter((path) => scope === undefined || path.includes(scope))
+    .every((path) => path.some((it) => terminated.includes(it)));
 }

@@ -7,6 +7,7 @@ import type { InstancePage, WaitState } from "../api/types.ts";
 import { duration, many, moment } from "../format.ts";
 import type { Model } from "../model/model.ts";
 import { USER_TASK_JOB } from "../tasks/jobs.ts";
+import { isBlocked } from "./jobs.ts";
 
 const SHOWN = 4;
 
@@ -14,17 +15,12 @@ export function Waits({ page, model }: { page: InstancePage; model: Model | unde
   const { items, page: found, problem } = page.waitStates;
   if (problem) return <p class="waits warned">The wait states are unknown: {problem}</p>;
   if (items.length === 0) return null;
-  const failed = new Set(
-    page.incidents.items.filter((it) => it.state === "ACTIVE").map((it) => it.jobKey),
-  );
-  const isBlocked = ({ details }: WaitState) =>
-    details.waitStateType === "JOB" && (details.retries === 0 || failed.has(details.jobKey ?? ""));
   const name = ({ elementId }: WaitState) => model?.elements.get(elementId)?.name ?? elementId;
   const seen = new Map<string, { wait: WaitState; count: number }>();
   for (const wait of items) {
     const same = JSON.stringify([
       wait.elementId,
-      isBlocked(wait),
+      isBlocked(wait, page),
       { ...wait.details, jobKey: 0, taskKey: 0 },
     ]);
     seen.set(same, { wait, count: (seen.get(same)?.count ?? 0) + 1 });
@@ -37,12 +33,12 @@ export function Waits({ page, model }: { page: InstancePage; model: Model | unde
       {[...seen.values()].slice(0, SHOWN).map(({ wait, count }, at) => (
         <span key={wait.elementInstanceKey + at}>
           {at > 0 && "; "}
-          {isBlocked(wait) ? (
+          {isBlocked(wait, page) ? (
             <>
               the incident at <b>{name(wait)}</b> to be resolved
             </>
           ) : (
-            what(wait, name(wait), page)
+            awaited(wait, name(wait), page)
           )}
           {count > 1 && ` (${count}×)`}
         </span>
@@ -52,7 +48,11 @@ export function Waits({ page, model }: { page: InstancePage; model: Model | unde
   );
 }
 
-function what({ details }: WaitState, name: string, { workers }: InstancePage): ComponentChildren {
+export function awaited(
+  { details }: WaitState,
+  name: string,
+  { workers }: InstancePage,
+): ComponentChildren {
   switch (details.waitStateType) {
     case "JOB": {
       const type = details.jobType ?? "";

@@ -21,6 +21,13 @@ export interface Element {
   timer?: string;
   signal?: string;
   error?: string;
+  /** Set for an error event, including one without a code. */
+  isErrorEvent?: boolean;
+  /** The activity of a boundary event. */
+  attachedTo?: string;
+  isForCompensation?: boolean;
+  /** The variable that holds the item of each multi-instance iteration. */
+  inputElement?: string;
   inputs: Mapping[];
   outputs: Mapping[];
   headers: Mapping[];
@@ -101,6 +108,7 @@ function addElement(
   const id = it.getAttribute("id") ?? "";
   const extensions = children(it, "extensionElements")[0];
   const mappings = children(extensions, "ioMapping")[0];
+  const loop = children(it, "multiInstanceLoopCharacteristics")[0];
   const element: Element = {
     id,
     name: it.getAttribute("name")?.replace(/\s+/g, " ").trim() || id,
@@ -109,7 +117,7 @@ function addElement(
     inputs: pairs(mappings, "input", "source", "target"),
     outputs: pairs(mappings, "output", "source", "target"),
     headers: pairs(children(extensions, "taskHeaders")[0], "header", "value", "key"),
-    isMultiInstance: children(it, "multiInstanceLoopCharacteristics").length > 0,
+    isMultiInstance: loop !== undefined,
   };
   const facts: Partial<Element> = {
     jobType: attribute(extensions, "taskDefinition", "type"),
@@ -120,6 +128,14 @@ function addElement(
     timer: children(it, "timerEventDefinition")[0]?.textContent?.trim(),
     signal: referred(it, "signalEventDefinition", "signalRef", named)?.getAttribute("name"),
     error: referred(it, "errorEventDefinition", "errorRef", named)?.getAttribute("errorCode"),
+    isErrorEvent: children(it, "errorEventDefinition").length > 0,
+    attachedTo: it.getAttribute("attachedToRef"),
+    isForCompensation: it.getAttribute("isForCompensation") === "true",
+    inputElement: attribute(
+      children(loop, "extensionElements")[0],
+      "loopCharacteristics",
+      "inputElement",
+    ),
     ...messageOf(it, named),
   } as Partial<Element>;
   for (const [name, fact] of Object.entries(facts)) {

@@ -8,17 +8,20 @@ import { useVersions } from "../api/ask.ts";
 import { call, callForText, post, Raw } from "../api/client.ts";
 import type { Incident, InstancePage } from "../api/types.ts";
 import { words } from "../format.ts";
-import { setVariables } from "../instance/variables.tsx";
-import { children, member, object } from "../json.ts";
+import { pathText, usePaths } from "../instance/scopes.ts";
+import { selecting } from "../instance/selection.ts";
+import { setVariables } from "../instance/variable-editor.tsx";
+import { children, fault, member, object } from "../json.ts";
 import type { Model } from "../model/model.ts";
 import { ACTIONS, type Action, isOffered } from "../operations/actions.ts";
 import { PlanDialog } from "../operations/plan.tsx";
 import { Dialog } from "../parts/dialog.tsx";
-import { Icon } from "../parts/icon.tsx";
 import { Failed, Time } from "../parts/small.tsx";
 import { causeOf } from "./cause.ts";
 import { type Fix, Fixes, valuesOf } from "./fixes.tsx";
-import { type Outcome, outcomeOf } from "./outcome.ts";
+import { type ItemEdits, Items } from "./items.tsx";
+import { incidentKeys, isOpen, outcomeOf } from "./outcome.ts";
+import { OutcomeLine } from "./outcome-line.tsx";
 
 interface Props {
   page: InstancePage;
@@ -42,10 +45,17 @@ export function RepairDrawer({ page, incident, model, onClose }: Props) {
   );
   const [retries, setRetries] = useState(RETRIES);
   const variables = valuesOf(fixes);
+  const paths = usePaths(incident.processInstanceKey, [incident.elementInstanceKey], model);
+  const path = paths.data?.[incident.elementInstanceKey] ?? [];
+  const [itemEdits, setItemEdits] = useState<ItemEdits>({});
+  const items = Object.values(itemEdits).filter((it) => it !== undefined);
+  const isValid = items.every((it) => !fault(it.text));
 
   const retry = useMutation({
     mutationFn: async () => {
-      const known = new Set(page.incidents.items.map((it) => it.incidentKey));
+      const known = incidentKeys(page);
+      for (const { item, text } of items)
+        await setVariables(item.scopeKey, [[item.name, text]], "local");
       if (variables.length > 0)
         await setVariables(incident.elementInstanceKey, variables, "nearest");
       if (incident.jobKey)
@@ -56,7 +66,7 @@ export function RepairDrawer({ page, incident, model, onClose }: Props) {
     },
   });
   const outcome = retry.data && outcomeOf(incident, retry.data, page);
-  const isDone = incident.state !== "ACTIVE" && incident.state !== "PENDING";
+  const isDone = !isOpen(incident);
   const element = model?.elements.get(incident.elementId);
   return (
     <Dialog title={`Repair ${element?.name ?? incident.elementId}`} onClose={onClose} isDrawer>
@@ -64,7 +74,7 @@ export function RepairDrawer({ page, incident, model, onClose }: Props) {
         class="stack"
         onSubmit={(event) => {
           event.preventDefault();
-          retry.mutate();
+          if (isValid) retry.mutate();
         }}
       >
         <Step number={1} title="Cause">
@@ -72,6 +82,8 @@ export function RepairDrawer({ page, incident, model, onClose }: Props) {
             <b>{words(incident.errorType)}</b> <span class="quiet">since</span>{" "}
             <Time at={incident.creationTime} />
           </p>
+          {path.length > 1 && <p>{pathText(path, model)}</p>}
+          <Failed error={paths.error} />
           <p class="message">{cause.summary}</p>
           {cause.missing.map(({ name, similar }) => (
             <p key={name} class="warned">
@@ -80,7 +92,7 @@ export function RepairDrawer({ page, incident, model, onClose }: Props) {
           ))}
           {cause.rest !== "" && (
             <details>
-              <summary>All of the message</summary>
+              <summary>Full message</summary>
               <pre>{cause.rest}</pre>
             </details>
           )}
@@ -88,6 +100,7 @@ export function RepairDrawer({ page, incident, model, onClose }: Props) {
         {!isDone && outcome === undefined && (
           <>
             <Step number={2} title="Fix">
+              <Items path={path} edits={itemEdits} onChange={setItemEdits} />
               <Fixes fixes={fixes} onChange={setFixes} />
               {incident.jobKey && (
                 <label class="row">
@@ -105,24 +118,27 @@ export function RepairDrawer({ page, incident, model, onClose }: Props) {
               <OtherWays page={page} incident={incident} />
             </Step>
             <Step number={3} title="Try">
-              {cause.expression && access.can("EXPRESSION:EVALUATE") && (
+              {cause.expression && isValid && access.can("EXPRESSION:EVALUATE") && (
                 <Check
                   expression={cause.expression}
                   scope={incident.elementInstanceKey}
                   tenant={access.tenantOf(page.instance)}
-                  variables={variables}
+                  variables={[
+                    ...items.map(({ item, text }) => [item.name, text] as const),
+                    ...variables,
+                  ]}
                 />
               )}
               <Failed error={retry.error} />
               <div>
-                <button type="submit" class="main" disabled={retry.isPending}>
-                  {variables.length > 0 ? "Save and retry" : "Retry"}
+                <button type="submit" class="main" disabled={retry.isPending || !isValid}>
+                  {variables.length + items.length > 0 ? "Save and retry" : "Retry"}
                 </button>
               </div>
             </Step>
           </>
         )}
-        {outcome && <Came outcome={outcome} />}
+        {outcome && <OutcomeLine outcome={outcome} />}
         {isDone && !outcome && !retry.isPending && (
           <p class="told">This incident is {words(incident.state).toLowerCase()}.</p>
         )}
@@ -159,9 +175,15 @@ function OtherWays({ page, incident }: { page: InstancePage; incident: Incident 
   return (
     <div class="row">
       {isOffered(access, ACTIONS.move, process) && (
-        <button type="button" onClick={() => setAction(ACTIONS.move)}>
+        <a
+          class="button"
+          href={address(["instances", incident.processInstanceKey], {
+            ...selecting(incident),
+            mode: "modify",
+          })}
+        >
           Move to another element
-        </button>
+        </a>
       )}
       {newest > page.instance.processDefinitionVersion && (
         <button type="button" onClick={() => setAction(ACTIONS.migrate)}>
@@ -172,7 +194,6 @@ function OtherWays({ page, incident }: { page: InstancePage; incident: Incident 
         <PlanDialog
           action={action}
           keys={[incident.processInstanceKey]}
-          from={incident.elementId}
           onClose={() => setAction(undefined)}
         />
       )}
@@ -226,27 +247,6 @@ function Check({ expression, scope, tenant, variables }: CheckProps) {
         )}
       </div>
       <Failed error={answer.error} />
-    </div>
-  );
-}
-
-function Came({ outcome }: { outcome: Outcome }) {
-  const { incident } = outcome;
-  return (
-    <div class={`told ${outcome.isGood ? "" : "warned"}`} role="status">
-      <Icon name={outcome.isGood ? "done" : "incident"} />
-      <span>
-        {outcome.text}{" "}
-        {incident && (
-          <a
-            href={address(["instances", incident.processInstanceKey], {
-              repair: incident.incidentKey,
-            })}
-          >
-            Open the incident
-          </a>
-        )}
-      </span>
     </div>
   );
 }

@@ -1,0 +1,82 @@
+/** Triggers the events that an instance waits for: a message, or a timer. */
+
+import { useQuery } from "@tanstack/preact-query";
+import { useAccess } from "../../access/context.ts";
+import { post, Refusal } from "../../api/client.ts";
+import type { Found } from "../../api/types.ts";
+import { many, moment } from "../../format.ts";
+import { Failed } from "../../parts/small.tsx";
+import { CommandDialog, type CommandProps } from "./command-dialog.tsx";
+import { advanceClock, dueOf, publishMessage } from "./commands.ts";
+
+export function MessageDialog(props: CommandProps) {
+  const { page, wait, place } = props;
+  const { messageName, correlationKey } = wait.details;
+  const tenant = useAccess().tenantOf(page.instance);
+  const filter = {
+    messageName,
+    correlationKey: correlationKey ?? { $exists: false },
+    tenantId: tenant,
+    messageSubscriptionState: { $in: ["CREATED", "MIGRATED"] },
+    elementInstanceKey: { $neq: wait.elementInstanceKey },
+  };
+  const others = useQuery({
+    queryKey: ["changing", "subscriptions", filter],
+    queryFn: ({ signal }) =>
+      post<Found<unknown>>(
+        "/v2/message-subscriptions/search",
+        { filter, page: { limit: 1 } },
+        signal,
+      ),
+  });
+  const { totalItems = 0, hasMoreTotalItems } = others.data?.page ?? {};
+  return (
+    <CommandDialog
+      {...props}
+      title="Publish message"
+      send={(variables) => publishMessage(wait, variables, tenant)}
+    >
+      <p>
+        <b>{messageName}</b> with the correlation key <b>{correlationKey || '""'}</b>, for{" "}
+        <b>{place}</b>
+      </p>
+      <p class="quiet">
+        The message is not buffered. It also reaches other processes that wait for it or start with
+        it.
+      </p>
+      {totalItems > 0 && (
+        <p class="told warned" role="alert">
+          {hasMoreTotalItems && "More than "}
+          {many(totalItems, "other subscription has", "other subscriptions have")} the same name and
+          correlation key, and may get the message instead.
+        </p>
+      )}
+      <Failed error={others.error} />
+    </CommandDialog>
+  );
+}
+
+export function ClockDialog(props: CommandProps) {
+  const { wait, place } = props;
+  const send = () =>
+    advanceClock(wait, place).catch((error: unknown) => {
+      // A server on the wall clock responds with 403, which must not read as a missing permission.
+      if (error instanceof Refusal && error.message.includes("--virtual-time"))
+        throw new Error("This server runs on the wall clock, which cannot be changed.");
+      throw error;
+    });
+  return (
+    <CommandDialog {...props} title="Advance clock" hasVariables={false} send={send}>
+      <p>
+        Pins the clock at <b>{moment(dueOf(wait))}</b>, when the timer <b>{place}</b> is due.
+      </p>
+      <p class="told warned">
+        The clock is the whole server's. Every timer and job timeout that is due by then fires, in
+        all instances and tenants. The clock then stays there until it is advanced again or reset.
+      </p>
+      <p class="quiet">
+        This works only on a server that was started with <code>--virtual-time</code>.
+      </p>
+    </CommandDialog>
+  );
+}

@@ -1,0 +1,121 @@
+/** Adds or edits one variable. */
+
+import { useMutation, useQuery, useQueryClient } from "@tanstack/preact-query";
+import { useState } from "preact/hooks";
+import { call, get, Raw } from "../api/client.ts";
+import type { Variable } from "../api/types.ts";
+import { fault, object, pretty } from "../json.ts";
+import { Dialog, DialogFooter } from "../parts/dialog.tsx";
+import { Failed, Loading } from "../parts/small.tsx";
+import { JsonField } from "./json-field.tsx";
+
+interface EditorProps {
+  /** The scopes that can take a new variable, innermost first. */
+  scopes: readonly { key: string; name: string }[];
+  variable: Variable | "new";
+  onClose: () => void;
+}
+
+export function VariableEditor({ scopes, variable, onClose }: EditorProps) {
+  const stored = useQuery({
+    queryKey: ["variable", variable === "new" ? "" : variable.variableKey],
+    queryFn: ({ signal }) =>
+      get<Variable>(`/v2/variables/${(variable as Variable).variableKey}`, signal),
+    enabled: variable !== "new",
+    staleTime: 0,
+    gcTime: 0,
+    refetchOnWindowFocus: false,
+  });
+  const title = variable === "new" ? "Add a variable" : `Edit ${variable.name}`;
+  return (
+    <Dialog title={title} onClose={onClose}>
+      {variable !== "new" && !stored.data ? (
+        stored.error ? (
+          <Failed error={stored.error} />
+        ) : (
+          <Loading />
+        )
+      ) : (
+        <EditorForm scopes={scopes} variable={stored.data} onClose={onClose} />
+      )}
+    </Dialog>
+  );
+}
+
+function EditorForm({
+  scopes,
+  variable,
+  onClose,
+}: Omit<EditorProps, "variable"> & { variable: Variable | undefined }) {
+  const client = useQueryClient();
+  const before = variable ? pretty(variable.value) : "";
+  const [name, setName] = useState(variable?.name ?? "");
+  const [text, setText] = useState(before);
+  const [scope, setScope] = useState(variable?.scopeKey ?? scopes[0]?.key ?? "");
+  const wrong = text === before ? undefined : fault(text);
+  const save = useMutation({
+    mutationFn: () => setVariables(scope, [[name, text]], "local"),
+    onSuccess: async () => {
+      await client.invalidateQueries({ queryKey: ["changing"] });
+      onClose();
+    },
+  });
+  return (
+    <form
+      class="stack"
+      onSubmit={(event) => {
+        event.preventDefault();
+        if (!wrong && name.trim() !== "") save.mutate();
+      }}
+    >
+      {!variable && (
+        <div class="row">
+          <label class="field">
+            Name
+            <input value={name} required onInput={(event) => setName(event.currentTarget.value)} />
+          </label>
+          <label class="field">
+            Scope
+            <select value={scope} onChange={(event) => setScope(event.currentTarget.value)}>
+              {scopes.map((it) => (
+                <option key={it.key} value={it.key}>
+                  {it.name}
+                </option>
+              ))}
+            </select>
+          </label>
+        </div>
+      )}
+      <JsonField label="Value, as JSON" value={text} fault={wrong} onInput={setText} />
+      {variable && text !== before && (
+        <details>
+          <summary>Stored value</summary>
+          <pre>{before}</pre>
+        </details>
+      )}
+      <Failed error={save.error} />
+      <DialogFooter onCancel={onClose}>
+        <button
+          type="submit"
+          class="main"
+          disabled={wrong !== undefined || text === before || save.isPending}
+        >
+          Save
+        </button>
+      </DialogFooter>
+    </form>
+  );
+}
+
+/**
+ * Sets variables from JSON texts. `local` writes into exactly this scope. `nearest` updates the closest enclosing
+ * scope that has the variable, and otherwise the process instance.
+ */
+export const setVariables = (
+  scope: string,
+  variables: Iterable<readonly [string, string]>,
+  where: "local" | "nearest",
+): Promise<void> =>
+  call("PUT", `/v2/element-instances/${scope}/variables`, {
+    body: new Raw(`{"local":${where === "local"},"variables":${object(variables)}}`),
+  });
