@@ -12,6 +12,7 @@ const SESSION: Session = {
   authorizations: true,
   multiTenancy: false,
   exposed: false,
+  virtualTime: false,
   user: { id: "kim", isClient: false },
 };
 

@@ -11,6 +11,8 @@ export interface Session {
   multiTenancy: boolean;
   /** The server has no authentication and listens beyond loopback. */
   exposed: boolean;
+  /** The server was started with `--virtual-time`, so its clock can be changed. */
+  virtualTime: boolean;
   user: { id: string; isClient: boolean } | null;
 }
 

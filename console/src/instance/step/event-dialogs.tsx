@@ -2,7 +2,7 @@
 
 import { useQuery } from "@tanstack/preact-query";
 import { useAccess } from "../../access/context.ts";
-import { post, Refusal } from "../../api/client.ts";
+import { post } from "../../api/client.ts";
 import type { Found } from "../../api/types.ts";
 import { many, moment } from "../../format.ts";
 import { Failed } from "../../parts/small.tsx";
@@ -58,13 +58,7 @@ export function MessageDialog(props: CommandProps) {
 
 export function ClockDialog(props: CommandProps) {
   const { wait, place } = props;
-  const send = () =>
-    advanceClock(wait, place).catch((error: unknown) => {
-      // A server on the wall clock responds with 403, which must not read as a missing permission.
-      if (error instanceof Refusal && error.message.includes("--virtual-time"))
-        throw new Error("This server runs on the wall clock, which cannot be changed.");
-      throw error;
-    });
+  const send = () => advanceClock(wait, place);
   return (
     <CommandDialog {...props} title="Advance clock" hasVariables={false} send={send}>
       <p>
@@ -73,9 +67,6 @@ export function ClockDialog(props: CommandProps) {
       <p class="told warned">
         The clock is the whole server's. Every timer and job timeout that is due by then fires, in
         all instances and tenants. The clock then stays there until it is advanced again or reset.
-      </p>
-      <p class="quiet">
-        This works only on a server that was started with <code>--virtual-time</code>.
       </p>
     </CommandDialog>
   );

@@ -226,7 +226,8 @@ function Clock({
   onAdvance: (timer: WaitState) => void;
 }) {
   const { processInstanceKey } = page.instance;
-  const canChange = useAccess().can("SYSTEM:UPDATE");
+  const access = useAccess();
+  const canChange = access.session.virtualTime && access.can("SYSTEM:UPDATE");
   const next = useQuery({
     queryKey: ["changing", "next-timer", processInstanceKey],
     queryFn: async () => (await readTimers({ processInstanceKey }))[0] ?? null,

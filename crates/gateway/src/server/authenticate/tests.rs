@@ -188,7 +188,7 @@ async fn an_unprotected_server_ignores_credentials_and_says_if_it_is_exposed() {
         let session = send(&router, request("GET /console/api/session", &junk, "")).await;
         let expected = json!({
             "authentication": "none", "providers": [], "authorizations": false, "multiTenancy": false,
-            "exposed": is_exposed, "user": null,
+            "exposed": is_exposed, "virtualTime": false, "user": null,
         });
         assert_eq!(session.body, expected);
         assert_eq!(send(&router, request("POST /login", &[], "")).await.status, 404);

@@ -47,7 +47,7 @@ pub(crate) fn routes() -> Vec<Route> {
 const SESSION: Schema = Object(&[
     ("authentication", Choice(&["none", "basic", "oidc"])),
     ("providers", List(&Object(&[("id", Text), ("name", Text), ("loginUrl", Text)]))),
-    ("authorizations", Boolean), ("multiTenancy", Boolean), ("exposed", Boolean),
+    ("authorizations", Boolean), ("multiTenancy", Boolean), ("exposed", Boolean), ("virtualTime", Boolean),
     ("user", Nullable(&Object(&[("id", Text), ("isClient", Boolean)]))),
 ]);
 
@@ -93,6 +93,7 @@ async fn session(State(gateway): State<Gateway>, request: Request) -> Response {
         "authorizations": gateway.policy().authorizes,
         "multiTenancy": gateway.policy().has_tenants,
         "exposed": gateway.is_exposed(),
+        "virtualTime": gateway.virtual_clock().is_ok(),
         "user": user.map(|user| json!({"id": user.id, "isClient": user.is_client})),
     });
     ([NO_STORE], json_response(session.to_string())).into_response()
