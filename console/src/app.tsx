@@ -13,12 +13,15 @@ import { reach } from "./api/client.ts";
 import { useIsLive } from "./api/live.ts";
 import { HealthBanner } from "./cluster/health.tsx";
 import { ClusterPage } from "./cluster/page.tsx";
+import { DecisionsPage } from "./decisions/list.tsx";
 import { DecisionPage } from "./decisions/page.tsx";
 import { moment } from "./format.ts";
 import { HomePage } from "./home/page.tsx";
+import { IncidentsPage } from "./incidents/page.tsx";
 import { InstancePage } from "./instance/page.tsx";
 import { InstancesPage } from "./instances/page.tsx";
 import { KEYS, useKeys } from "./keys.ts";
+import { OperationList } from "./operations/list.tsx";
 import { OperationPage } from "./operations/page.tsx";
 import { Dialog } from "./parts/dialog.tsx";
 import { Nothing } from "./parts/small.tsx";
@@ -29,8 +32,11 @@ import { TasksPage } from "./tasks/page.tsx";
 
 const PLACES = [
   { path: "instances", title: "Instances", keys: "g i" },
+  { path: "incidents", title: "Incidents", keys: "g n" },
   { path: "tasks", title: "Tasks", keys: "g t" },
   { path: "processes", title: "Processes", keys: "g p" },
+  { path: "decisions", title: "Decisions", keys: "g d" },
+  { path: "operations", title: "Operations", keys: "g o" },
   { path: "cluster", title: "Cluster", keys: "g c" },
   { path: "admin", title: "Admin", keys: "g a" },
 ] as const;
@@ -49,12 +55,17 @@ const PAGES: Record<
     list: () => <InstancesPage />,
     one: (key) => <InstancePage key={key} instance={key} />,
   },
+  incidents: { title: "Incidents", list: () => <IncidentsPage /> },
   tasks: { title: "Tasks", list: () => <TasksPage />, one: (key) => <TasksPage task={key} /> },
   processes: { title: "Processes", list: () => <ProcessesPage /> },
-  decisions: { title: "Decisions", one: (key) => <DecisionPage key={key} decision={key} /> },
+  decisions: {
+    title: "Decisions",
+    list: () => <DecisionsPage />,
+    one: (key) => <DecisionPage key={key} decision={key} />,
+  },
   operations: {
-    title: "Operations",
-    list: () => <OperationPage />,
+    title: "Batch operations",
+    list: () => <OperationList />,
     one: (key) => <OperationPage operation={key} />,
   },
   cluster: { title: "Cluster", list: () => <ClusterPage /> },

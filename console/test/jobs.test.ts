@@ -277,7 +277,10 @@ it("tells the story of the chaos day: a decision was not there yet, incident, re
   await me.press("Retry");
   await me.sees('The instance continued to "Ship".');
   await me.press("Close");
-  await me.press(/^Decisions/);
+  await me.page
+    .getByRole("main")
+    .getByRole("link", { name: /^Decisions/ })
+    .click();
   await me.press("chaos-fee");
   await me.page.getByRole("heading", { name: "chaos-fee = 7" }).waitFor();
   await me.sees("matched");

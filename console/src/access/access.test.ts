@@ -104,6 +104,7 @@ describe("pages", () => {
   it("open only Tasks for a task worker", () => {
     const pages = [
       "instances",
+      "incidents",
       "tasks",
       "processes",
       "decisions",

@@ -14,6 +14,7 @@ const INSTANCES: Grant = ["PROCESS_DEFINITION:READ_PROCESS_INSTANCE"];
 
 const REQUIREMENTS = {
   instances: [OPERATE, [INSTANCES]],
+  incidents: [OPERATE, [INSTANCES]],
   // The role `task-worker` has only USER_TASK permissions, and they are of no use without this page.
   tasks: [
     [["COMPONENT:ACCESS", "tasklist"], ["USER_TASK:READ"]],
@@ -27,7 +28,13 @@ const REQUIREMENTS = {
       ["RESOURCE:CREATE", "*"],
     ],
   ],
-  decisions: [OPERATE, [["DECISION_DEFINITION:READ_DECISION_INSTANCE"]]],
+  decisions: [
+    OPERATE,
+    [
+      ["DECISION_DEFINITION:READ_DECISION_INSTANCE"],
+      ["DECISION_DEFINITION:READ_DECISION_DEFINITION"],
+    ],
+  ],
   operations: [OPERATE, [["BATCH:READ", "*"]]],
   cluster: [OPERATE, [["SYSTEM:READ", "*"]]],
   admin: [

@@ -1,4 +1,5 @@
 /** The audit log's filter: its URL parameters, and the search that they stand for. */
+import { parameter, timeRange } from "../api/parameters.ts";
 
 export interface AuditField {
   /** The URL parameter, and the filter property of the API. */
@@ -59,15 +60,12 @@ export const AUDIT_FIELDS: readonly AuditField[] = [
   { name: "result", title: "Result", options: ["SUCCESS", "FAIL"] },
 ];
 
-/** Values go to the server unchecked: it rejects a malformed one, whereas dropping it would widen the search. */
 export function auditSearch(query: URLSearchParams): { filter: object; sort: object } {
-  const value = (name: string) => query.get(name)?.trim() || undefined;
-  const [$gte, $lt] = [value("from"), value("to")];
   return {
     filter: {
-      ...Object.fromEntries(AUDIT_FIELDS.map(({ name }) => [name, value(name)])),
-      tenantId: value("tenant"),
-      timestamp: $gte || $lt ? { $gte, $lt } : undefined,
+      ...Object.fromEntries(AUDIT_FIELDS.map(({ name }) => [name, parameter(query, name)])),
+      tenantId: parameter(query, "tenant"),
+      timestamp: timeRange(query),
     },
     sort: [{ field: "timestamp", order: query.get("sort") === "time" ? "ASC" : "DESC" }],
   };

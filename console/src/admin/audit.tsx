@@ -1,18 +1,18 @@
 /** The audit log: who did what, when, from where, and with which result. */
-import { useEffect, useId, useRef } from "preact/hooks";
 import { useAccess } from "../access/context.ts";
 import { TenantFilter, tenantColumns } from "../access/tenants.tsx";
 import { change, changed, usePlace } from "../address.ts";
 import { usePaged } from "../api/paging.ts";
 import { Empty } from "../cluster/health.tsx";
-import { fromDateInput, fullMoment, toDateTimeInput, words } from "../format.ts";
+import { fullMoment, words } from "../format.ts";
 import { Csv } from "../parts/csv.tsx";
 import { Dialog } from "../parts/dialog.tsx";
+import { enumOptions, SelectFilter, TextFilter, TimeFilter } from "../parts/filter.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { MorePages } from "../parts/more.tsx";
 import { Failed, Loading, Time } from "../parts/small.tsx";
 import { type Column, Table } from "../parts/table.tsx";
-import { AUDIT_FIELDS, type AuditField, auditSearch } from "./audit-filter.ts";
+import { AUDIT_FIELDS, auditSearch } from "./audit-filter.ts";
 import { cell } from "./list.tsx";
 
 interface Entry {
@@ -80,16 +80,16 @@ export function AuditLog() {
   const opened = rows?.find((it) => it.auditLogKey === query.get("entry"));
   return (
     <>
-      <form
-        class="row audit-filter"
-        aria-label="Filter"
-        onSubmit={(event) => event.preventDefault()}
-      >
-        <TimeFilter name="from" title="From" value={query.get("from")} />
-        <TimeFilter name="to" title="Before" value={query.get("to")} />
-        {AUDIT_FIELDS.map((field) => (
-          <FieldFilter key={field.name} field={field} value={query.get(field.name) ?? ""} />
-        ))}
+      <form class="row filters" aria-label="Filter" onSubmit={(event) => event.preventDefault()}>
+        <TimeFilter name="from" title="From" />
+        <TimeFilter name="to" title="Before" />
+        {AUDIT_FIELDS.map(({ options, ...field }) =>
+          options ? (
+            <SelectFilter key={field.name} {...field} options={enumOptions(options)} />
+          ) : (
+            <TextFilter key={field.name} {...field} />
+          ),
+        )}
         <TenantFilter />
         <span class="end row">
           <button type="button" disabled={found.isFetching} onClick={() => found.refetch()}>
@@ -131,58 +131,5 @@ export function AuditLog() {
         </Dialog>
       )}
     </>
-  );
-}
-
-/** Sets an input only when the URL's value changes, so that a render does not undo what is being typed. */
-function useSynced(value: string) {
-  const input = useRef<HTMLInputElement>(null);
-  useEffect(() => {
-    if (input.current && input.current.value !== value) input.current.value = value;
-  }, [value]);
-  return input;
-}
-
-/** The URL holds an instant, so that a link means the same in every time zone. */
-function TimeFilter({ name, title, value }: { name: string; title: string; value: string | null }) {
-  return (
-    <label class="field">
-      {title}
-      <input
-        type="datetime-local"
-        ref={useSynced(toDateTimeInput(value))}
-        onChange={(event) => change({ [name]: fromDateInput(event.currentTarget.value) })}
-      />
-    </label>
-  );
-}
-
-function FieldFilter({
-  field: { name, title, options },
-  value,
-}: {
-  field: AuditField;
-  value: string;
-}) {
-  const id = useId();
-  const input = useSynced(value);
-  const apply = (event: { currentTarget: { value: string } }) =>
-    change({ [name]: event.currentTarget.value.trim() });
-  return (
-    <label class="field" for={id}>
-      {title}
-      {options ? (
-        <select id={id} value={value} onChange={apply}>
-          <option value="">all</option>
-          {options.map((it) => (
-            <option key={it} value={it}>
-              {words(it)}
-            </option>
-          ))}
-        </select>
-      ) : (
-        <input id={id} ref={input} size={12} placeholder="all" onChange={apply} />
-      )}
-    </label>
   );
 }

@@ -253,6 +253,8 @@ export interface BatchOperation {
   state: string;
   startDate: string | null;
   endDate: string | null;
+  actorType: string | null;
+  actorId: string | null;
   operationsTotalCount: number;
   operationsFailedCount: number;
   operationsCompletedCount: number;

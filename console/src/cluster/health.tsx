@@ -44,6 +44,12 @@ export function useIsCurrent(): boolean {
   return data === "" && failureCount === 0;
 }
 
+/** True if a partition has no leader or the topology cannot be read; false while it loads. */
+export function useIsDegraded(): boolean {
+  const { data, failureCount } = useOutage();
+  return Boolean(data) || failureCount > 0;
+}
+
 const hasServerError = ({ state: { error } }: Query): boolean =>
   error instanceof Refusal && error.status >= 500;
 

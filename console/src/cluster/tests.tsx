@@ -3,7 +3,7 @@
 import { useQuery } from "@tanstack/preact-query";
 import { useAccess } from "../access/context.ts";
 import { address, changed, usePlace } from "../address.ts";
-import { duration } from "../format.ts";
+import { duration, fullMoment } from "../format.ts";
 import { Time } from "../parts/small.tsx";
 import { State } from "../parts/state.tsx";
 import { type Column, Table } from "../parts/table.tsx";
@@ -69,7 +69,7 @@ export function Tests() {
         <Bars
           title="Longest outage of a partition, test by test"
           bars={reported.map((it) => ({
-            name: `${it.build}, ${it.startDate}`,
+            name: `${it.build}, ${fullMoment(it.startDate)}`,
             ms: longest(it.experiments),
             passed: it.result === "PASSED",
           }))}

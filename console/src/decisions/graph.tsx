@@ -7,6 +7,7 @@ import "../diagram/diagram.css";
 interface Viewer {
   open(definitions: unknown): Promise<unknown>;
   destroy(): void;
+  on(event: string, listener: (event: { element: { id: string } }) => void): void;
   get(name: string): {
     get(id: string): unknown;
     zoom(to: string, center: string): void;
@@ -17,7 +18,17 @@ interface Viewer {
 /** Files without diagram information are common, and have no graph. */
 export const hasGraph = (xml: string): boolean => /<(\w+:)?DMNShape\b/.test(xml);
 
-export function Graph({ xml, evaluated }: { xml: string; evaluated: readonly DecisionInstance[] }) {
+interface Props {
+  xml: string;
+  evaluated?: readonly DecisionInstance[];
+  /** The ID of the decision that the page shows. */
+  selected: string;
+  onSelect: (id: string) => void;
+}
+
+export function Graph({ xml, evaluated = [], selected, onSelect }: Props) {
+  const select = useRef(onSelect);
+  select.current = onSelect;
   const place = useRef<HTMLDivElement>(null);
   const [viewer, setViewer] = useState<Viewer>();
   const [error, setError] = useState<Error>();
@@ -31,6 +42,7 @@ export function Graph({ xml, evaluated }: { xml: string; evaluated: readonly Dec
       drawn = new DrdViewer({ container: place.current }) as Viewer;
       await drawn.open(rootElement);
       drawn.get("canvas").zoom("fit-viewport", "auto");
+      drawn.on("element.click", ({ element }) => select.current(element.id));
       setViewer(drawn);
     };
     draw().catch((cause: Error) => !isGone && setError(cause));
@@ -40,17 +52,14 @@ export function Graph({ xml, evaluated }: { xml: string; evaluated: readonly Dec
     };
   }, [xml]);
   useEffect(() => {
-    for (const { decisionDefinitionId: id } of evaluated) {
-      if (viewer?.get("elementRegistry").get(id)) viewer.get("canvas").addMarker(id, "taken");
-    }
-  }, [viewer, evaluated]);
+    const mark = (id: string, marker: string) =>
+      viewer?.get("elementRegistry").get(id) && viewer.get("canvas").addMarker(id, marker);
+    for (const it of evaluated) mark(it.decisionDefinitionId, "taken");
+    mark(selected, "current");
+  }, [viewer, evaluated, selected]);
   if (error)
     return <Failed error={new Error(`The decision graph cannot be drawn: ${error.message}`)} />;
   return (
-    <section
-      class="sheet diagram graph"
-      aria-label="Graph of decisions; the list above names those that were made"
-      ref={place}
-    />
+    <section class="sheet diagram graph" aria-label="Decision requirements graph" ref={place} />
   );
 }

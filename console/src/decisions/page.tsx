@@ -1,29 +1,22 @@
 /** One decision that was made: the graph, the table with the rules that matched, and "what if". */
 
 import { useMutation, useQuery } from "@tanstack/preact-query";
-import { useMemo, useState } from "preact/hooks";
+import { useState } from "preact/hooks";
 import { useAccess } from "../access/context.ts";
 import { PageLink } from "../access/link.tsx";
 import { TenantLabel } from "../access/tenants.tsx";
-import { address } from "../address.ts";
-import { callForText, get, post, Raw } from "../api/client.ts";
+import { address, go } from "../address.ts";
+import { get, post, Raw } from "../api/client.ts";
 import { searchAll } from "../api/paging.ts";
-import type {
-  DecisionDefinition,
-  DecisionInstance,
-  DecisionTrace,
-  Variable,
-} from "../api/types.ts";
+import type { DecisionInstance, DecisionTrace, Variable } from "../api/types.ts";
 import { fault, member, object, pretty } from "../json.ts";
 import { Failed, Loading, Time } from "../parts/small.tsx";
 import { State } from "../parts/state.tsx";
+import { NO_KEY } from "./evaluations.tsx";
 import { Graph, hasGraph } from "./graph.tsx";
-import { type Decision, type DecisionTable, readDecisions } from "./table.ts";
+import { Logic } from "./logic.tsx";
+import { useDecisionFile } from "./queries.ts";
 import "./decisions.css";
-
-/** The process instance of a decision that was evaluated by itself. */
-const NO_KEY = "-1";
-const READ_GRAPH = "DECISION_REQUIREMENTS_DEFINITION:READ";
 
 export function DecisionPage({ decision }: { decision: string }) {
   const trace = useQuery({
@@ -35,45 +28,35 @@ export function DecisionPage({ decision }: { decision: string }) {
   return <Shown trace={trace.data} />;
 }
 
-/** The file that the decision stands in, and the other decisions of the same evaluation. */
-function useSurroundings(trace: DecisionTrace) {
-  const access = useAccess();
-  const file = useQuery({
-    queryKey: ["decision-file", trace.decisionDefinitionKey],
-    queryFn: async ({ signal }) => {
-      const definition = await get<DecisionDefinition>(
-        `/v2/decision-definitions/${trace.decisionDefinitionKey}`,
-        signal,
-      );
-      if (!access.can(READ_GRAPH, definition.decisionRequirementsId)) return null;
-      return callForText(
-        "GET",
-        `/v2/decision-requirements/${definition.decisionRequirementsKey}/xml`,
-        { signal },
-      );
-    },
-    enabled:
-      access.canAny(READ_GRAPH) &&
-      access.can("DECISION_DEFINITION:READ_DECISION_DEFINITION", trace.decisionDefinitionId),
-    staleTime: Number.POSITIVE_INFINITY,
-  });
-  const others = useQuery({
-    queryKey: ["evaluation", trace.decisionEvaluationKey],
+/** All decisions that were evaluated together with this one. */
+function useEvaluated({ decisionEvaluationKey }: DecisionTrace) {
+  return useQuery({
+    queryKey: ["evaluation", decisionEvaluationKey],
     queryFn: ({ signal }) =>
       searchAll<DecisionInstance>(
         "/v2/decision-instances/search",
-        { filter: { decisionEvaluationKey: trace.decisionEvaluationKey } },
+        { filter: { decisionEvaluationKey } },
         { signal },
       ),
   });
-  return { xml: file.data, error: file.error, others: others.data?.items ?? [] };
 }
 
 function Shown({ trace }: { trace: DecisionTrace }) {
   const access = useAccess();
-  const { xml, error, others } = useSurroundings(trace);
-  const decisions = useMemo(() => (xml ? readDecisions(xml) : undefined), [xml]);
-  const decision = decisions?.get(trace.decisionDefinitionId);
+  const file = useDecisionFile(trace.decisionDefinitionKey, trace.decisionDefinitionId);
+  const evaluated = useEvaluated(trace);
+  const others = evaluated.data?.items ?? [];
+  const xml = file.data?.xml;
+  const decision = file.data?.decisions.get(trace.decisionDefinitionId);
+  const open = (id: string) => {
+    const other = others.find((it) => it.decisionDefinitionId === id);
+    if (other) go(address(["decisions", other.decisionEvaluationInstanceKey]));
+  };
+  const definition = address(["decisions"], {
+    decision: trace.decisionDefinitionId,
+    version: String(trace.decisionDefinitionVersion),
+    tenant: access.tenantOf(trace),
+  });
   return (
     <>
       <header class="row">
@@ -82,8 +65,9 @@ function Shown({ trace }: { trace: DecisionTrace }) {
         </h1>
         <TenantLabel of={trace} />
         <State state={trace.state} />
+        <a href={definition}>Version {trace.decisionDefinitionVersion}</a>
         <span class="quiet">
-          version {trace.decisionDefinitionVersion}, decided <Time at={trace.evaluationDate} />
+          <Time at={trace.evaluationDate} />
         </span>
         {trace.processInstanceKey !== NO_KEY && (
           <PageLink to={["instances", trace.processInstanceKey]} query={{ tab: "decisions" }}>
@@ -92,7 +76,7 @@ function Shown({ trace }: { trace: DecisionTrace }) {
         )}
       </header>
       {trace.evaluationFailure && <Failed error={new Error(trace.evaluationFailure)} />}
-      <Failed error={error} />
+      <Failed error={file.error ?? evaluated.error} />
       {others.length > 1 && (
         <nav class="row" aria-label="Decisions of this evaluation">
           {others.map((it) => (
@@ -111,70 +95,19 @@ function Shown({ trace }: { trace: DecisionTrace }) {
           ))}
         </nav>
       )}
-      {xml && hasGraph(xml) && <Graph xml={xml} evaluated={others} />}
+      {xml && hasGraph(xml) && (
+        <Graph xml={xml} evaluated={others} selected={trace.decisionDefinitionId} onSelect={open} />
+      )}
       {decision && (
         <section class="sheet">
           <h2>{trace.decisionDefinitionName}</h2>
-          <Rules decision={decision} trace={trace} />
+          <Logic decision={decision} trace={trace} />
         </section>
       )}
       {access.can("DECISION_DEFINITION:CREATE_DECISION_INSTANCE", trace.decisionDefinitionId) && (
         <WhatIf key={trace.decisionEvaluationInstanceKey} trace={trace} />
       )}
     </>
-  );
-}
-
-function Rules({ decision, trace }: { decision: Decision; trace: DecisionTrace }) {
-  if (!decision.table)
-    return <pre class="padded">{decision.expression || "This decision has no rules."}</pre>;
-  return <RuleTable table={decision.table} trace={trace} />;
-}
-
-function RuleTable({ table, trace }: { table: DecisionTable; trace: DecisionTrace }) {
-  const matched = new Set(trace.matchedRules.map((it) => it.ruleIndex));
-  const values = new Map(trace.evaluatedInputs.map((it) => [it.inputId, it.inputValue]));
-  return (
-    <div class="scrolled">
-      <table class="rules" aria-label={`Rules, ${table.hitPolicy}`}>
-        <thead>
-          <tr>
-            <th title={table.hitPolicy}>{table.hitPolicy}</th>
-            {table.inputs.map((it) => (
-              <th key={it.id}>
-                {it.label}
-                <br />
-                <b class="value">{values.get(it.id) ?? ""}</b>
-              </th>
-            ))}
-            {table.outputs.map((it) => (
-              <th key={it.id} class="output">
-                ▶ {it.label}
-              </th>
-            ))}
-          </tr>
-        </thead>
-        <tbody>
-          {table.rules.map((rule, at) => (
-            <tr key={rule.id} class={matched.has(at + 1) ? "matched" : ""}>
-              <td>
-                {at + 1} {matched.has(at + 1) && <b>matched</b>}
-              </td>
-              {rule.inputs.map((entry, column) => (
-                <td key={table.inputs[column]?.id ?? column} class="value">
-                  {entry || "–"}
-                </td>
-              ))}
-              {rule.outputs.map((entry, column) => (
-                <td key={table.outputs[column]?.id ?? column} class="value output">
-                  {entry}
-                </td>
-              ))}
-            </tr>
-          ))}
-        </tbody>
-      </table>
-    </div>
   );
 }
 

@@ -10,6 +10,8 @@ export interface DecisionTable {
 export interface Decision {
   id: string;
   name: string;
+  /** The IDs of its required decisions. */
+  requires: string[];
   table?: DecisionTable;
   expression?: string;
 }
@@ -23,6 +25,9 @@ export function readDecisions(xml: string): Map<string, Decision> {
     return {
       id,
       name: it.getAttribute("name") ?? id,
+      requires: children(it, "informationRequirement")
+        .flatMap((requirement) => children(requirement, "requiredDecision"))
+        .map((required) => required.getAttribute("href")?.split("#").at(-1) ?? ""),
       ...(table && { table: readTable(table) }),
       ...(literal && { expression: text(literal) }),
     };

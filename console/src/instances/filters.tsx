@@ -66,7 +66,7 @@ export function Filters({
 }
 
 /** A process by its id; the names of those that are deployed are offered while one types. */
-function ProcessField({ value, tenant }: { value: string; tenant: string }) {
+export function ProcessField({ value, tenant }: { value: string; tenant: string }) {
   const list = useId();
   const [typed, setTyped] = useState(value);
   const offered = useQuery({

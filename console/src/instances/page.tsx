@@ -17,6 +17,7 @@ import { count } from "../format.ts";
 import { ACTIONS, type Action, isOffered } from "../operations/actions.ts";
 import { PlanDialog } from "../operations/plan.tsx";
 import { Csv } from "../parts/csv.tsx";
+import { Total } from "../parts/list.tsx";
 import { Failed, Loading } from "../parts/small.tsx";
 import { Choice } from "./choice.tsx";
 import { CsvWithVariables } from "./export.tsx";
@@ -91,7 +92,6 @@ export function InstancesPage() {
           {(selected, onSelect) => (
             <Rows
               found={found}
-              list={text}
               filter={filter}
               shown={shown}
               selected={selected}
@@ -184,10 +184,7 @@ function Selection({ filter, total, hasMore, children }: SelectionProps) {
   return (
     <>
       <div class="row selection" role="status">
-        <b>
-          {hasMore ? "more than " : ""}
-          {count(total)} found
-        </b>
+        <Total page={{ totalItems: total, hasMoreTotalItems: hasMore }} />
         {selected.size > 0 && <span>· {count(selected.size)} selected</span>}
         {selected.size === PLAN_MAX && (
           <span class="warned">This is the limit of one operation; more may match.</span>

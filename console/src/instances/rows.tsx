@@ -1,14 +1,14 @@
 /** The rows of the list. They stay in their places while somebody points at them or has selected some. */
 
-import { useMemo, useReducer, useState } from "preact/hooks";
+import { useMemo, useState } from "preact/hooks";
 import { useAccess } from "../access/context.ts";
 import { tenantColumns } from "../access/tenants.tsx";
 import { change } from "../address.ts";
 import type { ProcessInstance } from "../api/types.ts";
 import { Empty } from "../cluster/health.tsx";
 import { count } from "../format.ts";
+import { SteadySheet } from "../parts/list.tsx";
 import { Nothing } from "../parts/small.tsx";
-import { useSteady } from "../parts/steady.ts";
 import { Table } from "../parts/table.tsx";
 import { columns } from "./columns.tsx";
 import type { Filter } from "./filter.ts";
@@ -20,8 +20,6 @@ const BLOCK = 100;
 
 interface Props {
   found: ReturnType<typeof useInstances>;
-  /** What tells this list from another one. */
-  list: string;
   filter: Filter;
   shown: Shown;
   selected: ReadonlySet<string>;
@@ -30,33 +28,31 @@ interface Props {
 
 const keyOf = (it: ProcessInstance): string => it.processInstanceKey;
 
-export function Rows({ found, list, filter, shown, selected, onSelect }: Props) {
-  const access = useAccess();
-  const [isPointed, setIsPointed] = useState(false);
-  const [, redraw] = useReducer((times: number) => times + 1, 0);
+export function Rows(props: Props) {
+  const { found, selected } = props;
   const all = useMemo(() => found.data?.pages.flatMap((page) => page.items) ?? [], [found.data]);
-  const { rows, waiting, release } = useSteady(all, keyOf, isPointed || selected.size > 0, list);
+  return (
+    <SteadySheet
+      rows={all}
+      keyOf={keyOf}
+      isPlaceholder={found.isPlaceholderData}
+      hasSelection={selected.size > 0}
+    >
+      {(rows) => <InstanceTable {...props} rows={rows} />}
+    </SteadySheet>
+  );
+}
+
+function InstanceTable(props: Props & { rows: readonly ProcessInstance[] }) {
+  const { rows, found, filter, shown, selected, onSelect } = props;
+  const access = useAccess();
   const [first, setFirst] = useState(0);
   const from = first - (first % BLOCK);
   const inView = rows.slice(from, from + 2 * BLOCK);
   const standings = useStandings(inView);
   const values = useValues(inView, shown.variables);
-  const show = () => {
-    release();
-    redraw(undefined);
-  };
   return (
-    <section
-      class="sheet"
-      aria-label="Found"
-      onPointerEnter={() => setIsPointed(true)}
-      onPointerLeave={() => setIsPointed(false)}
-    >
-      {waiting > 0 && (
-        <button type="button" class="bare fresh" onClick={show}>
-          {count(waiting)} new
-        </button>
-      )}
+    <>
       <Table
         label="Instances"
         rows={rows}
@@ -79,7 +75,7 @@ export function Rows({ found, list, filter, shown, selected, onSelect }: Props) 
           before".
         </Nothing>
       )}
-    </section>
+    </>
   );
 }
 

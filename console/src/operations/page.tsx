@@ -1,84 +1,105 @@
-/** Operations on many instances, whoever began them. */
+/** One batch operation with its items. */
 
+import { PageLink } from "../access/link.tsx";
 import { address } from "../address.ts";
 import { usePaged } from "../api/paging.ts";
-import type { BatchOperation } from "../api/types.ts";
-import { Empty } from "../cluster/health.tsx";
-import { count, words } from "../format.ts";
-import { MorePages } from "../parts/more.tsx";
+import type { BatchItem, BatchOperation } from "../api/types.ts";
+import { words } from "../format.ts";
+import { Csv } from "../parts/csv.tsx";
+import { PagedList } from "../parts/list.tsx";
 import { Failed, Key, Loading, Time } from "../parts/small.tsx";
 import { State } from "../parts/state.tsx";
-import { type Column, Table } from "../parts/table.tsx";
-import { Progress, useOperation } from "./progress.tsx";
+import type { Column } from "../parts/table.tsx";
+import { Tabs, useTab } from "../parts/tabs.tsx";
+import { actorOf, LIST_POLL_MS } from "./list.tsx";
+import { FailedItems, StillOpen, Summary, useOperation } from "./progress.tsx";
 
-export function OperationPage({ operation }: { operation?: string }) {
-  return operation === undefined ? <List /> : <One operation={operation} />;
-}
-
-function One({ operation }: { operation: string }) {
-  const it = useOperation(operation).data;
+export function OperationPage({ operation }: { operation: string }) {
+  const { data: it, error } = useOperation(operation);
   return (
     <>
-      <div class="row">
-        <h1>{it ? words(it.batchOperationType) : "Operation"}</h1>
-        <Key value={operation} />
-        <span class="end" />
-        <a href={address(["operations"])}>All operations</a>
-      </div>
+      <header>
+        <a href={address(["operations"])}>All batch operations</a>
+        <div class="row">
+          <h1>{it ? words(it.batchOperationType) : "Batch operation"}</h1>
+          <Key value={operation} />
+        </div>
+      </header>
+      <Failed error={error} />
+      {!it && !error && <Loading />}
       {it && (
-        <p class="quiet">
-          Began <Time at={it.startDate} />, ended <Time at={it.endDate} />
-        </p>
+        <>
+          <section class="sheet padded stack">
+            <Summary operation={it}>
+              <span class="quiet">
+                Actor: {actorOf(it)} · Start date: <Time at={it.startDate} /> · End date:{" "}
+                <Time at={it.endDate} />
+              </span>
+            </Summary>
+            <StillOpen operation={it} />
+          </section>
+          <Items operation={it} />
+        </>
       )}
-      <section class="sheet padded">
-        <Progress operation={operation} />
-      </section>
     </>
   );
 }
 
-const COLUMNS: readonly Column<BatchOperation>[] = [
-  {
-    title: "Operation",
-    cell: (it) => (
-      <a href={address(["operations", it.batchOperationKey])}>{words(it.batchOperationType)}</a>
-    ),
-  },
-  { title: "State", cell: (it) => <State state={it.state} /> },
-  { title: "Items", kind: "number", cell: (it) => count(it.operationsTotalCount) },
-  { title: "Failed", kind: "number", cell: (it) => count(it.operationsFailedCount) },
-  { title: "Began", kind: "narrow", cell: (it) => <Time at={it.startDate} /> },
-  { title: "Ended", kind: "narrow", cell: (it) => <Time at={it.endDate} /> },
+const TABS = [
+  { id: "all", title: "All items" },
+  { id: "ACTIVE", title: "Pending" },
+  { id: "COMPLETED", title: "Completed" },
+  { id: "CANCELED", title: "Canceled" },
 ];
 
-function List() {
-  const found = usePaged<BatchOperation>(
-    ["operations"],
-    "/v2/batch-operations/search",
-    { sort: [{ field: "startDate", order: "DESC" }] },
-    { refetchInterval: 3_000 },
-  );
+function Items({ operation }: { operation: BatchOperation }) {
+  const { batchOperationKey: key, operationsFailedCount: failed } = operation;
+  // Failures come first, so that they are open by default.
+  const tabs = failed > 0 ? [{ id: "FAILED", title: "Failed", count: failed }, ...TABS] : TABS;
+  const state = useTab(tabs, "items");
   return (
     <>
-      <h1>Operations</h1>
-      <Failed error={found.error} />
-      {found.isPending && <Loading />}
-      {found.data && (
-        <section class="sheet">
-          <Table
-            label="Operations"
-            rows={found.data.items}
-            columns={COLUMNS}
-            keyOf={(it) => it.batchOperationKey}
-          />
-          {found.data.items.length === 0 && (
-            <Empty what="batch operations">
-              Select instances in the <a href={address(["instances"])}>list</a> to start one.
-            </Empty>
-          )}
-          <MorePages list={found} what="batch operations" />
+      <Tabs label="Items" tabs={tabs} name="items" />
+      {state === "FAILED" ? (
+        <section class="sheet padded">
+          <FailedItems operation={key} />
         </section>
+      ) : (
+        <ItemList filter={{ batchOperationKey: key, ...(state !== "all" && { state }) }} />
       )}
     </>
+  );
+}
+
+const COLUMNS: readonly Column<BatchItem>[] = [
+  {
+    title: "Process instance",
+    cell: (it) => (
+      <PageLink to={["instances", it.processInstanceKey]}>
+        <span class="key">{it.processInstanceKey}</span>
+      </PageLink>
+    ),
+  },
+  { title: "State", cell: (it) => <State state={it.state === "ACTIVE" ? "PENDING" : it.state} /> },
+  {
+    title: "Error message",
+    kind: "narrow",
+    cell: (it) => <span title={it.errorMessage ?? ""}>{it.errorMessage}</span>,
+  },
+  { title: "Processed", kind: "stamp", cell: (it) => <Time at={it.processedDate} /> },
+];
+
+function ItemList({ filter }: { filter: object }) {
+  const list = usePaged<BatchItem>(
+    ["operation"],
+    "/v2/batch-operation-items/search",
+    { filter },
+    { refetchInterval: LIST_POLL_MS },
+  );
+  return (
+    <PagedList list={list} label="Items" what="items" columns={COLUMNS} keyOf={(it) => it.itemKey}>
+      <span class="end" />
+      <Csv list="batch-operation-items" search={{ filter }} />
+    </PagedList>
   );
 }

@@ -1,11 +1,14 @@
 /** How far an operation is, and what came of each of its items. */
 
-import { useMutation, useQuery } from "@tanstack/preact-query";
+import { useQuery } from "@tanstack/preact-query";
+import type { ComponentChildren } from "preact";
 import { useAccess } from "../access/context.ts";
+import { PageLink } from "../access/link.tsx";
 import { address } from "../address.ts";
-import { get, post } from "../api/client.ts";
+import { get } from "../api/client.ts";
 import { usePaged } from "../api/paging.ts";
 import type { BatchItem, BatchOperation } from "../api/types.ts";
+import { useIsDegraded } from "../cluster/health.tsx";
 import { count, many } from "../format.ts";
 import { allKeys } from "../instances/list.ts";
 import { Csv } from "../parts/csv.tsx";
@@ -13,21 +16,23 @@ import { Icon } from "../parts/icon.tsx";
 import { MorePages } from "../parts/more.tsx";
 import { Failed, Loading } from "../parts/small.tsx";
 import { State } from "../parts/state.tsx";
+import { Controls, isOpen, processedOf } from "./controls.tsx";
 import { openIncidents } from "./incidents.ts";
 
 const POLL_MS = 700;
+/** An operation looks completed until the other partitions have received their items. */
+const ENDED_POLL_MS = 3_000;
 const MESSAGES_SHOWN = 20;
 /** Instances that are named beside a message that many have. */
 const LINKS_SHOWN = 3;
 
-const isOpen = (it: BatchOperation | undefined): boolean =>
-  it === undefined || ["ACTIVE", "CREATED", "SUSPENDED"].includes(it.state);
+const isRetry = (it: BatchOperation): boolean => it.batchOperationType === "RESOLVE_INCIDENT";
 
 export function useOperation(key: string) {
   return useQuery({
     queryKey: ["operation", key],
     queryFn: ({ signal }) => get<BatchOperation>(`/v2/batch-operations/${key}`, signal),
-    refetchInterval: ({ state }) => (isOpen(state.data) ? POLL_MS : false),
+    refetchInterval: ({ state }) => (state.data && isOpen(state.data) ? POLL_MS : ENDED_POLL_MS),
     staleTime: 0,
   });
 }
@@ -43,63 +48,58 @@ export function Progress({ operation }: { operation: string }) {
 }
 
 function BatchProgress({ operation }: { operation: string }) {
-  const access = useAccess();
-  const canSteer = access.can("BATCH:UPDATE");
-  const asked = useOperation(operation);
-  const it = asked.data;
-  const steer = useMutation({
-    mutationFn: (what: "suspension" | "resumption" | "cancellation") =>
-      post(`/v2/batch-operations/${operation}/${what}`),
-    onSettled: () => asked.refetch(),
-  });
-  if (!it) return asked.error ? <Failed error={asked.error} /> : <Loading />;
-  const ended = it.operationsCompletedCount + it.operationsFailedCount;
-  const isRetry = it.batchOperationType === "RESOLVE_INCIDENT";
+  const { data: it, error } = useOperation(operation);
+  if (!it) return error ? <Failed error={error} /> : <Loading />;
   return (
     <div class="stack" role="status">
-      <div class="row">
-        <State state={it.state} />
-        <progress aria-label="Done" max={Math.max(1, it.operationsTotalCount)} value={ended} />
-        <span>
-          {count(it.operationsCompletedCount)} {isRetry ? "retried" : "done"}
-          {it.operationsFailedCount > 0 && (
-            <b class="bad"> · {count(it.operationsFailedCount)} failed</b>
-          )}
-          {isOpen(it) && ` · ${count(it.operationsTotalCount - ended)} remaining`}
-        </span>
-      </div>
-      <div class="row">
+      <Summary operation={it}>
         <a href={address(["operations", operation])}>Batch operation</a>
         {isOpen(it) && <span class="quiet">It continues if you close this page.</span>}
-        <span class="end" />
-        {canSteer && it.state === "SUSPENDED" ? (
-          <button type="button" onClick={() => steer.mutate("resumption")}>
-            Resume
-          </button>
-        ) : (
-          canSteer &&
-          isOpen(it) && (
-            <button type="button" onClick={() => steer.mutate("suspension")}>
-              Pause
-            </button>
-          )
-        )}
-        {canSteer && isOpen(it) && (
-          <button type="button" class="danger" onClick={() => steer.mutate("cancellation")}>
-            Skip remaining items
-          </button>
-        )}
-      </div>
-      <Failed error={steer.error ?? asked.error} />
+      </Summary>
+      <Failed error={error} />
       {it.operationsFailedCount > 0 && <FailedItems operation={operation} />}
-      {!isOpen(it) && isRetry && access.canProcess("READ_PROCESS_INSTANCE") && (
-        <StillOpen operation={operation} />
-      )}
+      <StillOpen operation={it} />
     </div>
   );
 }
 
-function FailedItems({ operation }: { operation: string }) {
+interface SummaryProps {
+  operation: BatchOperation;
+  /** Shown beside the controls. */
+  children: ComponentChildren;
+}
+
+export function Summary({ operation: it, children }: SummaryProps) {
+  const isDegraded = useIsDegraded();
+  const remaining = it.operationsTotalCount - processedOf(it);
+  return (
+    <>
+      <div class="row">
+        <State state={it.state} />
+        <progress
+          aria-label="Progress"
+          max={Math.max(1, it.operationsTotalCount)}
+          value={processedOf(it)}
+        />
+        <span>
+          {count(it.operationsCompletedCount)} {isRetry(it) ? "retried" : "completed"}
+          {it.operationsFailedCount > 0 && (
+            <b class="bad"> · {count(it.operationsFailedCount)} failed</b>
+          )}
+          {remaining > 0 && ` · ${count(remaining)} ${isOpen(it) ? "remaining" : "canceled"}`}
+        </span>
+        {isDegraded && <span class="warned">may be incomplete</span>}
+      </div>
+      <div class="row">
+        {children}
+        <span class="end" />
+        <Controls operation={it} />
+      </div>
+    </>
+  );
+}
+
+export function FailedItems({ operation }: { operation: string }) {
   const filter = { batchOperationKey: operation, state: "FAILED" };
   const items = usePaged<BatchItem>(
     ["operation"],
@@ -114,9 +114,9 @@ function FailedItems({ operation }: { operation: string }) {
       </li>
       {items.data?.items.map((it) => (
         <li key={it.itemKey}>
-          <a href={address(["instances", it.processInstanceKey])} class="key">
-            {it.processInstanceKey}
-          </a>{" "}
+          <PageLink to={["instances", it.processInstanceKey]}>
+            <span class="key">{it.processInstanceKey}</span>
+          </PageLink>{" "}
           <span class="bad">{it.errorMessage}</span>
         </li>
       ))}
@@ -129,7 +129,15 @@ function FailedItems({ operation }: { operation: string }) {
 }
 
 /** The result of a retry: the incidents that its instances, or instances that they called, have now. */
-function StillOpen({ operation }: { operation: string }) {
+export function StillOpen({ operation: it }: { operation: BatchOperation }) {
+  const canRead = useAccess().canProcess("READ_PROCESS_INSTANCE");
+  return canRead && isRetry(it) && !isOpen(it) ? (
+    <OpenIncidents operation={it.batchOperationKey} />
+  ) : null;
+}
+
+function OpenIncidents({ operation }: { operation: string }) {
+  const isDegraded = useIsDegraded();
   const incidents = useQuery({
     queryKey: ["operation", operation, "incidents"],
     queryFn: async ({ signal }) =>
@@ -145,6 +153,7 @@ function StillOpen({ operation }: { operation: string }) {
   const items = incidents.data;
   const byMessage = [...Map.groupBy(items, (it) => it.errorMessage)];
   if (items.length === 0) {
+    if (isDegraded) return <p class="warned">Unknown: their incidents cannot be read now.</p>;
     return (
       <p class="told">
         <Icon name="done" /> None of them has an incident.

@@ -22,9 +22,16 @@ const WORDS: Record<string, string> = {
   PARTIALLY_COMPLETED: "Partly failed",
 };
 
-export function State({ state, hasIncident = false }: { state: string; hasIncident?: boolean }) {
+interface Props {
+  state: string;
+  hasIncident?: boolean;
+  /** Keeps the label but shows it as a failure. */
+  isFailure?: boolean;
+}
+
+export function State({ state, hasIncident = false, isFailure = false }: Props) {
   const shown = hasIncident ? "INCIDENT" : state;
-  const icon = ICONS[shown] ?? "waiting";
+  const icon = isFailure ? "incident" : (ICONS[shown] ?? "waiting");
   return (
     <span class={`state ${icon}`}>
       <Icon name={icon} /> {WORDS[shown] ?? words(shown)}

@@ -11,12 +11,15 @@ export interface Column<T> {
   title: string;
   /** Name in the address, where the list can be sorted by it. */
   sort?: string;
-  /** `narrow` columns are left out on small screens. */
-  kind?: "narrow" | "number" | "wide";
+  /**
+   * `narrow` columns are left out on small screens. So are `stamp` columns, which fit a key or a timestamp. An
+   * `action` column fits one short button.
+   */
+  kind?: "narrow" | "number" | "wide" | "stamp" | "action";
   cell: (row: T) => ComponentChildren;
 }
 
-interface Props<T> {
+export interface TableProps<T> {
   label: string;
   rows: readonly T[];
   columns: readonly Column<T>[];
@@ -37,7 +40,7 @@ const MARGIN = 15;
 /** Lists up to this length are in the page whole: a browser's own search finds everything. */
 const WHOLE_MAX = 150;
 
-export function Table<T>(props: Props<T>) {
+export function Table<T>(props: TableProps<T>) {
   const { label, rows, columns, keyOf, sort, selected, onSelect } = props;
   const body = useRef<HTMLTableSectionElement>(null);
   const [first, last] = useSeen(body, rows.length, props.onEnd);
@@ -54,7 +57,7 @@ export function Table<T>(props: Props<T>) {
             <th class="check">
               <input
                 type="checkbox"
-                aria-label="Select all rows that are loaded"
+                aria-label="Select all loaded rows"
                 checked={all}
                 onChange={() => onSelect(all ? new Set() : new Set(rows.map(keyOf)))}
               />

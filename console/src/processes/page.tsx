@@ -5,22 +5,19 @@ import { useState } from "preact/hooks";
 import { useAccess } from "../access/context.ts";
 import { lacking, permissionText } from "../access/denial.ts";
 import { canOpen } from "../access/pages.ts";
-import { TenantFilter, TenantLabel, tenantColumns, useTenantFilter } from "../access/tenants.tsx";
+import { TenantLabel, tenantColumns, useTenantFilter } from "../access/tenants.tsx";
 import { address, change, usePlace } from "../address.ts";
 import { spansTenants, useModel, useVersionCounts, useVersions } from "../api/ask.ts";
 import { post } from "../api/client.ts";
-import { usePaged } from "../api/paging.ts";
-import type { DecisionDefinition, Definition } from "../api/types.ts";
-import { Empty } from "../cluster/health.tsx";
+import type { Definition } from "../api/types.ts";
+import { DecisionDefinitions } from "../decisions/definitions.tsx";
 import { Diagram } from "../diagram/diagram.tsx";
 import { count } from "../format.ts";
-import { Csv } from "../parts/csv.tsx";
+import { DefinitionList } from "../parts/definitions.tsx";
 import { Dialog } from "../parts/dialog.tsx";
-import { MorePages } from "../parts/more.tsx";
-import { Failed, Key, Loading, Nothing } from "../parts/small.tsx";
+import { Failed, Key, Nothing } from "../parts/small.tsx";
 import { type Column, Table } from "../parts/table.tsx";
 import { Tabs, useTab } from "../parts/tabs.tsx";
-import { escaped } from "../search/condition.ts";
 import { DropField } from "./drop.tsx";
 import { StartDialog } from "./start.tsx";
 import "./processes.css";
@@ -37,6 +34,7 @@ export function ProcessesPage() {
   const tenant = useTenantFilter();
   const tabs = TABS.filter((it) => access.canAny(it.needs));
   const open = useTab(tabs);
+  const hint = access.can("RESOURCE:CREATE") ? "Drop a file above to deploy it." : "";
   return (
     <>
       <h1>Processes</h1>
@@ -47,61 +45,18 @@ export function ProcessesPage() {
       {open && (
         <section class="sheet">
           <Tabs label="Kinds" tabs={tabs} />
-          {open === "decisions" ? <Decisions /> : <Processes chosen={process} />}
+          {open === "decisions" ? (
+            <DecisionDefinitions hint={hint} />
+          ) : (
+            <Processes chosen={process} hint={hint} />
+          )}
         </section>
       )}
     </>
   );
 }
 
-interface SearchedProps<T> {
-  label: string;
-  /** Its name in paths of the API. */
-  list: string;
-  id: string;
-  columns: readonly Column<T>[];
-  keyOf: (row: T) => string;
-}
-
-function Searched<T>({ label, list, id, columns, keyOf }: SearchedProps<T>) {
-  const canDeploy = useAccess().can("RESOURCE:CREATE");
-  const [text, setText] = useState("");
-  const like = text.trim() && { [id]: { $like: `*${escaped(text.trim())}*` } };
-  const search = {
-    filter: { isLatestVersion: true, tenantId: useTenantFilter(), ...like },
-    sort: [{ field: id, order: "ASC" }],
-  };
-  const found = usePaged<T>(["definitions"], `/v2/${list}/search`, search);
-  return (
-    <>
-      <p class="padded row">
-        <input
-          type="search"
-          aria-label={`Find ${label}`}
-          placeholder="find by id"
-          value={text}
-          onInput={(event) => setText(event.currentTarget.value)}
-        />
-        <TenantFilter class="row quiet" />
-        <span class="end" />
-        <Csv list={list} search={search} />
-      </p>
-      <Failed error={found.error} />
-      {found.isPending && !found.error && <Loading />}
-      {found.data && found.data.items.length > 0 && (
-        <Table label={label} rows={found.data.items} columns={columns} keyOf={keyOf} />
-      )}
-      {found.data?.items.length === 0 && (
-        <Empty what={`${label.toLowerCase()}${text && " with this id"}`}>
-          {canDeploy && "Drop a file above to deploy it."}
-        </Empty>
-      )}
-      <MorePages list={found} what={label.toLowerCase()} />
-    </>
-  );
-}
-
-function Processes({ chosen }: { chosen: string }) {
+function Processes({ chosen, hint }: { chosen: string; hint: string }) {
   const access = useAccess();
   const columns: readonly Column<Definition>[] = [
     {
@@ -125,31 +80,13 @@ function Processes({ chosen }: { chosen: string }) {
     { title: "File", kind: "narrow", cell: (it) => it.resourceName },
   ];
   return (
-    <Searched
+    <DefinitionList
       label="Processes"
       list="process-definitions"
       id="processDefinitionId"
       columns={columns}
       keyOf={(it: Definition) => it.processDefinitionKey}
-    />
-  );
-}
-
-function Decisions() {
-  const columns: readonly Column<DecisionDefinition>[] = [
-    { title: "Decision", kind: "wide", cell: (it) => it.name },
-    { title: "Id", cell: (it) => it.decisionDefinitionId },
-    ...tenantColumns(useAccess()),
-    { title: "Version", kind: "number", cell: (it) => it.version },
-    { title: "Graph", kind: "narrow", cell: (it) => it.decisionRequirementsName },
-  ];
-  return (
-    <Searched
-      label="Decisions"
-      list="decision-definitions"
-      id="decisionDefinitionId"
-      columns={columns}
-      keyOf={(it: DecisionDefinition) => it.decisionDefinitionKey}
+      hint={hint}
     />
   );
 }

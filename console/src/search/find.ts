@@ -3,7 +3,8 @@ import type { Access } from "../access/access.ts";
 import { canOpen } from "../access/pages.ts";
 import { address } from "../address.ts";
 import { get, post, Refusal } from "../api/client.ts";
-import type { Definition, Found, Job, ProcessInstance } from "../api/types.ts";
+import type { DecisionDefinition, Definition, Found, Job, ProcessInstance } from "../api/types.ts";
+import { READ_DEFINITION } from "../decisions/queries.ts";
 import { meaning } from "./meaning.ts";
 
 /** The address that shows it; undefined when nothing has this key. */
@@ -66,6 +67,15 @@ const kinds = (access: Access): readonly (Lookup | false)[] => [
       const it = await get<Definition>(`/v2/process-definitions/${key}`);
       return address(["instances"], {
         process: it.processDefinitionId,
+        version: String(it.version),
+        tenant: access.tenantOf(it),
+      });
+    }),
+  access.canAny(READ_DEFINITION) &&
+    (async (key) => {
+      const it = await get<DecisionDefinition>(`/v2/decision-definitions/${key}`);
+      return address(["decisions"], {
+        decision: it.decisionDefinitionId,
         version: String(it.version),
         tenant: access.tenantOf(it),
       });

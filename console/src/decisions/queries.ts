@@ -1,0 +1,40 @@
+/** Queries for decision definitions. None is sent without the permission. */
+import { useQuery } from "@tanstack/preact-query";
+import { useAccess } from "../access/context.ts";
+import { callForText } from "../api/client.ts";
+import { searchAll } from "../api/paging.ts";
+import type { DecisionDefinition } from "../api/types.ts";
+import { readDecisions } from "./table.ts";
+
+export const READ_DEFINITION = "DECISION_DEFINITION:READ_DECISION_DEFINITION";
+export const READ_INSTANCE = "DECISION_DEFINITION:READ_DECISION_INSTANCE";
+
+export const xmlPath = (key: string): string => `/v2/decision-definitions/${key}/xml`;
+
+/** The DMN file of a definition, and its decisions by ID. */
+export function useDecisionFile(key: string, id: string) {
+  return useQuery({
+    queryKey: ["decision-file", key],
+    queryFn: async ({ signal }) => {
+      const xml = await callForText("GET", xmlPath(key), { signal });
+      return { xml, decisions: readDecisions(xml) };
+    },
+    enabled: useAccess().can(READ_DEFINITION, id),
+    staleTime: Number.POSITIVE_INFINITY,
+  });
+}
+
+/** All definitions that match, the newest version first. */
+export function useDecisionDefinitions(filter: object, enabled = true) {
+  return useQuery({
+    queryKey: ["decision-definitions", filter],
+    queryFn: ({ signal }) =>
+      searchAll<DecisionDefinition>(
+        "/v2/decision-definitions/search",
+        { filter, sort: [{ field: "version", order: "DESC" }] },
+        { signal },
+      ),
+    select: (found) => found.items,
+    enabled,
+  });
+}
