@@ -50,7 +50,8 @@ export function RetryDialog({ selected, onClose }: Props) {
   return (
     <Dialog
       title={`Retry ${many(incidents.length, "incident")}`}
-      onClose={isRunning && !stop.signal.aborted ? () => stop.abort() : close}
+      // The first attempt to close only stops, so that the outcome so far is shown.
+      onClose={() => (isRunning && !stop.signal.aborted ? stop.abort() : close())}
     >
       <div class="stack">
         {excluded > 0 && (
@@ -108,6 +109,7 @@ const HEADINGS: Record<Kind, (number: number) => string> = {
   stillActive: (it) => `${count(it)} still active`,
   raised: (it) => `${many(it, "new incident")} at other elements`,
   skipped: (it) => `${count(it)} not retried, because the retry was stopped`,
+  suspended: (it) => `${count(it)} retried, waiting for the instance to be resumed`,
   pending: (it) => `${count(it)} retried, waiting for a job worker`,
   gone: (it) => `${count(it)} no longer active`,
   resolved: (it) => `${count(it)} resolved`,
@@ -154,7 +156,9 @@ function Group({ kind, outcomes }: { kind: Kind; outcomes: readonly Outcome[] })
   const isGood = kind === "resolved" || kind === "gone";
   return (
     <div class={isGood ? "told" : "told warned"}>
-      <Icon name={isGood ? "done" : kind === "pending" ? "waiting" : "incident"} />
+      <Icon
+        name={isGood ? "done" : kind === "pending" || kind === "suspended" ? "waiting" : "incident"}
+      />
       <div class="stack">
         <b>{HEADINGS[kind](outcomes.length)}</b>
         <ul class="plain">

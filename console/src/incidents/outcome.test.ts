@@ -8,7 +8,9 @@ const incident = (incidentKey: string, elementInstanceKey: string, processDefini
 function kinds(retried: Incident[], errors: Record<string, Error | null>, active: Incident[]) {
   const known = new Set([...retried.map((it) => it.incidentKey), "old"]);
   const attempts = { known, errors: new Map(Object.entries(errors)) };
-  return outcomesOf(retried, attempts, { active, jobs: new Map() }).map((it) => it.kind);
+  return outcomesOf(retried, attempts, { active, jobs: new Map(), suspended: new Set() }).map(
+    (it) => it.kind,
+  );
 }
 
 it("trusts the state, not the response", () => {

@@ -7,6 +7,8 @@ export type Kind =
   | "resolved"
   /** Resolved, but no worker has completed the job yet. */
   | "pending"
+  /** Resolved, but the step runs only when the instance is resumed. */
+  | "suspended"
   /** Resolved by somebody else, or by the end of its instance. */
   | "gone"
   | "failedAgain"
@@ -31,13 +33,12 @@ const locationOf = (it: Incident): string =>
 export function outcomesOf(
   incidents: readonly Incident[],
   { known, errors }: Attempts,
-  { active, jobs }: State,
+  { active, jobs, suspended }: State,
 ): Outcome[] {
   const activeKeys = new Set(active.map((it) => it.incidentKey));
-  const raised = Map.groupBy(
-    active.filter((it) => !known.has(it.incidentKey)),
-    locationOf,
-  );
+  const raised = new Map<string, Incident[]>();
+  for (const it of active.filter(({ incidentKey }) => !known.has(incidentKey)))
+    raised.set(locationOf(it), [...(raised.get(locationOf(it)) ?? []), it]);
   const outcomeOf = (incident: Incident): Outcome => {
     const error = errors.get(incident.incidentKey);
     if (activeKeys.has(incident.incidentKey)) {
@@ -47,6 +48,8 @@ export function outcomesOf(
     const again = raised.get(locationOf(incident))?.pop();
     if (again) return { kind: "failedAgain", incident: again, reason: again.errorMessage };
     if (error !== null) return { kind: "gone", incident, reason: "" };
+    if (suspended.has(incident.processInstanceKey))
+      return { kind: "suspended", incident, reason: "" };
     const job = jobs.get(incident.jobKey ?? "");
     if (job?.endTime === null) return { kind: "pending", incident, reason: `Job type ${job.type}` };
     return { kind: "resolved", incident, reason: "" };

@@ -4,7 +4,7 @@
  */
 import { call, post, Refusal } from "../api/client.ts";
 import { searchAll } from "../api/paging.ts";
-import type { Incident, Job } from "../api/types.ts";
+import type { Incident, Job, ProcessInstance } from "../api/types.ts";
 import { openIncidents } from "../operations/incidents.ts";
 
 /** Of the six connections that a browser opens to a host, this leaves some for the page. */
@@ -22,6 +22,8 @@ export interface State {
   /** Active incidents of the same instances, and of the instances that they called. */
   active: readonly Incident[];
   jobs: ReadonlyMap<string, Job>;
+  /** The keys of the suspended instances. */
+  suspended: ReadonlySet<string>;
 }
 
 export async function readState(
@@ -36,14 +38,18 @@ export async function readState(
   const instances = incidents.filter(hasInstance).map((it) => it.processInstanceKey);
   const definitions = incidents.flatMap((it) => (hasInstance(it) ? [] : it.processDefinitionKey));
   const jobKeys = incidents.flatMap((it) => it.jobKey ?? []);
-  const [ofInstances, ofDefinitions, jobs] = await Promise.all([
+  const [ofInstances, ofDefinitions, jobs, suspended] = await Promise.all([
     openIncidents([...new Set(instances)], signal),
     search<Incident>("incidents", "processDefinitionKey", definitions, { state: "ACTIVE" }),
     search<Job>("jobs", "jobKey", jobKeys),
+    search<ProcessInstance>("process-instances", "processInstanceKey", instances, {
+      state: "SUSPENDED",
+    }),
   ]);
   return {
     active: [...ofInstances, ...ofDefinitions.filter((it) => !hasInstance(it))],
     jobs: new Map(jobs.map((it) => [it.jobKey, it])),
+    suspended: new Set(suspended.map((it) => it.processInstanceKey)),
   };
 }
 

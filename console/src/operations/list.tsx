@@ -8,9 +8,9 @@ import { Csv } from "../parts/csv.tsx";
 import { enumOptions, FilterBar, SelectFilter, TextFilter } from "../parts/filter.tsx";
 import { PagedList } from "../parts/list.tsx";
 import { Time } from "../parts/small.tsx";
-import { State } from "../parts/state.tsx";
 import type { Column } from "../parts/table.tsx";
 import { processedOf } from "./controls.tsx";
+import { OperationState } from "./progress.tsx";
 
 /** The change stream does not report batch operations. */
 export const LIST_POLL_MS = 3_000;
@@ -41,7 +41,7 @@ const COLUMNS: readonly Column<BatchOperation>[] = [
       </a>
     ),
   },
-  { title: "State", sort: "state", cell: (it) => <State state={it.state} /> },
+  { title: "State", sort: "state", cell: (it) => <OperationState of={it} /> },
   {
     title: "Progress",
     kind: "narrow",

@@ -63,6 +63,12 @@ function BatchProgress({ operation }: { operation: string }) {
   );
 }
 
+/** The server calls an operation completed even if all of its items failed. */
+export function OperationState({ of: { state, operationsFailedCount } }: { of: BatchOperation }) {
+  const hasFailures = state === "COMPLETED" && operationsFailedCount > 0;
+  return <State state={hasFailures ? "COMPLETED_WITH_FAILURES" : state} isFailure={hasFailures} />;
+}
+
 interface SummaryProps {
   operation: BatchOperation;
   /** Shown beside the controls. */
@@ -75,7 +81,7 @@ export function Summary({ operation: it, children }: SummaryProps) {
   return (
     <>
       <div class="row">
-        <State state={it.state} />
+        <OperationState of={it} />
         <progress
           aria-label="Progress"
           max={Math.max(1, it.operationsTotalCount)}
