@@ -97,7 +97,7 @@ export function App() {
   return (
     <>
       <a class="skip" href="#main">
-        To the page
+        Skip to content
       </a>
       <Bar place={place} onKeys={() => setShowsKeys(true)} />
       <ExposedBanner />
@@ -109,7 +109,7 @@ export function App() {
         </Caught>
       </main>
       {showsKeys && (
-        <Dialog title="Keys" onClose={() => setShowsKeys(false)}>
+        <Dialog title="Keyboard shortcuts" onClose={() => setShowsKeys(false)}>
           <dl class="pairs">
             {KEYS.filter(([keys]) => isOffered(keys)).map(([keys, what]) => (
               <div key={keys}>
@@ -121,7 +121,7 @@ export function App() {
             ))}
           </dl>
           <p>
-            <a href="/console/licences.txt">Licences of what the console is made of</a>
+            <a href="/console/licences.txt">Third-party licences</a>
           </p>
         </Dialog>
       )}
@@ -141,7 +141,7 @@ function Page({ place: { path } }: { place: Place }) {
   if (!show || rest.length > 0) {
     return (
       <Nothing>
-        There is no page here. <a href={address([])}>To the start page</a>
+        Page not found. <a href={address([])}>Go to the home page</a>
       </Nothing>
     );
   }
@@ -177,7 +177,7 @@ function Bar({ place, onKeys }: { place: Place; onKeys: () => void }) {
       >
         <img src="/console/skep.svg" alt="" width="22" height="22" /> Skep
       </a>
-      <nav aria-label="Places">
+      <nav aria-label="Main">
         {placesOf(access).map(({ path, title }) => (
           <a
             key={path}
@@ -190,12 +190,18 @@ function Bar({ place, onKeys }: { place: Place; onKeys: () => void }) {
       </nav>
       {canOpen(access, "instances") && <SearchField />}
       {!isLive && (
-        <span class="quiet" title="Changes are not told at once; the page asks every five seconds.">
-          ○ not live
+        <span class="quiet" title="Live updates are unavailable. The page polls every 5 s.">
+          ○ Polling
         </span>
       )}
       <ZoneSwitch />
-      <button type="button" class="bare" aria-label="Keys" title="Keys (?)" onClick={onKeys}>
+      <button
+        type="button"
+        class="bare"
+        aria-label="Keyboard shortcuts"
+        title="Keyboard shortcuts (?)"
+        onClick={onKeys}
+      >
         ?
       </button>
       <CurrentUser />
@@ -226,7 +232,7 @@ function Caught({ children }: { children: ComponentChildren }) {
   if (!error) return <>{children}</>;
   return (
     <div class="nothing" role="alert">
-      <p>This page has a fault: {String((error as Error).message ?? error)}</p>
+      <p>This page failed to render: {String((error as Error).message ?? error)}</p>
       <button type="button" onClick={reset}>
         Try again
       </button>

@@ -41,9 +41,9 @@ export const KEYS: readonly [keys: string, what: string][] = [
   ["j k", "next and previous row"],
   ["Enter", "open the row"],
   ["x", "select the row"],
-  ["r", "repair"],
+  ["r", "repair the first incident"],
   ["e", "edit the first variable"],
-  ["g h", "go to the start page"],
+  ["g h", "go to the home page"],
   ["g i", "go to instances"],
   ["g n", "go to incidents"],
   ["g t", "go to tasks"],
@@ -52,5 +52,5 @@ export const KEYS: readonly [keys: string, what: string][] = [
   ["g o", "go to batch operations"],
   ["g c", "go to the cluster"],
   ["g a", "go to admin"],
-  ["?", "this list"],
+  ["?", "show keyboard shortcuts"],
 ];

@@ -1,7 +1,7 @@
 /** The console of a protected server: login, admin pages, and what each kind of user is offered. */
 import type { Browser } from "playwright-core";
 import { afterAll, afterEach, beforeAll, expect, it } from "vitest";
-import { line, needs, task, userTask } from "./models.ts";
+import { constant, line, needs, task, userTask } from "./models.ts";
 import { browse, Person } from "./person.ts";
 import { PASSWORD, ProtectedServer } from "./protected-server.ts";
 
@@ -50,7 +50,7 @@ const button = (me: Person, name: string | RegExp) =>
   me.page.getByRole("button", { name, exact: true });
 
 const places = (me: Person) =>
-  me.page.getByRole("navigation", { name: "Places" }).getByRole("link").allTextContents();
+  me.page.getByRole("navigation", { name: "Main" }).getByRole("link").allTextContents();
 
 it("logs in, returns to the requested page, and logs out", async () => {
   const me = await at("/instances?state=all");
@@ -91,7 +91,7 @@ it("creates a user with a role and an authorization, and deletes the user", asyn
 
   await me.press("Create authorization");
   await me.page.getByLabel("Resource type").selectOption("COMPONENT");
-  await me.type("Resource id", "operate");
+  await me.type("Resource ID", "operate");
   expect(await me.page.locator("fieldset label").allTextContents()).toEqual(["ACCESS"]);
   await me.page.getByLabel("ACCESS", { exact: true }).check();
   await me.press("Create");
@@ -136,7 +136,7 @@ it("finds a login in the audit log", async () => {
 it("keeps what was typed when the session ends", async () => {
   const me = await as("admin", "/admin/groups");
   await me.press("Create group");
-  await me.type("Group id", "kept");
+  await me.type("Group ID", "kept");
   await me.type(/^Name/, "Typed before");
   await me.page.context().clearCookies();
   await me.sees("Your session has ended");
@@ -208,6 +208,7 @@ it("offers a reader no actions", async () => {
     ["/", /Stuck · Pay/],
     ["/instances", key],
     [`/instances/${key}`, "total"],
+    ["/incidents", key],
     ["/processes?process=stuck", "Versions of stuck"],
     ["/admin/users?id=reader", "COMPONENT"],
     ["/admin/roles?id=readonly-admin", /^reader$/],
@@ -239,7 +240,7 @@ it("keeps processes with the same id in two tenants apart", async () => {
 
   await me.page.goto("/console/processes?process=ship");
   await me.press("north");
-  await me.press("Start one");
+  await me.press("Start instance");
   await me.page.getByRole("dialog").getByRole("button", { name: "Start" }).click();
   await me.page.waitForURL("**/instances/*");
   await me.sees("tenant north");
@@ -253,4 +254,46 @@ it("keeps processes with the same id in two tenants apart", async () => {
   await me.sees("0 found");
   await me.page.getByLabel("Tenant").selectOption("north");
   await me.sees("1 found");
+});
+
+it("limits incidents and decisions to what the user may read and retry", async () => {
+  const stuck = (id: string) => line(id, id, [needs("pay", "Pay", "country")]);
+  await server.deploy({
+    "mine.bpmn": stuck("mine"),
+    "seen.bpmn": stuck("seen"),
+    "hidden.bpmn": stuck("hidden"),
+    "fee.dmn": constant("fee", "7"),
+  });
+  for (const id of ["mine", "seen", "hidden"]) await server.startInstance(id);
+  await server.api("POST", "/v2/users", { username: "ops", password: PASSWORD });
+  await server.api("PUT", "/v2/tenants/%3Cdefault%3E/users/ops");
+  for (const [resourceType, resourceId, ...permissionTypes] of [
+    ["PROCESS_DEFINITION", "mine", "READ_PROCESS_INSTANCE", "UPDATE_PROCESS_INSTANCE"],
+    ["PROCESS_DEFINITION", "seen", "READ_PROCESS_INSTANCE"],
+    ["DECISION_DEFINITION", "fee", "READ_DECISION_DEFINITION"],
+    ["COMPONENT", "operate", "ACCESS"],
+  ]) {
+    const grant = { resourceType, resourceId, permissionTypes };
+    await server.api("POST", "/v2/authorizations", { ownerType: "USER", ownerId: "ops", ...grant });
+  }
+  await server.granted("ops", "COMPONENT:ACCESS");
+
+  const me = await as("ops", "/incidents");
+  await me.sees("2 found");
+  expect(await places(me)).not.toContain("Operations");
+  expect(await button(me, "Retry").count()).toBe(1);
+  await me.press("Select all");
+  await me.press("Retry selected");
+  await me.sees("1 selected incident is left out");
+  await me.press("Retry 1");
+  await me.sees("1 failed again");
+  const processDefinitionId = { $in: ["mine", "seen", "hidden"] };
+  expect(
+    await server.search("incidents", { processDefinitionId, state: "RESOLVED" }),
+  ).toMatchObject([{ processDefinitionId: "mine" }]);
+  await me.press("Done");
+  await me.press("Decisions");
+  await me.press("fee");
+  await me.page.getByRole("cell", { name: "> 1000" }).waitFor();
+  expect(await me.page.getByText("Evaluations").count()).toBe(0);
 });

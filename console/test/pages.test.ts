@@ -90,7 +90,7 @@ it("keeps what is typed when the server is gone, and says so", async () => {
   await person.type(/Value, as JSON/, "12345678901234567890");
   await person.page.context().setOffline(true);
   await person.press("Save");
-  await person.sees(/The server does not answer/);
+  await person.sees(/The server is unreachable/);
   expect(await person.page.getByLabel("Name").inputValue()).toBe("kept");
   await person.page.context().setOffline(false);
   await person.press("Save");

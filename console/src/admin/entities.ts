@@ -83,15 +83,15 @@ const RESOURCE_IDS: Partial<Record<ResourceType, string>> = {
   AUDIT_LOG: "a category",
   CLUSTER_VARIABLE: "a variable name",
   COMPONENT: "operate, tasklist or admin",
-  DECISION_DEFINITION: "a decision id",
+  DECISION_DEFINITION: "a decision ID",
   DECISION_REQUIREMENTS_DEFINITION: "the id of a decision requirements graph",
-  GROUP: "a group id",
-  MAPPING_RULE: "a mapping rule id",
+  GROUP: "a group ID",
+  MAPPING_RULE: "a mapping rule ID",
   MESSAGE: "a message name",
-  PROCESS_DEFINITION: "a process id",
+  PROCESS_DEFINITION: "a process ID",
   RESOURCE: "a process or form id (CREATE needs *)",
-  ROLE: "a role id",
-  TENANT: "a tenant id",
+  ROLE: "a role ID",
+  TENANT: "a tenant ID",
   USER: "a username",
 };
 
@@ -129,7 +129,7 @@ export const ENTITIES: Readonly<Record<EntityId, Entity>> = {
     singular: "group",
     resource: "GROUP",
     id: "groupId",
-    fields: [idField("groupId", "Group id"), NAME, DESCRIPTION],
+    fields: [idField("groupId", "Group ID"), NAME, DESCRIPTION],
     members: membersExcept("groups", "roles"),
     onDelete: "Its members lose the group's roles, tenants and authorizations.",
   },
@@ -139,7 +139,7 @@ export const ENTITIES: Readonly<Record<EntityId, Entity>> = {
     singular: "role",
     resource: "ROLE",
     id: "roleId",
-    fields: [idField("roleId", "Role id"), NAME, DESCRIPTION],
+    fields: [idField("roleId", "Role ID"), NAME, DESCRIPTION],
     members: membersExcept("roles"),
     isBuiltIn: (row) => BUILT_IN_ROLES.includes(textOf(row.roleId)),
     onDelete: "Its members lose the role's tenants and authorizations.",
@@ -151,7 +151,7 @@ export const ENTITIES: Readonly<Record<EntityId, Entity>> = {
     resource: "MAPPING_RULE",
     id: "mappingRuleId",
     fields: [
-      idField("mappingRuleId", "Mapping rule id"),
+      idField("mappingRuleId", "Mapping rule ID"),
       NAME,
       { name: "claimName", title: "Claim name", hint: () => "A name or a JSONPath." },
       { name: "claimValue", title: "Claim value" },
@@ -165,7 +165,7 @@ export const ENTITIES: Readonly<Record<EntityId, Entity>> = {
     singular: "tenant",
     resource: "TENANT",
     id: "tenantId",
-    fields: [idField("tenantId", "Tenant id", "_ . -"), NAME, DESCRIPTION],
+    fields: [idField("tenantId", "Tenant ID", "_ . -"), NAME, DESCRIPTION],
     members: MEMBERS,
     isBuiltIn: (row) => row.tenantId === DEFAULT_TENANT,
     onDelete: "Its members lose access to the tenant's processes, instances and tasks.",
@@ -178,7 +178,7 @@ export const ENTITIES: Readonly<Record<EntityId, Entity>> = {
     id: "authorizationKey",
     fields: [
       { name: "ownerType", title: "Owner type", options: () => Object.keys(OWNERS) },
-      { name: "ownerId", title: "Owner id", refersTo: (draft) => OWNERS[textOf(draft.ownerType)] },
+      { name: "ownerId", title: "Owner ID", refersTo: (draft) => OWNERS[textOf(draft.ownerType)] },
       {
         name: "resourceType",
         title: "Resource type",
@@ -194,7 +194,7 @@ export const ENTITIES: Readonly<Record<EntityId, Entity>> = {
       },
       {
         name: "resourceId",
-        title: "Resource id",
+        title: "Resource ID",
         hint: (draft) => {
           const id = RESOURCE_IDS[resourceOf(draft)];
           return id ? `* for all, or ${id}.` : "* for all.";

@@ -53,7 +53,7 @@ function MemberList({ entity, id, type }: Props & { type: MemberType }) {
   const hasPages = type.path !== "users" || access.session.authentication !== "oidc";
   const field: Field = {
     name: type.id,
-    title: target?.fields[0].title ?? "Client id",
+    title: target?.fields[0].title ?? "Client ID",
     refersTo: () => target?.path,
   };
   const keyOf = (row: Row) => textOf(row[type.id]);

@@ -14,7 +14,7 @@ export class Refusal extends Error {
 /** Nobody answers, or not as Skep does. */
 export class Unreachable extends Error {
   constructor(cause?: unknown) {
-    super("The server does not answer. What you typed is kept; the page goes on when it is back.", {
+    super("The server is unreachable. Your input is kept, and the page reconnects automatically.", {
       cause,
     });
   }
@@ -125,7 +125,7 @@ function refusal(response: Response, text: string): Refusal {
     return new Refusal(
       response.status,
       response.statusText,
-      text.slice(0, 500) || `The server answered ${response.status}.`,
+      text.slice(0, 500) || `The server responded with status ${response.status}.`,
     );
   }
 }

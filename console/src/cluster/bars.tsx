@@ -16,7 +16,7 @@ export function Bars({ title, bars }: { title: string; bars: readonly Bar[] }) {
   return (
     <figure class="padded bars">
       <figcaption class="quiet">
-        {title}: at most {duration(most)}
+        {title}: max. {duration(most)}
       </figcaption>
       <svg viewBox={`0 0 ${WIDTH} ${HEIGHT}`} role="img" aria-label={title}>
         {bars.map(({ name, ms, passed }, at) => {

@@ -49,7 +49,7 @@ export function ClusterPage() {
         <div class="failed" role="alert">
           <Icon name="incident" />
           <div>
-            <b>Faults are armed for a chaos experiment</b>
+            <b>Fault injection is active for a chaos experiment</b>
             {faults.map((fault) => (
               <p key={fault}>{fault}</p>
             ))}
@@ -59,10 +59,10 @@ export function ClusterPage() {
       <Brokers cluster={it} />
       <div class="columns">
         <section class="sheet">
-          <h2>Workers</h2>
+          <h2>Job workers</h2>
           {it.workers.length > 0 ? (
             <Table
-              label="Workers by job type"
+              label="Job workers by job type"
               rows={it.workers}
               columns={it.missing?.includes("jobs") ? WORKERS.slice(0, 2) : WORKERS}
               keyOf={(worker) => worker.jobType}
@@ -70,7 +70,7 @@ export function ClusterPage() {
           ) : it.missing?.includes("jobs") ? (
             <Nothing>Unknown.</Nothing>
           ) : (
-            <Empty what="workers or open jobs" />
+            <Empty what="job workers or open jobs" />
           )}
         </section>
         <Exporters exporters={it.exporters} isKnown={!it.missing?.includes("exporters")} />
@@ -92,7 +92,7 @@ function Brokers({ cluster: { brokers, partitionsCount } }: { cluster: Page }) {
             {partitions.map((partition) => (
               <th key={partition}>Partition {partition}</th>
             ))}
-            <th>Disk free</th>
+            <th>Free disk space</th>
           </tr>
         </thead>
         <tbody>
@@ -138,13 +138,13 @@ function Replica({
       {!replica.isHealthy && (
         <span class="bad">
           {" "}
-          <Icon name="incident" /> unhealthy
+          <Icon name="incident" /> Unhealthy
         </span>
       )}
       {view && (view.state !== "searchable" || view.lagMs > 1_000) && (
         <span class={isBehind ? "warned" : "quiet"}>
           {" "}
-          view {view.state === "searchable" ? `${duration(view.lagMs)} behind` : view.state}
+          view {view.state === "searchable" ? `lag ${duration(view.lagMs)}` : view.state}
         </span>
       )}
     </>
@@ -172,7 +172,7 @@ const WORKERS: readonly Column<Page["workers"][number]>[] = [
       </span>
     ),
   },
-  { title: "Waiting", kind: "number", cell: (it) => count(it.waiting) },
+  { title: "Activatable", kind: "number", cell: (it) => count(it.waiting) },
   { title: "Activated", kind: "number", cell: (it) => count(it.taken) },
 ];
 
@@ -189,7 +189,7 @@ function Exporters({ exporters, isKnown }: { exporters: Page["exporters"]; isKno
           return (
             <li key={it.name}>
               <b>{it.name}</b> {words(it.phase)}{" "}
-              <span class={lag > LAG_MS ? "warned" : "quiet"}>{duration(lag)} behind</span>{" "}
+              <span class={lag > LAG_MS ? "warned" : "quiet"}>lag {duration(lag)}</span>{" "}
               {error && <span class="bad">{error}</span>}
             </li>
           );
@@ -201,10 +201,8 @@ function Exporters({ exporters, isKnown }: { exporters: Page["exporters"]; isKno
 
 const Rules = () => (
   <p class="quiet">
-    This page only shows. Change the cluster with <code>skep cluster</code>, exporters with{" "}
+    This page is read-only. Change the cluster with <code>skep cluster</code>, exporters with{" "}
     <code>skep exporters</code>, run experiments with <code>skep chaos</code>.{" "}
-    {canOpen(useAccess(), "operations") && (
-      <a href={address(["operations"])}>Operations on many instances</a>
-    )}
+    {canOpen(useAccess(), "operations") && <a href={address(["operations"])}>Batch operations</a>}
   </p>
 );

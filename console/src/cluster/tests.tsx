@@ -12,7 +12,7 @@ import { type Experiment, longest, type Test, tests } from "./testing.ts";
 
 const COLUMNS: readonly Column<Test>[] = [
   {
-    title: "Began",
+    title: "Start date",
     cell: (it) => (
       <a href={changed({ test: it.processInstanceKey })}>
         <Time at={it.startDate} />
@@ -34,7 +34,7 @@ const COLUMNS: readonly Column<Test>[] = [
     kind: "wide",
     cell: ({ now, experiments }) =>
       now.length > 0
-        ? `at work: ${now.join(", ")}`
+        ? `Running: ${now.join(", ")}`
         : experiments.length > 0 &&
           `${experiments.filter((it) => it.passed).length} of ${experiments.length} passed`,
   },
@@ -57,17 +57,17 @@ export function Tests() {
   const reported = found.data.filter((it) => it.experiments.length > 0).toReversed();
   const shown = found.data.find((it) => it.processInstanceKey === query.get("test"));
   return (
-    <section class="sheet" aria-label="Tests of builds">
-      <h2>Tests of builds</h2>
+    <section class="sheet" aria-label="Testbench runs">
+      <h2>Testbench runs</h2>
       <Table
-        label="Tests of builds"
+        label="Testbench runs"
         rows={found.data}
         columns={COLUMNS}
         keyOf={(it) => it.processInstanceKey}
       />
       {reported.length > 1 && (
         <Bars
-          title="Longest outage of a partition, test by test"
+          title="Longest partition outage per run"
           bars={reported.map((it) => ({
             name: `${it.build}, ${fullMoment(it.startDate)}`,
             ms: longest(it.experiments),
@@ -91,7 +91,7 @@ const EXPERIMENTS: readonly Column<Experiment>[] = [
       </span>
     ),
   },
-  { title: "Took", kind: "number", cell: (it) => duration(it.tookMs) },
+  { title: "Duration", kind: "number", cell: (it) => duration(it.tookMs) },
   { title: "Longest outage", kind: "number", cell: (it) => duration(it.waitMs) },
 ];
 
@@ -99,17 +99,17 @@ function Report({ test: { processInstanceKey, startDate, experiments } }: { test
   return (
     <div class="stack">
       <h3 class="padded">
-        Test of <Time at={startDate} />{" "}
-        <a href={address(["instances", processInstanceKey])}>its process</a>
+        Run of <Time at={startDate} />{" "}
+        <a href={address(["instances", processInstanceKey])}>Process instance</a>
       </h3>
       {experiments.length > 0 && (
         <Bars
-          title="Longest outage of a partition, experiment by experiment"
+          title="Longest partition outage per experiment"
           bars={experiments.map((it) => ({ name: it.title, ms: it.waitMs, passed: it.passed }))}
         />
       )}
       <Table
-        label="Experiments of the test"
+        label="Experiments of the run"
         rows={experiments}
         columns={EXPERIMENTS}
         keyOf={(it) => `${it.plan} ${experiments.indexOf(it)}`}

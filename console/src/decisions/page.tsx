@@ -61,7 +61,7 @@ function Shown({ trace }: { trace: DecisionTrace }) {
     <>
       <header class="row">
         <h1>
-          {trace.decisionDefinitionName} = <span class="value">{trace.result || "nothing"}</span>
+          {trace.decisionDefinitionName} = <span class="value">{trace.result || "null"}</span>
         </h1>
         <TenantLabel of={trace} />
         <State state={trace.state} />
@@ -71,7 +71,7 @@ function Shown({ trace }: { trace: DecisionTrace }) {
         </span>
         {trace.processInstanceKey !== NO_KEY && (
           <PageLink to={["instances", trace.processInstanceKey]} query={{ tab: "decisions" }}>
-            for {trace.businessId ?? trace.processInstanceKey}
+            Process instance {trace.businessId ?? trace.processInstanceKey}
           </PageLink>
         )}
       </header>
@@ -161,7 +161,7 @@ function Evaluation({ trace, inputs }: { trace: DecisionTrace; inputs: string })
   );
   return (
     <section class="sheet">
-      <h2>What if</h2>
+      <h2>Evaluate with other variables</h2>
       <form
         class="padded stack"
         onSubmit={(event) => {
@@ -181,17 +181,23 @@ function Evaluation({ trace, inputs }: { trace: DecisionTrace; inputs: string })
         {wrong && <p class="warned">{wrong}</p>}
         <div class="row">
           <button type="submit" disabled={wrong !== undefined || evaluate.isPending}>
-            Decide with these
+            Evaluate
           </button>
           {evaluate.data && (
             <span role="status">
-              gives <b class="value">{evaluate.data.output}</b> {evaluate.data.failureMessage}{" "}
-              {own && <a href={address(["decisions", own.decisionEvaluationInstanceKey])}>why</a>}
+              Result: <b class="value">{evaluate.data.output}</b> {evaluate.data.failureMessage}{" "}
+              {own && (
+                <a href={address(["decisions", own.decisionEvaluationInstanceKey])}>
+                  View evaluation
+                </a>
+              )}
             </span>
           )}
         </div>
         <Failed error={evaluate.error} />
-        <p class="quiet">No process hears of it; the history keeps it as a decision of its own.</p>
+        <p class="quiet">
+          This affects no process instance. The history records it as a standalone evaluation.
+        </p>
       </form>
     </section>
   );

@@ -37,7 +37,7 @@ export function Choice({ shown }: { shown: Shown }) {
             <button
               type="button"
               class="bare"
-              aria-label={`Without the variable ${variable}`}
+              aria-label={`Remove column ${variable}`}
               onClick={() => show({ variables: shown.variables.filter((it) => it !== variable) })}
             >
               <Icon name="close" />
@@ -48,7 +48,7 @@ export function Choice({ shown }: { shown: Shown }) {
         {shown.variables.length < VARIABLES_MAX && (
           <span class="row">
             <input
-              aria-label="Name of a variable"
+              aria-label="Variable name"
               placeholder="total"
               size={14}
               value={name}

@@ -34,7 +34,7 @@ export function columns(
 }
 
 const BUSINESS: Column<ProcessInstance> = {
-  title: "Business id",
+  title: "Business ID",
   sort: "business",
   cell: (it) => (
     <a href={address(["instances", it.processInstanceKey])}>

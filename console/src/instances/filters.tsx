@@ -138,17 +138,17 @@ function useErrorMessage(hash: string): string {
     staleTime: Number.POSITIVE_INFINITY,
   });
   if (!data) return isPending ? "…" : "unknown";
-  const message = data.items[0]?.errorMessage ?? "no open incident has it";
+  const message = data.items[0]?.errorMessage ?? "no active incident matches";
   return message.length > MESSAGE_CHARS_MAX ? `${message.slice(0, MESSAGE_CHARS_MAX)}…` : message;
 }
 
 function Chips({ filter, elementName }: { filter: Filter; elementName: (id: string) => string }) {
   const message = useErrorMessage(filter.error);
   const chips: [what: string, text: string, without: Parameters<typeof change>[0]][] = [];
-  if (filter.element) chips.push(["at", elementName(filter.element), { element: "" }]);
-  if (filter.business) chips.push(["business id", filter.business, { business: "" }]);
+  if (filter.element) chips.push(["element:", elementName(filter.element), { element: "" }]);
+  if (filter.business) chips.push(["business ID:", filter.business, { business: "" }]);
   if (filter.error) chips.push(["error:", message, { error: "" }]);
-  if (filter.parent) chips.push(["called by", filter.parent, { parent: "" }]);
+  if (filter.parent) chips.push(["parent instance:", filter.parent, { parent: "" }]);
   if (filter.from) chips.push(["started from", fullMoment(filter.from), { from: "" }]);
   if (filter.to) chips.push(["started before", fullMoment(filter.to), { to: "" }]);
   for (const one of filter.where)
@@ -161,7 +161,7 @@ function Chips({ filter, elementName }: { filter: Filter; elementName: (id: stri
           <button
             type="button"
             class="bare"
-            aria-label={`Without ${what} ${text}`}
+            aria-label={`Remove filter ${what} ${text}`}
             onClick={() => change(without)}
           >
             <Icon name="close" />
@@ -174,11 +174,11 @@ function Chips({ filter, elementName }: { filter: Filter; elementName: (id: stri
 
 const MORE = {
   where: { title: "variable", hint: "amount >= 10" },
-  business: { title: "business id", hint: "order-47*" },
-  element: { title: "id of an element", hint: "payment" },
+  business: { title: "business ID", hint: "order-47*" },
+  element: { title: "element ID", hint: "payment" },
   from: { title: "started from", hint: "2026-01-31" },
   to: { title: "started before", hint: "2026-02-01" },
-  parent: { title: "key of the caller", hint: "2251799813690021" },
+  parent: { title: "parent instance key", hint: "2251799813690021" },
 } as const;
 
 function MoreFilter({ where }: { where: readonly string[] }) {
@@ -216,7 +216,7 @@ function MoreFilter({ where }: { where: readonly string[] }) {
           onKeyDown={(event) => event.key === "Enter" && add()}
         />
         <button type="button" onClick={add}>
-          Filter
+          Apply filter
         </button>
       </span>
     </div>

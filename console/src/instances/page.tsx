@@ -150,7 +150,7 @@ function Standing({
       <Diagram
         xml={xml}
         process={filter.process}
-        label={`Diagram of ${filter.process}; the list below tells where each instance stands`}
+        label={`Diagram of ${filter.process}; the list below names the active elements of each instance`}
         badges={badges}
         selected={filter.element || undefined}
         onSelect={(element) =>
@@ -197,11 +197,11 @@ function Selection({ filter, total, hasMore, children }: SelectionProps) {
         {selected.size > 0 && (
           <>
             <button type="button" onClick={() => setSelected(new Set())}>
-              Select none
+              Clear selection
             </button>
             <span class="end" />
             {actionsFor(selected.size).length === 0 && (
-              <span class="quiet">Several at once need the permission CREATE on BATCH.</span>
+              <span class="quiet">A batch operation needs the permission CREATE on BATCH.</span>
             )}
             {actionsFor(selected.size).map((action) => (
               <button

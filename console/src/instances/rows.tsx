@@ -85,7 +85,7 @@ function NoMatch({ filter }: { filter: Filter }) {
     <Empty what="matching instances">
       {isNarrow && (
         <button type="button" onClick={() => change({ state: "all" })}>
-          Look in all states
+          Search all states
         </button>
       )}
     </Empty>

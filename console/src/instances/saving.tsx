@@ -22,9 +22,9 @@ export function Saved({ text }: { text: string }) {
   };
   return (
     <details class="menu" name="menu">
-      <summary class="button">Saved</summary>
+      <summary class="button">Saved filters</summary>
       <div class="sheet padded stack">
-        {saved.length === 0 && <Nothing>No filter is saved in this browser.</Nothing>}
+        {saved.length === 0 && <Nothing>No saved filters in this browser.</Nothing>}
         {saved.map((it) => (
           <span class="row" key={it.name}>
             <a href={`${BASE}/instances${it.query === "" ? "" : `?${it.query}`}`}>{it.name}</a>
@@ -32,7 +32,7 @@ export function Saved({ text }: { text: string }) {
             <button
               type="button"
               class="bare"
-              aria-label={`Forget ${it.name}`}
+              aria-label={`Delete filter ${it.name}`}
               onClick={() => keep(forget(saved, it.name))}
             >
               <Icon name="close" />
@@ -41,7 +41,7 @@ export function Saved({ text }: { text: string }) {
         ))}
         <span class="row">
           <input
-            aria-label="Name of this filter"
+            aria-label="Filter name"
             placeholder="Refunds over 500"
             size={18}
             value={name}
@@ -49,7 +49,7 @@ export function Saved({ text }: { text: string }) {
             onKeyDown={(event) => event.key === "Enter" && save()}
           />
           <button type="button" onClick={save}>
-            Save this one
+            Save filter
           </button>
         </span>
       </div>

@@ -7,11 +7,11 @@ import type { ProcessInstance, Variable } from "../api/types.ts";
 /** Those that can be left out; the first column has the link to the instance. */
 export const OPTIONAL = {
   process: "Process",
-  stands: "Stands at",
-  started: "Started",
-  change: "Last change",
-  ended: "Ended",
-  key: "Key",
+  stands: "Active elements",
+  started: "Start date",
+  change: "Last updated",
+  ended: "End date",
+  key: "Instance key",
 } as const;
 
 export type Optional = keyof typeof OPTIONAL;

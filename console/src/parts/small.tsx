@@ -56,7 +56,7 @@ async function copied(text: string): Promise<void> {
 export function Key({ value }: { value: string }) {
   return (
     <span class="key">
-      {value} <Copy text={value} what="the key" />
+      {value} <Copy text={value} what="key" />
     </span>
   );
 }
@@ -78,8 +78,8 @@ export function Failed({ error, children }: { error: unknown; children?: Compone
 
 function describe(error: Error): [title: string, message: string] {
   if (!(error instanceof Refusal)) return ["", error.message];
-  if (error.status === 401) return ["Not done", "Your session had ended. Try again."];
-  if (error.status === 403) return ["Not permitted", denialText(error.message)];
+  if (error.status === 401) return ["Session expired", "Try again."];
+  if (error.status === 403) return ["Permission denied", denialText(error.message)];
   return [error.title, error.message];
 }
 

@@ -17,9 +17,7 @@ const ICONS: Record<string, IconName> = {
 };
 
 const WORDS: Record<string, string> = {
-  ACTIVE: "Running",
   TERMINATED: "Canceled",
-  PARTIALLY_COMPLETED: "Partly failed",
 };
 
 interface Props {

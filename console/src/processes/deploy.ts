@@ -69,8 +69,8 @@ export function compare(before: Model, after: Model): string[] {
       : [];
   });
   return [
-    ...(came.length > 0 ? [`new: ${came.map(named).join(", ")}`] : []),
-    ...(went.length > 0 ? [`gone: ${went.map(named).join(", ")}`] : []),
+    ...(came.length > 0 ? [`Added: ${came.map(named).join(", ")}`] : []),
+    ...(went.length > 0 ? [`Removed: ${went.map(named).join(", ")}`] : []),
     ...changed,
   ];
 }

@@ -143,7 +143,9 @@ function Findings({ dropped: { model, file }, refusal }: { dropped: Dropped; ref
   const named = model ? accused(model, refusal) : [];
   if (!model || named.length === 0) return null;
   const badges = new Map(named.map((id) => [id, { active: 0, incidents: 1 }]));
-  return <Diagram xml={model.xml} label={`${file.name} with what was refused`} badges={badges} />;
+  return (
+    <Diagram xml={model.xml} label={`${file.name} with its validation errors`} badges={badges} />
+  );
 }
 
 interface DeployedProps {

@@ -44,7 +44,7 @@ export function ProcessesPage() {
       )}
       {open && (
         <section class="sheet">
-          <Tabs label="Kinds" tabs={tabs} />
+          <Tabs label="Definition types" tabs={tabs} />
           {open === "decisions" ? (
             <DecisionDefinitions hint={hint} />
           ) : (
@@ -74,10 +74,10 @@ function Processes({ chosen, hint }: { chosen: string; hint: string }) {
         </a>
       ),
     },
-    { title: "Id", kind: "narrow", cell: (it) => it.processDefinitionId },
+    { title: "ID", kind: "narrow", cell: (it) => it.processDefinitionId },
     ...tenantColumns(access),
     { title: "Version", kind: "number", cell: (it) => it.version },
-    { title: "File", kind: "narrow", cell: (it) => it.resourceName },
+    { title: "Resource name", kind: "narrow", cell: (it) => it.resourceName },
   ];
   return (
     <DefinitionList
@@ -137,7 +137,7 @@ function OneProcess({ process, tenant }: { process: string; tenant: string | und
       ),
     },
     canCount && {
-      title: "Running",
+      title: "Running instances",
       kind: "number",
       cell: (it) => {
         const running = counts.get(it.processDefinitionKey);
@@ -157,7 +157,11 @@ function OneProcess({ process, tenant }: { process: string; tenant: string | und
         );
       },
     },
-    { title: "Key", kind: "narrow", cell: (it) => <Key value={it.processDefinitionKey} /> },
+    {
+      title: "Definition key",
+      kind: "narrow",
+      cell: (it) => <Key value={it.processDefinitionKey} />,
+    },
     (canStart || canDelete) && {
       title: "Actions",
       cell: (it) => (
@@ -184,7 +188,7 @@ function OneProcess({ process, tenant }: { process: string; tenant: string | und
         <span class="end" />
         {newest && canStart && (
           <button type="button" class="main" onClick={() => setStarted(newest)}>
-            Start one
+            Start instance
           </button>
         )}
         <button type="button" onClick={() => change({ process: "" }, "push")}>
@@ -192,7 +196,7 @@ function OneProcess({ process, tenant }: { process: string; tenant: string | und
         </button>
       </header>
       <Failed error={versions.error ?? model.error} />
-      {versions.data?.length === 0 && <Nothing>There is no process {process}.</Nothing>}
+      {versions.data?.length === 0 && <Nothing>Process {process} not found.</Nothing>}
       {model.data && (
         <Diagram xml={model.data.xml} process={process} label={`Diagram of ${process}`} />
       )}

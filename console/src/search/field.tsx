@@ -21,9 +21,7 @@ export function SearchField() {
     try {
       const place = await find(text, access);
       if (place === undefined)
-        return setAnswer(
-          `Nothing has the key ${text.trim()}. It may have been deleted with its history.`,
-        );
+        return setAnswer(`Key ${text.trim()} not found. Its history may have been deleted.`);
       go(place);
       if (field.current) field.current.value = "";
     } catch (error) {
@@ -38,7 +36,7 @@ export function SearchField() {
           ref={field}
           type="search"
           aria-label="Search"
-          placeholder="Business id, key, or name = value"
+          placeholder="Business ID, key, or name = value"
           autocomplete="off"
           spellcheck={false}
           onInput={() => setAnswer("")}
