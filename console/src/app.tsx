@@ -13,23 +13,30 @@ import { reach } from "./api/client.ts";
 import { useIsLive } from "./api/live.ts";
 import { HealthBanner } from "./cluster/health.tsx";
 import { ClusterPage } from "./cluster/page.tsx";
+import { DecisionsPage } from "./decisions/list.tsx";
 import { DecisionPage } from "./decisions/page.tsx";
 import { moment } from "./format.ts";
 import { HomePage } from "./home/page.tsx";
+import { IncidentsPage } from "./incidents/page.tsx";
 import { InstancePage } from "./instance/page.tsx";
 import { InstancesPage } from "./instances/page.tsx";
 import { KEYS, useKeys } from "./keys.ts";
+import { OperationList } from "./operations/list.tsx";
 import { OperationPage } from "./operations/page.tsx";
 import { Dialog } from "./parts/dialog.tsx";
 import { Nothing } from "./parts/small.tsx";
+import { useZone, ZoneSwitch } from "./parts/zone.tsx";
 import { ProcessesPage } from "./processes/page.tsx";
 import { SearchField } from "./search/field.tsx";
 import { TasksPage } from "./tasks/page.tsx";
 
 const PLACES = [
   { path: "instances", title: "Instances", keys: "g i" },
+  { path: "incidents", title: "Incidents", keys: "g n" },
   { path: "tasks", title: "Tasks", keys: "g t" },
   { path: "processes", title: "Processes", keys: "g p" },
+  { path: "decisions", title: "Decisions", keys: "g d" },
+  { path: "operations", title: "Operations", keys: "g o" },
   { path: "cluster", title: "Cluster", keys: "g c" },
   { path: "admin", title: "Admin", keys: "g a" },
 ] as const;
@@ -48,12 +55,17 @@ const PAGES: Record<
     list: () => <InstancesPage />,
     one: (key) => <InstancePage key={key} instance={key} />,
   },
+  incidents: { title: "Incidents", list: () => <IncidentsPage /> },
   tasks: { title: "Tasks", list: () => <TasksPage />, one: (key) => <TasksPage task={key} /> },
   processes: { title: "Processes", list: () => <ProcessesPage /> },
-  decisions: { title: "Decisions", one: (key) => <DecisionPage key={key} decision={key} /> },
+  decisions: {
+    title: "Decisions",
+    list: () => <DecisionsPage />,
+    one: (key) => <DecisionPage key={key} decision={key} />,
+  },
   operations: {
-    title: "Operations",
-    list: () => <OperationPage />,
+    title: "Batch operations",
+    list: () => <OperationList />,
     one: (key) => <OperationPage operation={key} />,
   },
   cluster: { title: "Cluster", list: () => <ClusterPage /> },
@@ -70,6 +82,8 @@ const PAGES: Record<
 
 export function App() {
   const place = usePlace();
+  // Renders every page again when the time zone changes.
+  useZone();
   const [showsKeys, setShowsKeys] = useState(false);
   const places = placesOf(useAccess());
   const isOffered = (keys: string) =>
@@ -83,7 +97,7 @@ export function App() {
   return (
     <>
       <a class="skip" href="#main">
-        To the page
+        Skip to content
       </a>
       <Bar place={place} onKeys={() => setShowsKeys(true)} />
       <ExposedBanner />
@@ -95,7 +109,7 @@ export function App() {
         </Caught>
       </main>
       {showsKeys && (
-        <Dialog title="Keys" onClose={() => setShowsKeys(false)}>
+        <Dialog title="Keyboard shortcuts" onClose={() => setShowsKeys(false)}>
           <dl class="pairs">
             {KEYS.filter(([keys]) => isOffered(keys)).map(([keys, what]) => (
               <div key={keys}>
@@ -107,7 +121,7 @@ export function App() {
             ))}
           </dl>
           <p>
-            <a href="/console/licences.txt">Licences of what the console is made of</a>
+            <a href="/console/licences.txt">Third-party licences</a>
           </p>
         </Dialog>
       )}
@@ -127,7 +141,7 @@ function Page({ place: { path } }: { place: Place }) {
   if (!show || rest.length > 0) {
     return (
       <Nothing>
-        There is no page here. <a href={address([])}>To the start page</a>
+        Page not found. <a href={address([])}>Go to the home page</a>
       </Nothing>
     );
   }
@@ -163,7 +177,7 @@ function Bar({ place, onKeys }: { place: Place; onKeys: () => void }) {
       >
         <img src="/console/skep.svg" alt="" width="22" height="22" /> Skep
       </a>
-      <nav aria-label="Places">
+      <nav aria-label="Main">
         {placesOf(access).map(({ path, title }) => (
           <a
             key={path}
@@ -176,11 +190,18 @@ function Bar({ place, onKeys }: { place: Place; onKeys: () => void }) {
       </nav>
       {canOpen(access, "instances") && <SearchField />}
       {!isLive && (
-        <span class="quiet" title="Changes are not told at once; the page asks every five seconds.">
-          ○ not live
+        <span class="quiet" title="Live updates are unavailable. The page polls every 5 s.">
+          ○ Polling
         </span>
       )}
-      <button type="button" class="bare" aria-label="Keys" title="Keys (?)" onClick={onKeys}>
+      <ZoneSwitch />
+      <button
+        type="button"
+        class="bare"
+        aria-label="Keyboard shortcuts"
+        title="Keyboard shortcuts (?)"
+        onClick={onKeys}
+      >
         ?
       </button>
       <CurrentUser />
@@ -211,7 +232,7 @@ function Caught({ children }: { children: ComponentChildren }) {
   if (!error) return <>{children}</>;
   return (
     <div class="nothing" role="alert">
-      <p>This page has a fault: {String((error as Error).message ?? error)}</p>
+      <p>This page failed to render: {String((error as Error).message ?? error)}</p>
       <button type="button" onClick={reset}>
         Try again
       </button>

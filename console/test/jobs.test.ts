@@ -219,16 +219,16 @@ it("shows a variable beside each instance, under a name of one's own", async () 
   await start("wide", { total: 4711 }, "wide-1");
   const me = await at("/instances?process=wide");
   await me.page.getByText("Columns", { exact: true }).click();
-  await me.type("Name of a variable", "total");
+  await me.type("Variable name", "total");
   await me.press("Add variable");
   await me.page.getByRole("cell", { name: "4711" }).waitFor();
-  await me.page.getByLabel("Started", { exact: true }).uncheck();
-  await me.page.getByRole("columnheader", { name: "Started" }).waitFor({ state: "detached" });
-  await me.page.getByText("Saved", { exact: true }).click();
-  await me.type("Name of this filter", "with totals");
-  await me.press("Save this one");
+  await me.page.getByLabel("Start date", { exact: true }).uncheck();
+  await me.page.getByRole("columnheader", { name: "Start date" }).waitFor({ state: "detached" });
+  await me.page.getByText("Saved filters", { exact: true }).click();
+  await me.type("Filter name", "with totals");
+  await me.press("Save filter");
   await me.page.goto(`${SERVER}/console/instances`);
-  await me.page.getByText("Saved", { exact: true }).click();
+  await me.page.getByText("Saved filters", { exact: true }).click();
   await me.press("with totals");
   await me.page.getByRole("cell", { name: "4711", exact: true }).waitFor();
 });
@@ -259,7 +259,7 @@ it("shows what came of tests of builds", async () => {
   await start("testbench", variables);
   const me = await at("/cluster");
   await me.sees("1 of 2 passed");
-  await me.page.getByRole("region", { name: "Tests of builds" }).getByRole("link").first().click();
+  await me.page.getByRole("region", { name: "Testbench runs" }).getByRole("link").first().click();
   await me.sees("failed: no leader");
   await me.page.getByRole("cell", { name: "Leader <b>lost</b>" }).first().waitFor();
 });
@@ -277,7 +277,10 @@ it("tells the story of the chaos day: a decision was not there yet, incident, re
   await me.press("Retry");
   await me.sees('The instance continued to "Ship".');
   await me.press("Close");
-  await me.press(/^Decisions/);
+  await me.page
+    .getByRole("main")
+    .getByRole("link", { name: /^Decisions/ })
+    .click();
   await me.press("chaos-fee");
   await me.page.getByRole("heading", { name: "chaos-fee = 7" }).waitFor();
   await me.sees("matched");
@@ -298,7 +301,7 @@ it("deploys a dropped file after it said what is new, and shows what is refused"
   await me.press("Close");
   const broken = line("drop", "Drop", [task("drop-a", "A", ""), task("drop-b", "B")]);
   await chooser.setInputFiles(file("drop.bpmn", broken));
-  await me.sees('new: "B"');
+  await me.sees('Added: "B"');
   await me.page.getByRole("dialog").getByRole("button", { name: "Deploy" }).click();
   await me.page.getByRole("dialog").getByRole("alert").waitFor();
   await me.page.getByRole("dialog").locator(".badge .incident").first().waitFor();

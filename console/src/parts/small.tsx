@@ -4,7 +4,7 @@ import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { denialText } from "../access/denial.ts";
 import { Refusal } from "../api/client.ts";
-import { moment } from "../format.ts";
+import { fullMoment, moment } from "../format.ts";
 import { Icon } from "./icon.tsx";
 
 export function Time({ at }: { at: string | number | null | undefined }) {
@@ -12,7 +12,7 @@ export function Time({ at }: { at: string | number | null | undefined }) {
   const date = new Date(at);
   const full = Number.isNaN(date.getTime()) ? String(at) : date.toISOString();
   return (
-    <time dateTime={full} title={full}>
+    <time dateTime={full} title={`${fullMoment(at)}\n${full}`}>
       {moment(at)}
     </time>
   );
@@ -56,7 +56,7 @@ async function copied(text: string): Promise<void> {
 export function Key({ value }: { value: string }) {
   return (
     <span class="key">
-      {value} <Copy text={value} what="the key" />
+      {value} <Copy text={value} what="key" />
     </span>
   );
 }
@@ -78,8 +78,8 @@ export function Failed({ error, children }: { error: unknown; children?: Compone
 
 function describe(error: Error): [title: string, message: string] {
   if (!(error instanceof Refusal)) return ["", error.message];
-  if (error.status === 401) return ["Not done", "Your session had ended. Try again."];
-  if (error.status === 403) return ["Not permitted", denialText(error.message)];
+  if (error.status === 401) return ["Session expired", "Try again."];
+  if (error.status === 403) return ["Permission denied", denialText(error.message)];
   return [error.title, error.message];
 }
 
