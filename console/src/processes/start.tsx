@@ -9,6 +9,7 @@ import { get, post, Raw } from "../api/client.ts";
 import type { Definition, ProcessInstance } from "../api/types.ts";
 import { member, objectFault } from "../json.ts";
 import { Dialog } from "../parts/dialog.tsx";
+import { JsonEditor } from "../parts/json-editor.tsx";
 import { Failed, Loading } from "../parts/small.tsx";
 import { type FormHandle, type FormSchema, FormView } from "../tasks/form.tsx";
 
@@ -70,15 +71,10 @@ export function StartDialog({
         {form.data ? (
           <FormView schema={form.data.schema} variables="{}" handle={handle} />
         ) : (
-          <label class="field">
+          <div class="field">
             Variables, a JSON object
-            <textarea
-              rows={8}
-              spellcheck={false}
-              value={text}
-              onInput={(event) => setText(event.currentTarget.value)}
-            />
-          </label>
+            <JsonEditor label="Variables, a JSON object" value={text} onInput={setText} />
+          </div>
         )}
         {!form.data && wrong && <p class="warned">{wrong}</p>}
         <Failed error={start.error} />

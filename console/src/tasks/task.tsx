@@ -8,6 +8,7 @@ import { TenantLabel } from "../access/tenants.tsx";
 import { useModel } from "../api/ask.ts";
 import { object, objectFault, pretty } from "../json.ts";
 import { Icon } from "../parts/icon.tsx";
+import { JsonEditor } from "../parts/json-editor.tsx";
 import { Failed, Loading, Time } from "../parts/small.tsx";
 import { State } from "../parts/state.tsx";
 import {
@@ -137,16 +138,10 @@ function Work({ page: { task, form, variables }, me, onDone, onChange }: WorkPro
               ))}
             </dl>
             {isOpen && canComplete && (
-              <label class="field">
+              <div class="field">
                 Variables to set, a JSON object; may be empty
-                <textarea
-                  rows={4}
-                  spellcheck={false}
-                  placeholder={object([["approved", "true"]])}
-                  value={text}
-                  onInput={(event) => setText(event.currentTarget.value)}
-                />
-              </label>
+                <JsonEditor label="Variables to set" value={text} onInput={setText} />
+              </div>
             )}
             {wrong && <p class="warned">{wrong}</p>}
           </>
