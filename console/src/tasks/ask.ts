@@ -5,76 +5,29 @@ import { useAccess } from "../access/context.ts";
 import { call, get, post, Raw } from "../api/client.ts";
 import { searchAll, usePaged } from "../api/paging.ts";
 import type { UserTask, Variable } from "../api/types.ts";
+import { canSearch, splitDate, type TaskFilter, taskSearch } from "./filter.ts";
 import type { FormSchema } from "./form.tsx";
 
-export const LISTS = {
-  open: "Open",
-  mine: "Mine",
-  groups: "My groups",
-  free: "Unassigned",
-  done: "Completed",
-} as const;
-export type List = keyof typeof LISTS;
-
-const OPEN = { $in: ["CREATED", "ASSIGNING", "UPDATING", "CREATING", "COMPLETING"] };
-
 /** A native or job-based user task. For the latter, `userTaskKey` is the job's key. */
-export type Task = Omit<
-  UserTask,
-  "creationDate" | "followUpDate" | "processDefinitionVersion" | "customHeaders"
-> & { isJob?: boolean };
+export type Task = Omit<UserTask, "creationDate" | "processDefinitionVersion" | "customHeaders"> & {
+  creationDate: string | null;
+  isJob?: boolean;
+};
 
-export interface TaskFilter {
-  list: List;
-  /** The user's name and groups. */
-  me: string;
-  myGroups: readonly string[];
-  /** A candidate group; empty for all. */
-  group: string;
-  tenant: string | undefined;
-}
-
-export function listFilter({
-  list,
-  me,
-  myGroups,
-  group,
-  tenant,
-}: TaskFilter): Record<string, unknown> {
-  const common = { ...(group && { candidateGroup: group }), ...(tenant && { tenantId: tenant }) };
-  switch (list) {
-    case "open":
-      return { state: OPEN, ...common };
-    case "mine":
-      return { state: OPEN, assignee: me, ...common };
-    case "groups":
-      return {
-        state: OPEN,
-        ...common,
-        candidateGroup: { $in: myGroups, ...(group && { $eq: group }) },
-      };
-    case "free":
-      return { state: OPEN, assignee: { $exists: false }, ...common };
-    case "done":
-      return { state: "COMPLETED", ...common };
-  }
-}
-
+/** The native tasks. `undated` is enabled only while the list is split; see `splitDate`. */
 export function useTasks(filter: TaskFilter) {
-  const { list, me } = filter;
-  const sort =
-    list === "done"
-      ? [{ field: "completionDate", order: "DESC" }]
-      : [
-          { field: "priority", order: "DESC" },
-          { field: "creationDate", order: "ASC" },
-        ];
-  return usePaged<Task>(
-    ["changing", "tasks"],
-    "/v2/user-tasks/search",
-    { filter: listFilter(filter), sort },
-    { enabled: useAccess().canReadTasks && (list !== "mine" || me !== "") },
-  );
+  const enabled = useAccess().canReadTasks && canSearch(filter);
+  const search = taskSearch(filter);
+  const date = splitDate(filter);
+  const having = ($exists: boolean) =>
+    date ? { ...search, filter: { ...search.filter, [date]: { $exists } } } : search;
+  const path = "/v2/user-tasks/search";
+  return {
+    tasks: usePaged<Task>(["changing", "tasks"], path, having(true), { enabled }),
+    undated: usePaged<Task>(["changing", "undated-tasks"], path, date ? having(false) : {}, {
+      enabled: enabled && date !== undefined,
+    }),
+  };
 }
 
 export interface TaskPage {

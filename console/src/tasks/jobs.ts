@@ -2,18 +2,26 @@
 import { useAccess } from "../access/context.ts";
 import { callForText, get, post } from "../api/client.ts";
 import { searchAll, usePaged } from "../api/paging.ts";
+import { sortBy } from "../api/parameters.ts";
 import type { ElementInstance, Found, Job, Variable } from "../api/types.ts";
-import type { Task, TaskFilter, TaskPage } from "./ask.ts";
+import type { Task, TaskPage } from "./ask.ts";
+import {
+  canSearch,
+  DEFAULT_PRIORITY,
+  matchesHeaders,
+  needsHeaders,
+  type TaskFilter,
+} from "./filter.ts";
 import type { FormSchema } from "./form.tsx";
 
 export const USER_TASK_JOB = "io.camunda.zeebe:userTask";
 const EMBEDDED_FORM = "camunda-forms:bpmn:";
-const DEFAULT_PRIORITY = 50;
 /** Headers cannot be searched, so a filtered list reads larger pages and filters them here. */
 const FILTERED_PAGE = 1_000;
 
 function taskOf(job: Job): Task {
   const header = (name: string) => job.customHeaders[`io.camunda.zeebe:${name}`] ?? null;
+  const date = (name: string) => header(name)?.replace(/\[.*\]$/, "") ?? null;
   const formKey = header("formKey");
   const isOwnForm = formKey === null || /^\d+$/.test(formKey) || formKey.startsWith(EMBEDDED_FORM);
   return {
@@ -24,7 +32,9 @@ function taskOf(job: Job): Task {
     assignee: header("assignee"),
     candidateGroups: JSON.parse(header("candidateGroups") ?? "[]"),
     candidateUsers: JSON.parse(header("candidateUsers") ?? "[]"),
-    dueDate: header("dueDate")?.replace(/\[.*\]$/, "") ?? null,
+    creationDate: job.creationTime,
+    dueDate: date("dueDate"),
+    followUpDate: date("followUpDate"),
     completionDate: job.endTime,
     priority: DEFAULT_PRIORITY,
     formKey: isOwnForm ? formKey : null,
@@ -40,26 +50,53 @@ function taskOf(job: Job): Task {
   };
 }
 
-export function useJobTasks({ list, me, myGroups, group, tenant }: TaskFilter) {
-  const isFiltered = group !== "" || list === "mine" || list === "groups" || list === "free";
-  const search =
-    list === "done"
-      ? {
-          filter: { type: USER_TASK_JOB, tenantId: tenant, state: "COMPLETED" },
-          sort: [{ field: "endTime", order: "DESC" }],
-        }
-      : { filter: { type: USER_TASK_JOB, tenantId: tenant, state: { $in: OPEN } } };
-  const jobs = usePaged<Job>(["changing", "job-tasks"], "/v2/jobs/search", search, {
-    enabled: useAccess().canProcess("READ_PROCESS_INSTANCE"),
-    ...(isFiltered && { size: FILTERED_PAGE }),
+/** The list's orders that jobs have too, by the job's field. */
+const JOB_SORTS = new Map([
+  ["creationDate", "creationTime"],
+  ["-creationDate", "-creationTime"],
+  ["-completionDate", "-endTime"],
+]);
+
+export function useJobs(filter: TaskFilter) {
+  const search = {
+    filter: {
+      type: USER_TASK_JOB,
+      state: filter.list === "done" ? "COMPLETED" : { $in: OPEN },
+      tenantId: filter.tenant,
+      processDefinitionId: filter.process,
+      creationTime: filter.dates.creationDate,
+    },
+    sort: sortBy(JOB_SORTS.get(filter.sort) ?? "creationTime"),
+  };
+  return usePaged<Job>(["changing", "job-tasks"], "/v2/jobs/search", search, {
+    enabled: useAccess().canProcess("READ_PROCESS_INSTANCE") && canSearch(filter),
+    ...(needsHeaders(filter) && !excludesJobs(filter) && { size: FILTERED_PAGE }),
   });
-  const matches = (it: Task) =>
-    (group === "" || it.candidateGroups.includes(group)) &&
-    (list !== "mine" || it.assignee === me) &&
-    (list !== "groups" || it.candidateGroups.some((one) => myGroups.includes(one))) &&
-    (list !== "free" || it.assignee === null);
-  const tasksOf = (found: Found<Job> | undefined) => found?.items.map(taskOf).filter(matches) ?? [];
-  return { jobs, isFiltered, tasksOf };
+}
+
+export const excludesJobs = ({ priority }: TaskFilter): boolean =>
+  priority !== undefined && (priority.$gte > DEFAULT_PRIORITY || priority.$lte < DEFAULT_PRIORITY);
+
+/** The loaded jobs that match the part of the filter that the server cannot evaluate. */
+export const jobTasks = (found: Found<Job> | undefined, filter: TaskFilter): Task[] =>
+  excludesJobs(filter)
+    ? []
+    : (found?.items.map(taskOf).filter((it) => matchesHeaders(it, filter)) ?? []);
+
+/** Where the filter or the order applies differently to job-based tasks. */
+export function jobNotes(filter: TaskFilter): string[] {
+  const priority = `They have no priority and count as ${DEFAULT_PRIORITY}`;
+  if (excludesJobs(filter)) return [`${priority}, so the priority filter hides them.`];
+  const notes = filter.priority ? [`${priority}.`] : [];
+  if (needsHeaders(filter)) {
+    notes.push(
+      "The server cannot search their assignee, candidates, due date or follow-up date, so your browser filters them.",
+    );
+  }
+  if (!JOB_SORTS.has(filter.sort) && !filter.sort.endsWith("priority")) {
+    notes.push("This sort order does not apply to them: the oldest come first.");
+  }
+  return notes;
 }
 
 const OPEN = [

@@ -6,6 +6,7 @@ import { useAccess } from "../access/context.ts";
 import { PageLink } from "../access/link.tsx";
 import { TenantLabel } from "../access/tenants.tsx";
 import { useModel } from "../api/ask.ts";
+import { Diagram } from "../diagram/diagram.tsx";
 import { object, objectFault, pretty } from "../json.ts";
 import { Icon } from "../parts/icon.tsx";
 import { JsonEditor } from "../parts/json-editor.tsx";
@@ -51,7 +52,60 @@ export function OneTask({ task, isJob, me, onDone }: Props) {
         {found.error ? <Failed error={found.error} /> : <Loading />}
       </section>
     );
-  return <Work page={found.data} me={me} onDone={onDone} onChange={() => found.refetch()} />;
+  return (
+    <div class="task-panes">
+      <Work page={found.data} me={me} onDone={onDone} onChange={() => found.refetch()} />
+      <TaskDiagram task={found.data.task} />
+    </div>
+  );
+}
+
+function TaskDiagram({
+  task: { processDefinitionKey, processDefinitionId, elementId },
+}: {
+  task: Task;
+}) {
+  const model = useModel(processDefinitionKey, processDefinitionId);
+  if (!model.isEnabled) return null;
+  return (
+    <div class="sheet">
+      <h2>{model.data?.elements.get(processDefinitionId)?.name ?? processDefinitionId}</h2>
+      <Failed error={model.error} />
+      {model.isLoading && <Loading />}
+      {model.data && (
+        <Diagram
+          label="Diagram, with the task highlighted"
+          xml={model.data.xml}
+          process={processDefinitionId}
+          selected={elementId}
+        />
+      )}
+    </div>
+  );
+}
+
+function Facts({ task }: { task: Task }) {
+  const time = (at: string | null) => at && <Time at={at} />;
+  const facts = {
+    Priority: !task.isJob && String(task.priority),
+    Created: time(task.creationDate),
+    Due: time(task.dueDate),
+    "Follow-up": time(task.followUpDate),
+    "Candidate groups": task.candidateGroups.join(", "),
+    "Candidate users": task.candidateUsers.join(", "),
+  };
+  return (
+    <dl class="task-facts">
+      {Object.entries(facts)
+        .filter(([, value]) => value)
+        .map(([name, value]) => (
+          <div key={name}>
+            <dt class="quiet">{name}</dt>
+            <dd>{value}</dd>
+          </div>
+        ))}
+    </dl>
+  );
 }
 
 interface WorkProps {
@@ -110,11 +164,7 @@ function Work({ page: { task, form, variables }, me, onDone, onChange }: WorkPro
           <span>{names.instance}</span>
         )}
         <TenantLabel of={task} />
-        {task.dueDate && (
-          <span class="quiet">
-            due <Time at={task.dueDate} />
-          </span>
-        )}
+        <Facts task={task} />
       </header>
       <div class="padded stack">
         {form ? (

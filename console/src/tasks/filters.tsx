@@ -1,0 +1,64 @@
+/** The fields above the task list. */
+import { useState } from "preact/hooks";
+import { TenantFilter } from "../access/tenants.tsx";
+import { change, usePlace } from "../address.ts";
+import { FilterBar, SelectFilter, TextFilter, TimeFilter } from "../parts/filter.tsx";
+import { ProcessInput } from "../parts/process-input.tsx";
+import { DATES, defaultSort, RANGE_PARAMETERS, SORTS, type TaskFilter } from "./filter.ts";
+
+export const FILTER_PARAMETERS = ["tenant", "process", "group", "user", ...RANGE_PARAMETERS];
+
+export function TaskFilters({ filter }: { filter: TaskFilter }) {
+  const { query } = usePlace();
+  const { list, sort, tenant, process = "", myGroups } = filter;
+  const ranges = RANGE_PARAMETERS.filter((it) => query.has(it)).length;
+  const [showsRanges, setShowsRanges] = useState(ranges > 0);
+  const sorts = [...SORTS].filter(
+    ([it]) => it === sort || it !== "-completionDate" || list === "done",
+  );
+  return (
+    <FilterBar names={FILTER_PARAMETERS}>
+      <TenantFilter />
+      <ProcessInput
+        label="Process"
+        value={process}
+        tenant={tenant}
+        placeholder="all"
+        onChange={(process) => change({ process })}
+      />
+      <TextFilter
+        name="group"
+        title="Candidate group"
+        suggestions={myGroups.map((it) => [it, it])}
+      />
+      <TextFilter name="user" title="Candidate user" />
+      <SelectFilter
+        name="sort"
+        title="Sort by"
+        empty={SORTS.get(defaultSort(list)) ?? ""}
+        options={sorts.filter(([it]) => it !== defaultSort(list) || it === query.get("sort"))}
+      />
+      <button
+        type="button"
+        aria-expanded={showsRanges}
+        onClick={() => setShowsRanges(!showsRanges)}
+      >
+        Dates and priority{ranges > 0 && <span class="count">{ranges}</span>}
+      </button>
+      {showsRanges && (
+        <div class="row task-ranges">
+          {DATES.map(({ name, title }) => (
+            <div class="row" key={name}>
+              <TimeFilter name={`${name}From`} title={`${title} from`} />
+              <TimeFilter name={`${name}Before`} title={`${title} before`} />
+            </div>
+          ))}
+          <div class="row">
+            <TextFilter name="priorityMin" title="Min. priority" size={6} placeholder="0" />
+            <TextFilter name="priorityMax" title="Max. priority" size={6} placeholder="100" />
+          </div>
+        </div>
+      )}
+    </FilterBar>
+  );
+}
