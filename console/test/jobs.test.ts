@@ -189,7 +189,7 @@ it("migrates what runs, after it showed what stands in the way", async () => {
   const me = await at(`/instances/${key}`);
   await me.press("Migrate");
   await me.sees("must be mapped");
-  await me.page.getByLabel("What Old approval becomes").selectOption("move-new");
+  await me.page.getByLabel("Target of Old approval").selectOption("move-new");
   await me.sees(/job type differs: move-a → move-b/);
   await me.press("Check");
   await me.sees("The server would do it");

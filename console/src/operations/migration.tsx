@@ -1,149 +1,213 @@
-/** To which version instances go, and which element becomes which. */
+/** The plan of a migration: the target definition, and the mapping of elements. */
 
-import { useEffect, useMemo, useState } from "preact/hooks";
+import { useQuery } from "@tanstack/preact-query";
+import { useLayoutEffect, useMemo, useState } from "preact/hooks";
 import { useAccess } from "../access/context.ts";
-import { useModel, useVersions } from "../api/ask.ts";
-import type { ProcessInstance } from "../api/types.ts";
-import { many } from "../format.ts";
+import { lacking, permissionText } from "../access/denial.ts";
+import { useModel } from "../api/ask.ts";
+import { searchAll } from "../api/paging.ts";
+import type { Definition, ProcessInstance } from "../api/types.ts";
+import { count, many } from "../format.ts";
 import { Icon } from "../parts/icon.tsx";
+import { ProcessInput } from "../parts/process-input.tsx";
 import { Failed, Loading } from "../parts/small.tsx";
-import type { Details } from "./actions.ts";
-import { mappingRows, type Row, targets } from "./mapping.ts";
-import { useStanding } from "./standing.ts";
+import { ACTIONS, type Details, missingPermission } from "./actions.ts";
+import { automaticPairs, mappingRows, type Pairs, type Row } from "./mapping.ts";
+import { MappingDiagrams, type Side } from "./mapping-diagrams.tsx";
+import { MappingTable } from "./mapping-table.tsx";
+import { isJoin, labelOf, nodesOf } from "./migration-nodes.ts";
+import { definitionOf } from "./source-version.tsx";
+import { useStanding, useWaitingJoins } from "./standing.ts";
+import "./migration.css";
 
 interface Props {
+  /** Instances of one definition. */
   instances: readonly ProcessInstance[];
+  /** Receives the plan, or undefined while it is incomplete or has errors. */
   onChange: (details: Details | undefined) => void;
 }
 
 export function MigrationFields({ instances, onChange }: Props) {
-  const definitions = new Set(instances.map((it) => it.processDefinitionKey));
   const [first] = instances;
-  if (definitions.size > 1 || !first) {
-    return (
-      <Failed
-        error={
-          new Error(
-            "They are of different versions or processes. Filter by one version, then migrate.",
-          )
-        }
-      />
-    );
-  }
-  return <OfOneVersion first={first} instances={instances} onChange={onChange} />;
+  return first ? <Migration first={first} instances={instances} onChange={onChange} /> : null;
 }
 
-function OfOneVersion({ first, instances, onChange }: Props & { first: ProcessInstance }) {
-  const versions = useVersions(first.processDefinitionId, useAccess().tenantOf(first));
-  const others =
-    versions.data?.filter((it) => it.processDefinitionKey !== first.processDefinitionKey) ?? [];
+function Migration({ first, instances, onChange }: Props & { first: ProcessInstance }) {
+  const access = useAccess();
+  const tenant = access.tenantOf(first);
+  const [process, setProcess] = useState(first.processDefinitionId);
   const [wanted, setWanted] = useState("");
-  const target = wanted || others[0]?.processDefinitionKey;
-  const from = useModel(first.processDefinitionKey, first.processDefinitionId);
-  const to = useModel(target, first.processDefinitionId);
-  const waiting = useStanding(instances);
-  const [chosen, setChosen] = useState<ReadonlyMap<string, string>>(new Map());
-  const rows = useMemo(
-    () =>
-      from.data && to.data
-        ? mappingRows(from.data, to.data, waiting ?? new Map(), chosen)
-        : undefined,
-    [from.data, to.data, waiting, chosen],
+  const lacks = process === "" ? undefined : missingPermission(access, ACTIONS.migrate, process);
+  const versions = useTargetVersions(process, tenant, process !== "" && !lacks);
+  const others = versions.data?.filter(
+    (it) => it.processDefinitionKey !== first.processDefinitionKey,
   );
-  useEffect(() => {
-    const isOpen =
-      rows === undefined ||
-      waiting === undefined ||
-      rows.some((row) => row.waiting > 0 && !row.target);
-    const mapping = rows?.flatMap(({ source, target: to }) =>
-      to ? [{ sourceElementId: source.id, targetElementId: to.id }] : [],
-    );
-    onChange(isOpen || !target || !mapping ? undefined : { target, mapping });
-  }, [rows, waiting, target, onChange]);
-
-  if (versions.data && others.length === 0) {
-    return (
-      <Failed
-        error={new Error(`${first.processDefinitionId} has no other version: deploy one first.`)}
-      />
-    );
-  }
+  const target = others?.find((it) => it.processDefinitionKey === wanted) ?? others?.[0];
+  const from = useSide(first.processDefinitionKey, first.processDefinitionId, definitionOf(first));
+  const title = `${target?.name ?? process}, version ${target?.version}`;
+  const to = useSide(target?.processDefinitionKey, process, title);
+  const { active, error } = useActive(instances, from.side);
+  const failure = versions.error ?? from.error ?? to.error ?? error;
+  const isReady = Boolean(from.side && to.side && active);
+  useLayoutEffect(() => {
+    if (!isReady) onChange(undefined);
+  }, [isReady, onChange]);
   return (
-    <div class="stack">
-      <label class="field">
-        From version {first.processDefinitionVersion} to
-        <select value={target} onChange={(event) => setWanted(event.currentTarget.value)}>
-          {others.map((it) => (
-            <option key={it.processDefinitionKey} value={it.processDefinitionKey}>
-              version {it.version} {it.versionTag ? `(${it.versionTag})` : ""}
-            </option>
-          ))}
-        </select>
-      </label>
-      <Failed error={from.error ?? to.error} />
-      {!rows && <Loading />}
-      {rows && to.data && (
-        <Rows
-          rows={rows}
-          options={(row) => targets(row.source, to.data)}
-          onChoose={(source, element) => setChosen(new Map([...chosen, [source, element]]))}
+    <div class="stack migration">
+      <div class="row">
+        <ProcessInput
+          label="Target process"
+          value={process}
+          tenant={tenant}
+          placeholder="process id"
+          onChange={setProcess}
+        />
+        {target && (
+          <label class="field">
+            Target version
+            <select
+              value={target.processDefinitionKey}
+              onChange={(event) => setWanted(event.currentTarget.value)}
+            >
+              {others?.map((it) => (
+                <option key={it.processDefinitionKey} value={it.processDefinitionKey}>
+                  {it.versionTag ? `${it.version} (${it.versionTag})` : it.version}
+                </option>
+              ))}
+            </select>
+          </label>
+        )}
+      </div>
+      <Failed error={failure} />
+      {process === "" && <p class="quiet">Choose the target process.</p>}
+      {lacks && (
+        <p class="told warned">{lacking(permissionText(`PROCESS_DEFINITION:${lacks}`, process))}</p>
+      )}
+      {others?.length === 0 && (
+        <p class="told warned">
+          {process === first.processDefinitionId
+            ? `${process} has no other version. Deploy one, or choose another target process.`
+            : `No process with the id ${process} is deployed${tenant ? ` in tenant ${tenant}` : ""}.`}
+        </p>
+      )}
+      {!failure && (versions.isLoading || (target && !isReady)) && <Loading />}
+      {from.side && to.side && active && (
+        <Mapper
+          key={to.side.key}
+          from={from.side}
+          to={to.side}
+          active={active}
+          onChange={onChange}
         />
       )}
     </div>
   );
 }
 
-interface RowsProps {
-  rows: readonly Row[];
-  options: (row: Row) => { id: string; name: string }[];
-  onChoose: (source: string, target: string) => void;
+/** The versions that instances can be migrated to, the newest first. */
+function useTargetVersions(process: string, tenant: string | undefined, enabled: boolean) {
+  const search = {
+    filter: { processDefinitionId: process, tenantId: tenant, state: "ACTIVE" },
+    sort: [{ field: "version", order: "DESC" }],
+  };
+  return useQuery({
+    queryKey: ["target-versions", search],
+    queryFn: async ({ signal }) =>
+      (await searchAll<Definition>("/v2/process-definitions/search", search, { signal })).items,
+    enabled,
+    // A deployment must not change the default target, and reset the mapping, while the user works.
+    staleTime: Number.POSITIVE_INFINITY,
+    gcTime: 0,
+  });
 }
 
-/** Where something waits stands open; the rest is folded. */
-function Rows({ rows, options, onChoose }: RowsProps) {
-  const line = (row: Row) => (
-    <li key={row.source.id} class="mapping">
-      <span>
-        {row.source.name}{" "}
-        {row.waiting > 0 && <span class="quiet">({many(row.waiting, "waits", "wait")} here)</span>}
-      </span>
-      <select
-        aria-label={`What ${row.source.name} becomes`}
-        value={row.target?.id ?? ""}
-        onChange={(event) => onChoose(row.source.id, event.currentTarget.value)}
-      >
-        <option value="">nothing</option>
-        {options(row).map((it) => (
-          <option key={it.id} value={it.id}>
-            {it.name === it.id ? it.id : `${it.name} (${it.id})`}
-          </option>
-        ))}
-      </select>
-      {row.waiting > 0 && !row.target && (
-        <span class="bad">
-          <Icon name="incident" /> must be mapped
-        </span>
-      )}
-      {row.differences.map((difference) => (
-        <span key={difference} class="warned">
-          <Icon name="incident" /> {difference}
-        </span>
-      ))}
-    </li>
+function useSide(key: string | undefined, process: string, title: string) {
+  const { data, error } = useModel(key, process);
+  const side = useMemo(
+    (): Side | undefined =>
+      data && key
+        ? { key, process, title, xml: data.xml, nodes: nodesOf(data, process) }
+        : undefined,
+    [data, key, process, title],
   );
-  const [open, folded] = [
-    rows.filter((row) => row.waiting > 0),
-    rows.filter((row) => row.waiting === 0),
-  ];
+  return { side, error };
+}
+
+/** The elements that have to be mapped, with their counts. */
+function useActive(instances: readonly ProcessInstance[], from: Side | undefined) {
+  const elements = useStanding(instances);
+  const joins = useWaitingJoins(instances, [...(from?.nodes.values() ?? [])].some(isJoin));
+  const active = useMemo(
+    () => elements.data && joins.data && new Map([...joins.data, ...elements.data]),
+    [elements.data, joins.data],
+  );
+  return { active, error: elements.error ?? joins.error };
+}
+
+interface MapperProps {
+  from: Side;
+  to: Side;
+  active: ReadonlyMap<string, number>;
+  onChange: Props["onChange"];
+}
+
+function Mapper({ from, to, active, onChange }: MapperProps) {
+  const automatic = useMemo(() => automaticPairs(from.nodes, to.nodes), [from, to]);
+  const [pairs, setPairs] = useState<Pairs>(automatic);
+  const rows = useMemo(
+    () => mappingRows(from.nodes, to.nodes, active, pairs),
+    [from, to, active, pairs],
+  );
+  const [selected, setSelected] = useState(rows.find((it) => it.errors.length > 0)?.source.id);
+  // A layout effect, so that a click on Migrate never sends the plan of an earlier render.
+  useLayoutEffect(() => {
+    const mapping = rows.flatMap(({ source, target }) =>
+      target ? [{ sourceElementId: source.id, targetElementId: target.id }] : [],
+    );
+    onChange(rows.some((it) => it.errors.length > 0) ? undefined : { target: to.key, mapping });
+  }, [rows, to.key, onChange]);
+  const map = (source: string, target: string) => setPairs(new Map(pairs).set(source, target));
+  const shared = { rows, selected, onSelect: setSelected, onMap: map };
   return (
     <>
-      <ul class="plain">{open.map(line)}</ul>
-      {folded.length > 0 && (
-        <details>
-          <summary>{many(folded.length, "element")} where nothing waits</summary>
-          <ul class="plain">{folded.map(line)}</ul>
-        </details>
-      )}
+      <MappingDiagrams from={from} to={to} {...shared} />
+      <Errors rows={rows} onSelect={setSelected} />
+      <div class="row">
+        <h3>Mapping</h3>
+        <span class="quiet">
+          {count(rows.filter((it) => it.target).length)} of {many(rows.length, "element")} mapped
+        </span>
+        <span class="end" />
+        <button
+          type="button"
+          title="Replaces the mapping: elements are matched by id, or else by a unique name"
+          onClick={() => setPairs(automatic)}
+        >
+          Map automatically
+        </button>
+        <button type="button" onClick={() => setPairs(new Map())}>
+          Clear mapping
+        </button>
+      </div>
+      <MappingTable to={to.nodes} {...shared} />
     </>
+  );
+}
+
+function Errors({ rows, onSelect }: { rows: readonly Row[]; onSelect: (source: string) => void }) {
+  const failed = rows.filter((it) => it.errors.length > 0);
+  if (failed.length === 0) return null;
+  return (
+    <div class="failed" role="status">
+      <Icon name="incident" />
+      <div class="row">
+        <b>{many(failed.length, "element blocks", "elements block")} the migration:</b>
+        {failed.map(({ source }) => (
+          <button key={source.id} type="button" class="bare" onClick={() => onSelect(source.id)}>
+            {labelOf(source)}
+          </button>
+        ))}
+      </div>
+    </div>
   );
 }

@@ -4,9 +4,11 @@ import { useModel } from "../api/ask.ts";
 import type { ProcessInstance } from "../api/types.ts";
 import { Failed, Loading } from "../parts/small.tsx";
 import type { Details } from "./actions.ts";
+import { labelOf } from "./migration-nodes.ts";
 import { useStanding } from "./standing.ts";
 
 interface Props {
+  /** Instances of one definition. */
   instances: readonly ProcessInstance[];
   from: string | undefined;
   onChange: (details: Details | undefined) => void;
@@ -14,33 +16,22 @@ interface Props {
 
 export function MoveFields({ instances, from, onChange }: Props) {
   const [first] = instances;
-  const isOne = instances.every((it) => it.processDefinitionKey === first?.processDefinitionKey);
   const model = useModel(first?.processDefinitionKey, first?.processDefinitionId);
   const counts = useStanding(instances);
-  const standing = counts && [...counts.keys()];
+  const standing = counts.data && [...counts.data.keys()];
   const [source, setSource] = useState(from ?? "");
   const [target, setTarget] = useState("");
   const at = source || standing?.[0] || "";
   useEffect(() => {
-    const isWhole = at !== "" && target !== "" && isOne;
+    const isWhole = at !== "" && target !== "";
     onChange(isWhole ? { mapping: [{ sourceElementId: at, targetElementId: target }] } : undefined);
-  }, [at, target, isOne, onChange]);
-  if (!isOne) {
-    return (
-      <Failed
-        error={
-          new Error(
-            "They are of different versions or processes. Filter by one version, then move.",
-          )
-        }
-      />
-    );
-  }
-  if (!model.data || !standing) return model.error ? <Failed error={model.error} /> : <Loading />;
+  }, [at, target, onChange]);
+  const error = model.error ?? counts.error;
+  if (!model.data || !standing) return error ? <Failed error={error} /> : <Loading />;
   const elements = [...model.data.elements.values()].filter(
     (it) => it.kind !== "process" && it.kind !== "boundaryEvent",
   );
-  const name = (id: string) => model.data.elements.get(id)?.name ?? id;
+  const name = (id: string) => labelOf(model.data.elements.get(id) ?? { id, name: id });
   return (
     <div class="row">
       <label class="field">
@@ -59,7 +50,7 @@ export function MoveFields({ instances, from, onChange }: Props) {
           <option value="">choose…</option>
           {elements.map((it) => (
             <option key={it.id} value={it.id}>
-              {it.name}
+              {labelOf(it)}
             </option>
           ))}
         </select>

@@ -16,9 +16,11 @@ import { type Fix, Fixes, valuesOf } from "../repair/fixes.tsx";
 import { type Action, beginForMany, type Details, doWithOne } from "./actions.ts";
 import { openIncidents } from "./incidents.ts";
 import { MigrationFields } from "./migration.tsx";
+import { MigrationOutcome } from "./migration-outcome.tsx";
 import { MoveFields } from "./move.tsx";
 import { blockers, CHECKED_MAX, type Preview, preview } from "./preview.ts";
 import { Progress } from "./progress.tsx";
+import { OneVersion } from "./source-version.tsx";
 
 interface Props {
   action: Action;
@@ -47,7 +49,11 @@ export function PlanDialog({ action, keys, from, onClose }: Props) {
       <div class="stack">
         <Failed error={found.error} />
         {found.isPending && <Loading />}
-        {found.data && <Plan action={action} found={found.data} from={from} onClose={close} />}
+        {found.data && (
+          <OneVersion found={found.data} isNeeded={needsDetails(action)} onSwitch={found.refetch}>
+            {(it) => <Plan action={action} found={it} from={from} onClose={close} />}
+          </OneVersion>
+        )}
       </div>
     </Dialog>
   );
@@ -75,7 +81,7 @@ function Plan({ action, found: { able, refused }, from, onClose }: PlanProps) {
       await setFor([it], fixes);
       const operation = await doWithOne(action.id, it.processInstanceKey, details ?? {});
       setTried(new Set([...tried, it.processInstanceKey]));
-      return { instance: it, operation };
+      return { instance: it, operation, migratedTo: details?.target };
     },
   });
   const run = useMutation({
@@ -85,6 +91,9 @@ function Plan({ action, found: { able, refused }, from, onClose }: PlanProps) {
       return beginForMany(action.id, chosen, details ?? {}, Number(perSecond) || 0);
     },
   });
+  if (run.data && details?.target) {
+    return <MigrationOutcome instances={rest} target={details.target} operation={run.data} />;
+  }
   if (run.data) return <Progress operation={run.data} />;
   const isBusy = one.isPending || run.isPending || check.isPending;
   const isReady = details !== undefined && first !== undefined && !isBusy;
@@ -128,10 +137,18 @@ function Plan({ action, found: { able, refused }, from, onClose }: PlanProps) {
           )}
         </details>
       )}
-      <Blockers found={check.data} checked={Math.min(rest.length, CHECKED_MAX)} />
+      <Blockers
+        found={check.variables === details ? check.data : undefined}
+        checked={Math.min(rest.length, CHECKED_MAX)}
+      />
       <Failed error={check.error ?? one.error ?? run.error} />
       {one.data?.operation && <Progress operation={one.data.operation} />}
-      {one.data && !one.data.operation && <Tried instance={one.data.instance} action={action} />}
+      {one.data?.migratedTo && (
+        <MigrationOutcome instances={[one.data.instance]} target={one.data.migratedTo} />
+      )}
+      {one.data && !one.data.operation && !one.data.migratedTo && (
+        <Tried instance={one.data.instance} action={action} />
+      )}
       <footer class="row">
         {needsDetails(action) && !isOver && (
           <button

@@ -1,0 +1,127 @@
+/** The result of a migration, from the definition that the instances have afterwards. */
+import { useQuery } from "@tanstack/preact-query";
+import { useAccess } from "../access/context.ts";
+import { address } from "../address.ts";
+import { post } from "../api/client.ts";
+import type { Found, ProcessInstance } from "../api/types.ts";
+import { count, many } from "../format.ts";
+import { Failed, Loading } from "../parts/small.tsx";
+import { State } from "../parts/state.tsx";
+import { Progress } from "./progress.tsx";
+import { definitionOf } from "./source-version.tsx";
+import { keyChunks } from "./standing.ts";
+
+/** Each refresh costs three searches for every chunk of keys. */
+const POLL_MS = 2_000;
+
+interface Props {
+  /** The instances as they were before the migration, all of one definition. */
+  instances: readonly ProcessInstance[];
+  /** The key of the target definition. */
+  target: string;
+  /** The batch operation, if there is one. */
+  operation?: string;
+}
+
+interface Outcome {
+  migrated: number;
+  /** Of the migrated ones. */
+  withIncident: number;
+  /** Instances that have another definition than the target. */
+  left: number;
+  /** One of the migrated instances. */
+  example: ProcessInstance | undefined;
+}
+
+async function readOutcome(chunks: string[][], target: string, signal: AbortSignal) {
+  const outcome: Outcome = { migrated: 0, withIncident: 0, left: 0, example: undefined };
+  for (const keys of chunks) {
+    const find = (more: object) =>
+      post<Found<ProcessInstance>>(
+        "/v2/process-instances/search",
+        { filter: { processInstanceKey: { $in: keys }, ...more }, page: { limit: 1 } },
+        signal,
+      );
+    // The total does not change while the batch runs, so no instance is counted twice or missed.
+    const [readable, migrated, withIncident] = await Promise.all([
+      find({}),
+      find({ processDefinitionKey: target }),
+      find({ processDefinitionKey: target, hasIncident: true }),
+    ]);
+    outcome.migrated += migrated.page.totalItems;
+    outcome.withIncident += withIncident.page.totalItems;
+    outcome.left += readable.page.totalItems - migrated.page.totalItems;
+    outcome.example ??= migrated.items[0];
+  }
+  return outcome;
+}
+
+export function MigrationOutcome({ instances, target, operation }: Props) {
+  const chunks = keyChunks(instances);
+  const { data, error } = useQuery({
+    queryKey: ["migration-outcome", target, chunks],
+    queryFn: ({ signal }) => readOutcome(chunks, target, signal),
+    refetchInterval: POLL_MS,
+    gcTime: 0,
+  });
+  return (
+    <>
+      {operation && <Progress operation={operation} />}
+      <Failed error={error} />
+      {!data && !error && <Loading />}
+      {data && <Summary outcome={data} total={instances.length} />}
+    </>
+  );
+}
+
+function Summary({ outcome, total }: { outcome: Outcome; total: number }) {
+  const access = useAccess();
+  const { migrated, withIncident, left, example } = outcome;
+  const unknown = total - migrated - left;
+  const style = migrated === total && withIncident === 0 ? "told" : "told warned";
+  if (total === 1 && example) {
+    return (
+      <p class={style} role="status">
+        <span>
+          Migrated:{" "}
+          <a
+            href={address(["instances", example.processInstanceKey])}
+            target="_blank"
+            rel="noreferrer"
+          >
+            {example.businessId ?? example.processInstanceKey}
+          </a>{" "}
+          is now in {definitionOf(example)}. State:{" "}
+          <State state={example.state} hasIncident={example.hasIncident} />
+        </span>
+      </p>
+    );
+  }
+  return (
+    <p class={style} role="status">
+      <span>
+        {count(migrated)} of {many(total, "instance")} migrated
+        {example && (
+          <>
+            {" to "}
+            <a
+              href={address(["instances"], {
+                process: example.processDefinitionId,
+                version: String(example.processDefinitionVersion),
+                tenant: access.tenantOf(example),
+              })}
+              target="_blank"
+              rel="noreferrer"
+            >
+              {definitionOf(example)}
+            </a>
+          </>
+        )}
+        .{withIncident > 0 && ` ${many(withIncident, "of them has", "of them have")} an incident.`}
+        {left > 0 && ` ${many(left, "is", "are")} not migrated.`}
+        {unknown > 0 &&
+          ` Unknown for ${count(unknown)}: deleted, or you may not read instances of the target process.`}
+      </span>
+    </p>
+  );
+}
