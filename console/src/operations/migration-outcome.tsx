@@ -9,10 +9,20 @@ import { Failed, Loading } from "../parts/small.tsx";
 import { State } from "../parts/state.tsx";
 import { Progress } from "./progress.tsx";
 import { definitionOf } from "./source-version.tsx";
-import { keyChunks } from "./standing.ts";
 
 /** Each refresh costs three searches for every chunk of keys. */
 const POLL_MS = 2_000;
+
+/** Keys in one search: it is then counted exactly, and stays far below the API's limit on filter values. */
+const KEYS_PER_SEARCH = 5_000;
+
+function keyChunks(instances: readonly ProcessInstance[]): string[][] {
+  return Array.from({ length: Math.ceil(instances.length / KEYS_PER_SEARCH) }, (_, at) =>
+    instances
+      .slice(at * KEYS_PER_SEARCH, (at + 1) * KEYS_PER_SEARCH)
+      .map((it) => it.processInstanceKey),
+  );
+}
 
 interface Props {
   /** The instances as they were before the migration, all of one definition. */
@@ -61,7 +71,9 @@ export function MigrationOutcome({ instances, target, operation }: Props) {
   const { data, error } = useQuery({
     queryKey: ["migration-outcome", target, chunks],
     queryFn: ({ signal }) => readOutcome(chunks, target, signal),
-    refetchInterval: POLL_MS,
+    // A single instance is followed further, because its state is shown.
+    refetchInterval: ({ state }) =>
+      instances.length === 1 || state.data?.migrated !== instances.length ? POLL_MS : false,
     gcTime: 0,
   });
   return (

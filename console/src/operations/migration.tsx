@@ -17,7 +17,7 @@ import { MappingDiagrams, type Side } from "./mapping-diagrams.tsx";
 import { MappingTable } from "./mapping-table.tsx";
 import { isJoin, labelOf, nodesOf } from "./migration-nodes.ts";
 import { definitionOf } from "./source-version.tsx";
-import { useStanding, useWaitingJoins } from "./standing.ts";
+import { JOINS_CHECKED_MAX, useStanding, useWaitingJoins } from "./standing.ts";
 import "./migration.css";
 
 interface Props {
@@ -46,7 +46,7 @@ function Migration({ first, instances, onChange }: Props & { first: ProcessInsta
   const from = useSide(first.processDefinitionKey, first.processDefinitionId, definitionOf(first));
   const title = `${target?.name ?? process}, version ${target?.version}`;
   const to = useSide(target?.processDefinitionKey, process, title);
-  const { active, error } = useActive(instances, from.side);
+  const { active, caveat, error } = useActive(instances, from.side);
   const failure = versions.error ?? from.error ?? to.error ?? error;
   const isReady = Boolean(from.side && to.side && active);
   useLayoutEffect(() => {
@@ -90,6 +90,7 @@ function Migration({ first, instances, onChange }: Props & { first: ProcessInsta
             : `No process with the id ${process} is deployed${tenant ? ` in tenant ${tenant}` : ""}.`}
         </p>
       )}
+      {isReady && caveat && <p class="told warned">{caveat}</p>}
       {!failure && (versions.isLoading || (target && !isReady)) && <Loading />}
       {from.side && to.side && active && (
         <Mapper
@@ -136,12 +137,21 @@ function useSide(key: string | undefined, process: string, title: string) {
 /** The elements that have to be mapped, with their counts. */
 function useActive(instances: readonly ProcessInstance[], from: Side | undefined) {
   const elements = useStanding(instances);
-  const joins = useWaitingJoins(instances, [...(from?.nodes.values() ?? [])].some(isJoin));
+  const hasJoins = [...(from?.nodes.values() ?? [])].some(isJoin);
+  const joins = useWaitingJoins(instances, hasJoins);
+  // The engine rejects an instance with an unmapped join anyway, so the plan does not depend on this search.
+  const isSettled = !hasJoins || joins.isFetched;
   const active = useMemo(
-    () => elements.data && joins.data && new Map([...joins.data, ...elements.data]),
-    [elements.data, joins.data],
+    () =>
+      isSettled && elements.data ? new Map([...(joins.data ?? []), ...elements.data]) : undefined,
+    [elements.data, joins.data, isSettled],
   );
-  return { active, error: elements.error ?? joins.error };
+  const caveat = joins.error
+    ? `Tokens at joining gateways are unknown: ${joins.error.message}`
+    : hasJoins &&
+      instances.length > JOINS_CHECKED_MAX &&
+      `Tokens at joining gateways are counted for the first ${JOINS_CHECKED_MAX} instances only. An instance with a token at an unmapped gateway is not migrated.`;
+  return { active, caveat, error: elements.error };
 }
 
 interface MapperProps {

@@ -25,35 +25,29 @@ export function useStanding(instances: readonly ProcessInstance[]) {
   });
 }
 
-/** Keys in one search: it is then counted exactly, and stays far below the API's limit on filter values. */
-const KEYS_PER_SEARCH = 5_000;
+/** Wait states are read from the engine's state, instance by instance: a search for thousands can time out. */
+export const JOINS_CHECKED_MAX = 200;
 
-export function keyChunks(instances: readonly ProcessInstance[]): string[][] {
-  return Array.from({ length: Math.ceil(instances.length / KEYS_PER_SEARCH) }, (_, at) =>
-    instances
-      .slice(at * KEYS_PER_SEARCH, (at + 1) * KEYS_PER_SEARCH)
-      .map((it) => it.processInstanceKey),
-  );
-}
-
-/** The joining gateways at which tokens wait. These have no element instance, so the statistics miss them. */
+/**
+ * The joining gateways at which tokens of the first `JOINS_CHECKED_MAX` instances wait. They have no element instance,
+ * so the statistics miss them.
+ */
 export function useWaitingJoins(instances: readonly ProcessInstance[], hasJoins: boolean) {
-  const chunks = keyChunks(instances);
-  return useQuery({
-    queryKey: ["waiting-joins", chunks, hasJoins],
-    queryFn: async ({ signal }) => {
-      const counts = new Map<string, number>();
-      const elementType = { $in: ["PARALLEL_GATEWAY", "INCLUSIVE_GATEWAY"] };
-      for (const keys of hasJoins ? chunks : []) {
-        const { items } = await searchAll<WaitState>(
-          "/v2/element-instances/wait-states/search",
-          { filter: { processInstanceKey: { $in: keys }, elementType } },
-          { signal },
-        );
-        for (const { elementId } of items) counts.set(elementId, (counts.get(elementId) ?? 0) + 1);
-      }
-      return counts;
+  const filter = {
+    processInstanceKey: {
+      $in: instances.slice(0, JOINS_CHECKED_MAX).map((it) => it.processInstanceKey),
     },
+    elementType: { $in: ["PARALLEL_GATEWAY", "INCLUSIVE_GATEWAY"] },
+  };
+  return useQuery({
+    queryKey: ["waiting-joins", filter],
+    queryFn: async ({ signal }) => {
+      const path = "/v2/element-instances/wait-states/search";
+      const { items } = await searchAll<WaitState>(path, { filter }, { signal });
+      const byGateway = Map.groupBy(items, (it) => it.elementId);
+      return new Map([...byGateway].map(([id, waits]) => [id, waits.length]));
+    },
+    enabled: hasJoins,
     gcTime: 0,
   });
 }
