@@ -7,10 +7,10 @@ import type { Found, ProcessInstance } from "../api/types.ts";
 import { count, many } from "../format.ts";
 import { Failed, Loading } from "../parts/small.tsx";
 import { State } from "../parts/state.tsx";
-import { Progress } from "./progress.tsx";
+import { Progress, useOperation } from "./progress.tsx";
 import { definitionOf } from "./source-version.tsx";
 
-/** Each refresh costs three searches for every chunk of keys. */
+/** The pause between refreshes for each chunk of keys, which costs three searches. */
 const POLL_MS = 2_000;
 
 /** Keys in one search: it is then counted exactly, and stays far below the API's limit on filter values. */
@@ -66,19 +66,33 @@ async function readOutcome(chunks: string[][], target: string, signal: AbortSign
   return outcome;
 }
 
-export function MigrationOutcome({ instances, target, operation }: Props) {
+export function MigrationOutcome({ operation, ...rest }: Props) {
+  const canFollow = useAccess().can("BATCH:READ");
+  if (operation === undefined) return <Counted {...rest} />;
+  return (
+    <>
+      <Progress operation={operation} />
+      {canFollow ? <AfterBatch operation={operation} {...rest} /> : <Counted {...rest} />}
+    </>
+  );
+}
+
+/** Counting while the batch runs would slow it down, and lag behind its progress bar. */
+function AfterBatch({ operation, ...rest }: Required<Props>) {
+  const state = useOperation(operation).data?.state ?? "CREATED";
+  return state === "CREATED" || state === "ACTIVE" ? null : <Counted {...rest} isFinal />;
+}
+
+function Counted({ instances, target, isFinal = false }: Props & { isFinal?: boolean }) {
   const chunks = keyChunks(instances);
   const { data, error } = useQuery({
     queryKey: ["migration-outcome", target, chunks],
     queryFn: ({ signal }) => readOutcome(chunks, target, signal),
-    // A single instance is followed further, because its state is shown.
-    refetchInterval: ({ state }) =>
-      instances.length === 1 || state.data?.migrated !== instances.length ? POLL_MS : false,
+    refetchInterval: !isFinal && POLL_MS * chunks.length,
     gcTime: 0,
   });
   return (
     <>
-      {operation && <Progress operation={operation} />}
       <Failed error={error} />
       {!data && !error && <Loading />}
       {data && <Summary outcome={data} total={instances.length} />}
