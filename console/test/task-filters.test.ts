@@ -42,11 +42,16 @@ async function filter(me: Person, label: string, text: string): Promise<void> {
 
 const sort = (me: Person, label: string) => me.page.getByLabel("Sort by").selectOption({ label });
 
-it("sorts and filters native tasks, and keeps that in the URL while one is completed", async () => {
-  const priority = '<zeebe:priorityDefinition priority="=rank"/>';
-  await threeTasks("tf-native", userTask("check", "Check", ATTRIBUTES + priority));
-  const me = await at("/tasks", { timezoneId: "Asia/Tokyo" });
-  await filter(me, "Process", "tf-native");
+const NATIVE = userTask(
+  "check",
+  "Check",
+  `${ATTRIBUTES}<zeebe:priorityDefinition priority="=rank"/>`,
+);
+
+it("sorts native tasks, and filters them by process and candidate", async () => {
+  await threeTasks("tf-sort", NATIVE);
+  const me = await at("/tasks");
+  await filter(me, "Process", "tf-sort");
   await lists(me, "b", "c", "a");
   await sort(me, "Earliest due date");
   await lists(me, "c", "a", "b");
@@ -57,8 +62,11 @@ it("sorts and filters native tasks, and keeps that in the URL while one is compl
   await lists(me, "a", "b");
   await filter(me, "Candidate user", "bob");
   await lists(me, "b");
+});
 
-  await me.page.goto("/console/tasks?process=tf-native&sort=priority");
+it("filters native tasks by date and priority, and keeps the filter when one is completed", async () => {
+  await threeTasks("tf-native", NATIVE);
+  const me = await at("/tasks?process=tf-native&sort=priority", { timezoneId: "Asia/Tokyo" });
   await me.press("Dates and priority");
   for (const [label, text, ...ids] of [
     // 21:00 in Tokyo is 12:00 UTC: "from" includes that instant and "before" does not.
