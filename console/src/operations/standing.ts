@@ -1,12 +1,11 @@
 /** The active elements of the instances that an operation is planned for. */
 import { useQuery } from "@tanstack/preact-query";
 import { post } from "../api/client.ts";
-import type { ElementCount, ProcessInstance } from "../api/types.ts";
+import { searchAll } from "../api/paging.ts";
+import type { ElementCount, ProcessInstance, WaitState } from "../api/types.ts";
 
 /** Tokens by element, the most frequent first. The instances must be of one definition. */
-export function useStanding(
-  instances: readonly ProcessInstance[],
-): ReadonlyMap<string, number> | undefined {
+export function useStanding(instances: readonly ProcessInstance[]) {
   const keys = instances.map((it) => it.processInstanceKey);
   const [first] = instances;
   return useQuery({
@@ -23,5 +22,32 @@ export function useStanding(
       return new Map(counts.sort(([, one], [, other]) => other - one));
     },
     gcTime: 0,
-  }).data;
+  });
+}
+
+/** Wait states are read from the engine's state, instance by instance: a search for thousands can time out. */
+export const JOINS_CHECKED_MAX = 200;
+
+/**
+ * The joining gateways at which tokens of the first `JOINS_CHECKED_MAX` instances wait. They have no element instance,
+ * so the statistics miss them.
+ */
+export function useWaitingJoins(instances: readonly ProcessInstance[], hasJoins: boolean) {
+  const filter = {
+    processInstanceKey: {
+      $in: instances.slice(0, JOINS_CHECKED_MAX).map((it) => it.processInstanceKey),
+    },
+    elementType: { $in: ["PARALLEL_GATEWAY", "INCLUSIVE_GATEWAY"] },
+  };
+  return useQuery({
+    queryKey: ["waiting-joins", filter],
+    queryFn: async ({ signal }) => {
+      const path = "/v2/element-instances/wait-states/search";
+      const { items } = await searchAll<WaitState>(path, { filter }, { signal });
+      const byGateway = Map.groupBy(items, (it) => it.elementId);
+      return new Map([...byGateway].map(([id, waits]) => [id, waits.length]));
+    },
+    enabled: hasJoins,
+    gcTime: 0,
+  });
 }
