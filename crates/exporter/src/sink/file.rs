@@ -75,9 +75,12 @@ impl Rotation {
         // Not cached: logrotate's `copytruncate` shortens the file.
         let mut length = file.metadata()?.len();
         if length > 0 && length + lines.len() as u64 > self.bytes_max {
+            let permissions = file.metadata()?.permissions();
             drop(file);
             self.rotate()?;
             file = open_at_line(&self.path)?;
+            // An operator may have opened the file to a log shipper. Some file systems have no modes.
+            let _ = file.set_permissions(permissions);
             length = file.metadata()?.len();
         }
         if let Err(error) = file.write_all(lines).and_then(|()| file.sync_data()) {
@@ -124,7 +127,11 @@ fn open_at_line(path: &Path) -> io::Result<File> {
     if let Some(folder) = path.parent() {
         fs::create_dir_all(folder)?;
     }
-    let mut file = OpenOptions::new().create(true).read(true).append(true).open(path)?;
+    let mut options = OpenOptions::new();
+    // Records have the variables of all tenants.
+    #[cfg(unix)]
+    std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
+    let mut file = options.create(true).read(true).append(true).open(path)?;
     let whole = file.seek(SeekFrom::End(0))?;
     let length = last_line_end(&mut file, whole)?;
     if length < whole {
@@ -261,6 +268,21 @@ mod tests {
             assert_eq!(fs::read_to_string(&path).unwrap(), "after\n", "change {number}");
             assert!(!path.with_extension("jsonl.1").exists(), "change {number}: it is not full");
         }
+    }
+
+    #[cfg(unix)]
+    #[test]
+    fn a_new_file_is_private_and_an_existing_mode_survives_rotation() {
+        use std::os::unix::fs::PermissionsExt;
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("records.jsonl");
+        let mode = |path: &Path| fs::metadata(path).unwrap().permissions().mode() & 0o777;
+        let write = || files(&path, &[("rotate-size", "10")]).write(b"a record\n").unwrap();
+        write();
+        assert_eq!(mode(&path), 0o600);
+        fs::set_permissions(&path, PermissionsExt::from_mode(0o640)).unwrap();
+        write();
+        assert_eq!([mode(&path), mode(&path.with_extension("jsonl.1"))], [0o640; 2]);
     }
 
     #[test]
