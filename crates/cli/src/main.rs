@@ -56,8 +56,9 @@ struct Cli {
 
 const AFTER_HELP: &str = "\
 Exit codes: 0 success; 1 internal error, or lint errors; 2 wrong usage or unreadable input; 3 rejected
-as invalid; 4 not found; 5 conflict with the current state; 6 backpressure, nothing was accepted;
-7 unavailable, or the outcome is unknown; 8 a check found differences. Errors go to stderr.
+as invalid, unauthenticated (401) or forbidden (403); 4 not found; 5 conflict with the current state;
+6 backpressure, nothing was accepted; 7 unavailable, or the outcome is unknown; 8 a check found
+differences. Errors go to stderr.
 
 Examples:
   skep status
