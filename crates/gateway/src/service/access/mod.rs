@@ -138,12 +138,11 @@ impl Call {
             return Err(unauthenticated("The credentials have expired: authenticate again"));
         }
         let identity = self.gateway.identity()?;
-        if principal.password_hash.is_some()
-            && identity.password_hash(&principal.id)? != principal.password_hash
-        {
-            return Err(unauthenticated(
-                "The password has changed, or the user was deleted: authenticate again",
-            ));
+        if principal.conflicts_with_stored_user(&**identity)? {
+            return Err(unauthenticated(match principal.password_hash {
+                Some(_) => "The password has changed, or the user was deleted: authenticate again",
+                None => "The token's username belongs to a stored user",
+            }));
         }
         identity.rights(principal).map(Some)
     }

@@ -5,6 +5,10 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use bytes::Bytes;
+use tokio::sync::Notify;
+
+use super::IdentitySource;
+use crate::error::GatewayError;
 
 /// The other end of a connection.
 #[derive(Clone, Debug)]
@@ -30,6 +34,8 @@ pub(crate) struct Principal {
     pub(crate) expires_ms: Option<i64>,
     /// The stored hash that its password matched. The login ends when the user has another one.
     pub(crate) password_hash: Option<Arc<str>>,
+    /// Its name must not be a stored user's, whose rights it would get. The login ends when such a user is created.
+    pub(crate) excludes_stored_user: bool,
     /// Ends its credentials early: at a logout, or when the provider withdraws the signing key.
     pub(crate) revocation: Option<Revocation>,
 }
@@ -37,22 +43,52 @@ pub(crate) struct Principal {
 impl Principal {
     /// Whether its credentials have neither expired nor been revoked.
     pub(crate) fn is_valid_at(&self, now_ms: i64) -> bool {
-        self.expires_ms.is_none_or(|end| now_ms < end)
-            && !self.revocation.as_ref().is_some_and(Revocation::is_revoked)
+        self.expires_ms.is_none_or(|end| now_ms < end) && !self.is_revoked()
+    }
+
+    pub(crate) fn is_revoked(&self) -> bool {
+        self.revocation.as_ref().is_some_and(Revocation::is_revoked)
+    }
+
+    /// Whether the stored user of its name has another password than at the login, or exists although it must not.
+    pub(crate) fn conflicts_with_stored_user(
+        &self,
+        identity: &dyn IdentitySource,
+    ) -> Result<bool, GatewayError> {
+        Ok((self.password_hash.is_some() || self.excludes_stored_user)
+            && identity.password_hash(&self.id)? != self.password_hash)
     }
 }
 
 /// A flag that the principals of one session or signing key share.
+///
+/// Not a `CancellationToken`: that takes a lock for each check, and all workers of a provider check once per job.
 #[derive(Clone, Default)]
-pub(crate) struct Revocation(Arc<AtomicBool>);
+pub(crate) struct Revocation(Arc<Flag>);
+
+#[derive(Default)]
+struct Flag {
+    is_set: AtomicBool,
+    waiters: Notify,
+}
 
 impl Revocation {
     pub(crate) fn revoke(&self) {
-        self.0.store(true, Ordering::Release);
+        self.0.is_set.store(true, Ordering::Release);
+        self.0.waiters.notify_waiters();
     }
 
     pub(crate) fn is_revoked(&self) -> bool {
-        self.0.load(Ordering::Acquire)
+        self.0.is_set.load(Ordering::Acquire)
+    }
+
+    /// Resolves when it is revoked.
+    pub(crate) async fn revoked(&self) {
+        // Created before the check, so that no notification is lost.
+        let notified = self.0.waiters.notified();
+        if !self.is_revoked() {
+            notified.await;
+        }
     }
 }
 

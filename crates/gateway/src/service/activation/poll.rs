@@ -113,6 +113,11 @@ impl Poll {
             Renewal::Unchanged => return Ok(false),
             Renewal::Changed => self.record.tenant_ids = self.access.scope.job_tenants(),
             Renewal::Expired => self.remaining = 0,
+            // An error also hands back the jobs that a REST response has collected from other partitions.
+            Renewal::Revoked => {
+                let reason = "The credentials were revoked: authenticate again";
+                return Err(GatewayError::new(ErrorKind::Unauthenticated, reason));
+            }
         }
         Ok(true)
     }

@@ -10,6 +10,7 @@ use tokio::sync::watch;
 
 use crate::error::GatewayError;
 use crate::service::Scope;
+use crate::service::access::Principal;
 
 /// A scope that outlives the check of its request.
 pub(super) struct RenewedScope {
@@ -27,6 +28,8 @@ pub(super) enum Renewal {
     Changed,
     /// The caller's credentials have expired.
     Expired,
+    /// The caller has logged out, or the key of its token was withdrawn. Jobs that are in transit have to go back.
+    Revoked,
 }
 
 impl RenewedScope {
@@ -41,15 +44,15 @@ impl RenewedScope {
 
     /// Authorizes the caller again if the identity data has changed.
     pub(super) fn renew(&mut self) -> Result<Renewal, GatewayError> {
-        if self.validity() == Some(Duration::ZERO) {
-            return Ok(Renewal::Expired);
+        if let Some(end) = self.end() {
+            return Ok(end);
         }
         let changed = self.changes.as_mut().filter(|it| it.has_changed().unwrap_or(true));
         let Some(changes) = changed else { return Ok(Renewal::Unchanged) };
         changes.mark_unchanged();
         let renewed = match self.scope.renewed() {
-            Err(_) if self.validity() == Some(Duration::ZERO) => return Ok(Renewal::Expired),
-            renewed => renewed?,
+            Ok(renewed) => renewed,
+            Err(error) => return self.end().ok_or(error),
         };
         let is_same = renewed.job_rights() == self.scope.job_rights();
         self.scope = renewed;
@@ -65,17 +68,38 @@ impl RenewedScope {
                 None => pending().await,
             }
         };
+        let revocation = self.scope.principal().and_then(|it| it.revocation.as_ref());
+        let revoked = async {
+            match revocation {
+                Some(revocation) => revocation.revoked().await,
+                None => pending().await,
+            }
+        };
         let Some(changes) = &mut self.changes else { return pending().await };
         tokio::select! {
             biased;
             Ok(()) = changes.changed() => changes.mark_changed(),
             () = expiry => {}
+            () = revoked => {}
         }
+    }
+
+    /// Why the credentials have ended, if they have.
+    fn end(&self) -> Option<Renewal> {
+        if self.principal()?.is_revoked() {
+            return Some(Renewal::Revoked);
+        }
+        (self.validity() == Some(Duration::ZERO)).then_some(Renewal::Expired)
+    }
+
+    /// `None` if the API is unprotected.
+    fn principal(&self) -> Option<&Principal> {
+        self.changes.as_ref().and(self.scope.principal()).map(|it| &**it)
     }
 
     /// The time until the credentials expire, if they do.
     fn validity(&self) -> Option<Duration> {
-        let expires_ms = self.changes.as_ref().and(self.scope.principal())?.expires_ms?;
+        let expires_ms = self.principal()?.expires_ms?;
         let left_ms = expires_ms.saturating_sub(self.scope.gateway().inner.clock.now_ms());
         Some(Duration::from_millis(u64::try_from(left_ms).unwrap_or_default()))
     }

@@ -55,8 +55,9 @@ impl Open {
             let delivery = tokio::select! {
                 biased;
                 () = &mut self.stopping => return Err(stopped()),
-                () = self.access.due() => None,
                 delivery = poll_fn(|context| self.jobs.poll_next(context)) => Some(delivery.ok_or_else(stopped)?),
+                // Last, so that a busy stream registers no timer and no waiter: `renew` checks each delivery.
+                () = self.access.due() => None,
             };
             match (self.access.renew()?, delivery) {
                 (Renewal::Unchanged, Some(delivery)) => {
@@ -73,9 +74,9 @@ impl Open {
                     self.jobs = self.access.scope.open_for_tenants(&self.record)?
                 }
                 // The only status after which all official clients keep reopening a stream.
-                (Renewal::Expired, _) => {
-                    let reason =
-                        "The credentials of this job stream have expired: reopen it with new ones";
+                (Renewal::Expired | Renewal::Revoked, _) => {
+                    let reason = "The credentials of this job stream have expired or were revoked: reopen it with \
+                                  new ones";
                     return Err(GatewayError::new(ErrorKind::ResourceExhausted, reason));
                 }
             }

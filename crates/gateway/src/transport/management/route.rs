@@ -95,10 +95,17 @@ async fn guard(
     let mut failed = None;
     let failure = &mut failed;
     let result = call.run(operation, |scope| async move {
-        if matches!(rule, Rule::AllData(_)) {
+        let (has_all_data, is_read) =
+            (matches!(rule, Rule::AllData(_)), request.method().is_safe());
+        if has_all_data {
             scope.require_all_data()?;
         }
         let response = next.run(request).await;
+        // A long poll can outlast the caller's rights. Withheld records are not lost: only the next request
+        // acknowledges them.
+        if has_all_data && is_read {
+            scope.renewed()?.require_all_data()?;
+        }
         let Some(error) = error_of(&response) else { return Ok(response) };
         *failure = Some(response);
         Err(error)
