@@ -42,11 +42,24 @@ pub const LOGINS_QUEUED_PER_USER_MAX: usize = 4;
 /// Queued password checks from one address: a proxy may have many users who log in at once.
 pub const LOGINS_QUEUED_PER_ADDRESS_MAX: usize = 64;
 
+/// Queued password checks from one IPv6 /48: a single customer gets one, with 65 536 networks of /64.
+pub const LOGINS_QUEUED_PER_SITE_MAX: usize = 128;
+
 /// Queued password checks beyond which only an address without any is admitted, so a flood leaves room for others.
 pub const LOGINS_QUEUED_SHARED_MAX: usize = 256;
 
 /// Queued password checks in all: clients would time out before the end of a longer queue.
 pub const LOGINS_QUEUED_MAX: usize = 1024;
+
+/// Time for the whole body of a request without credentials: a login form fits into one packet.
+pub const ANONYMOUS_BODY_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// Concurrent code exchanges at one provider, and as many refreshes: anybody can start an exchange, and each takes a
+/// connection.
+pub const OIDC_TOKEN_REQUESTS_MAX: usize = 32;
+
+/// Requests that wait for the keys of one provider: anybody can send tokens with unknown key ids.
+pub const OIDC_KEYS_WAITERS_MAX: usize = 256;
 
 /// Timeout of a request to an OIDC provider: callers wait for it.
 pub const OIDC_REQUEST_TIMEOUT: Duration = Duration::from_secs(5);

@@ -3,6 +3,8 @@
 //! It only identifies. Valid credentials put an `Arc<Principal>` into the request's extensions, and wrong ones are
 //! rejected. A request without any passes as anonymous: the access rule of its route decides.
 
+mod deadline;
+
 use std::sync::Arc;
 
 use axum::body::Body;
@@ -14,7 +16,8 @@ use http::request::Parts;
 use http::{HeaderValue, StatusCode, header};
 
 use super::endpoint::Purpose;
-use crate::error::GatewayError;
+use crate::error::{ErrorKind, GatewayError};
+use crate::limits::ANONYMOUS_BODY_TIMEOUT;
 use crate::service::Gateway;
 use crate::service::access::{Peer, Principal};
 use crate::service::authentication::{AuthenticationSettings, Authenticator};
@@ -57,10 +60,13 @@ async fn authenticate(State(port): State<Arc<Port>>, request: Request, next: Nex
     let (mut request, body) = request.into_parts();
     let challenge = (port.purpose != Purpose::Grpc).then(|| port.challenge(&request));
     let mut response = match port.identify(&request).await {
-        Ok(principal) => {
-            if let Some(principal) = principal {
-                request.extensions.insert(principal);
-            }
+        Ok(Some(principal)) => {
+            request.extensions.insert(principal);
+            next.run(Request::from_parts(request, body)).await
+        }
+        // Public routes read a body, and a connection with a request in flight is never evicted.
+        Ok(None) => {
+            let body = deadline::within(ANONYMOUS_BODY_TIMEOUT, body);
             next.run(Request::from_parts(request, body)).await
         }
         Err(error) if port.purpose == Purpose::Grpc => {
@@ -89,6 +95,12 @@ impl Port {
         if let Some(header) = authorization(request)
             && !(is_management && management.has_chaos_token(&request.headers))
         {
+            // Browsers attach a cached password unasked, and `server::origin` lets every GET pass.
+            if is_management && !authenticator.uses_oidc() && browser.check_same_origin().is_err() {
+                let message = "Cross-origin request rejected: a page of another origin cannot use a password on the \
+                               management port. Open the URL directly, or use a client such as curl";
+                return Err(GatewayError::new(ErrorKind::Forbidden, message));
+            }
             return authenticator.authenticate(header, browser.address()).await.map(Some);
         }
         // Browsers send a host's cookies to all its ports, and a GET on the management port can change state.

@@ -1,8 +1,11 @@
 //! Authentication through the routers of the ports, with a fake identity source and a mock provider.
 
 mod basic;
+mod floods;
+mod holders;
 mod login;
 mod provider;
+mod revocation;
 mod tokens;
 
 use std::io::Write;
@@ -19,6 +22,7 @@ use tracing::Dispatch;
 use tracing::dispatcher::DefaultGuard;
 
 use super::*;
+use crate::backend::Backend;
 use crate::server::rest_port;
 use crate::service::{AccessPolicy, Address, Call, Operation, Protocol};
 use crate::testing::{FakeBroker, FakeIdentity, conforming};
@@ -57,6 +61,14 @@ impl Write for Log {
 
 impl Server {
     fn start(settings: AuthenticationSettings) -> Self {
+        Self::start_with(settings, Arc::new(FakeBroker::echo(1)), |management| management)
+    }
+
+    fn start_with(
+        settings: AuthenticationSettings,
+        backend: Arc<dyn Backend>,
+        configure: impl FnOnce(Management) -> Management,
+    ) -> Self {
         let log = Log::default();
         let writer = log.clone();
         let subscriber = tracing_subscriber::fmt().with_ansi(false).with_env_filter("skep=debug");
@@ -69,10 +81,9 @@ impl Server {
         clock.pin(NOW * 1000);
         let policy = AccessPolicy { authenticates: true, authorizes: true, ..Default::default() };
         let address = Address { host: "0.0.0.0".to_owned(), port: 26500 };
-        let gateway =
-            Gateway::with_policy(Arc::new(FakeBroker::echo(1)), clock.clone(), address, policy);
+        let gateway = Gateway::with_policy(backend, clock.clone(), address, policy);
         gateway.set_identity(identity.clone());
-        let management = management_of(&gateway);
+        let management = configure(management_of(&gateway));
         let authentication = Authentication::start(&gateway, settings, &management);
         let probe = Router::new().route("/probe", any(probe)).with_state(gateway.clone());
         let rest = conforming(rest_port::router(&gateway, Console::default())).merge(probe.clone());
@@ -96,6 +107,10 @@ impl Server {
         self.send("GET /probe", &[(name, value)]).await
     }
 
+    async fn bearer(&self, token: &str) -> Reply {
+        self.probe("authorization", &format!("Bearer {token}")).await
+    }
+
     fn advance(&self, seconds: i64) {
         self.clock.advance(seconds * 1000);
     }
@@ -106,9 +121,13 @@ impl Server {
 
     /// Whether a stream that this principal has opened may go on.
     fn is_still_authorized(&self, principal: &Arc<Principal>) -> bool {
+        self.call(principal).authorize(Operation::Topology).is_ok()
+    }
+
+    fn call(&self, principal: &Arc<Principal>) -> Call {
         let mut extensions = http::Extensions::new();
         extensions.insert(principal.clone());
-        Call::new(&self.gateway, Protocol::Rest, &extensions).authorize(Operation::Topology).is_ok()
+        Call::new(&self.gateway, Protocol::Rest, &extensions)
     }
 }
 

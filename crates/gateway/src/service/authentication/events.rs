@@ -141,11 +141,11 @@ impl Authenticator {
 
 /// Allows one log line per cause and [`LOGIN_LOG_INTERVAL`].
 #[derive(Default)]
-pub(super) struct LogLimit(Mutex<HashMap<&'static str, (Instant, u64)>>);
+pub(crate) struct LogLimit(Mutex<HashMap<&'static str, (Instant, u64)>>);
 
 impl LogLimit {
     /// The number of lines suppressed since the last one; `None` if this one is suppressed too.
-    pub(super) fn admit(&self, cause: &'static str) -> Option<u64> {
+    pub(crate) fn admit(&self, cause: &'static str) -> Option<u64> {
         let now = Instant::now();
         let mut causes = self.0.lock();
         let (next, suppressed) = causes.entry(cause).or_insert((now, 0));

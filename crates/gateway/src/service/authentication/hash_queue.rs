@@ -1,8 +1,8 @@
 //! The queue in front of password hashing: bounded, fair between addresses, and slow for repeated failures.
 //!
-//! An attempt passes two FIFO lanes. In the lane of its username and address it waits out the backoff of earlier
-//! failures. The lane of its address then lets one attempt at a time ask for the hashing thread, which makes the
-//! addresses take turns. Failures never delay another username, or the same username at another address.
+//! An attempt passes three FIFO lanes. In the lane of its username and address it waits out the backoff of earlier
+//! failures. The lanes of its address and of its site then let one attempt at a time ask for the hashing thread, which
+//! makes them take turns. Failures never delay another username, or the same username at another address.
 
 use std::collections::HashMap;
 use std::hash::Hash;
@@ -19,11 +19,14 @@ use super::digest::Digest;
 use crate::limits::{
     LOGIN_BACKOFF_MAX, LOGIN_BACKOFF_MIN, LOGIN_FAILURES_FREE, LOGIN_FAILURES_KEPT,
     LOGIN_FAILURES_TRACKED_MAX, LOGINS_QUEUED_MAX, LOGINS_QUEUED_PER_ADDRESS_MAX,
-    LOGINS_QUEUED_PER_USER_MAX, LOGINS_QUEUED_SHARED_MAX,
+    LOGINS_QUEUED_PER_SITE_MAX, LOGINS_QUEUED_PER_USER_MAX, LOGINS_QUEUED_SHARED_MAX,
 };
 
 /// An IPv4 address, or the /64 prefix of an IPv6 address, all of which one host can use.
 type Network = Option<IpAddr>;
+
+/// An IPv4 address, or the /48 prefix of an IPv6 address, all of which one customer can use.
+type Site = Option<IpAddr>;
 
 /// The digest of a username, and where the attempt comes from.
 type Source = (Digest, Network);
@@ -32,6 +35,7 @@ pub(super) struct HashQueue(Arc<Mutex<State>>);
 
 struct State {
     queued: usize,
+    sites: Lanes<Site>,
     networks: Lanes<Network>,
     sources: Lanes<Source>,
     /// Consecutive failures, and the time of the last.
@@ -64,6 +68,7 @@ impl HashQueue {
     pub(super) fn new() -> Self {
         Self(Arc::new(Mutex::new(State {
             queued: 0,
+            sites: Lanes(HashMap::new()),
             networks: Lanes(HashMap::new()),
             sources: Lanes(HashMap::new()),
             failures: LruCache::sparse(LOGIN_FAILURES_TRACKED_MAX),
@@ -72,11 +77,13 @@ impl HashQueue {
 
     /// A place in the queue; `None` if the caller's share of it is full.
     pub(super) fn admit(&self, username: Digest, address: Option<IpAddr>) -> Option<Ticket> {
-        let source = (username, address.map(network));
+        let source = (username, address.map(|it| prefix(it, 64)));
+        let site = address.map(|it| prefix(it, 48));
         let mut state = self.0.lock();
         let of_network = state.networks.length(&source.1);
         let limit = if of_network == 0 { LOGINS_QUEUED_MAX } else { LOGINS_QUEUED_SHARED_MAX };
         if state.queued >= limit
+            || state.sites.length(&site) >= LOGINS_QUEUED_PER_SITE_MAX
             || of_network >= LOGINS_QUEUED_PER_ADDRESS_MAX
             || state.sources.length(&source) >= LOGINS_QUEUED_PER_USER_MAX
         {
@@ -86,15 +93,18 @@ impl HashQueue {
         Some(Ticket {
             source_lane: state.sources.enter(source),
             network_lane: state.networks.enter(source.1),
+            site_lane: state.sites.enter(site),
             source,
+            site,
             state: self.0.clone(),
         })
     }
 }
 
-fn network(address: IpAddr) -> IpAddr {
+/// The first `bits` of an IPv6 address. An IPv4 address stays whole.
+fn prefix(address: IpAddr, bits: u32) -> IpAddr {
     match address.to_canonical() {
-        IpAddr::V6(address) => Ipv6Addr::from_bits(address.to_bits() >> 64 << 64).into(),
+        IpAddr::V6(address) => Ipv6Addr::from_bits(address.to_bits() & !(u128::MAX >> bits)).into(),
         address => address,
     }
 }
@@ -103,8 +113,10 @@ fn network(address: IpAddr) -> IpAddr {
 pub(super) struct Ticket {
     state: Arc<Mutex<State>>,
     source: Source,
+    site: Site,
     source_lane: Arc<AsyncMutex<()>>,
     network_lane: Arc<AsyncMutex<()>>,
+    site_lane: Arc<AsyncMutex<()>>,
 }
 
 impl Ticket {
@@ -120,6 +132,7 @@ impl Ticket {
             tokio::time::sleep_until(at + backoff(failures)).await;
         }
         let _network_turn = self.network_lane.lock().await;
+        let _site_turn = self.site_lane.lock().await;
         let is_right = verify.await?;
         if is_right {
             self.state.lock().failures.pop(&self.source);
@@ -137,6 +150,7 @@ impl Drop for Ticket {
         state.queued -= 1;
         state.sources.leave(&self.source);
         state.networks.leave(&self.source.1);
+        state.sites.leave(&self.site);
     }
 }
 
@@ -192,6 +206,17 @@ mod tests {
         });
         join_all(attempts).await;
         assert_eq!(order.into_inner()[..3], [0, 99, 1]);
+    }
+
+    #[test]
+    fn the_networks_of_one_ipv6_site_have_one_share() {
+        let queue = HashQueue::new();
+        let networks = (0..LOGINS_QUEUED_MAX).map(|it| format!("2001:db8:1:{it:x}::1"));
+        let tickets: Vec<_> = networks.filter_map(|address| admit(&queue, 0, &address)).collect();
+        assert_eq!(tickets.len(), LOGINS_QUEUED_PER_SITE_MAX);
+        assert!(admit(&queue, 0, "2001:db8:2::1").is_some());
+        drop(tickets);
+        assert!(queue.0.lock().sites.0.is_empty());
     }
 
     #[test]

@@ -5,7 +5,7 @@
 //! | `basic`, `hash_queue` | passwords of stored users; fair and throttled hashing |
 //! | `oidc` | access tokens, and the authorization code flow |
 //! | `certificate` | TLS client certificates |
-//! | `session` | sessions of browsers |
+//! | `session`, `session_store` | sessions of browsers; their eviction |
 //! | `events` | the one function that receives every login, failure and logout |
 //!
 //! A gateway checks either passwords or tokens, never both. Verified credentials are cached by their digest, so a
@@ -18,6 +18,7 @@ mod events;
 mod hash_queue;
 mod oidc;
 mod session;
+mod session_store;
 mod settings;
 
 use std::net::IpAddr;
@@ -28,7 +29,8 @@ use parking_lot::Mutex;
 
 use self::basic::Passwords;
 use self::digest::{Digest, Mac};
-use self::events::{Attempt, LogLimit, Method, Rejection};
+pub(crate) use self::events::LogLimit;
+use self::events::{Attempt, Method, Rejection};
 pub(crate) use self::oidc::Callback;
 use self::oidc::Provider;
 use self::session::Sessions;
@@ -129,6 +131,12 @@ impl Authenticator {
 
     fn password_hash(&self, username: &str) -> Result<Option<Arc<str>>, GatewayError> {
         self.0.gateway.identity()?.password_hash(username)
+    }
+
+    /// False while the stored users cannot be read: the login survives, and authorization fails closed.
+    fn conflicts_with_stored_user(&self, principal: &Principal) -> bool {
+        let identity = self.0.gateway.identity();
+        identity.and_then(|it| principal.conflicts_with_stored_user(&**it)).unwrap_or(false)
     }
 }
 

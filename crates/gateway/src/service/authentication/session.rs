@@ -1,26 +1,24 @@
 //! Sessions, in the memory of one gateway.
 
-use std::collections::HashMap;
 use std::net::IpAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};
 
-use lru::LruCache;
 use parking_lot::Mutex;
 use tokio::sync::Mutex as AsyncMutex;
 
 use super::digest::{Digest, random_token, sha256};
 use super::oidc::{Grant, provider_unavailable};
+use super::session_store::SessionStore;
 use super::{Attempt, Authenticator, Method, millis};
 use crate::error::GatewayError;
 use crate::limits::{OIDC_RETRY_INTERVAL, SESSIONS_MAX};
 use crate::service::access::{Principal, Revocation};
 
 /// Sessions by the digest of their id.
-pub(super) struct Sessions(Mutex<LruCache<Digest, Arc<Session>>>);
+pub(super) struct Sessions(Mutex<SessionStore<Arc<Session>>>);
 
 struct Session {
-    username: String,
     ends_ms: i64,
     last_used_ms: AtomicI64,
     /// Shared by the session's principals, so that its end also ends their open streams.
@@ -45,31 +43,12 @@ impl Session {
 
 impl Sessions {
     pub(super) fn new() -> Self {
-        Self(Mutex::new(LruCache::sparse(SESSIONS_MAX)))
+        Self(Mutex::new(SessionStore::new()))
     }
 
     fn remove(&self, key: &Digest) -> Option<Arc<Session>> {
-        self.0.lock().pop(key).inspect(|session| session.revocation.revoke())
+        self.0.lock().remove(key).inspect(|session| session.revocation.revoke())
     }
-}
-
-/// The session to evict from a full store: the least recently used one if it has ended, and otherwise that of the
-/// user with the most sessions. One user's logins then cannot displace everybody else.
-fn victim(
-    sessions: &LruCache<Digest, Arc<Session>>,
-    has_ended: impl Fn(&Session) -> bool,
-) -> Option<Digest> {
-    let (oldest, session) = sessions.peek_lru()?;
-    if has_ended(session) {
-        return Some(*oldest);
-    }
-    let mut counts = HashMap::<&str, usize>::new();
-    for (_, session) in sessions.iter() {
-        *counts.entry(&session.username).or_default() += 1;
-    }
-    // Of equal elements `max_by_key` returns the last, which is the least recently used.
-    let most = sessions.iter().max_by_key(|(_, it)| counts.get(it.username.as_str()).copied());
-    most.map(|(key, _)| *key)
 }
 
 impl Authenticator {
@@ -82,8 +61,8 @@ impl Authenticator {
     ) -> String {
         self.succeed(&user, attempt);
         let (id, now_ms) = (random_token(), self.now_ms());
+        let (key, username) = (sha256(id.as_bytes()), user.id.as_str().into());
         let session = Session {
-            username: user.id.clone(),
             ends_ms: now_ms.saturating_add(millis(self.settings().session_max_age)),
             last_used_ms: now_ms.into(),
             revocation: Revocation::default(),
@@ -93,12 +72,11 @@ impl Authenticator {
         session.bind(user);
         let mut sessions = self.0.sessions.0.lock();
         if sessions.len() >= SESSIONS_MAX.get()
-            && let Some(key) = victim(&sessions, |it| self.has_ended(it, now_ms))
-            && let Some(evicted) = sessions.pop(&key)
+            && let Some(evicted) = sessions.evict(|it| self.has_ended(it, now_ms))
         {
             evicted.revocation.revoke();
         }
-        sessions.put(sha256(id.as_bytes()), Arc::new(session));
+        sessions.insert(key, username, Arc::new(session));
         id
     }
 
@@ -110,7 +88,9 @@ impl Authenticator {
     ) -> Result<Option<Arc<Principal>>, GatewayError> {
         let (key, now_ms) = (sha256(id.as_bytes()), self.now_ms());
         let Some(session) = self.0.sessions.0.lock().get(&key).cloned() else { return Ok(None) };
-        if !self.has_ended(&session, now_ms) && !self.has_new_password(&session.principal()) {
+        if !self.has_ended(&session, now_ms)
+            && !self.conflicts_with_stored_user(&session.principal())
+        {
             session.last_used_ms.store(now_ms, Ordering::Relaxed);
             // In a task, because a cancelled refresh would lose a rotated refresh token.
             let is_refreshable = session.grant.is_some() && {
@@ -140,12 +120,6 @@ impl Authenticator {
     fn has_ended(&self, session: &Session, now_ms: i64) -> bool {
         let idle_ms = now_ms.saturating_sub(session.last_used_ms.load(Ordering::Relaxed));
         now_ms >= session.ends_ms || idle_ms >= millis(self.settings().session_idle_timeout)
-    }
-
-    /// False while the stored hash cannot be read: the session survives, and authorization fails closed.
-    fn has_new_password(&self, user: &Principal) -> bool {
-        user.password_hash.is_some()
-            && self.password_hash(&user.id).is_ok_and(|hash| hash != user.password_hash)
     }
 
     /// Refreshes the tokens of a session if that is due. Returns whether a later refresh may succeed.

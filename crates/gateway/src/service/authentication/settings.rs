@@ -45,7 +45,7 @@ impl AuthenticationSettings {
     pub(crate) fn is_https(&self) -> bool {
         let logins = self.providers.iter().filter_map(|provider| provider.login.as_ref());
         let mut urls = (self.public_url.iter().map(HttpUrl::as_str))
-            .chain(logins.map(|login| login.redirect_uri.0.as_str()));
+            .chain(logins.map(|login| login.redirect_uri.text.as_str()));
         urls.any(|url| url.starts_with("https://"))
     }
 }
@@ -73,6 +73,16 @@ pub struct OidcProvider {
     pub claims: ClaimMapping,
     /// Console login, if the provider offers it.
     pub login: Option<OidcLogin>,
+}
+
+impl OidcProvider {
+    /// Whether the logins of two issuers return to the same path, so that only `iss` tells them apart.
+    #[must_use]
+    pub fn shares_callback_with(&self, other: &Self) -> bool {
+        let logins = self.login.as_ref().zip(other.login.as_ref());
+        self.issuer != other.issuer
+            && logins.is_some_and(|(own, other)| own.redirect_uri.name == other.redirect_uri.name)
+    }
 }
 
 /// The claims that identify a caller.
@@ -183,19 +193,23 @@ impl FromStr for HttpUrl {
     }
 }
 
-/// The URL of [`CALLBACK_PATH`]. `{baseUrl}` stands for the URL of the REST port.
+/// The URL of [`CALLBACK_PATH`], or of a name below it. `{baseUrl}` stands for the URL of the REST port.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct RedirectUri(String);
+pub struct RedirectUri {
+    text: String,
+    /// The path segment after [`CALLBACK_PATH`].
+    pub(super) name: Option<String>,
+}
 
 impl RedirectUri {
     pub(crate) fn resolve(&self, base_url: &str) -> String {
-        self.0.replace("{baseUrl}", base_url)
+        self.text.replace("{baseUrl}", base_url)
     }
 }
 
 impl Default for RedirectUri {
     fn default() -> Self {
-        Self(format!("{{baseUrl}}{CALLBACK_PATH}"))
+        Self { text: format!("{{baseUrl}}{CALLBACK_PATH}"), name: None }
     }
 }
 
@@ -203,12 +217,20 @@ impl FromStr for RedirectUri {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        let uri = Self(text.trim().to_owned());
-        if !uri.resolve("http://localhost").parse::<HttpUrl>()?.url.path().ends_with(CALLBACK_PATH)
-        {
-            return Err(format!("expected a URL whose path ends with {CALLBACK_PATH}"));
+        let uri = Self { text: text.trim().to_owned(), name: None };
+        let url = uri.resolve("http://localhost").parse::<HttpUrl>()?.url;
+        if url.path().ends_with(CALLBACK_PATH) {
+            return Ok(uri);
         }
-        Ok(uri)
+        let name = url.path().rsplit_once(&format!("{CALLBACK_PATH}/")).map(|(_, name)| name);
+        let is_name = |it: &&str| !it.is_empty() && it.bytes().all(|it| it.is_ascii_alphanumeric());
+        let name = name.filter(is_name).ok_or_else(|| {
+            format!(
+                "expected a URL whose path ends with {CALLBACK_PATH}, or with {CALLBACK_PATH}/NAME of letters and \
+                 digits"
+            )
+        })?;
+        Ok(Self { name: Some(name.to_owned()), ..uri })
     }
 }
 

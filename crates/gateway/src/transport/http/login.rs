@@ -97,6 +97,7 @@ mod tests {
             "/oauth2/authorization/{provider}",
             "/post-logout",
             "/sso-callback",
+            "/sso-callback/{name}",
             "/operate",
             "/operate/",
             "/operate/{path}",

@@ -17,7 +17,7 @@ use url::form_urlencoded;
 
 use self::browser::{Browser, LOGIN_COOKIE, SESSION_COOKIE};
 use crate::error::{ErrorKind, GatewayError};
-use crate::limits::{CREDENTIALS_BYTES_MAX, LOGIN_NEXT_BYTES_MAX};
+use crate::limits::{ANONYMOUS_BODY_TIMEOUT, CREDENTIALS_BYTES_MAX, LOGIN_NEXT_BYTES_MAX};
 use crate::service::Gateway;
 use crate::service::access::Principal;
 use crate::service::authentication::{Authenticator, CALLBACK_PATH, Callback};
@@ -39,6 +39,8 @@ pub(crate) fn routes() -> Vec<Route> {
         route("GET /oauth2/authorization/{provider}", "Start an OIDC login", start).responds(303, None)
             .errors(&[400, 404]).note("The query parameter `next` is the local path to open after the login."),
         route("GET /sso-callback", "Complete an OIDC login", callback).responds(303, None).errors(&[401, 404]),
+        route("GET /sso-callback/{name}", "Complete an OIDC login at one of several providers", callback)
+            .responds(303, None).errors(&[401, 404]),
         route("GET /post-logout", "Return from the provider's logout", post_logout).responds(303, None),
     ].map(Route::public).into())])
 }
@@ -59,6 +61,11 @@ const NO_STORE: (header::HeaderName, &str) = (header::CACHE_CONTROL, "no-store")
 pub(crate) fn ignores_credentials(path: &str) -> bool {
     ["/login", "/logout", CALLBACK_PATH, "/post-logout"].contains(&path)
         || path.starts_with("/oauth2/authorization/")
+        || callback_name(path).is_some()
+}
+
+fn callback_name(path: &str) -> Option<&str> {
+    path.strip_prefix(CALLBACK_PATH)?.strip_prefix('/')
 }
 
 fn protected(request: &Parts) -> Result<(&Authenticator, Browser<'_>), GatewayError> {
@@ -111,7 +118,9 @@ async fn log_in(request: Request) -> Result<Response, GatewayError> {
     let (authenticator, browser) = protected(&request)?;
     browser.check_same_origin()?;
     let form = to_bytes(body, CREDENTIALS_BYTES_MAX).await.map_err(|_| {
-        GatewayError::invalid(format!("Expected a form of at most {CREDENTIALS_BYTES_MAX} bytes"))
+        GatewayError::invalid(format!(
+            "Expected a form of at most {CREDENTIALS_BYTES_MAX} bytes within {ANONYMOUS_BODY_TIMEOUT:?}"
+        ))
     })?;
     // The Node SDK sends both in the query.
     let fields = ["username", "password"].map(|it| field(&form, it).or(parameter(&request, it)));
@@ -181,8 +190,9 @@ async fn callback(request: Request) -> Result<Response, GatewayError> {
     let (authenticator, browser) = protected(&request)?;
     let [state, code, error, issuer] =
         ["state", "code", "error", "iss"].map(|name| parameter(&request, name));
+    let name = callback_name(request.uri.path()).map(str::to_owned);
     let (callback, secret) =
-        (Callback { state, code, error, issuer }, browser.cookie(LOGIN_COOKIE));
+        (Callback { name, state, code, error, issuer }, browser.cookie(LOGIN_COOKIE));
     let (session, next) =
         authenticator.finish_login(&callback, secret.as_deref(), browser.address()).await?;
     Ok(replace_session(authenticator, &browser, &session, Redirect::to(&next)).await)

@@ -25,6 +25,7 @@ use std::sync::{Arc, OnceLock};
 use axum::Router;
 
 use self::route::{READ, Route, Rule, route};
+use crate::service::authentication::LogLimit;
 use crate::service::{Gateway, Operation};
 use crate::transport::http::problem;
 pub use faults::Chaos;
@@ -46,6 +47,7 @@ struct Inner {
     chaos: OnceLock<Chaos>,
     records: OnceLock<Arc<dyn PullRecords>>,
     recovery_token: OnceLock<String>,
+    wrong_tokens: LogLimit,
 }
 
 impl Management {
@@ -65,6 +67,7 @@ impl Management {
                 chaos,
                 records,
                 recovery_token,
+                wrong_tokens: LogLimit::default(),
             }),
         }
     }

@@ -22,7 +22,19 @@ pub(super) fn admits(
     request: &Request,
 ) -> Result<bool, GatewayError> {
     let Some(given) = request.headers().get(HEADER) else { return Ok(false) };
+    let peer = request.extensions().get::<Peer>().map(|it| it.address);
+    let (address, caller) = (peer.map(|it| it.to_string()), Caller::authenticated("", false, peer));
     let token = management.inner.recovery_token.get();
+    if !token.is_some_and(|token| given.as_bytes().ct_eq(token.as_bytes()).into()) {
+        // Anybody can send one, so it is a failed login: throttled, and without a path that would make each distinct.
+        let cause = "wrong-recovery-token";
+        let reason = "Expected the token of this node's --recovery-token-file";
+        if let Some(suppressed) = management.inner.wrong_tokens.admit(cause) {
+            tracing::warn!(address, cause, suppressed, "authentication failed: {reason}");
+        }
+        management.gateway().audit(&caller, "login", "recovery", Some(cause));
+        return Err(GatewayError::new(ErrorKind::Unauthenticated, reason));
+    }
     let is_repair = matches!(
         operation,
         Operation::ReadMetrics
@@ -32,26 +44,15 @@ pub(super) fn admits(
             | Operation::ControlPartitions
             | Operation::SetLogLevel
     );
-    let denial = if !token.is_some_and(|token| given.as_bytes().ct_eq(token.as_bytes()).into()) {
-        Some((
-            ErrorKind::Unauthenticated,
-            "Expected the token of this node's --recovery-token-file",
-        ))
-    } else if !management.gateway().is_identity_unavailable() {
-        Some((
-            ErrorKind::Forbidden,
-            "The recovery token is valid only while the identity data is unavailable; log in",
-        ))
+    let denial = if !management.gateway().is_identity_unavailable() {
+        Some("The recovery token is valid only while the identity data is unavailable; log in")
     } else if !is_repair {
-        Some((
-            ErrorKind::Forbidden,
+        Some(
             "The recovery token allows only status, cluster changes, partition control and log levels",
-        ))
+        )
     } else {
         None
     };
-    let peer = request.extensions().get::<Peer>().map(|it| it.address);
-    let address = peer.map(|it| it.to_string());
     let (method, path) = (request.method().as_str(), request.uri().path());
     tracing::warn!(
         method,
@@ -60,9 +61,6 @@ pub(super) fn admits(
         is_accepted = denial.is_none(),
         "request with a recovery token"
     );
-    let (caller, reason) = (Caller::authenticated("", false, peer), denial.map(|(_, it)| it));
-    // Anybody can send a wrong token, so that counts as a failed login.
-    let action = if denial.is_some() { "login" } else { "use_recovery_token" };
-    management.gateway().audit(&caller, action, &format!("{method} {path}"), reason);
-    denial.map_or(Ok(true), |(kind, reason)| Err(GatewayError::new(kind, reason)))
+    management.gateway().audit(&caller, "use_recovery_token", &format!("{method} {path}"), denial);
+    denial.map_or(Ok(true), |reason| Err(GatewayError::new(ErrorKind::Forbidden, reason)))
 }

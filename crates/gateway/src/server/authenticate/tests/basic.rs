@@ -202,3 +202,15 @@ async fn behind_https_the_cookie_is_secure_and_bound_to_the_host() {
     assert_eq!(server.probe("cookie", &cookie).await.status, 200);
     assert_eq!(server.probe("cookie", cookie.strip_prefix("__Host-").unwrap()).await.status, 401);
 }
+
+#[tokio::test]
+async fn other_origins_cannot_use_a_cached_password_on_the_management_port() {
+    let server = with_ada(Default::default()).await;
+    let header = basic("ada:pä:ss word");
+    for (site, status) in [("cross-site", 403), ("same-site", 403), ("none", 200)] {
+        let headers = [("authorization", header.as_str()), ("sec-fetch-site", site)];
+        let reply = send(&server.management, request("GET /probe", &headers, "")).await;
+        assert_eq!(reply.status, status, "{site}");
+        assert_eq!(server.send("POST /probe", &headers).await.status, 200, "for CORS origins");
+    }
+}

@@ -11,7 +11,7 @@ use super::provider::{MockProvider, base64url, serve, with};
 use super::*;
 
 /// A login that has reached the provider.
-struct Started {
+pub(super) struct Started {
     parameters: HashMap<String, String>,
     cookie: String,
 }
@@ -20,7 +20,7 @@ fn query(url: &str) -> HashMap<String, String> {
     url::Url::parse(url).unwrap().query_pairs().into_owned().collect()
 }
 
-async fn start(server: &Server, cookie: &str) -> Started {
+pub(super) async fn start(server: &Server, cookie: &str) -> Started {
     let endpoint = "GET /oauth2/authorization/test?next=%2Fconsole%2Ftasks%3Fa%3D1";
     let reply = server.send(endpoint, &[("cookie", cookie)]).await;
     assert_eq!(reply.status, 303, "{}", reply.body);
@@ -28,7 +28,7 @@ async fn start(server: &Server, cookie: &str) -> Started {
 }
 
 /// Prepares the provider's next token response, which is valid for five minutes.
-fn issue(server: &Server, provider: &MockProvider, id_claims: Value, groups: Value) {
+pub(super) fn issue(server: &Server, provider: &MockProvider, id_claims: Value, groups: Value) {
     let exp = server.clock.now_ms() / 1000 + 300;
     let id_claims = with(json!({"aud": "console", "typ": "ID", "exp": exp}), id_claims);
     provider.state.lock().tokens = Some(json!({
@@ -37,12 +37,12 @@ fn issue(server: &Server, provider: &MockProvider, id_claims: Value, groups: Val
     }));
 }
 
-async fn finish(server: &Server, started: &Started, more: &str) -> Reply {
+pub(super) async fn finish(server: &Server, started: &Started, more: &str) -> Reply {
     let endpoint = format!("GET /sso-callback?state={}&{more}", started.parameters["state"]);
     server.send(&endpoint, &[("cookie", &started.cookie), ("sec-fetch-site", "cross-site")]).await
 }
 
-async fn log_in(server: &Server, provider: &MockProvider) -> String {
+pub(super) async fn log_in(server: &Server, provider: &MockProvider) -> String {
     let started = start(server, "").await;
     issue(server, provider, json!({"nonce": started.parameters["nonce"]}), json!(["sales"]));
     let reply = finish(server, &started, "code=abc").await;
@@ -180,4 +180,101 @@ async fn a_session_is_refreshed_survives_an_outage_and_ends_when_the_provider_re
     server.advance(280);
     assert_eq!(probe().await.status, 401);
     assert!(!server.is_still_authorized(&streaming) && server.log().contains("invalid_grant"));
+}
+
+#[tokio::test]
+async fn the_id_token_of_a_logout_is_no_access_token_at_any_gateway() {
+    let provider = MockProvider::start().await;
+    let mut settings = provider.settings();
+    settings.audiences = vec!["console".to_owned()];
+    let server = serve([settings.clone()]);
+    // Unlike Keycloak, this provider does not mark ID tokens. A refreshed one has no nonce.
+    let started = start(&server, "").await;
+    issue(
+        &server,
+        &provider,
+        json!({"nonce": started.parameters["nonce"], "typ": null}),
+        json!([]),
+    );
+    let cookie = finish(&server, &started, "code=abc").await.cookie();
+    server.advance(280);
+    issue(&server, &provider, json!({"typ": null}), json!([]));
+    assert_eq!(server.probe("cookie", &cookie).await.status, 200);
+    assert_eq!(provider.state.lock().token_requests.len(), 2);
+    let logout = server.send("POST /logout", &[("cookie", &cookie)]).await;
+    let hint = &query(logout.body["url"].as_str().unwrap())["id_token_hint"];
+    drop(server);
+
+    let other = serve([settings]);
+    let reply = other.bearer(hint).await;
+    assert!(
+        reply.body["detail"].to_string().contains("Expected an access token"),
+        "{}",
+        reply.body
+    );
+    let of_other_login = provider.token(json!({"aud": "console", "nonce": "n-0S6_WzA2Mj"}));
+    assert_eq!(other.bearer(&of_other_login).await.status, 200);
+}
+
+#[tokio::test]
+async fn with_several_providers_the_path_or_iss_must_name_the_one_of_the_login() {
+    let (provider, other) = (MockProvider::start().await, MockProvider::start().await);
+    let iss = format!("&iss={}", provider.issuer);
+    for (names, path, more, expected) in [
+        (["", ""], "", iss.as_str(), None),
+        (["", ""], "", "", Some("redirect URI of its own")),
+        (["", "/other"], "", "", None),
+        (["", "/other"], "/other", "", Some("another issuer")),
+        (["/test", ""], "/test", "", None),
+        (["/test", ""], "", "", Some("another issuer")),
+    ] {
+        let mut settings = [provider.settings(), other.settings()];
+        settings[1].id = "other".to_owned();
+        for (settings, name) in settings.iter_mut().zip(names) {
+            let uri = format!("{{baseUrl}}/sso-callback{name}");
+            settings.login.as_mut().unwrap().redirect_uri = uri.parse().unwrap();
+        }
+        let server = serve(settings);
+        let Started { parameters, cookie } = start(&server, "").await;
+        assert!(parameters["redirect_uri"].ends_with(&format!("/sso-callback{}", names[0])));
+        issue(&server, &provider, json!({"nonce": parameters["nonce"]}), json!([]));
+        let endpoint =
+            format!("GET /sso-callback{path}?state={}&code=abc{more}", parameters["state"]);
+        let reply = server.send(&endpoint, &[("cookie", &cookie)]).await;
+        let has_sent_code = provider.state.lock().token_requests.pop().is_some();
+        assert_eq!(has_sent_code, expected.is_none(), "{names:?} {path}");
+        if let Some(expected) = expected {
+            assert!(reply.body["detail"].to_string().contains(expected), "{}", reply.body);
+        } else {
+            let logout = server.send("POST /logout", &[("cookie", &reply.cookie())]).await;
+            let back = &query(logout.body["url"].as_str().unwrap())["post_logout_redirect_uri"];
+            assert_eq!(back, "http://skep.example:8080/post-logout");
+        }
+    }
+}
+
+#[tokio::test]
+async fn the_id_token_names_the_user_and_a_refresh_cannot_rename_a_session() {
+    let provider = MockProvider::start().await;
+    let server = serve([provider.settings()]);
+    // Each access token names `ada`.
+    let log_in_as = async |name: Value| {
+        let started = start(&server, "").await;
+        let id_claims = json!({"nonce": started.parameters["nonce"]});
+        let mut id_claims = provider.claims(with(id_claims, json!({"aud": "console"})));
+        id_claims["preferred_username"] = name;
+        issue(&server, &provider, json!({}), json!([]));
+        provider.state.lock().tokens.as_mut().unwrap()["id_token"] =
+            provider.key.sign("ES256", "main", &id_claims).into();
+        finish(&server, &started, "code=abc").await.cookie()
+    };
+    let (nameless, grace) = (log_in_as(Value::Null).await, log_in_as("grace".into()).await);
+    assert_eq!(server.probe("cookie", &nameless).await.principal().id, "ada");
+    let streaming = server.probe("cookie", &grace).await.principal();
+    assert_eq!(streaming.id, "grace");
+
+    server.advance(280);
+    issue(&server, &provider, json!({"preferred_username": "root"}), json!([]));
+    assert_eq!(server.probe("cookie", &grace).await.status, 401);
+    assert!(!server.is_still_authorized(&streaming) && server.log().contains("renamed"));
 }

@@ -61,7 +61,11 @@ impl Key {
     }
 
     pub(super) fn sign(&self, algorithm: &str, id: &str, claims: &Value) -> String {
-        let header = json!({"alg": algorithm, "typ": "JWT", "kid": id});
+        self.sign_as("JWT", algorithm, id, claims)
+    }
+
+    pub(super) fn sign_as(&self, kind: &str, algorithm: &str, id: &str, claims: &Value) -> String {
+        let header = json!({"alg": algorithm, "typ": kind, "kid": id});
         let message =
             format!("{}.{}", base64url(header.to_string()), base64url(claims.to_string()));
         let random = SystemRandom::new();
@@ -94,11 +98,15 @@ pub(super) struct MockProvider {
     pub(super) issuer: String,
     pub(super) key: Key,
     pub(super) state: Mutex<MockState>,
+    /// Code exchanges wait while a test holds this lock.
+    pub(super) exchanges: tokio::sync::Mutex<()>,
 }
 
 #[derive(Default)]
 pub(super) struct MockState {
     pub(super) is_down: bool,
+    /// Fields that replace those of the discovery document.
+    pub(super) discovery: serde_json::Map<String, Value>,
     pub(super) keys: Vec<Value>,
     pub(super) additional_keys: Vec<Value>,
     pub(super) key_fetches: usize,
@@ -114,8 +122,12 @@ impl MockProvider {
         let issuer = format!("http://{}/realms/test", listener.local_addr().unwrap());
         let key = Key::ec();
         let keys = vec![with(key.jwk("main"), json!({"use": "sig", "alg": "ES256"}))];
-        let provider =
-            Arc::new(Self { issuer, key, state: MockState { keys, ..Default::default() }.into() });
+        let provider = Arc::new(Self {
+            issuer,
+            key,
+            state: MockState { keys, ..Default::default() }.into(),
+            exchanges: Default::default(),
+        });
         let router = Router::new()
             .route("/realms/test/{*path}", get(document))
             .route("/realms/test/token", post(token))
@@ -165,10 +177,13 @@ async fn document(State(provider): State<Arc<MockProvider>>, uri: http::Uri) -> 
     let (issuer, mut state) = (&provider.issuer, provider.state.lock());
     let document = match uri.path().rsplit('/').next().unwrap() {
         _ if state.is_down => return StatusCode::BAD_GATEWAY.into_response(),
-        "openid-configuration" => json!({
-            "issuer": issuer, "jwks_uri": format!("{issuer}/certs"), "token_endpoint": format!("{issuer}/token"),
-            "authorization_endpoint": format!("{issuer}/auth"), "end_session_endpoint": format!("{issuer}/logout"),
-        }),
+        "openid-configuration" => with(
+            json!({
+                "issuer": issuer, "jwks_uri": format!("{issuer}/certs"), "token_endpoint": format!("{issuer}/token"),
+                "authorization_endpoint": format!("{issuer}/auth"), "end_session_endpoint": format!("{issuer}/logout"),
+            }),
+            state.discovery.clone().into(),
+        ),
         "certs" => {
             state.key_fetches += 1;
             json!({"keys": state.keys})
@@ -183,6 +198,9 @@ async fn token(
     headers: HeaderMap,
     form: String,
 ) -> Response {
+    if form.contains("grant_type=authorization_code") {
+        drop(provider.exchanges.lock().await);
+    }
     let mut state = provider.state.lock();
     let mut form: HashMap<_, _> = form_urlencoded::parse(form.as_bytes()).into_owned().collect();
     let header = headers.get("authorization").map(|it| it.to_str().unwrap().to_owned());

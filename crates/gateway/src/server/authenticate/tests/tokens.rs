@@ -9,12 +9,6 @@ use crate::limits::{CREDENTIALS_BYTES_MAX, LOGIN_LOG_INTERVAL, OIDC_KEYS_REFRESH
 use crate::proto::{TopologyRequest, TopologyResponse};
 use crate::server::{ListenAddresses, Listeners};
 
-impl Server {
-    async fn bearer(&self, token: &str) -> Reply {
-        self.probe("authorization", &format!("Bearer {token}")).await
-    }
-}
-
 /// Moves the timers of background tasks and of the log forward.
 async fn skip(time: std::time::Duration) {
     tokio::time::pause();
@@ -67,6 +61,15 @@ async fn bad_tokens_get_401_and_the_log_says_what_was_expected() {
         (token(json!({"iss": "https://sts.windows.net/hush/"})), "version 1"),
         (token(json!({"iss": "http://hush:8080/realms/test"})), "under another name"),
         (token(json!({"typ": "ID"})), "Expected an access token"),
+        (provider.key.sign_as("logout+jwt", "ES256", "main", &claims), "Expected an access token"),
+        (
+            provider.key.sign_as("application/Logout+JWT", "ES256", "main", &claims),
+            "Expected an access token",
+        ),
+        (
+            token(json!({"events": {"http://schemas.openid.net/event/backchannel-logout": {}}})),
+            "Expected an access token",
+        ),
         (
             provider.token(json!({"preferred_username": null})),
             r#"["client_id", "preferred_username"]"#,
@@ -171,6 +174,21 @@ async fn explicit_uris_need_no_discovery_and_a_discovered_issuer_must_match() {
     drop(server);
     settings.jwk_set_uri = format!("{}/certs", provider.issuer).parse().ok();
     assert_eq!(serve([settings]).bearer(&token).await.status, 200);
+}
+
+#[tokio::test]
+async fn a_discovered_endpoint_without_tls_is_named_once_if_it_is_used() {
+    let provider = MockProvider::start().await;
+    for field in ["token_endpoint", "end_session_endpoint"] {
+        provider.state.lock().discovery.insert(field.to_owned(), "http://id.invalid/".into());
+    }
+    let mut settings = provider.settings();
+    settings.login.as_mut().unwrap().end_session_uri = "https://id.invalid/".parse().ok();
+    let server = serve([settings]);
+    assert_eq!(server.bearer(&provider.token(json!({}))).await.status, 200);
+    let log = server.log();
+    assert!(log.contains("token_endpoint has no TLS"), "{log}");
+    assert_eq!(log.matches("has no TLS").count(), 1, "{log}");
 }
 
 #[tokio::test]

@@ -2,26 +2,27 @@
 
 use serde_json::Value;
 
+use super::Holder;
 use crate::service::access::Principal;
 use crate::service::authentication::{
     Authenticator, Claim, ClaimMapping, OidcProvider, Rejection, check_name, millis,
 };
 
 impl Authenticator {
-    /// `is_login` says that a person has logged in, so the client id claim does not count.
     pub(super) fn principal(
         &self,
         provider: &OidcProvider,
+        holder: &Holder,
         claims: Value,
         exp_ms: i64,
-        is_login: bool,
     ) -> Result<Principal, Rejection> {
         let mapping = &provider.claims;
-        let (name, is_client) = name(mapping, &claims, is_login)?;
+        let (name, is_client) = (&holder.name, holder.is_client);
         check_name(name)?;
         let id = format!("{}{name}", mapping.name_prefix);
         check_name(&id)?;
-        if !is_client && !mapping.links_stored_users && self.password_hash(&id)?.is_some() {
+        let excludes_stored_user = !is_client && !mapping.links_stored_users;
+        if excludes_stored_user && self.password_hash(&id)?.is_some() {
             let message = "The token's username belongs to a stored user";
             return Err(Rejection::new("stored-user", message).advising(
                 "The token would get that user's rights. If the provider's users are the same people, set \
@@ -39,33 +40,12 @@ impl Authenticator {
             id,
             is_client,
             groups,
+            excludes_stored_user,
             claims: Some(claims),
             expires_ms: Some(exp_ms.saturating_add(millis(provider.clock_skew))),
             ..Principal::default()
         })
     }
-}
-
-/// The holder's name, and whether it is a client.
-fn name<'a>(
-    mapping: &ClaimMapping,
-    claims: &'a Value,
-    is_login: bool,
-) -> Result<(&'a str, bool), Rejection> {
-    let client = mapping.client_id.as_ref().filter(|_| !is_login).map(|claim| (claim, true));
-    let user = Some((&mapping.username, false));
-    let order = if mapping.prefers_username { [user, client] } else { [client, user] };
-    for (claim, is_client) in order.into_iter().flatten() {
-        match claim.select(claims)[..] {
-            [] => {}
-            [Value::String(name)] => return Ok((name, is_client)),
-            _ => return Err(invalid_claim(claim, "one string")),
-        }
-    }
-    let names: Vec<&str> = order.iter().flatten().map(|(claim, _)| claim.name.as_str()).collect();
-    Err(Rejection::new("no-name", "The token names neither a user nor a client").advising(format!(
-        "Expected one of the claims {names:?} (--oidc-username-claim, --oidc-client-id-claim)"
-    )))
 }
 
 fn group_values<'a>(claim: &Claim, claims: &'a Value) -> impl Iterator<Item = &'a Value> + use<'a> {
@@ -80,7 +60,7 @@ fn groups(claim: &Claim, prefix: &str, claims: &Value) -> Result<Vec<String>, Re
     groups.collect::<Option<_>>().ok_or_else(|| invalid_claim(claim, "a list of strings"))
 }
 
-fn invalid_claim(claim: &Claim, expected: &str) -> Rejection {
+pub(super) fn invalid_claim(claim: &Claim, expected: &str) -> Rejection {
     Rejection::new("invalid-claim", "A claim of the token has the wrong type")
         .advising(format!("Expected the claim '{}' to be {expected}", claim.name))
 }

@@ -5,10 +5,11 @@ use std::sync::Arc;
 use serde_json::Value;
 use skep_http::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, HeaderValue};
 use skep_http::{Endpoint, Method, Request, StatusCode, basic_auth};
+use tokio::sync::Semaphore;
 use url::form_urlencoded::{Serializer, byte_serialize};
 
-use super::Provider;
 use super::token::{Token, Unverified};
+use super::{Holder, Provider};
 use crate::limits::{EXCERPT_CHARS_MAX, OIDC_REFRESH_MARGIN};
 use crate::service::access::Principal;
 use crate::service::authentication::{
@@ -20,8 +21,11 @@ pub(in crate::service::authentication) struct Grant {
     provider: Arc<Provider>,
     login: OidcLogin,
     redirect_uri: String,
+    /// The latest ID token with the login's nonce. A logout shows it to the browser, so the API has to reject it.
     id_token: String,
     id_claims: Value,
+    /// Whom the code exchange has named.
+    user: Option<Holder>,
     refresh_token: Option<String>,
     /// When the next refresh is due; `None` if there can be none.
     pub(in crate::service::authentication) refresh_at_ms: Option<i64>,
@@ -29,8 +33,17 @@ pub(in crate::service::authentication) struct Grant {
 
 impl Grant {
     pub(super) fn new(provider: Arc<Provider>, login: OidcLogin, redirect_uri: String) -> Self {
-        let (id_token, id_claims, refresh_token, refresh_at_ms) = Default::default();
-        Self { provider, login, redirect_uri, id_token, id_claims, refresh_token, refresh_at_ms }
+        let (id_token, id_claims, user, refresh_token, refresh_at_ms) = Default::default();
+        Self {
+            provider,
+            login,
+            redirect_uri,
+            id_token,
+            id_claims,
+            user,
+            refresh_token,
+            refresh_at_ms,
+        }
     }
 
     /// The URL of RP-initiated logout, if the provider has one and it is enabled.
@@ -46,13 +59,27 @@ impl Grant {
         Some(url.into())
     }
 
-    /// Calls the token endpoint.
-    async fn request(&self, parameters: &[(&str, &str)]) -> Result<Value, Rejection> {
+    /// Calls the token endpoint, with one of `permits`.
+    async fn request(
+        &self,
+        permits: &Arc<Semaphore>,
+        parameters: &[(&str, &str)],
+    ) -> Result<Value, Rejection> {
         let Self { provider, login, .. } = self;
+        let permit = permits.clone().try_acquire_owned().map_err(|_| {
+            let message = "Too many requests are waiting for tokens of the OIDC provider";
+            Rejection::unavailable("token-queue-full", message)
+        })?;
         let url = provider.endpoint(login.token_uri.as_ref(), "token_endpoint").await?;
         let endpoint = Endpoint::parse(url.as_str());
         let endpoint = endpoint.map_err(|error| provider.unavailable(&error.to_string()))?;
-        let response = provider.send(token_request(endpoint, login, parameters)).await;
+        let (sender, request) = (provider.clone(), token_request(endpoint, login, parameters));
+        // In a task, so that a caller cannot free its permit by disconnecting.
+        let response = tokio::spawn(async move {
+            let _permit = permit;
+            sender.send(request).await
+        });
+        let response = response.await.unwrap_or_else(|aborted| Err(aborted.to_string()));
         let response = response.map_err(|error| provider.unavailable(&error))?;
         let body: Value = serde_json::from_slice(&response.body).unwrap_or_default();
         match response.status {
@@ -114,7 +141,7 @@ impl Authenticator {
             ("redirect_uri", grant.redirect_uri.as_str()),
             ("code_verifier", verifier),
         ];
-        let tokens = grant.request(&parameters).await?;
+        let tokens = grant.request(&grant.provider.exchanges, &parameters).await?;
         if !tokens["id_token"].is_string() {
             let message = "Expected an ID token from the OIDC provider, but it sent none";
             return Err(Rejection::new("no-id-token", message));
@@ -128,7 +155,7 @@ impl Authenticator {
     ) -> Result<Principal, Rejection> {
         let refresh_token = grant.refresh_token.as_deref().unwrap_or_default();
         let parameters = [("grant_type", "refresh_token"), ("refresh_token", refresh_token)];
-        let tokens = grant.request(&parameters).await?;
+        let tokens = grant.request(&grant.provider.refreshes, &parameters).await?;
         let subject = grant.id_claims["sub"].clone();
         self.accept(grant, &tokens, ("sub", subject)).await
     }
@@ -158,21 +185,30 @@ impl Authenticator {
                 return Err(Rejection::new("wrong-id-token", message));
             }
             expiries.push(token.exp_ms);
-            (grant.id_token, grant.id_claims) = (text.to_owned(), token.claims);
+            if token.is_of_own_login() {
+                text.clone_into(&mut grant.id_token);
+            }
+            grant.id_claims = token.claims;
+        }
+        let access_token = grant.access_token(tokens, now_ms).await?;
+        expiries.extend(access_token.as_ref().map(|token| token.exp_ms));
+        let access_claims = access_token.map(|token| token.claims).unwrap_or_default();
+        let settings = &grant.provider.settings;
+        let user = Holder::of_login(&settings.claims, &grant.id_claims, &access_claims)?;
+        if grant.user.as_ref().is_some_and(|first| *first != user) {
+            let message = "The username has changed since the login: log in again";
+            return Err(Rejection::new("renamed", message));
         }
         let mut claims = grant.id_claims.as_object().cloned().unwrap_or_default();
-        if let Some(Token { claims: Value::Object(more), exp_ms, .. }) =
-            grant.access_token(tokens, now_ms).await?
-        {
+        if let Value::Object(more) = access_claims {
             claims.extend(more.into_iter().filter(|(name, _)| name != "sub"));
-            expiries.push(exp_ms);
         }
         let exp_ms = expiries.into_iter().min().ok_or_else(|| {
             Rejection::new("no-expiry", "Expected tokens with an expiry from the OIDC provider")
         })?;
         let margin_ms = millis(OIDC_REFRESH_MARGIN).min(exp_ms.saturating_sub(now_ms) / 4);
         grant.refresh_at_ms = grant.refresh_token.as_ref().map(|_| exp_ms - margin_ms.max(0));
-        self.principal(&grant.provider.settings, claims.into(), exp_ms, true)
+        self.principal(settings, grant.user.insert(user), claims.into(), exp_ms)
     }
 }
 

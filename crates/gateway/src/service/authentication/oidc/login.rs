@@ -19,9 +19,12 @@ use crate::limits::OIDC_LOGIN_TIMEOUT;
 use crate::service::access::Principal;
 use crate::service::authentication::digest::{base64url, random_token, sha256};
 use crate::service::authentication::{
-    Attempt, Authenticator, Method, OidcLogin, Rejection, millis,
+    Attempt, Authenticator, CALLBACK_PATH, Method, OidcLogin, OidcProvider, Rejection, millis,
 };
 use crate::service::validate::excerpt;
+
+/// Marks the ID tokens of console logins, so that no gateway takes one for an access token.
+pub(super) const NONCE_PREFIX: &str = "skep-login-";
 
 /// The content of the `state` parameter.
 #[derive(Serialize, Deserialize)]
@@ -33,8 +36,10 @@ struct Pending {
     salt: String,
 }
 
-/// The query parameters of the provider's redirect.
+/// The provider's redirect.
 pub(crate) struct Callback {
+    /// The path segment after `/sso-callback`.
+    pub(crate) name: Option<String>,
     pub(crate) state: Option<String>,
     pub(crate) code: Option<String>,
     pub(crate) error: Option<String>,
@@ -81,7 +86,7 @@ impl Authenticator {
             .append_pair("redirect_uri", &pending.redirect_uri)
             .append_pair("scope", &scopes.join(" "))
             .append_pair("state", &format!("{payload}.{}", derive("state")))
-            .append_pair("nonce", &derive("nonce"))
+            .append_pair("nonce", &self.nonce(&payload, &secret))
             .append_pair("code_challenge", &base64url(sha256(derive("verifier").as_bytes())))
             .append_pair("code_challenge_method", "S256")
             .extend_pairs(login.resources.iter().map(|resource| ("resource", resource)))
@@ -115,22 +120,48 @@ impl Authenticator {
         let pending = json.and_then(|json| serde_json::from_slice::<Pending>(&json).ok());
         let pending = pending.filter(|it| self.now_ms() < it.expires_ms).ok_or_else(wrong_state)?;
         let (provider, login) = self.login_provider(&pending.provider).ok_or_else(wrong_state)?;
-        let settings = &provider.settings;
-        if settings.issuer.is_some()
-            && callback.issuer.as_ref().is_some_and(|issuer| !has_issuer(settings, issuer))
-        {
-            let message = "The login was answered by another issuer than it was started with";
-            return Err(Rejection::new("wrong-issuer", message));
-        }
+        self.check_sender(callback, &provider.settings, login)?;
         let Some(code) = callback.code.as_deref().filter(|_| callback.error.is_none()) else {
             let code = error_code(callback.error.as_deref());
             let message = format!("The OIDC provider has refused the login: {code}");
             return Err(Rejection::new("login-refused", message));
         };
         let mut grant = Grant::new(provider.clone(), login.clone(), pending.redirect_uri);
-        let (verifier, nonce) = (derive("verifier"), derive("nonce"));
+        let (verifier, nonce) = (derive("verifier"), self.nonce(payload, secret));
         let user = self.exchange_code(&mut grant, code, &verifier, &nonce).await?;
         Ok((user, grant, pending.next))
+    }
+
+    /// The defence against mix-up attacks (RFC 9700, section 4.4), in which one provider gets the code of another: the
+    /// callback's path or its `iss` has to show that it comes from the provider at which the login was started.
+    fn check_sender(
+        &self,
+        callback: &Callback,
+        provider: &OidcProvider,
+        login: &OidcLogin,
+    ) -> Result<(), Rejection> {
+        let is_other = |issuer: &String| provider.issuer.is_some() && !has_issuer(provider, issuer);
+        if callback.name != login.redirect_uri.name
+            || callback.issuer.as_ref().is_some_and(is_other)
+        {
+            let message = "The login was answered by another issuer than it was started with";
+            return Err(Rejection::new("wrong-issuer", message));
+        }
+        let providers = &self.settings().providers;
+        if callback.issuer.is_none() && providers.iter().any(|it| it.shares_callback_with(provider))
+        {
+            let message = "The OIDC provider shares its redirect URI with another one, but has not sent 'iss': it \
+                           needs a redirect URI of its own";
+            return Err(Rejection::new("no-issuer", message).advising(format!(
+                "Set the redirect-uri of provider '{id}' to {{baseUrl}}{CALLBACK_PATH}/{id}, and register it there",
+                id = provider.id
+            )));
+        }
+        Ok(())
+    }
+
+    fn nonce(&self, payload: &str, secret: &str) -> String {
+        format!("{NONCE_PREFIX}{}", self.derive("nonce", payload, secret))
     }
 
     fn derive(&self, purpose: &str, payload: &str, secret: &str) -> String {

@@ -5,11 +5,13 @@
 //! | `provider` | discovery, and the rotation of key sets |
 //! | `keys` | JSON Web Keys, and signature verification on `ring` |
 //! | `token` | validation of a JWT |
+//! | `holder` | the user or client that a token names |
 //! | `claims` | claims to a principal |
 //! | `login`, `grant` | the authorization code flow; the token endpoint, refresh and logout |
 
 mod claims;
 mod grant;
+mod holder;
 mod keys;
 mod login;
 mod provider;
@@ -18,6 +20,7 @@ mod token;
 use std::sync::Arc;
 
 pub(super) use self::grant::Grant;
+use self::holder::Holder;
 pub(crate) use self::login::Callback;
 pub(super) use self::provider::{Provider, provider_unavailable};
 use self::token::Unverified;
@@ -34,7 +37,9 @@ impl Authenticator {
         attempt: Attempt,
     ) -> Result<Arc<Principal>, GatewayError> {
         let digest = sha256(token);
-        if let Some(principal) = self.0.tokens.get(&digest, self.now_ms()) {
+        if let Some(principal) = self.0.tokens.get(&digest, self.now_ms())
+            && !self.conflicts_with_stored_user(&principal)
+        {
             return Ok(principal);
         }
         let principal =
@@ -62,13 +67,15 @@ impl Authenticator {
     async fn verify_access_token(
         &self,
         provider: &Provider,
-        token: &Unverified<'_>,
+        parsed: &Unverified<'_>,
     ) -> Result<Principal, Rejection> {
         let settings = &provider.settings;
-        let token = token.verify(provider, self.now_ms()).await?;
-        token.check_is_access_token()?;
+        let token = parsed.verify(provider, self.now_ms()).await?;
+        token.check_is_access_token(parsed)?;
         token.check_audience(&settings.audiences)?;
-        let mut principal = self.principal(settings, token.claims, token.exp_ms, false)?;
+        let holder =
+            Holder::of_access_token(&settings.claims, &token.claims, parsed.has_type("at+jwt"))?;
+        let mut principal = self.principal(settings, &holder, token.claims, token.exp_ms)?;
         principal.revocation = Some(token.revocation);
         Ok(principal)
     }

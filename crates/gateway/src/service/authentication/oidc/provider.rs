@@ -10,13 +10,13 @@ use parking_lot::Mutex;
 use serde_json::Value;
 use skep_http::tls::{Roots, Tls};
 use skep_http::{Client, Endpoint, Method, Options, Request, Response};
-use tokio::sync::{Notify, watch};
+use tokio::sync::{Notify, Semaphore, watch};
 use tokio::time::{sleep, timeout};
 
 use super::keys::Key;
 use crate::limits::{
-    OIDC_FETCH_INTERVAL_MIN, OIDC_KEYS_REFRESH_INTERVAL, OIDC_KEYS_WAIT_MAX, OIDC_REQUEST_TIMEOUT,
-    OIDC_RESPONSE_BYTES_MAX, OIDC_RETRY_INTERVAL,
+    OIDC_FETCH_INTERVAL_MIN, OIDC_KEYS_REFRESH_INTERVAL, OIDC_KEYS_WAIT_MAX, OIDC_KEYS_WAITERS_MAX,
+    OIDC_REQUEST_TIMEOUT, OIDC_RESPONSE_BYTES_MAX, OIDC_RETRY_INTERVAL, OIDC_TOKEN_REQUESTS_MAX,
 };
 use crate::service::authentication::{HttpUrl, OidcProvider, Rejection};
 use crate::service::validate::excerpt;
@@ -27,6 +27,10 @@ pub(in crate::service::authentication) struct Provider {
     fetched: Mutex<Fetched>,
     demand: Notify,
     rounds: watch::Sender<Rounds>,
+    key_waiters: Semaphore,
+    /// Permits for the token endpoint. Refreshes have their own, so that anonymous callers cannot end sessions.
+    pub(super) exchanges: Arc<Semaphore>,
+    pub(super) refreshes: Arc<Semaphore>,
 }
 
 #[derive(Default)]
@@ -72,7 +76,16 @@ impl Provider {
             ..Options::default()
         });
         let (fetched, demand, rounds) = Default::default();
-        let provider = Arc::new(Self { settings, client, fetched, demand, rounds });
+        let provider = Arc::new(Self {
+            settings,
+            client,
+            fetched,
+            demand,
+            rounds,
+            key_waiters: Semaphore::new(OIDC_KEYS_WAITERS_MAX),
+            exchanges: Arc::new(Semaphore::new(OIDC_TOKEN_REQUESTS_MAX)),
+            refreshes: Arc::new(Semaphore::new(OIDC_TOKEN_REQUESTS_MAX)),
+        });
         let fetching = provider.clone();
         tokio::spawn(async move {
             tokio::select! {
@@ -90,6 +103,11 @@ impl Provider {
     /// Waits for a fetch of the keys that starts after this call. A token of a new key is thus never rejected just
     /// because other tokens have used up the rate limit.
     pub(super) async fn refetch_keys(&self) -> Result<(), Rejection> {
+        // The requests that do wait have asked for a fetch, so a retry finds a new key.
+        let _waiting = self.key_waiters.try_acquire().map_err(|_| {
+            let message = "Too many requests are waiting for the keys of the OIDC provider";
+            Rejection::unavailable("key-queue-full", message)
+        })?;
         let mut rounds = self.rounds.subscribe();
         let started = rounds.borrow().started;
         self.demand.notify_one();
@@ -164,6 +182,9 @@ impl Provider {
         if let Some(issuer) = self.discovery_base().filter(|_| !(is_on_demand && is_discovered)) {
             let discovery = self.discover(issuer).await;
             let mut fetched = self.fetched.lock();
+            if let Ok(document) = &discovery {
+                self.warn_of_plaintext(document, fetched.discovery.as_ref());
+            }
             fetched.discovery_error = discovery.as_ref().err().cloned();
             fetched.discovery = discovery.ok().or(fetched.discovery.take());
         }
@@ -204,6 +225,29 @@ impl Provider {
             ));
         }
         Ok(document)
+    }
+
+    /// Warns of each discovered endpoint without TLS that is used, unless the `previous` document had it too.
+    fn warn_of_plaintext(&self, document: &Value, previous: Option<&Value>) {
+        let OidcProvider { id, jwk_set_uri, login, .. } = &self.settings;
+        let of_login = login.iter().flat_map(|login| {
+            [
+                ("authorization_endpoint", &login.authorization_uri),
+                ("token_endpoint", &login.token_uri),
+                ("end_session_endpoint", &login.end_session_uri),
+            ]
+        });
+        for (field, own) in of_login.chain([("jwks_uri", jwk_set_uri)]) {
+            let url = document[field].as_str().and_then(|it| it.parse::<HttpUrl>().ok());
+            let is_new = previous.is_none_or(|previous| previous[field] != document[field]);
+            if own.is_none() && is_new && url.is_some_and(|url| url.is_insecure()) {
+                tracing::warn!(
+                    provider = id,
+                    "the discovered {field} has no TLS, so its traffic can be read and forged; correct the \
+                     provider's public URL, or configure that endpoint with https://"
+                );
+            }
+        }
     }
 
     async fn fetch_key_set(&self, uri: Option<&HttpUrl>) -> Result<Vec<Arc<Key>>, String> {

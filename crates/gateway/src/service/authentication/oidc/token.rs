@@ -6,6 +6,7 @@ use jsonwebtoken::{AlgorithmFamily, Header, TokenData};
 use serde_json::Value;
 
 use super::Provider;
+use super::login::NONCE_PREFIX;
 use super::provider::{has_issuer, issuers};
 use crate::service::access::Revocation;
 use crate::service::authentication::{OidcProvider, Rejection, SignatureAlgorithm, millis};
@@ -14,11 +15,15 @@ use crate::service::authentication::{OidcProvider, Rejection, SignatureAlgorithm
 const GRAPH_AUDIENCES: [&str; 2] =
     ["00000003-0000-0000-c000-000000000000", "https://graph.microsoft.com"];
 
-/// A parsed token. Its claims only select the provider and improve messages.
+/// The member of `events` that marks a logout token (OpenID Connect Back-Channel Logout).
+const LOGOUT_EVENT: &str = "http://schemas.openid.net/event/backchannel-logout";
+
+/// A parsed token. It may wait for keys, so it keeps only the claims that select the provider and improve messages.
 pub(super) struct Unverified<'a> {
     token: &'a [u8],
     pub(super) header: Header,
-    claims: Value,
+    issuer: Option<String>,
+    is_for_graph: bool,
 }
 
 /// A token with a valid issuer, signature and time.
@@ -46,18 +51,25 @@ impl<'a> Unverified<'a> {
             let message = format!("{}, but it uses a shared secret", expected());
             return Err(Rejection::new("wrong-algorithm", message));
         }
-        Ok(Self { token, header, claims })
+        let issuer = claims["iss"].as_str().map(str::to_owned);
+        Ok(Self { token, header, issuer, is_for_graph: is_for_graph(&claims) })
+    }
+
+    /// Whether the header's `typ` is this media type, whose `application/` is optional (RFC 7515).
+    pub(super) fn has_type(&self, subtype: &str) -> bool {
+        let kind = self.header.typ.as_deref().unwrap_or_default().to_ascii_lowercase();
+        kind.strip_prefix("application/").unwrap_or(&kind) == subtype
     }
 
     /// Whether the token names one of the provider's issuers. A provider without any accepts all.
     pub(super) fn is_from(&self, provider: &OidcProvider) -> bool {
         issuers(provider).next().is_none()
-            || self.claims["iss"].as_str().is_some_and(|issuer| has_issuer(provider, issuer))
+            || self.issuer.as_deref().is_some_and(|issuer| has_issuer(provider, issuer))
     }
 
     pub(super) fn wrong_issuer(&self, providers: &[OidcProvider]) -> Rejection {
         let expected: Vec<&str> = providers.iter().flat_map(issuers).collect();
-        let issuer = self.claims["iss"].as_str().unwrap_or_default();
+        let issuer = self.issuer.as_deref().unwrap_or_default();
         let path = |url: &str| url.splitn(4, '/').nth(3).unwrap_or_default().to_owned();
         let hint = if issuer.starts_with("https://sts.windows.net/") {
             ". This is an Entra ID token of version 1: set requestedAccessTokenVersion to 2 in the app \
@@ -107,7 +119,7 @@ impl<'a> Unverified<'a> {
     fn wrong_signature(&self, provider: &Provider) -> Rejection {
         let keys = provider.keys();
         let ids: Vec<&str> = keys.iter().map(|key| key.id().unwrap_or_default()).collect();
-        let hint = match is_for_graph(&self.claims) {
+        let hint = match self.is_for_graph {
             true => {
                 ". This is an Entra ID token for Microsoft Graph: request the scope CLIENT_ID/.default"
             }
@@ -169,13 +181,23 @@ impl Token {
         Err(rejection.advising(format!("Expected 'aud' to contain one of {expected:?}{hint}")))
     }
 
-    /// Keycloak's ID and logout tokens have the issuer and key of its access tokens, and often their audience.
-    pub(super) fn check_is_access_token(&self) -> Result<(), Rejection> {
-        if matches!(self.claims["typ"].as_str(), Some("ID" | "Logout" | "Refresh" | "Offline")) {
+    /// ID and logout tokens have the issuer and key of access tokens, and often their audience. Only Keycloak marks
+    /// all of them, in the claim `typ`.
+    pub(super) fn check_is_access_token(&self, parsed: &Unverified<'_>) -> Result<(), Rejection> {
+        if matches!(self.claims["typ"].as_str(), Some("ID" | "Logout" | "Refresh" | "Offline"))
+            || self.is_of_own_login()
+            || parsed.has_type("logout+jwt")
+            || self.claims["events"].get(LOGOUT_EVENT).is_some()
+        {
             let message = "Expected an access token, but found an ID, logout or refresh token";
             return Err(Rejection::new("wrong-token-type", message));
         }
         Ok(())
+    }
+
+    /// Whether it has the nonce of a console login, at any gateway.
+    pub(super) fn is_of_own_login(&self) -> bool {
+        self.claims["nonce"].as_str().is_some_and(|nonce| nonce.starts_with(NONCE_PREFIX))
     }
 }
 
