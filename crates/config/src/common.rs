@@ -61,6 +61,8 @@ impl CommonConfig {
         let access = AccessConfig::read(resolver);
         let public_host = access.authentication.public_url.iter().map(|url| url.host());
         let public_host = TrustedHosts::new(public_host).unwrap_or_default();
+        let tls = TlsConfig::read(resolver);
+        access.check_client_ca(resolver, &tls);
         Self {
             bind: resolver.get(&BIND),
             rest_bind: resolver.get(&REST_BIND),
@@ -68,7 +70,7 @@ impl CommonConfig {
             rest_port: resolver.get(&REST_PORT),
             grpc_port: resolver.get(&GRPC_PORT),
             management_port: resolver.get(&MANAGEMENT_PORT),
-            tls: TlsConfig::read(resolver),
+            tls,
             cors_origins: resolver.get(&CORS_ORIGINS),
             trusted_hosts: resolver.get(&TRUSTED_HOSTS).unwrap_or_default().and(public_host),
             identity: IdentityConfig::read(resolver),

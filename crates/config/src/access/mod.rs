@@ -16,6 +16,7 @@ pub use self::oidc::{ClientAuthentication, ClockSkew};
 use crate::report::{Problem, Source};
 use crate::resolver::Resolver;
 use crate::settings::*;
+use crate::tls::TlsConfig;
 use crate::values::Value;
 
 /// The authentication method.
@@ -88,6 +89,20 @@ impl AccessConfig {
                 session_idle_timeout: resolver.get(&SESSION_IDLE_TIMEOUT),
                 session_max_age: resolver.get(&SESSION_MAX_AGE),
             },
+        }
+    }
+
+    /// Rejects `--certificate-auth` if no port asks for a client certificate.
+    pub(crate) fn check_client_ca(&self, resolver: &mut Resolver, tls: &TlsConfig) {
+        let mut ports =
+            [&tls.ports.grpc, &tls.ports.rest, &tls.ports.management].into_iter().flatten();
+        if self.policy.authenticates
+            && self.authentication.accepts_certificates
+            && !ports.any(|port| port.client_auth.is_some())
+        {
+            let error = "--certificate-auth needs a port that verifies client certificates: set --tls-client-ca \
+                         with --tls-cert and --tls-key, or turn this setting off";
+            resolver.reject(&[&CERTIFICATE_AUTH, &TLS_CERT, &TLS_KEY, &TLS_CLIENT_CA], error);
         }
     }
 }

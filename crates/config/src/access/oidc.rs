@@ -196,6 +196,26 @@ fn validate(resolver: &mut Resolver, providers: &[OidcProvider], has_main: bool)
         if keys.into_iter().chain(&provider.additional_jwk_set_uris).any(HttpUrl::is_insecure) {
             warnings.push(about("is reached without TLS, so its keys can be forged on the way"));
         }
+        if let Some(login) = login {
+            // Without TLS to the issuer, its discovery document can name any endpoint.
+            let endpoints = [&login.authorization_uri, &login.token_uri];
+            let endpoints =
+                endpoints.into_iter().filter_map(|it| it.as_ref().or(provider.issuer.as_ref()));
+            if endpoints.chain(&login.end_session_uri).any(HttpUrl::is_insecure) {
+                warnings.push(about(
+                    "has a login endpoint without TLS, so passwords, tokens or the client secret can be read on \
+                     the way; use https://",
+                ));
+            }
+        }
+        let mut earlier = providers.iter().filter(|it| ids.contains(&it.id));
+        if let Some(other) = earlier.find(|it| it.shares_callback_with(provider)) {
+            warnings.push(about(&format!(
+                "shares its redirect URI with '{}', so logins fail at a provider that does not send 'iss' \
+                 (RFC 9207); set its property redirect-uri to {{baseUrl}}/sso-callback/{}",
+                other.id, provider.id
+            )));
+        }
         let shares_names = |other: &&OidcProvider| {
             other.issuer != provider.issuer
                 && other.claims.name_prefix == provider.claims.name_prefix

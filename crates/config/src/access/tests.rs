@@ -75,6 +75,11 @@ fn protection_that_cannot_be_given_refuses_the_start() {
     for (variables, expected) in [
         ("SKEP_AUTHORIZATIONS=true", "--auth basic"),
         ("SKEP_CERTIFICATE_AUTH=true", "--auth basic"),
+        ("SKEP_AUTH=basic SKEP_CERTIFICATE_AUTH=true", "--tls-client-ca"),
+        (
+            "SKEP_AUTH=basic SKEP_CERTIFICATE_AUTH=true SKEP_TLS_CERT=a SKEP_TLS_KEY=b",
+            "--tls-client-ca",
+        ),
         ("ZEEBE_BROKER_GATEWAY_MULTITENANCY_ENABLED=true", "MULTITENANCY_ENABLED: --multi-tenancy"),
         ("~AUTHENTICATION_UNPROTECTEDAPI=true ~AUTHORIZATIONS_ENABLED=true", "--auth basic"),
         ("~AUTHENTICATION_UNPROTECTEDAPI=perhaps", "neither true nor false"),
@@ -94,6 +99,7 @@ fn protection_that_cannot_be_given_refuses_the_start() {
         (&format!("{oidc} ~AUTHENTICATION_OIDC_IDTOKENALGORITHM=HS256"), "RS256"),
         (&format!("{oidc} SKEP_OIDC_GROUPS_CLAIM=$.a["), "JSONPath"),
         (&format!("{oidc} SKEP_OIDC_REDIRECT_URI=https://skep.example/"), "/sso-callback"),
+        (&format!("{oidc} SKEP_OIDC_REDIRECT_URI=https://a.example/sso-callback/a/b"), "NAME"),
         (
             &format!("{oidc} SKEP_OIDC_CLIENT_ID=a SKEP_OIDC_CLIENT_SECRET_FILE=/nowhere"),
             "/nowhere",
@@ -161,4 +167,34 @@ camunda.security.authentication:
     }
     let apart = resolve_with("", &format!("{text}      name-prefix: partner.\n")).unwrap();
     assert!(!warnings(&apart).contains("name-prefix"));
+}
+
+#[test]
+fn a_client_ca_on_one_port_is_enough_for_certificate_authentication() {
+    let variables = "SKEP_AUTH=basic SKEP_CERTIFICATE_AUTH=true SKEP_TLS_CERT=a SKEP_TLS_KEY=b \
+                     SKEP_GRPC_TLS_CLIENT_CA=c";
+    assert!(resolve(variables).unwrap().access.authentication.accepts_certificates);
+}
+
+#[test]
+fn login_endpoints_without_tls_and_shared_redirect_uris_are_named() {
+    let main = "SKEP_AUTH=oidc SKEP_OIDC_AUDIENCES=a SKEP_OIDC_CLIENT_ID=a SKEP_OIDC_ISSUER_URI=";
+    let other = "ISSUERURI=https://b.example AUDIENCES=b CLIENTID=b NAMEPREFIX=b".split(' ');
+    let other: String = other.map(|it| format!(" ~AUTHENTICATION_PROVIDERS_OIDC_B_{it}")).collect();
+    let own_uri = "~AUTHENTICATION_PROVIDERS_OIDC_B_REDIRECTURI={baseUrl}/sso-callback/b";
+    for (more, expected) in [
+        ("https://a.example SKEP_OIDC_TOKEN_URI=http://a.example/token", "login endpoint"),
+        ("http://a.example SKEP_OIDC_JWK_SET_URI=https://a.example/keys", "login endpoint"),
+        ("https://a.example SKEP_OIDC_TOKEN_URI=http://localhost/token", ""),
+        (&format!("https://a.example {other}"), "{baseUrl}/sso-callback/b"),
+        (&format!("https://a.example {other} {own_uri}"), ""),
+    ] {
+        let warnings = warnings(&resolve(&format!("{main}{more}")).unwrap());
+        assert_eq!(
+            warnings.lines().count(),
+            usize::from(!expected.is_empty()),
+            "{more}: {warnings}"
+        );
+        assert!(warnings.contains(expected), "{more}: {warnings}");
+    }
 }
