@@ -83,6 +83,8 @@ async fn the_cluster_page_shows_who_works_on_what() {
     assert_eq!(engine.post(&format!("{path}/failure"), failed).await.0, 204);
     let asked = json!({"type": "pack", "worker": "ada", "timeout": 60_000, "maxJobsToActivate": 1, "requestTimeout": -1});
     assert_eq!(engine.post("/v2/jobs/activation", asked).await.0, 200);
+    // The view opens in the background. A search waits for it; the cluster page reports it as it is.
+    assert_eq!(engine.post("/v2/jobs/search", json!({})).await.0, 200);
     let cluster = get(&port, "/console/api/cluster").await;
     assert_eq!((&cluster["clusterSize"], &cluster["partitionsCount"]), (&json!(1), &json!(1)));
     assert_eq!(
