@@ -1,75 +1,43 @@
 /** What the tests do beside the browser: they deploy, start, and work as a worker does. */
 import { readFileSync } from "node:fs";
+import { type Job, RestClient, type Started } from "./rest-client.ts";
 
-export const SERVER = process.env.SKEP_REST_ADDRESS ?? "http://127.0.0.1:8080";
+export type { Started };
 
-export async function api<T = unknown>(path: string, body?: unknown, method = "POST"): Promise<T> {
-  const response = await fetch(`${SERVER}${path}`, {
-    method,
-    headers: { "content-type": "application/json" },
-    ...(body !== undefined && { body: JSON.stringify(body) }),
-  });
-  const text = await response.text();
-  if (!response.ok) throw new Error(`${method} ${path}: ${response.status} ${text}`);
-  return (text === "" ? undefined : JSON.parse(text)) as T;
-}
+/** The server that the test files share. The global setup starts one unless the variable is set. */
+export const SERVER = process.env.SKEP_REST_ADDRESS ?? "";
 
-export async function deploy(files: Record<string, string>): Promise<void> {
-  const form = new FormData();
-  for (const [name, content] of Object.entries(files)) {
-    form.append("resources", new Blob([content]), name);
-  }
-  const response = await fetch(`${SERVER}/v2/deployments`, { method: "POST", body: form });
-  if (!response.ok) throw new Error(await response.text());
-}
+const client = new RestClient(SERVER);
+
+export const api = <T = unknown>(path: string, body?: unknown, method = "POST"): Promise<T> =>
+  client.request(method, path, body);
+
+export const deploy = (files: Record<string, string>): Promise<void> => client.deploy(files);
 
 /** A model of the project. */
 export const model = (path: string): string =>
   readFileSync(new URL(`../../models/${path}`, import.meta.url), "utf8");
 
-export interface Started {
-  processInstanceKey: string;
-}
-
 export const start = (
   process: string,
   variables: Record<string, unknown> = {},
   businessId?: string,
-): Promise<Started> =>
-  api("/v2/process-instances", {
-    processDefinitionId: process,
-    variables,
-    ...(businessId && { businessId }),
-  });
-
-interface Activated {
-  jobs: { jobKey: string; processInstanceKey: string }[];
-}
+): Promise<Started> => client.start(process, variables, businessId ? { businessId } : {});
 
 /** Takes the jobs of a type, as a worker does. */
-export async function take(type: string): Promise<Activated["jobs"]> {
-  const request = { type, timeout: 60_000, maxJobsToActivate: 100, requestTimeout: -1 };
-  return (await api<Activated>("/v2/jobs/activation", request)).jobs;
-}
+export const take = (type: string): Promise<Job[]> => client.activate(type);
 
 /** Fails all jobs of a type for good. */
 export async function failAll(type: string, errorMessage: string): Promise<void> {
-  for (const { jobKey } of await take(type)) {
-    await api(`/v2/jobs/${jobKey}/failure`, { retries: 0, errorMessage });
-  }
+  for (const job of await take(type)) await client.fail(job, errorMessage);
 }
 
 export async function completeAll(type: string, variables = {}): Promise<void> {
-  for (const { jobKey } of await take(type)) {
-    await api(`/v2/jobs/${jobKey}/completion`, { variables });
-  }
+  for (const job of await take(type)) await client.complete(job, variables);
 }
 
-export const search = async <T = Record<string, string>>(
-  list: string,
-  filter: object,
-): Promise<T[]> =>
-  (await api<{ items: T[] }>(`/v2/${list}/search`, { filter, page: { limit: 10_000 } })).items;
+export const search = <T = Record<string, string>>(list: string, filter: object): Promise<T[]> =>
+  client.search(list, filter);
 
 export const stateOf = async (instance: string): Promise<string> =>
   (await api<{ state: string }>(`/v2/process-instances/${instance}`, undefined, "GET")).state;
@@ -79,12 +47,5 @@ export const variablesOf = async (scopeKey: string): Promise<Record<string, stri
   Object.fromEntries((await search("variables", { scopeKey })).map((it) => [it.name, it.value]));
 
 /** Starts an instance with variables as JSON text, for numbers that JavaScript would round. */
-export async function startWithJson(process: string, variables: string): Promise<Started> {
-  const response = await fetch(`${SERVER}/v2/process-instances`, {
-    method: "POST",
-    headers: { "content-type": "application/json" },
-    body: `{"processDefinitionId":"${process}","variables":${variables}}`,
-  });
-  if (!response.ok) throw new Error(await response.text());
-  return (await response.json()) as Started;
-}
+export const startWithJson = (process: string, variables: string): Promise<Started> =>
+  api("/v2/process-instances", `{"processDefinitionId":"${process}","variables":${variables}}`);
