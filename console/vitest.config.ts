@@ -11,10 +11,14 @@ export default defineConfig({
         test: {
           name: "pages",
           include: ["test/**/*.test.ts"],
+          globalSetup: "test/global-setup.ts",
+          setupFiles: "test/setup.ts",
           testTimeout: PAGE_MS,
           hookTimeout: PAGE_MS,
           // They share one server and its clock.
           fileParallelism: false,
+          // Playwright is then loaded once, not once per file.
+          isolate: false,
         },
       },
     ],

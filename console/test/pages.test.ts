@@ -2,11 +2,14 @@
 import type { Browser } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { constant, decision, line, needs, task, userTask } from "./models.ts";
+import { ALL_PAGES, open, topLevelPaths } from "./navigation.ts";
 import { browse, Person } from "./person.ts";
-import { api, deploy, start } from "./server.ts";
+import { api, deploy, start, variablesOf } from "./server.ts";
+import { until } from "./until.ts";
 
 let browser: Browser;
 const pages: Record<string, string> = {};
+let instance: string;
 
 /** Names as people have them: long, in other scripts, with markup. */
 const NAME = 'Überprüfung der <b>Lieferadresse</b> & "Rechnung" für מזמין';
@@ -24,6 +27,7 @@ beforeAll(async () => {
     "all.dmn": constant("all-fee", "7"),
   });
   const waiting = await start("all", { total: 5, [NAME]: NAME.repeat(40) }, NAME);
+  instance = waiting.processInstanceKey;
   const broken = await start("broken", { contry: "DE" });
   const of = { filter: { processInstanceKey: waiting.processInstanceKey } };
   const tasks = await api<{ items: { userTaskKey: string }[] }>("/v2/user-tasks/search", of);
@@ -32,18 +36,14 @@ beforeAll(async () => {
     of,
   );
   Object.assign(pages, {
-    home: "/",
     instances: "/instances?process=all",
     nothing: "/instances?process=nobody-has-this",
     instance: `/instances/${waiting.processInstanceKey}`,
     incident: `/instances/${broken.processInstanceKey}`,
     gone: "/instances/2251799813685249",
-    tasks: "/tasks",
     task: `/tasks/${tasks.items[0]?.userTaskKey}`,
     processes: "/processes?process=all",
     decision: `/decisions/${decisions.items[0]?.decisionEvaluationInstanceKey}`,
-    operations: "/operations",
-    cluster: "/cluster",
     unknown: "/nowhere",
   });
 });
@@ -55,32 +55,42 @@ const SCREENS = [
   { name: "small and dark", colorScheme: "dark", viewport: { width: 390, height: 844 } },
 ] as const;
 
+async function check(me: Person, path: string): Promise<void> {
+  await open(me, path);
+  expect(await me.barriers(), path).toEqual([]);
+  const overflow = await me.page.evaluate(
+    () => document.documentElement.scrollWidth - document.documentElement.clientWidth,
+  );
+  expect(overflow, path).toBe(0);
+  // An error that a page has caught and shows is not logged.
+  expect(await me.page.locator(".failed[role=alert], .lost").allInnerTexts(), path).toEqual([]);
+}
+
 describe.each(SCREENS)("on a screen that is $name", ({ name: _, ...options }) => {
+  // One tab for all pages, because it keeps the scripts cached.
+  let me: Person;
+  beforeAll(async () => {
+    me = await Person.at(browser, "/nowhere", options);
+  });
+  afterAll(() => me.leave());
+
+  it("the pages of the navigation have no barriers and fit", ALL_PAGES, async () => {
+    const paths = await topLevelPaths(me);
+    expect(paths).toEqual(expect.arrayContaining(["/", "/instances", "/tasks", "/cluster"]));
+    for (const path of new Set([...paths, "/operations"])) await check(me, path);
+  });
+
   it.each([
-    "home",
     "instances",
     "nothing",
     "instance",
     "incident",
     "gone",
-    "tasks",
     "task",
     "processes",
     "decision",
-    "operations",
-    "cluster",
     "unknown",
-  ])("%s has no barriers and fits", async (page) => {
-    const person = await Person.at(browser, pages[page] ?? "", options);
-    await person.settled();
-    expect(await person.barriers()).toEqual([]);
-    expect(person.complaints).toEqual([]);
-    const overflow = await person.page.evaluate(
-      () => document.documentElement.scrollWidth - document.documentElement.clientWidth,
-    );
-    expect(overflow).toBe(0);
-    await person.leave();
-  });
+  ])("%s has no barriers and fits", (page) => check(me, pages[page] ?? ""));
 });
 
 it("keeps what is typed when the server is gone, and says so", async () => {
@@ -96,5 +106,10 @@ it("keeps what is typed when the server is gone, and says so", async () => {
   await person.press("Save");
   // Not one digit is lost on the way through the browser.
   await person.sees("12345678901234567890");
+  const saved = await until(
+    "the variable is saved",
+    async () => (await variablesOf(instance)).kept,
+  );
+  expect(saved).toBe("12345678901234567890");
   await person.leave();
 });

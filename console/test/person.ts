@@ -2,26 +2,37 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import axe from "axe-core";
-import { type Browser, type BrowserContextOptions, chromium, type Page } from "playwright-core";
+import {
+  type Browser,
+  type BrowserContextOptions,
+  chromium,
+  type Page,
+  type Request,
+} from "playwright-core";
+import { closePageErrors, watchPageErrors } from "./page-errors.ts";
 import { SERVER } from "./server.ts";
-
-/** What a browser says when nobody is there to be told; its own words about files that a test takes away. */
-const EXPECTED = /net::ERR_|Failed to load resource/;
+import { until } from "./until.ts";
 
 /** How long somebody looks for something before it counts as missing. */
 const WAIT_MS = 20_000;
 
+/** The stream of changes stays open for as long as its page. */
+const STREAM = "/console/api/changes";
+
 export class Person {
   steps = 0;
-  readonly complaints: string[] = [];
+  readonly complaints: string[];
+  private readonly requests = new Set<Request>();
 
   private constructor(readonly page: Page) {
-    page.on("console", (message) => {
-      if (message.type() === "error" && !EXPECTED.test(message.text())) {
-        this.complaints.push(message.text());
-      }
+    this.complaints = watchPageErrors(page.context());
+    page.on("request", (it) => {
+      // Requests of a document that is gone never finish.
+      if (it.isNavigationRequest()) this.requests.clear();
+      if (!it.url().includes(STREAM)) this.requests.add(it);
     });
-    page.on("pageerror", (error) => this.complaints.push(error.message));
+    page.on("requestfinished", (it) => this.requests.delete(it));
+    page.on("requestfailed", (it) => this.requests.delete(it));
   }
 
   static async at(
@@ -61,31 +72,43 @@ export class Person {
     await this.page.getByText(text).first().waitFor();
   }
 
-  /** Waits until nothing loads any more. */
+  /** Waits until the page shows no loading indicator and has no request in flight. */
   async settled(): Promise<void> {
     await this.page.locator("main > *").first().waitFor();
-    await this.page.waitForFunction(
-      () => document.querySelector("main [role=status]")?.textContent !== "Loading…",
-    );
+    const loading = this.page.getByText("Loading…", { exact: true }).filter({ visible: true });
+    const isIdle = async () => {
+      if (this.requests.size > 0) return false;
+      // A response leads to further requests only after it has been rendered.
+      await this.page.evaluate(async () => {
+        await new Promise(requestAnimationFrame);
+        await new Promise(requestAnimationFrame);
+      });
+      return (await loading.count()) === 0 && this.requests.size === 0;
+    };
+    await until(`${this.page.url()} has loaded`, isIdle, WAIT_MS);
   }
 
   /** Faults for people who cannot see, or use no mouse; each with its place. */
   async barriers(): Promise<string[]> {
-    await this.page.evaluate(axe.source);
+    if (!(await this.page.evaluate(() => "axe" in window))) await this.page.evaluate(axe.source);
     const found = await this.page.evaluate(async () => {
       const page = window as unknown as { axe: typeof import("axe-core") };
       const tags = ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa"];
-      return page.axe.run(document, { runOnly: { type: "tag", values: tags } });
+      // Describing the nodes that pass takes most of the time on a long list.
+      const options = { runOnly: tags, resultTypes: ["violations" as const] };
+      return (await page.axe.run(document, options)).violations;
     });
-    return found.violations.flatMap(({ id, nodes }) =>
+    return found.flatMap(({ id, nodes }) =>
       nodes.map((node) => `${id}: ${node.target.join(" ")}: ${node.failureSummary ?? ""}`),
     );
   }
 
   /** Closes the page. Fails if it threw or logged an error. */
   async leave(): Promise<void> {
+    // A round trip delivers the errors that are still on their way. It fails if the page is closed.
+    await this.page.evaluate("0").catch(() => undefined);
     await this.page.context().close();
-    if (this.complaints.length > 0) throw new Error(`page errors: ${this.complaints.join("\n")}`);
+    closePageErrors(this.complaints);
   }
 }
 
@@ -100,10 +123,15 @@ export const browse = (): Promise<Browser> =>
     ],
   });
 
+/** The headless shell comes first: it builds no browser window, which halves the CPU time of opening a page. */
+const BROWSERS = ["chromium-headless-shell", "chromium"];
+
 function browserPath(): string {
-  const name = process.env.SKEP_BROWSER ?? "chromium";
-  if (name.includes("/")) return name;
-  const folder = (process.env.PATH ?? "").split(":").find((it) => existsSync(join(it, name)));
-  if (folder === undefined) throw new Error(`${name} is not on the PATH`);
-  return join(folder, name);
+  const chosen = process.env.SKEP_BROWSER;
+  if (chosen?.includes("/")) return chosen;
+  const names = chosen ? [chosen] : BROWSERS;
+  const folders = (process.env.PATH ?? "").split(":");
+  const path = names.flatMap((name) => folders.map((it) => join(it, name))).find(existsSync);
+  if (path === undefined) throw new Error(`${names.join(" or ")} is not on the PATH`);
+  return path;
 }

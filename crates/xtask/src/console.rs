@@ -14,9 +14,14 @@ use crate::{compat, workspace};
 /// The oldest Node that Vite runs on.
 const NODE_MIN: (u32, u32) = (20, 19);
 
-/// Names under which systems install a browser that `playwright-core` can drive.
-const BROWSERS: [&str; 4] =
-    ["chromium", "chromium-browser", "google-chrome", "google-chrome-stable"];
+/// Names under which systems install a browser that `playwright-core` can drive, the fastest first.
+const BROWSERS: [&str; 5] = [
+    "chromium-headless-shell",
+    "chromium",
+    "chromium-browser",
+    "google-chrome",
+    "google-chrome-stable",
+];
 
 /// Tests by how they ended.
 #[derive(Clone, Copy, Debug, Default)]
