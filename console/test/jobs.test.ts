@@ -6,7 +6,17 @@ import type { Browser } from "playwright-core";
 import { afterAll, afterEach, beforeAll, expect, it } from "vitest";
 import { constant, decision, line, needs, task, userTask } from "./models.ts";
 import { browse, Person } from "./person.ts";
-import { api, completeAll, deploy, failAll, SERVER, start, take } from "./server.ts";
+import {
+  api,
+  completeAll,
+  deploy,
+  failAll,
+  SERVER,
+  search,
+  start,
+  stateOf,
+  take,
+} from "./server.ts";
 
 let browser: Browser;
 let person: Person | undefined;
@@ -106,6 +116,7 @@ it("repairs an incident in four steps, and sees that it went on", async () => {
   expect(me.steps).toBeLessThanOrEqual(4);
   await completeAll("repair-work");
   await me.sees("The instance has completed.");
+  expect(await stateOf(key)).toBe("COMPLETED");
 });
 
 it("calls nothing repaired that fails again", async () => {
@@ -115,6 +126,8 @@ it("calls nothing repaired that fails again", async () => {
   await me.press("Repair");
   await me.press("Retry");
   await me.sees("The same error again");
+  const incidents = await search("incidents", { processInstanceKey: key });
+  expect(incidents.map((it) => it.state).sort()).toEqual(["ACTIVE", "RESOLVED"]);
 });
 
 it("repairs all that have the same error, in four steps", async () => {
@@ -143,6 +156,10 @@ it("completes a task and goes to the next one", async () => {
   await me.press("Complete and next");
   await me.sees("621");
   expect(await me.page.getByText("tasks-1").count()).toBe(0);
+  const done = await search("process-instances", { businessId: "tasks-1", state: "COMPLETED" });
+  const approved = { processInstanceKey: done[0]?.processInstanceKey, name: "approved" };
+  expect(done).toHaveLength(1);
+  expect(await search("variables", approved)).toMatchObject([{ value: "true" }]);
 });
 
 it("shows the form of a task, and keeps what is missing in it from being sent", async () => {
@@ -276,6 +293,7 @@ it("tells the story of the chaos day: a decision was not there yet, incident, re
   await me.press("Repair");
   await me.press("Retry");
   await me.sees('The instance continued to "Ship".');
+  expect(await take("chaos-ship")).toHaveLength(1);
   await me.press("Close");
   await me.press(/^Decisions/);
   await me.press("chaos-fee");
@@ -302,4 +320,6 @@ it("deploys a dropped file after it said what is new, and shows what is refused"
   await me.page.getByRole("dialog").getByRole("button", { name: "Deploy" }).click();
   await me.page.getByRole("dialog").getByRole("alert").waitFor();
   await me.page.getByRole("dialog").locator(".badge .incident").first().waitFor();
+  const deployed = await search("process-definitions", { processDefinitionId: "drop" });
+  expect(deployed).toMatchObject([{ version: 1 }]);
 });
