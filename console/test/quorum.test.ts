@@ -70,17 +70,15 @@ it("shows the outage on every page, and no empty list as a fact", ALL_PAGES, asy
     "/admin",
     "/instances?state=incident",
     `/instances/${key}`,
+    // These may be in the part of the log that this broker lacks.
+    "/processes?process=newer",
+    "/analytics?process=newer",
+    `/instances/${BigInt(key) + 1_000n}`,
   ]);
   // The loop also visits the paths that it adds.
   for (const path of paths) {
     expect.soft(await visit(path), path).toEqual([]);
     if (topLevel.includes(path)) for (const it of await sectionPaths(me)) paths.add(it);
-  }
-
-  // Known faults: these pages deny what may be in the part of the log that this broker lacks.
-  // Once one is fixed, move it to the paths above.
-  for (const path of ["/processes?process=newer", `/instances/${BigInt(key) + 1_000n}`]) {
-    expect.soft(await visit(path), `known fault of ${path}`).toHaveLength(1);
   }
 
   await open(me, "/cluster");

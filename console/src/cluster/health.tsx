@@ -107,3 +107,10 @@ export function Empty({ what, children }: { what: string; children?: preact.Comp
     </p>
   );
 }
+
+/** An entity that a search did not find. A stale replica may only lack it. */
+export function NotFound({ what, children }: { what: string; children: preact.ComponentChildren }) {
+  const isCurrent = useIsCurrent();
+  if (useOutage().isPending) return null;
+  return <p class="nothing">{isCurrent ? children : `Unknown: ${what} cannot be read now.`}</p>;
+}

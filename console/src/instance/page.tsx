@@ -8,11 +8,12 @@ import { useModel } from "../api/ask.ts";
 import { Refusal } from "../api/client.ts";
 import { useLive } from "../api/live.ts";
 import type { Incident, InstancePage as Page } from "../api/types.ts";
+import { NotFound } from "../cluster/health.tsx";
 import { Diagram } from "../diagram/diagram.tsx";
 import { useKeys } from "../keys.ts";
 import { ancestorsOf } from "../model/elements.ts";
 import { ACTIONS, isOffered } from "../operations/actions.ts";
-import { Failed, Loading, Nothing } from "../parts/small.tsx";
+import { Failed, Loading } from "../parts/small.tsx";
 import { RepairDrawer } from "../repair/drawer.tsx";
 import { isOpen } from "../repair/outcome.ts";
 import { ROWS_STEP, useInstance } from "./ask.ts";
@@ -39,9 +40,9 @@ export function InstancePage({ instance }: { instance: string }) {
     return <Shown page={asked.data} error={asked.error} onMore={() => setRows(rows + ROWS_STEP)} />;
   if (asked.error instanceof Refusal && asked.error.status === 404) {
     return (
-      <Nothing>
+      <NotFound what="this process instance">
         {asked.error.message} <a href={address(["instances"])}>To the list</a>
-      </Nothing>
+      </NotFound>
     );
   }
   return asked.error ? <Failed error={asked.error} /> : <Loading />;

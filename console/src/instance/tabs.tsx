@@ -10,12 +10,13 @@ import type {
   MessageSubscription,
   ProcessInstance,
 } from "../api/types.ts";
+import { Empty } from "../cluster/health.tsx";
 import { words } from "../format.ts";
 import { nameOf } from "../model/elements.ts";
 import type { Element, Mapping, Model } from "../model/model.ts";
 import { Csv } from "../parts/csv.tsx";
 import { More } from "../parts/more.tsx";
-import { Failed, Nothing, Time } from "../parts/small.tsx";
+import { Failed, Time } from "../parts/small.tsx";
 import { State } from "../parts/state.tsx";
 import { type Column, Table } from "../parts/table.tsx";
 import { Tabs, useTab } from "../parts/tabs.tsx";
@@ -72,7 +73,7 @@ export function Details({ page, model, selection, onMore }: Props & { onMore: ()
   const parts: Record<(typeof tabs)[number]["id"], () => preact.ComponentChildren> = {
     variables: () => <Variables page={page} model={model} selection={selection} />,
     jobs: () => (
-      <List label="Jobs" rows={jobs} columns={JOBS} keyOf={(it) => it.jobKey} none="No jobs." />
+      <List label="Jobs" rows={jobs} columns={JOBS} keyOf={(it) => it.jobKey} what="jobs" />
     ),
     messages: () => (
       <List
@@ -80,7 +81,7 @@ export function Details({ page, model, selection, onMore }: Props & { onMore: ()
         rows={messages}
         columns={MESSAGES}
         keyOf={(it) => it.messageSubscriptionKey}
-        none="No message subscriptions."
+        what="message subscriptions"
       />
     ),
     decisions: () => (
@@ -89,7 +90,7 @@ export function Details({ page, model, selection, onMore }: Props & { onMore: ()
         rows={page.decisions.items}
         columns={DECISIONS}
         keyOf={(it) => it.decisionEvaluationInstanceKey}
-        none="No evaluated decisions."
+        what="evaluated decisions"
       />
     ),
     called: () => (
@@ -98,7 +99,7 @@ export function Details({ page, model, selection, onMore }: Props & { onMore: ()
         rows={page.called.items}
         columns={CALLED}
         keyOf={(it) => it.processInstanceKey}
-        none="No called instances."
+        what="called instances"
       />
     ),
     model: () => <ModelFacts page={page} model={model} selection={selection} />,
@@ -162,11 +163,11 @@ interface ListProps<T> {
   rows: readonly T[];
   columns: readonly Column<T>[];
   keyOf: (row: T) => string;
-  none: string;
+  what: string;
 }
 
-function List<T>({ none, ...table }: ListProps<T>) {
-  return table.rows.length === 0 ? <Nothing>{none}</Nothing> : <Table {...table} />;
+function List<T>({ what, ...table }: ListProps<T>) {
+  return table.rows.length === 0 ? <Empty what={what} /> : <Table {...table} />;
 }
 
 const JOBS: readonly Column<Job>[] = [

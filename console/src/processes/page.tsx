@@ -10,6 +10,7 @@ import { address, change, usePlace } from "../address.ts";
 import { spansTenants, useModel, useVersionCounts, useVersions } from "../api/ask.ts";
 import { post } from "../api/client.ts";
 import type { Definition } from "../api/types.ts";
+import { NotFound } from "../cluster/health.tsx";
 import { DecisionDefinitions } from "../decisions/definitions.tsx";
 import { Diagram } from "../diagram/diagram.tsx";
 import { count } from "../format.ts";
@@ -137,7 +138,7 @@ function OneProcess({ process, tenant }: { process: string; tenant: string | und
       ),
     },
     canCount && {
-      title: "Running instances",
+      title: "Active instances",
       kind: "number",
       cell: (it) => {
         const running = counts.get(it.processDefinitionKey);
@@ -196,7 +197,9 @@ function OneProcess({ process, tenant }: { process: string; tenant: string | und
         </button>
       </header>
       <Failed error={versions.error ?? model.error} />
-      {versions.data?.length === 0 && <Nothing>Process {process} not found.</Nothing>}
+      {versions.data?.length === 0 && (
+        <NotFound what={`the process ${process}`}>Process {process} not found.</NotFound>
+      )}
       {model.data && (
         <Diagram xml={model.data.xml} process={process} label={`Diagram of ${process}`} />
       )}

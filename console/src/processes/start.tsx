@@ -60,7 +60,7 @@ export function StartDialog({
         }}
       >
         <label class="field">
-          Business id, may be empty
+          Business ID (optional)
           <input
             value={business}
             placeholder="order-4711"

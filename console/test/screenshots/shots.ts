@@ -22,6 +22,7 @@ export const shots = (demo: Demo): Shot[] => [
   { name: "decision", path: `/decisions/${demo.decision}` },
   { name: "operations", path: "/operations" },
   { name: "operation", path: `/operations/${demo.operation}` },
+  { name: "analytics-of-process", path: "/analytics?process=order" },
   { name: "admin", path: "/admin" },
 ];
 
