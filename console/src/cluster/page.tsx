@@ -67,7 +67,7 @@ export function ClusterPage() {
               columns={it.missing?.includes("jobs") ? WORKERS.slice(0, 2) : WORKERS}
               keyOf={(worker) => worker.jobType}
             />
-          ) : it.missing?.includes("jobs") ? (
+          ) : it.missing?.includes("jobs") || it.missing?.includes("workers") ? (
             <Nothing>Unknown.</Nothing>
           ) : (
             <Empty what="workers or open jobs" />

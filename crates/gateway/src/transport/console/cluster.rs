@@ -23,7 +23,7 @@ pub(super) async fn cluster(
     call.run(Operation::ReadCluster, async |scope| read(&scope, &cache).await).await
 }
 
-/// Parts that time out are listed in `missing`: this page is needed most during an outage.
+/// Parts that time out, are partial or may be stale are listed in `missing`: this page is needed most during an outage.
 async fn read(scope: &Scope, cache: &OpenJobsCache) -> Result<Json, GatewayError> {
     let node = scope.gateway().node();
     let exporters =
@@ -37,19 +37,42 @@ async fn read(scope: &Scope, cache: &OpenJobsCache) -> Result<Json, GatewayError
     json.integer("clusterSize", topology.cluster_size.into());
     json.integer("partitionsCount", topology.partition_count.into());
     json.list("brokers", brokers(&topology, &portraits).iter().map(Value::to_string));
-    let mut missing = Vec::new();
+    let mut missing = unknown_parts(&topology, &portraits);
     let exporters = exporters.ok().and_then(Result::ok).unwrap_or_else(|| {
-        missing.push("exporters".to_owned());
+        missing.insert("exporters");
         Value::Null
     });
     json.raw("exporters", &shown(&exporters).to_string());
     let work = open_jobs.ok().and_then(Result::ok).unwrap_or_else(|| {
-        missing.push("jobs".to_owned());
+        missing.insert("jobs");
         BTreeMap::new()
     });
     json.raw("workers", &all(scope, work, &portraits).to_string());
-    json.strings("missing", &missing);
+    json.raw("missing", &json!(missing).to_string());
     Ok(json)
+}
+
+/// The parts that an outage makes partial or stale, although their queries succeed.
+fn unknown_parts(
+    topology: &Topology,
+    portraits: &BTreeMap<u32, Option<Portrait>>,
+) -> BTreeSet<&'static str> {
+    let responded =
+        |broker: &&BrokerStatus| matches!(portraits.get(&broker.node_id), Some(Some(_)));
+    let reachable: Vec<&BrokerStatus> = topology.brokers.iter().filter(responded).collect();
+    let mut unknown = BTreeSet::new();
+    // A broker reports its own disk, its faults and the workers that are connected to it.
+    if reachable.len() < portraits.len().max(topology.cluster_size as usize).max(1) {
+        unknown.extend(["brokers", "workers"]);
+    }
+    // Only a leader runs exporters, and without one a follower's view may lack committed jobs.
+    let replicas = reachable.iter().flat_map(|broker| &broker.partitions);
+    let led: BTreeSet<_> =
+        replicas.filter(|it| it.role == PartitionRole::Leader).map(|it| it.id).collect();
+    if (1..=topology.partition_count.max(1)).any(|id| !led.contains(&id)) {
+        unknown.extend(["partitions", "exporters", "jobs"]);
+    }
+    unknown
 }
 
 /// All brokers, including unreachable ones.
@@ -168,6 +191,44 @@ mod tests {
         assert_eq!((&shown[0]["name"], &shown[0]["phase"]), (&json!("search"), &json!("retrying")));
         let errors = [0, 1].map(|index| shown[0]["partitions"][index]["error"].clone());
         assert_eq!(errors, [Value::Null, json!("503")]);
+    }
+
+    /// Three brokers and one partition. `responding` have sent a portrait, and the topology still lists `leader`.
+    fn unknown(responding: &[u32], leader: Option<u32>) -> Vec<&'static str> {
+        let broker = |node_id| {
+            let role = if Some(node_id) == leader {
+                PartitionRole::Leader
+            } else {
+                PartitionRole::Follower
+            };
+            let replica =
+                PartitionStatus { id: 1, role, health: PartitionHealth::Healthy, last_position: 0 };
+            BrokerStatus {
+                node_id,
+                client_address: String::new(),
+                version: String::new(),
+                partitions: vec![replica],
+            }
+        };
+        let brokers = (0..3)
+            .filter(|it| responding.contains(it) || Some(*it) == leader)
+            .map(broker)
+            .collect();
+        let topology =
+            Topology { cluster_size: 3, partition_count: 1, brokers, ..Topology::unknown(Some(0)) };
+        let portraits = (0..3).map(|it| (it, responding.contains(&it).then(Portrait::default)));
+        unknown_parts(&topology, &portraits.collect()).into_iter().collect()
+    }
+
+    #[test]
+    fn an_outage_lists_what_is_unknown() {
+        let all = ["brokers", "exporters", "jobs", "partitions", "workers"];
+        assert_eq!(unknown(&[0, 1, 2], Some(1)), [""; 0]);
+        assert_eq!(unknown(&[0, 1], Some(1)), ["brokers", "workers"]);
+        assert_eq!(unknown(&[0, 1, 2], None), ["exporters", "jobs", "partitions"]);
+        assert_eq!(unknown(&[0], None), all);
+        assert_eq!(unknown(&[0], Some(1)), all);
+        assert_eq!(unknown_parts(&Topology::unknown(None), &BTreeMap::new()), all.into());
     }
 
     #[test]

@@ -100,6 +100,7 @@ async fn the_cluster_page_shows_who_works_on_what() {
         (&json!("leader"), &json!("searchable"))
     );
     assert_eq!((&cluster["exporters"], &broker["faults"]), (&json!([]), &json!([])));
+    assert_eq!(cluster["missing"], json!([]));
     engine.broker.shutdown().await;
 }
 
