@@ -20,8 +20,11 @@ INSIDE = "generated/bundled_spec.yaml"
 
 Schema = dict[str, Any]
 
-# The fields that Skep adds to an audit log entry.
-AUDIT_EXTENSIONS = {"action", "sourceAddress", "reason", "count"}
+# The fields that Skep adds to an entity, by a field that identifies the entity.
+EXTENSIONS = {
+    "auditLogKey": {"action", "sourceAddress", "reason", "count"},
+    "elementName": {"elementInstanceScopeKey"},
+}
 
 
 class Missing(Exception):
@@ -127,7 +130,7 @@ class Contract:
                 found += self.violations(one, known[name], f"{place}.{name}")
             elif isinstance(others, dict) and others:
                 found += self.violations(one, others, f"{place}.{name}")
-            elif known and not ("auditLogKey" in value and name in AUDIT_EXTENSIONS):
+            elif known and not any(mark in value and name in added for mark, added in EXTENSIONS.items()):
                 found.append(f"{place}.{name} is unknown")
         return found
 

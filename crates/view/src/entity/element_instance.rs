@@ -76,7 +76,7 @@ const COLUMNS: &[Column] = &[
         .led("e.key IN (SELECT place FROM trouble WHERE incident IN ($))"),
     tenant(tenant_of!("e.definition")),
     key("elementInstanceScopeKey", "e.scope")
-        .hidden()
+        .or_null()
         .only_filters()
         .led(concat!("e.instance IN ", instances_of_elements!())),
 ];

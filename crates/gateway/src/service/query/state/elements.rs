@@ -58,6 +58,7 @@ impl StateEntity for Element {
         json.key_or_null("rootProcessInstanceKey", self.root_process_instance_key);
         json.key("processDefinitionKey", record.process_definition_key);
         json.key_or_null("incidentKey", self.incident_key);
+        json.key_or_null("elementInstanceScopeKey", record.flow_scope_key);
         // Skep's own fields, which the view does not have.
         json.list("waitsFor", self.waits.iter().map(|wait| wait_json(wait).end()));
         json

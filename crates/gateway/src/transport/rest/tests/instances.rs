@@ -54,6 +54,7 @@ async fn an_instance_reports_its_active_elements() {
         [
             "elementId",
             "elementInstanceKey",
+            "elementInstanceScopeKey",
             "elementName",
             "endDate",
             "hasIncident",
@@ -100,4 +101,23 @@ async fn an_instance_reports_its_active_elements() {
     assert_eq!(status, 404);
     assert!(problem["detail"].as_str().unwrap().contains("a process instance"), "{problem}");
     broker.shutdown().await;
+}
+
+#[tokio::test]
+async fn element_instances_name_their_scope() {
+    let engine = engine::Engine::with(
+        r#"<process id="p" isExecutable="true"><startEvent id="start"/><sequenceFlow id="a" sourceRef="start" targetRef="each"/>
+        <task id="each"><multiInstanceLoopCharacteristics><extensionElements>
+            <zeebe:loopCharacteristics inputCollection="=[1, 2]"/></extensionElements></multiInstanceLoopCharacteristics>
+        </task></process>"#,
+    )
+    .await;
+    engine.create(json!({})).await;
+    let (_, found) = engine.post("/v2/element-instances/search", json!({})).await;
+    let items = found["items"].as_array().unwrap();
+    assert_eq!(items[1]["type"], "MULTI_INSTANCE_BODY");
+    let (root, body) = (&items[0]["processInstanceKey"], &items[1]["elementInstanceKey"]);
+    let scopes: Vec<_> = items.iter().map(|it| &it["elementInstanceScopeKey"]).collect();
+    assert_eq!(scopes, [root, root, body, body]);
+    engine.broker.shutdown().await;
 }
