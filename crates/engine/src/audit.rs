@@ -217,8 +217,11 @@ fn describe(entry: &mut AuditRecord, payload: &Payload) {
         Payload::GlobalListener(_, value) => value.id.clone(),
         Payload::BatchOperationCreation(_, value) => {
             entry.batch_operation_type = value.batch_operation_type().name().to_owned();
-            format!("{} items", value.item_keys.len())
+            let items = format!("{} items", value.item_keys.len());
+            variable_names(&value.variables)
+                .map_or_else(|| items.clone(), |it| format!("{items}, {it}"))
         }
+        Payload::Incident(_, value) => variable_names(&value.variables).unwrap_or_default(),
         Payload::UserTask(UserTaskIntent::Assign | UserTaskIntent::Claim, task)
             if !task.assignee.is_empty() =>
         {
@@ -228,6 +231,13 @@ fn describe(entry: &mut AuditRecord, payload: &Payload) {
         }
         _ => return,
     };
+}
+
+/// Names the variables that a resolution sets, if any. An entry never has their values.
+fn variable_names(document: &bytes::Bytes) -> Option<String> {
+    let entries = crate::document::entries(document).filter(|it| !it.is_empty())?;
+    let names: Vec<String> = entries.into_iter().map(|(name, _)| name).collect();
+    Some(format!("with variables {}", names.join(", ")))
 }
 
 /// If a task listener denies a change, makes the entry one of that task: the change itself was recorded as accepted.

@@ -127,6 +127,7 @@ as_field! {
     Vec<String> => |texts| Field::Texts(texts),
     Vec<u64> => |keys| Field::Keys(keys),
     Vec<u32> => |numbers| Field::SmallNumbers(numbers),
+    Option<String> => |text| text.as_deref().map_or(Field::Record(None), Field::Text),
     Option<i64> => |number| number.map_or(Field::Record(None), Field::Integer),
     Vec<Bytes> => |many| Field::ManyBytes(many),
 }

@@ -243,7 +243,7 @@ impl Payload {
             }
             Self::Incident(_, value) => {
                 let path = value.path.as_ref().map_or(0, |path| path.encoded_len());
-                value.error_message.len() + value.retry_step.len() + path
+                value.error_message.len() + value.retry_step.len() + value.variables.len() + path
             }
             Self::ProcessInstanceBusinessId(_, value) => value.business_id.len(),
             identity_payload!() | Self::IdentitySetup(..) | Self::Audit(..) => self.encoded_len(),

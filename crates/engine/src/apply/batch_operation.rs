@@ -116,6 +116,8 @@ fn end(state: &mut State, key: Key, last: BatchState, now_ms: i64) {
     state.batch_operations.update(&key, |operation| {
         operation.state = last as i32;
         operation.ended_ms = now_ms;
+        // An ended operation stays in the state, and its variables may be large.
+        operation.record.variables = bytes::Bytes::new();
     });
 }
 

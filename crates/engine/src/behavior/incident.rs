@@ -31,6 +31,7 @@ impl Context<'_> {
                 .state
                 .root_process_instance_key(instance.record.process_instance_key),
             path,
+            variables: bytes::Bytes::new(),
         };
         let incident_key = self.next_key();
         self.event(incident_key, Payload::Incident(IncidentIntent::Created, record));
@@ -149,6 +150,7 @@ impl Context<'_> {
                 .state
                 .root_process_instance_key(job.record.process_instance_key),
             path: self.path_to(job.record.element_instance_key),
+            variables: bytes::Bytes::new(),
         }
     }
 }

@@ -260,7 +260,9 @@ fn command_for(operation: &BatchOperationRecord, item: Key) -> Command {
             Payload::ProcessInstanceModification(ProcessInstanceModificationIntent::Modify, record)
         }
         BatchOperationType::ResolveIncident => {
-            Payload::Incident(IncidentIntent::Resolve, IncidentRecord::default())
+            let variables = operation.variables.clone();
+            let record = IncidentRecord { variables, ..IncidentRecord::default() };
+            Payload::Incident(IncidentIntent::Resolve, record)
         }
         BatchOperationType::UpdateJob => {
             let record = operation.job.as_deref().cloned().unwrap_or_default();

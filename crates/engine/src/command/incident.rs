@@ -1,15 +1,16 @@
-//! INCIDENT RESOLVE: repeats exactly the step that failed.
+//! INCIDENT RESOLVE: sets the variables of the command, and repeats exactly the step that failed.
 
 use skep_protocol::{
     Command, ErrorType, IncidentIntent, IncidentRecord, NO_KEY, Payload, RejectionType,
 };
 
 use crate::context::Context;
+use crate::document;
 use crate::outcome::Effect;
 use crate::state::{JobState, Lifecycle};
 use crate::step::Step;
 
-pub(super) fn resolve(context: &mut Context<'_>, command: &Command) {
+pub(super) fn resolve(context: &mut Context<'_>, command: &Command, value: &IncidentRecord) {
     let key = command.key;
     let Some(incident) = context.state.incidents.get(&key) else {
         let reason = format!(
@@ -45,6 +46,23 @@ pub(super) fn resolve(context: &mut Context<'_>, command: &Command) {
             incident.process_instance_key
         );
         return context.reject(command, RejectionType::ProcessingError, reason);
+    }
+    let Some(variables) = document::entries(&value.variables) else {
+        let reason = "Expected the variables to be one MessagePack map, but they are not";
+        return context.reject(command, RejectionType::InvalidArgument, reason);
+    };
+    if !variables.is_empty() {
+        let scopes = [incident.variable_scope_key, incident.element_instance_key];
+        let Some(scope) =
+            scopes.into_iter().find(|it| context.state.element_instances.contains(it))
+        else {
+            let reason = format!(
+                "Expected to set variables for incident with key '{key}', but it belongs to no process instance. \
+                 Resolve it without variables."
+            );
+            return context.reject(command, RejectionType::InvalidArgument, reason);
+        };
+        context.merge(scope, variables);
     }
     context.event(key, Payload::Incident(IncidentIntent::Resolved, incident.clone()));
     context.respond_accepted(key, Payload::Incident(IncidentIntent::Resolved, incident.clone()));

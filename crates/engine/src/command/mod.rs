@@ -97,7 +97,9 @@ pub(crate) fn process(context: &mut Context<'_>, command: &Command) {
         Payload::JobBatch(skep_protocol::JobBatchIntent::Activate, value) => {
             job_batch::activate(context, command, value);
         }
-        Payload::Incident(IncidentIntent::Resolve, _) => incident::resolve(context, command),
+        Payload::Incident(IncidentIntent::Resolve, value) => {
+            incident::resolve(context, command, value)
+        }
         Payload::VariableDocument(VariableDocumentIntent::Update, value) => {
             variable_document::update(context, command, value);
         }
@@ -194,6 +196,8 @@ fn variables_of_client(payload: &Payload) -> &[u8] {
         Payload::Signal(_, value) => &value.variables,
         Payload::ConditionalEvaluation(_, value) => &value.variables,
         Payload::DecisionEvaluation(_, value) => &value.variables,
+        Payload::Incident(_, value) => &value.variables,
+        Payload::BatchOperationCreation(_, value) => &value.variables,
         _ => &[],
     }
 }

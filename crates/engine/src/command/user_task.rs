@@ -44,6 +44,20 @@ pub(super) fn process(
             format!("Expected to {verb} user task with key '{key}', but it is in state '{state}'");
         return context.reject(command, RejectionType::InvalidState, reason);
     }
+    if let Some(expected) =
+        value.expected_assignee.as_ref().filter(|it| **it != task.record.assignee)
+    {
+        // The caller may lack the right to read the task, so the reason does not name its assignee.
+        let expected = if expected.is_empty() {
+            "unassigned".to_owned()
+        } else {
+            format!("assigned to '{expected}'")
+        };
+        let reason = format!(
+            "Expected user task with key '{key}' to be {expected}, but its assignee has changed. Reload the task."
+        );
+        return context.reject(command, RejectionType::InvalidState, reason);
+    }
     match change(&task, value) {
         Ok((intent, next)) => {
             // The answer waits for the listeners of the task.

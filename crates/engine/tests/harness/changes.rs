@@ -171,6 +171,7 @@ fn migration(world: &World, arguments: &Arguments<'_>) -> ProcessInstanceMigrati
 fn operation(world: &World, arguments: &Arguments<'_>) -> Payload {
     let mut record = BatchOperationRecord {
         items_per_second: arguments.number("rate", 0),
+        variables: arguments.variables(),
         ..BatchOperationRecord::default()
     };
     let (kind, of) = match arguments.subject() {

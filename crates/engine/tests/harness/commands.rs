@@ -8,11 +8,11 @@
 //! | `activate TYPE [worker=] [max=] [timeout=] [fetch=] [bytes=] [partition=]` | hands jobs to a worker |
 //! | `complete JOB {JSON}`, `fail JOB retries= [message=] [backoff=] {JSON}`, `throw-error JOB code= {JSON}` | what workers answer |
 //! | `update JOB [retries=] [timeout=] [priority=]`, `yield JOB` | changes a job, gives it back |
-//! | `complete-task TASK {JSON}`, `assign-task`, `claim-task TASK assignee=`, `update-task TASK due= groups= priority=` | user tasks |
+//! | `complete-task TASK {JSON}`, `assign-task`, `claim-task TASK assignee=`, `update-task TASK due= groups= priority=` | user tasks; `expect=` is the expected assignee |
 //! | `complete JOB deny="reason"`, `complete JOB assignee= priority=` | what task listeners decide |
 //! | `complete JOB choose=a,b [done] [cancel-rest]` | what the worker of an ad-hoc sub-process decides |
 //! | `publish NAME [key=] [ttl=] [id=] {JSON}`, `correlate NAME [key=] {JSON}` | messages |
-//! | `set-variables SCOPE [local] {JSON}`, `resolve INCIDENT`, `cancel INSTANCE`, `delete DEFINITION v1`, `broadcast NAME` | |
+//! | `set-variables SCOPE [local] {JSON}`, `resolve INCIDENT {JSON}`, `cancel INSTANCE`, `delete DEFINITION v1`, `broadcast NAME` | |
 //! | `checkpoint ID [partition=]` | a partition's part of the cut for a backup |
 //! | `purge ID` | deletes all data on all partitions |
 //! | `scale N`, `scale-status` | more partitions, which are started first |
@@ -312,6 +312,7 @@ fn run_user_task(world: &mut World, arguments: &Arguments<'_>) -> bool {
         UserTaskRecord { variables: arguments.variables(), ..UserTaskRecord::default() };
     value.assignee = arguments.text("assignee");
     value.action = arguments.text("action");
+    value.expected_assignee = arguments.get("expect").map(|_| arguments.text("expect"));
     let intent = match arguments.words[0].text.as_str() {
         "complete-task" => UserTaskIntent::Complete,
         "assign-task" => UserTaskIntent::Assign,
@@ -385,7 +386,8 @@ fn run_request(world: &mut World, arguments: &Arguments<'_>) {
         }
         "resolve" => {
             let key = world.names.key(Kind::Incident, arguments.subject());
-            (key, Payload::Incident(IncidentIntent::Resolve, IncidentRecord::default()))
+            let value = IncidentRecord { variables: arguments.variables(), ..Default::default() };
+            (key, Payload::Incident(IncidentIntent::Resolve, value))
         }
         "cancel" => {
             let key = world.names.key(Kind::Element, arguments.subject());

@@ -232,6 +232,9 @@ pub struct BatchOperationRecord {
     /// Whether `actor_id` is a client id.
     #[prost(bool, tag = "11")]
     pub actor_is_client: bool,
+    /// Variables to set before each incident is resolved.
+    #[prost(bytes = "bytes", tag = "12")]
+    pub variables: Bytes,
 }
 
 /// A process instance that an evaluation of conditions started.
@@ -320,6 +323,7 @@ crate::fields::fields! {
         job "jobChangeset",
         actor_id "actorId",
         actor_is_client "actorIsClient",
+        variables "variables": Document,
     }
     HistoryDeletionRecord {
         resource_key "resourceKey",
@@ -337,5 +341,22 @@ crate::fields::fields! {
         variables "variables": Document,
         started "processInstances",
         tenant_id "tenantId": Tenant,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use prost::Message;
+
+    use super::*;
+
+    #[test]
+    fn a_batch_operation_without_variables_keeps_its_encoding() {
+        // Key 7, RESOLVE_INCIDENT, item 9, actor "ada".
+        let stored = b"\x08\x07\x10\x07\x1a\x01\x09\x52\x03ada";
+        let record = BatchOperationRecord::decode(&stored[..]).unwrap();
+        assert_eq!(record.batch_operation_type(), BatchOperationType::ResolveIncident);
+        assert!(record.variables.is_empty());
+        assert_eq!(record.encode_to_vec(), stored);
     }
 }

@@ -96,6 +96,9 @@ pub struct IncidentRecord {
     /// What is around the element; none when there is no element, and in incidents that are older than this field.
     #[prost(message, optional, boxed, tag = "14")]
     pub path: Option<Box<PathRecord>>,
+    /// RESOLVE: variables to set before the retry, starting from the incident's variable scope.
+    #[prost(bytes = "bytes", tag = "15")]
+    pub variables: bytes::Bytes,
 }
 
 /// Value of ERROR: the engine itself failed on a command; nothing else of it was applied.
@@ -133,6 +136,7 @@ crate::fields::fields! {
     } {
         retry_step "retryStep",
         created_ms "created",
+        variables "variables": Document,
     }
     ErrorRecord {
         exception_message "exceptionMessage",

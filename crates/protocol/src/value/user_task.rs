@@ -77,6 +77,9 @@ pub struct UserTaskRecord {
     /// Why a listener denied what was asked for.
     #[prost(string, tag = "23")]
     pub denied_reason: String,
+    /// In a command: it is rejected unless the task has this assignee; empty means unassigned.
+    #[prost(string, optional, tag = "24")]
+    pub expected_assignee: Option<String>,
 }
 
 crate::fields::fields! {
@@ -105,5 +108,7 @@ crate::fields::fields! {
         tenant_id "tenantId": Tenant,
         root_process_instance_key "rootProcessInstanceKey": Apart,
         + "rootProcessInstanceKey" root(*root_process_instance_key, *process_instance_key),
+    } {
+        expected_assignee "expectedAssignee",
     }
 }
