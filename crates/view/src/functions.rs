@@ -8,7 +8,7 @@ use rusqlite::types::ValueRef;
 use rusqlite::{Connection, Error};
 use skep_search::{Cell, Condition};
 
-use crate::term;
+use crate::{cause, term};
 
 /// Adds the functions to a connection.
 pub(crate) fn add(connection: &Connection) -> rusqlite::Result<()> {
@@ -18,6 +18,8 @@ pub(crate) fn add(connection: &Connection) -> rusqlite::Result<()> {
     connection.create_scalar_function("term", 2, flags | FunctionFlags::SQLITE_INNOCUOUS, sum)?;
     connection.create_scalar_function("variables_with", 2, flags, variables_with)?;
     connection.create_scalar_function("variables_with_any", 2, flags, variables_with_any)?;
+    connection.create_scalar_function("cause_hash", 4, flags, cause_hash)?;
+    connection.create_scalar_function("common_message", 2, flags, common_message)?;
     connection.create_scalar_function("has_key", 2, flags, has_key)?;
     connection.create_scalar_function("is_match", 3, flags, is_match)?;
     connection.create_scalar_function("meets", 2, flags, meets)
@@ -56,6 +58,21 @@ fn has_key(context: &Context<'_>) -> rusqlite::Result<bool> {
     };
     let (keys, _) = keys.as_chunks();
     Ok(keys.binary_search_by_key(&key.cast_unsigned(), |it| u64::from_le_bytes(*it)).is_ok())
+}
+
+/// `cause_hash(definition, element_id, error_type, message)`: see [`cause::hash_code`].
+#[allow(clippy::unnecessary_wraps, reason = "the signature of an SQL function")]
+fn cause_hash(context: &Context<'_>) -> rusqlite::Result<i64> {
+    let number = |index| context.get_raw(index).as_i64().unwrap_or_default();
+    let text = |index| context.get_raw(index).as_str().unwrap_or_default();
+    Ok(cause::hash_code(number(0), text(1), number(2), text(3)))
+}
+
+/// `common_message(one, other)`: see [`cause::common_message`].
+#[allow(clippy::unnecessary_wraps, reason = "the signature of an SQL function")]
+fn common_message(context: &Context<'_>) -> rusqlite::Result<String> {
+    let text = |index| context.get_raw(index).as_str().unwrap_or_default();
+    Ok(cause::common_message(text(0), text(1)))
 }
 
 /// `words(known, more)`: both lists of words, each word once; one of them may be missing.

@@ -30,6 +30,7 @@ mod ballast;
 mod batch;
 mod blocking;
 mod catalog;
+mod cause;
 mod changes;
 mod checksum;
 mod chores;

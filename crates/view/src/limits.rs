@@ -193,6 +193,10 @@ pub(crate) const REPAIR_RETRY_PAUSE: Duration = Duration::from_secs(10);
 /// Bytes up to which a database gets its checksums before it is served. A larger one would delay the first search noticeably.
 pub(crate) const UPGRADED_AT_START_BYTES: u64 = 16 * 1024 * 1024;
 
+/// Characters of an incident's message that determine its cause. The cause is computed for every open incident in a query,
+/// and what follows is usually a stack trace.
+pub(crate) const CAUSE_CHARS_MAX: usize = 1_000;
+
 /// A step of the wall clock that retention does not follow at once. Corrections by NTP and restarts are shorter.
 pub(crate) const CLOCK_JUMP_MIN: Duration = Duration::from_secs(60 * 60);
 

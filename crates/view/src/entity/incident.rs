@@ -4,8 +4,10 @@ use skep_search::FieldKind;
 
 use super::state::IncidentState;
 use super::{
-    Access, Column, Entity, choice, element_id, key, relation, tenant, tenant_of, text, time,
+    Access, Column, Entity, choice, element_id, integer, key, relation, tenant, tenant_of, text,
+    time,
 };
+use crate::cause::cause_hash;
 
 /// See the module.
 pub const INCIDENTS: Entity = Entity {
@@ -26,7 +28,7 @@ pub const OF_PROCESS_INSTANCE: &str = "the process instance";
 pub const OF_ELEMENT_INSTANCE: &str = "the element instance";
 
 /// Error types, by the numbers of records; behind those the ones of the contract that Skep never raises.
-const ERROR_TYPES: &[&str] = &[
+pub const ERROR_TYPES: &[&str] = &[
     "UNKNOWN",
     "IO_MAPPING_ERROR",
     "JOB_NO_RETRIES",
@@ -73,6 +75,7 @@ const COLUMNS: &[Column] = &[
         OF_ELEMENT_INSTANCE,
         "i.key IN (SELECT key FROM incident WHERE element = $ UNION ALL SELECT incident FROM trouble WHERE place = $)",
     ),
+    integer("causeHashCode", cause_hash!()).hidden().only_filters(),
 ];
 
 #[cfg(test)]

@@ -32,7 +32,7 @@ pub use decision_definition::DECISION_DEFINITIONS;
 pub use decision_instance::DECISION_INSTANCES;
 pub use decision_requirements::DECISION_REQUIREMENTS;
 pub use element_instance::{ELEMENT_INSTANCES, ELEMENT_TYPES};
-pub use incident::{INCIDENTS, OF_ELEMENT_INSTANCE, OF_PROCESS_INSTANCE};
+pub use incident::{ERROR_TYPES, INCIDENTS, OF_ELEMENT_INSTANCE, OF_PROCESS_INSTANCE};
 pub use job::JOBS;
 pub use message_correlation::MESSAGE_CORRELATIONS;
 pub use message_subscription::MESSAGE_SUBSCRIPTIONS;

@@ -7,6 +7,7 @@ use super::{
     Access, Column, Entity, Related, boolean, choice, element_id, instances_of_elements, integer,
     key, opaque_key, tenant, tenant_of, text, texts, time, variables,
 };
+use crate::cause::cause_hash;
 
 /// See the module.
 pub const PROCESS_INSTANCES: Entity = Entity {
@@ -67,6 +68,7 @@ const COLUMNS: &[Column] = &[
     opaque_key("batchOperationKey", "b.operation").subset().beside(OF_BATCH),
     // What clients before 8.8 send.
     opaque_key("batchOperationId", "b.operation").subset().beside(OF_BATCH),
+    integer("incidentCauseHashCode", cause_hash!()).subset().beside(OF_INCIDENT),
 ];
 
 /// Open incidents.

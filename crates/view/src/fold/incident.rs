@@ -3,6 +3,7 @@
 use skep_protocol::{IncidentIntent, IncidentRecord, Key};
 
 use crate::batch::Batch;
+use crate::cause::without_values;
 use crate::entity::state::IncidentState;
 use crate::functions::java_hash;
 
@@ -26,7 +27,7 @@ pub(super) fn fold(
     row.job = Some(value.job_key);
     row.error_type = Some(value.error_type);
     row.error_message = Some(value.error_message.clone());
-    row.error_hash = Some(java_hash(&value.error_message));
+    row.error_hash = Some(java_hash(&without_values(&value.error_message)));
     if intent == IncidentIntent::Resolved {
         row.state = Some(IncidentState::Resolved.number());
         row.ended = Some(now);

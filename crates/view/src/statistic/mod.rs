@@ -15,10 +15,11 @@ use prost::Message;
 use skep_protocol::DEFAULT_TENANT;
 use skep_search::{Cell, Kind, Value};
 
+use crate::cause::common_message;
 use crate::entity::Entity;
 use crate::question::Group;
 
-pub use incident::{INCIDENTS_BY_DEFINITION, INCIDENTS_BY_ERROR};
+pub use incident::{INCIDENTS_BY_CAUSE, INCIDENTS_BY_DEFINITION, INCIDENTS_BY_ERROR};
 pub use job::{JOB_ERRORS, JOB_SERIES, JOB_TYPES, JOB_WORKERS, JOBS_TOGETHER};
 pub use message::SUBSCRIPTIONS;
 pub use open_job::OPEN_JOBS;
@@ -36,6 +37,7 @@ pub const ALL: &[&Statistic] = &[
     &INSTANCES_BY_VERSION,
     &INCIDENTS_BY_ERROR,
     &INCIDENTS_BY_DEFINITION,
+    &INCIDENTS_BY_CAUSE,
     &JOB_TYPES,
     &JOB_WORKERS,
     &JOB_ERRORS,
@@ -77,6 +79,10 @@ pub(crate) enum Merge {
     Sum,
     /// The later time counts.
     Latest,
+    /// The earlier time counts.
+    Earliest,
+    /// An error message: the text that both have in common.
+    Message,
     /// A JSON array of names: all of both.
     Members,
 }
@@ -117,7 +123,11 @@ impl Statistic {
                 Merge::Same => *value = more,
                 Merge::Sum => *value = Value::from(number(value) + number(&more)),
                 Merge::Latest if value.cell() >= more.cell() => {}
-                Merge::Latest => *value = more,
+                Merge::Earliest if value.cell() <= more.cell() => {}
+                Merge::Latest | Merge::Earliest => *value = more,
+                Merge::Message => {
+                    *value = Value::from(common_message(text(value), text(&more)).as_str());
+                }
                 Merge::Members => {
                     let both: BTreeSet<String> =
                         members(value).into_iter().chain(members(&more)).collect();
@@ -132,6 +142,13 @@ fn number(value: &Value) -> i64 {
     match value.kind {
         Some(Kind::Number(number)) => number,
         Some(Kind::Text(_)) | None => 0,
+    }
+}
+
+fn text(value: &Value) -> &str {
+    match &value.kind {
+        Some(Kind::Text(text)) => text,
+        Some(Kind::Number(_)) | None => "",
     }
 }
 
@@ -157,10 +174,7 @@ impl Group {
     /// The text in a column; empty when it has none.
     #[must_use]
     pub fn text(&self, column: usize) -> &str {
-        match self.values.get(column).map(|value| &value.kind) {
-            Some(Some(Kind::Text(text))) => text,
-            _ => "",
-        }
+        self.values.get(column).map_or("", text)
     }
 
     /// The time in a column, if there is one.
