@@ -347,6 +347,12 @@ pub const CSV_ROWS_MAX: usize = 1_000_000;
 /// Rows that are asked for at a time for such a list: they are held in memory until their reader takes them.
 pub const CSV_PAGE_ROWS: usize = 2_000;
 
+/// Variable columns of a CSV export. Each one makes its pages shorter.
+pub const CSV_VARIABLES_MAX: usize = 50;
+
+/// Variable values that a CSV export holds for one page. Each has at most 8 191 characters; longer ones are read row by row.
+pub const CSV_PAGE_VALUES: usize = 4_000;
+
 /// How many times as long as it took a count of all open jobs is used: so pages that ask for it keep a twentieth of a
 /// processor busy, however many jobs there are.
 pub const OPEN_JOBS_CACHE_FACTOR: u32 = 20;

@@ -186,12 +186,15 @@ impl Scope {
         Ok(self.execute_by_key(element_instance_key, operation_reference, payload).await?.key)
     }
 
+    /// Sets the variables and resolves the incident, atomically.
     pub(crate) async fn resolve_incident(
         &self,
         key: i64,
         operation_reference: u64,
+        variables: Bytes,
     ) -> Result<(), GatewayError> {
-        let payload = |_| Payload::Incident(IncidentIntent::Resolve, IncidentRecord::default());
+        let record = IncidentRecord { variables, ..IncidentRecord::default() };
+        let payload = |_| Payload::Incident(IncidentIntent::Resolve, record);
         self.execute_by_key(key, operation_reference, payload).await.map(drop)
     }
 }

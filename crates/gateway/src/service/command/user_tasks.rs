@@ -16,6 +16,10 @@ impl Scope {
         record: UserTaskRecord,
     ) -> Result<(), GatewayError> {
         validate::text("an action", &record.action)?;
+        validate::text(
+            "an expected assignee",
+            record.expected_assignee.as_deref().unwrap_or_default(),
+        )?;
         self.execute_by_key(key, 0, |_| Payload::UserTask(intent, Box::new(record))).await.map(drop)
     }
 }

@@ -84,8 +84,12 @@ impl Scope {
         Ok(Some(target["tenantId"].clone()))
     }
 
-    /// The items that resolve all incidents of one process instance.
-    pub(crate) async fn incident_items(&self, instance: i64) -> Result<Vec<Key>, GatewayError> {
+    /// The items that resolve the incidents of one process instance: all, or those of one cause.
+    pub(crate) async fn incident_items(
+        &self,
+        instance: i64,
+        cause: Option<i64>,
+    ) -> Result<Vec<Key>, GatewayError> {
         // Without a view, an unrestricted operation itself reports a missing instance.
         if let Err(error) = self.get(&PROCESS_INSTANCES, instance).await
             && (error.kind == ErrorKind::NotFound
@@ -93,7 +97,11 @@ impl Scope {
         {
             return Err(error);
         }
-        self.resolvable(vec![instance.cast_unsigned()]).await
+        let instances = vec![instance.cast_unsigned()];
+        match cause {
+            Some(cause) => self.incidents_of_cause(instances, &cause.into()).await,
+            None => self.resolvable(instances).await,
+        }
     }
 
     /// The items that resolve the incidents of these instances.

@@ -31,6 +31,12 @@ impl Scope {
         let given: Vec<_> = fields.iter().filter(|(_, value)| is_set(value)).collect();
         let in_tenant = ViewSearch::of_filter(entity, &json!({"tenantId": tenant}))?;
         let mut incidents = Vec::new();
+        let cause = fields.get("incidentCauseHashCode").filter(|it| is_set(it));
+        if let Some(cause) = cause.filter(|_| kind == BatchOperationType::ResolveIncident) {
+            let search = ViewSearch::of_filter(entity, filter)?;
+            let instances = scope.keys_in_view(&search, OPERATION_ITEMS_MAX).await?;
+            return scope.incidents_of_cause(instances, cause).await;
+        }
         let search = match given.as_slice() {
             [] => {
                 return Err(GatewayError::invalid(format!(
@@ -64,6 +70,18 @@ impl Scope {
             items.extend(incidents);
         }
         Ok(items)
+    }
+
+    /// The open incidents of these instances whose `causeHashCode` meets a condition.
+    pub(super) async fn incidents_of_cause(
+        &self,
+        instances: Vec<Key>,
+        cause: &Value,
+    ) -> Result<Vec<Key>, GatewayError> {
+        let filter = json!({"state": "ACTIVE", "causeHashCode": cause});
+        let search = ViewSearch::of_keys(&entity::INCIDENTS, "processInstanceKey", instances)?
+            .and(ViewSearch::of_filter(&entity::INCIDENTS, &filter)?);
+        self.keys_in_view(&search, OPERATION_ITEMS_MAX).await
     }
 }
 

@@ -5,7 +5,7 @@ use serde_json::Value as Json;
 use skep_protocol::access::Ids;
 use skep_protocol::{Key, PartitionId, permission};
 use skep_search::{Condition, Order, Search, Test, Value};
-use skep_view::entity::{DECISION_INSTANCES, USER_TASKS};
+use skep_view::entity::{DECISION_INSTANCES, USER_TASKS, VARIABLES};
 use skep_view::{Entity, Filed, Question, Searched, Values};
 
 use super::merge::{Chunk, Page, candidates, gather, scan};
@@ -126,6 +126,17 @@ impl Scope {
         })
         .await?;
         Ok(chunks.into_iter().flat_map(|chunk| chunk.rows).map(|row| row.json).collect())
+    }
+
+    /// The JSON of the named variables in the root scopes of these instances. Long values are truncated.
+    pub(crate) async fn root_variables(
+        &self,
+        instances: &[&Json],
+        names: &[String],
+    ) -> Result<Vec<String>, GatewayError> {
+        let filter = serde_json::json!({"scopeKey": {"$in": instances}, "name": {"$in": names}});
+        let search = ViewSearch::of_filter(&VARIABLES, &filter)?;
+        self.all_in_view(&VARIABLES, search.query.conditions).await
     }
 
     /// The keys of all matches; an error if there are more than `max`.

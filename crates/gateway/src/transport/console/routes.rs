@@ -8,7 +8,7 @@ use crate::transport::http::openapi::Schema::{
     self, Any, Boolean, Extended, Group, Integer, List, Map, Nullable, Object, Optional, Page, Row,
     Text, Time,
 };
-use crate::transport::http::route::{Route, route, tagged};
+use crate::transport::http::route::{CSV_VARIABLE, Route, route, tagged};
 
 #[rustfmt::skip]
 pub(crate) fn routes() -> Vec<Route> {
@@ -20,6 +20,7 @@ pub(crate) fn routes() -> Vec<Route> {
         route("GET /console/api/rights", "Get the caller's rights", rights::rights).returns(rights::RIGHTS),
         route("GET /console/api/changes", "Stream changed keys", changes::changes).serves("text/event-stream"),
         route("GET /console/api/csv/{*list}", "Download the search `/v2/{list}/search` as CSV", download::csv)
+            .parameter(("search", "The body of the search request, as JSON.", Text)).parameter(CSV_VARIABLE)
             .serves("text/csv").errors(&[404, 500, 501, 504]).needs_login(),
     ];
     let mut pages = vec![

@@ -433,7 +433,7 @@ impl proto::gateway_server::Gateway for GrpcService {
         let (call, request) = self.call(request);
         unary(call, Operation::ResolveIncident, async |scope| {
             let reference = request.operation_reference.unwrap_or(0);
-            scope.resolve_incident(request.incident_key, reference).await?;
+            scope.resolve_incident(request.incident_key, reference, Bytes::new()).await?;
             Ok(proto::ResolveIncidentResponse {})
         })
         .await

@@ -20,6 +20,19 @@ pub(crate) const JSON: &str = "application/json";
 #[derive(Clone)]
 pub(crate) struct LinkedSearch(pub(crate) String);
 
+/// A request extension: the variable columns of a CSV link.
+#[derive(Clone)]
+pub(crate) struct LinkedVariables(pub(crate) Vec<String>);
+
+/// A query parameter that no extractor describes: name, description and schema.
+pub(crate) type Parameter = (&'static str, &'static str, Schema);
+
+pub(crate) const CSV_VARIABLE: Parameter = (
+    "variable",
+    "For a CSV export of process instances: adds the column `variables.NAME`. Repeatable. A Skep extension.",
+    Schema::List(&Schema::Text),
+);
+
 /// A handler with its method, path and documentation.
 pub(crate) struct Route {
     pub(super) method: &'static str,
@@ -31,6 +44,7 @@ pub(crate) struct Route {
     pub(super) inputs: fn(&mut Inputs),
     /// A request header: name, description and schema.
     pub(super) header: Option<(&'static str, &'static str, Schema)>,
+    pub(super) parameters: Vec<Parameter>,
     pub(super) body: Option<RequestBody>,
     /// The regular responses: status, and the media type and schema of their body.
     pub(super) responses: Vec<(u16, Option<(&'static str, Schema)>)>,
@@ -86,6 +100,7 @@ impl Route {
             deprecated: false,
             inputs: T::describe,
             header: None,
+            parameters: Vec::new(),
             body: None,
             responses: Vec::new(),
             paged: false,
@@ -142,6 +157,11 @@ impl Route {
         schema: Schema,
     ) -> Self {
         Self { header: Some((name, description, schema)), ..self }
+    }
+
+    pub(crate) fn parameter(mut self, parameter: Parameter) -> Self {
+        self.parameters.push(parameter);
+        self
     }
 
     pub(crate) fn errors(self, errors: &'static [u16]) -> Self {

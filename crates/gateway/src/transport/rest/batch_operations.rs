@@ -4,11 +4,13 @@ use http::StatusCode;
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::Value;
+use serde_json::value::RawValue;
 use skep_protocol::{
     ActivateInstruction, BatchOperationLifecycleIntent, BatchOperationRecord, BatchOperationType,
     MoveInstruction, ProcessInstanceModificationRecord,
 };
 
+use super::incidents::variables;
 use super::jobs::Changeset;
 use super::modification::MigrationPlan;
 use crate::error::GatewayError;
@@ -16,7 +18,7 @@ use crate::json::Json;
 use crate::service::command::source;
 use crate::service::{Call, Operation, Scope, validate};
 use crate::transport::http::{
-    BatchKey, Body, OnlyReference, OperationReference, OptionalBody, PathKey, Query,
+    BatchKey, Body, Object, OnlyReference, OperationReference, OptionalBody, PathKey, Query,
 };
 
 /// The query parameters of a new operation.
@@ -124,19 +126,53 @@ of_selection! {
     delete_instances DeleteProcessInstance,
     suspend_instances SuspendProcessInstance,
     resume_instances ResumeProcessInstance,
-    /// All incidents that the process instances have.
-    resolve_incidents ResolveIncident,
 }
 
-/// All incidents of one process instance.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+pub(super) struct Resolution {
+    filter: Value,
+    /// Variables to set for each incident before it is resolved. A Skep extension.
+    #[schemars(with = "Option<Object>")]
+    variables: Option<Box<RawValue>>,
+    #[serde(default)]
+    operation_reference: OperationReference,
+}
+
+/// The incidents of the matching instances; with `incidentCauseHashCode` in the filter, only those of that cause.
+pub(super) async fn resolve_incidents(
+    call: Call,
+    Query(rate): Query<Rate>,
+    Body(request): Body<Resolution>,
+) -> Result<Json, GatewayError> {
+    let plan = variables(request.variables.as_deref())
+        .map(|variables| BatchOperationRecord { variables, ..Default::default() });
+    let kind = BatchOperationType::ResolveIncident;
+    create(call, kind, (request.filter, rate), request.operation_reference, plan).await
+}
+
+#[derive(Default, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+pub(super) struct InstanceResolution {
+    /// Resolves only the instance's own incidents of this cause. A Skep extension.
+    incident_cause_hash_code: Option<i64>,
+    /// Variables to set for each incident before it is resolved. A Skep extension.
+    #[schemars(with = "Option<Object>")]
+    variables: Option<Box<RawValue>>,
+    #[serde(default)]
+    operation_reference: OperationReference,
+}
+
+/// The incidents of one process instance.
 pub(super) async fn resolve_incidents_of(
     call: Call,
     PathKey(key): PathKey,
-    OptionalBody(request): OptionalBody<OnlyReference>,
+    OptionalBody(request): OptionalBody<InstanceResolution>,
 ) -> Result<Json, GatewayError> {
     call.run(Operation::ResolveInstanceIncidents, async |scope| {
-        let item_keys = scope.incident_items(key).await?;
-        let record = BatchOperationRecord { item_keys, ..Default::default() };
+        let variables = variables(request.variables.as_deref())?;
+        let item_keys = scope.incident_items(key, request.incident_cause_hash_code).await?;
+        let record = BatchOperationRecord { item_keys, variables, ..Default::default() };
         submit(&scope, BatchOperationType::ResolveIncident, request.operation_reference, record)
             .await
     })

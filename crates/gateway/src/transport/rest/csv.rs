@@ -19,7 +19,9 @@ use http::{HeaderValue, Method, StatusCode, header};
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
-use crate::limits::{CSV_PAGE_ROWS, CSV_ROWS_MAX, REQUEST_BYTES_MAX, SEARCH_WINDOW_MAX};
+use super::csv_variables::VariableColumns;
+use crate::error::GatewayError;
+use crate::limits::{CSV_ROWS_MAX, REQUEST_BYTES_MAX, SEARCH_WINDOW_MAX};
 use crate::service::{Call, Gateway, Operation, Protocol, Scope};
 use crate::transport::http::route::{LinkedSearch, Route};
 use crate::transport::http::{Problem, parse, problem, too_large};
@@ -83,8 +85,9 @@ struct Download {
     scope: Option<Scope>,
     request: Value,
     rows_left: usize,
-    /// The fields of the first row, which all rows share.
+    /// The fields of the first row, which all rows share, and the variables.
     columns: Vec<String>,
+    variables: VariableColumns,
     page: Page,
 }
 
@@ -109,6 +112,7 @@ impl Download {
         scope: Option<Scope>,
     ) -> Result<Result<Self, Response>, Problem> {
         let (mut head, body) = request.into_parts();
+        let variables = VariableColumns::of_request(&mut head).await?;
         let bytes = to_bytes(body, REQUEST_BYTES_MAX).await.map_err(|_| too_large())?;
         head.headers.insert(header::ACCEPT, HeaderValue::from_static("application/json"));
         head.headers.remove(header::CONTENT_LENGTH);
@@ -128,12 +132,13 @@ impl Download {
         let rows_left = asked.map_or(CSV_ROWS_MAX, |asked| asked.min(CSV_ROWS_MAX));
         let page = Page { items: Vec::new(), page: PageInfo { end_cursor: None } };
         let mut download =
-            Self { head, next, scope, request, rows_left, columns: Vec::new(), page };
+            Self { head, next, scope, request, rows_left, columns: Vec::new(), variables, page };
         if let Err(refused) = download.fetch_page().await {
             return Ok(Err(refused));
         }
-        let first = download.page.items.first();
-        download.columns = first.into_iter().flat_map(Map::keys).cloned().collect();
+        if let Some(first) = download.page.items.first() {
+            download.columns = first.keys().cloned().chain(download.variables.headers()).collect();
+        }
         Ok(Ok(download))
     }
 
@@ -143,7 +148,7 @@ impl Download {
         if limit.is_null() || limit.is_u64() {
             let from = self.request["page"]["from"].as_u64().map_or(0, |from| from as usize);
             let room = SEARCH_WINDOW_MAX.saturating_sub(from).max(1);
-            let limit = self.rows_left.min(CSV_PAGE_ROWS).min(room);
+            let limit = self.rows_left.min(self.variables.page_rows()).min(room);
             if let Some(request) = self.request.as_object_mut() {
                 let page = request.entry("page").or_insert_with(|| json!({}));
                 if let Some(page) = page.as_object_mut() {
@@ -162,7 +167,9 @@ impl Download {
         };
         let bytes = to_bytes(response.into_body(), usize::MAX).await.map_err(|it| broken(&it))?;
         self.page = serde_json::from_slice(&bytes).map_err(|error| broken(&error))?;
-        Ok(())
+        let Some(scope) = &self.scope else { return Ok(()) };
+        let loaded = self.variables.load(scope, &self.page.items).await;
+        loaded.map_err(|it| problem::write(Problem::from(it).into_response(), self.head.uri.path()))
     }
 
     fn respond(self, path: &str) -> Response {
@@ -200,17 +207,40 @@ impl Download {
                 tracing::warn!(%status, "CSV export aborted: fetching the next page failed");
                 return Some(Err(io::Error::other("fetching the next page failed")));
             }
-            if self.scope.as_ref().is_some_and(Scope::is_revoked) {
-                tracing::warn!("CSV export aborted: the caller has lost a right");
-                return Some(Err(io::Error::other("the caller has lost a right")));
-            }
         }
-        let items = std::mem::take(&mut self.page.items);
+        let items = match self.take_rows().await {
+            Ok(items) => items,
+            Err(error) => {
+                tracing::warn!(
+                    reason = error.message,
+                    "CSV export aborted: reading a variable failed"
+                );
+                return Some(Err(io::Error::other("reading a variable failed")));
+            }
+        };
+        if self.scope.as_ref().is_some_and(Scope::is_revoked) {
+            tracing::warn!("CSV export aborted: the caller has lost a right");
+            return Some(Err(io::Error::other("the caller has lost a right")));
+        }
         self.rows_left = self.rows_left.saturating_sub(items.len());
         let rows = items.iter().map(|item| {
             self.columns.iter().map(|column| item.get(column).map_or(Cow::from(""), text))
         });
         (!items.is_empty()).then(|| encode(rows))
+    }
+
+    /// The rows of the page with their variables, up to the first that has a long one.
+    async fn take_rows(&mut self) -> Result<Vec<Map<String, Value>>, GatewayError> {
+        let mut count = self.page.items.len();
+        if let Some(scope) = &self.scope {
+            for (index, row) in self.page.items.iter_mut().enumerate() {
+                if self.variables.fill(scope, row).await? {
+                    count = index + 1;
+                    break;
+                }
+            }
+        }
+        Ok(self.page.items.drain(..count).collect())
     }
 }
 

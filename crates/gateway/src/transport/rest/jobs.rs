@@ -23,8 +23,7 @@ use crate::service::activation::ActivationRequest;
 use crate::service::{Call, Operation, validate};
 use crate::transcode::headers_to_json;
 use crate::transport::http::{
-    Body, Object, OnlyReference, OperationReference, OptionalBody, PathKey, Problem, document,
-    json_response,
+    Body, Object, OperationReference, OptionalBody, PathKey, Problem, document, json_response,
 };
 
 #[derive(Deserialize, JsonSchema)]
@@ -332,17 +331,4 @@ pub(super) async fn update(
     };
     let reference = request.operation_reference.0;
     command(call, Operation::UpdateJob, job_key, reference, JobIntent::Update, record()).await
-}
-
-pub(super) async fn resolve_incident(
-    call: Call,
-    PathKey(incident_key): PathKey,
-    OptionalBody(request): OptionalBody<OnlyReference>,
-) -> Result<StatusCode, GatewayError> {
-    let reference = request.operation_reference.0;
-    call.run(Operation::ResolveIncident, async |scope| {
-        scope.resolve_incident(incident_key, reference).await
-    })
-    .await?;
-    Ok(StatusCode::NO_CONTENT)
 }

@@ -7,8 +7,8 @@ use super::search::{listing, lookup, search, xml};
 use super::statistics::report;
 use super::{
     ad_hoc, batch_operations as batches, cluster, conditionals, decisions, expression, forms,
-    global_listeners as listeners, identity, instances, jobs, messages, modification, resources,
-    responses, search, statistics, unimplemented, user_tasks,
+    global_listeners as listeners, identity, incidents, instances, jobs, messages, modification,
+    resources, responses, search, statistics, unimplemented, user_tasks,
 };
 use crate::service::Operation as Op;
 use crate::service::command::WAIT_FOR;
@@ -16,7 +16,7 @@ use crate::service::query::batch_operations;
 use crate::service::query::state::StateEntity;
 use crate::service::query::statistics::reports;
 use crate::transport::http::openapi::{Schema, Searchable};
-use crate::transport::http::route::{JSON, Route, route, tagged};
+use crate::transport::http::route::{CSV_VARIABLE, JSON, Route, route, tagged};
 
 pub(crate) fn routes() -> Vec<Route> {
     let mut routes = tagged([
@@ -116,7 +116,7 @@ fn process_instances() -> Vec<Route> {
         route("POST /v2/conditionals/evaluation", "Trigger conditional start events", conditionals::evaluate)
             .returns(responses::CONDITIONAL_EVALUATION),
         search("POST /v2/process-instances/search", "Search process instances",
-            Op::SearchProcessInstances, &entity::PROCESS_INSTANCES),
+            Op::SearchProcessInstances, &entity::PROCESS_INSTANCES).parameter(CSV_VARIABLE),
         lookup("GET /v2/process-instances/{processInstanceKey}", "Get a process instance",
             Op::GetProcessInstance, &entity::PROCESS_INSTANCES),
         route("POST /v2/process-instances/{processInstanceKey}/cancellation", "Cancel an instance", instances::cancel),
@@ -206,7 +206,7 @@ fn incidents() -> Vec<Route> {
     vec![
         search("POST /v2/incidents/search", "Search incidents", Op::SearchIncidents, &entity::INCIDENTS),
         lookup("GET /v2/incidents/{incidentKey}", "Get an incident", Op::GetIncident, &entity::INCIDENTS),
-        route("POST /v2/incidents/{incidentKey}/resolution", "Resolve an incident", jobs::resolve_incident),
+        route("POST /v2/incidents/{incidentKey}/resolution", "Resolve an incident", incidents::resolve),
         listing(&entity::INCIDENTS, route("POST /v2/process-instances/{processInstanceKey}/incidents/search",
             "Search the incidents of an instance and its children", search::incidents_of_instance)),
         listing(&entity::INCIDENTS, route("POST /v2/element-instances/{elementInstanceKey}/incidents/search",
@@ -215,6 +215,9 @@ fn incidents() -> Vec<Route> {
             Op::ReadStatistics, &reports::INCIDENTS_BY_ERROR),
         report("POST /v2/incidents/statistics/process-instances-by-definition",
             "Count the instances with one error by definition", Op::ReadStatistics, &reports::INCIDENTS_BY_DEFINITION),
+        report("POST /v2/incidents/statistics/process-instances-by-cause",
+            "Count open incidents by definition, element and cause", Op::ReadStatistics, &reports::INCIDENTS_BY_CAUSE)
+            .note("A Skep extension. The filters `causeHashCode` and `incidentCauseHashCode` select one group."),
     ]
 }
 

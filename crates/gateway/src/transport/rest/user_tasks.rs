@@ -9,7 +9,7 @@ use skep_protocol::{UserTaskIntent, UserTaskRecord};
 use crate::error::GatewayError;
 use crate::service::command::TaskAttributes;
 use crate::service::{Call, Operation, validate};
-use crate::transport::http::{Object, OptionalBody, PathKey, document};
+use crate::transport::http::{Object, OptionalBody, PathKey, Query, document};
 
 async fn command(
     call: Call,
@@ -26,11 +26,13 @@ async fn command(
 }
 
 #[derive(Default, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub(super) struct Completion {
     #[schemars(with = "Option<Object>")]
     variables: Option<Box<RawValue>>,
     action: Option<String>,
+    /// The request fails with 409 unless the task has this assignee; the empty string means unassigned. A Skep extension.
+    expected_assignee: Option<String>,
 }
 
 pub(super) async fn complete(
@@ -42,6 +44,7 @@ pub(super) async fn complete(
         let record = UserTaskRecord {
             variables: document("variables", request.variables.as_deref())?,
             action: request.action.unwrap_or_default(),
+            expected_assignee: request.expected_assignee,
             ..UserTaskRecord::default()
         };
         Ok((UserTaskIntent::Complete, record))
@@ -56,6 +59,8 @@ pub(super) struct Assignment {
     /// If false, the request fails for a task that has an assignee.
     allow_override: Option<bool>,
     action: Option<String>,
+    /// The request fails with 409 unless the task has this assignee; the empty string means unassigned. A Skep extension.
+    expected_assignee: Option<String>,
 }
 
 pub(super) async fn assign(
@@ -72,17 +77,30 @@ pub(super) async fn assign(
             Some(false) => UserTaskIntent::Claim,
             _ => UserTaskIntent::Assign,
         };
-        Ok((intent, UserTaskRecord { assignee, action, ..UserTaskRecord::default() }))
+        let expected_assignee = request.expected_assignee;
+        Ok((
+            intent,
+            UserTaskRecord { assignee, action, expected_assignee, ..UserTaskRecord::default() },
+        ))
     };
     command(call, Operation::AssignUserTask, user_task_key, record()).await
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+pub(super) struct Unassignment {
+    /// The request fails with 409 unless the task has this assignee; the empty string means unassigned. A Skep extension.
+    expected_assignee: Option<String>,
 }
 
 pub(super) async fn unassign(
     call: Call,
     PathKey(user_task_key): PathKey,
+    Query(Unassignment { expected_assignee }): Query<Unassignment>,
 ) -> Result<StatusCode, GatewayError> {
-    let record = || Ok((UserTaskIntent::Assign, UserTaskRecord::default()));
-    command(call, Operation::AssignUserTask, user_task_key, record()).await
+    let record = UserTaskRecord { expected_assignee, ..UserTaskRecord::default() };
+    command(call, Operation::AssignUserTask, user_task_key, Ok((UserTaskIntent::Assign, record)))
+        .await
 }
 
 #[derive(Default, Deserialize, JsonSchema)]

@@ -160,7 +160,10 @@ mod tests {
         let searchable = |fields: Vec<Field>| -> Vec<&str> {
             fields.iter().filter(|it| it.filters || it.sorts).map(|it| it.name).collect()
         };
-        assert_eq!(searchable(E::fields()), searchable(entity.fields()), "{}", entity.name);
+        // Only the view computes causes; a search of the state rejects that filter as unknown.
+        let mut declared = searchable(entity.fields());
+        declared.retain(|name| *name != "causeHashCode");
+        assert_eq!(searchable(E::fields()), declared, "{}", entity.name);
         let numbers: BTreeSet<i32> = E::fields().iter().map(|field| field.number).collect();
         assert_eq!(numbers.len(), E::fields().len(), "{}", entity.name);
 

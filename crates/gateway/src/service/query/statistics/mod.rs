@@ -43,6 +43,8 @@ pub(crate) enum Format {
     Integer,
     Boolean,
     Time,
+    /// The name with that number.
+    Choice(&'static [&'static str]),
     /// The size of a set.
     Distinct,
     /// A count, and in the next value the time of the last event.
@@ -82,6 +84,10 @@ impl Report {
                 Format::Integer => json.integer(name, group.number(index)),
                 Format::Boolean => json.boolean(name, group.number(index) != 0),
                 Format::Time => json.string(name, &rfc3339(group.number(index))),
+                Format::Choice(names) => {
+                    let number = usize::try_from(group.number(index)).unwrap_or(usize::MAX);
+                    json.string(name, names.get(number).unwrap_or(&"UNKNOWN"));
+                }
                 Format::Distinct => json.integer(name, group.members(index)),
                 Format::Activity => {
                     let last = group.time(index + 1).map(rfc3339).unwrap_or_default();

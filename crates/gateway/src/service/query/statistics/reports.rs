@@ -1,5 +1,6 @@
 //! The reports of the API. Each declaration drives request parsing, the response and its schema.
 
+use skep_view::entity::ERROR_TYPES;
 use skep_view::{Statistic, statistic};
 
 use super::Format::{self, Activity, Boolean, Distinct, Integer, Key, OptionalText, Text, Time};
@@ -109,6 +110,26 @@ pub(crate) const INCIDENTS_BY_DEFINITION: Report = Report {
         column("processDefinitionVersion", 3, Integer),
         sortable("tenantId", 5, Text),
         sortable("activeInstancesWithErrorCount", 4, Integer),
+    ],
+};
+
+pub(crate) const INCIDENTS_BY_CAUSE: Report = Report {
+    statistic: &statistic::INCIDENTS_BY_CAUSE,
+    required: &[],
+    columns: &[
+        sortable("causeHashCode", 0, Integer),
+        column("errorMessage", 1, Text),
+        column("errorType", 2, Format::Choice(ERROR_TYPES)),
+        sortable("processDefinitionKey", 3, Key),
+        sortable("processDefinitionId", 4, Text),
+        column("processDefinitionName", 5, OptionalText),
+        column("processDefinitionVersion", 6, Integer),
+        sortable("elementId", 7, Text),
+        column("elementName", 8, Text),
+        sortable("activeInstancesWithErrorCount", 9, Integer),
+        sortable("activeIncidentsCount", 10, Integer),
+        sortable("firstCreationTime", 11, Time),
+        sortable("tenantId", 12, Text),
     ],
 };
 

@@ -151,6 +151,9 @@ fn parameters(
         }
         parameters.push(parameter);
     }
+    parameters.extend(route.parameters.iter().map(|&(name, description, schema)| {
+        json!({"name": name, "in": "query", "required": false, "description": description, "schema": components.render(schema)})
+    }));
     parameters.extend(route.header.map(|(name, description, schema)| {
         json!({"name": name, "in": "header", "description": description, "schema": components.render(schema)})
     }));

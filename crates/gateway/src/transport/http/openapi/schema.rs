@@ -191,6 +191,7 @@ fn of_column(format: Format) -> Schema {
         Format::Integer | Format::Distinct => Schema::Integer,
         Format::Boolean => Schema::Boolean,
         Format::Time => Schema::Time,
+        Format::Choice(names) => Schema::Choice(names),
         Format::Activity => ACTIVITY,
     }
 }

@@ -2,6 +2,8 @@
 
 use super::engine::Engine;
 use super::*;
+use crate::limits::{CSV_PAGE_VALUES, CSV_VARIABLES_MAX};
+use crate::transport::console::Console;
 
 const PROCESS: &str = r#"<process id="p" isExecutable="true"><startEvent id="start"/>
     <sequenceFlow id="a" sourceRef="start" targetRef="pay"/>
@@ -93,5 +95,82 @@ async fn what_is_refused_is_a_problem_for_everybody() {
     }
     let (status, ..) = csv(&engine.router, "/v2/messages/publication", json!({})).await;
     assert_eq!(status, 406);
+    engine.broker.shutdown().await;
+}
+
+/// The cells of the variable columns, with their header.
+fn variable_cells(text: &str) -> Vec<Vec<String>> {
+    let mut reader = ::csv::ReaderBuilder::new().has_headers(false).from_reader(text.as_bytes());
+    let rows: Vec<_> = reader.records().map(Result::unwrap).collect();
+    let first = rows[0].iter().position(|it| it.starts_with("variables.")).unwrap();
+    rows.iter().map(|row| row.iter().skip(first).map(str::to_owned).collect()).collect()
+}
+
+#[tokio::test]
+async fn variables_are_columns_with_exact_and_whole_values() {
+    let engine = Engine::with(PROCESS).await;
+    let long = "ä".repeat(20_000);
+    for variables in [
+        json!({"id": 9_007_199_254_740_993_i64, "a&b": "=1,2", "other": 1}),
+        json!({"id": null, "a&b": long}),
+        json!({"id": -1.5, "a&b": {"x": ["y"]}}),
+        json!({}),
+    ] {
+        engine.create(json!({"variables": variables})).await;
+    }
+    let (job, _) = engine.job("pay", false).await;
+    let local =
+        format!("/v2/element-instances/{}/variables", job["elementInstanceKey"].as_str().unwrap());
+    let body = json!({"variables": {"id": "local"}, "local": true});
+    assert_eq!(call(&engine.router, "PUT", &local, Some(body)).await.0, 204);
+
+    let query = "variable=id&variable=a%26b&variable=id";
+    let (.., text) =
+        csv(&engine.router, &format!("/v2/process-instances/search?{query}"), json!({})).await;
+    assert_eq!(
+        variable_cells(&text),
+        [
+            ["variables.id", "variables.a&b"],
+            ["9007199254740993", "'=1,2"],
+            ["", &long],
+            ["-1.5", r#"{"x":["y"]}"#],
+            ["", ""],
+        ]
+    );
+    let console = crate::transport::console::router(
+        engine.gateway.clone(),
+        Console::default(),
+        engine.router.clone(),
+    );
+    let link = Request::get(format!("/console/api/csv/process-instances?{query}"));
+    let linked =
+        conforming(console).oneshot(link.body(axum::body::Body::empty()).unwrap()).await.unwrap();
+    assert_eq!(linked.into_body().collect().await.unwrap().to_bytes(), text);
+    engine.broker.shutdown().await;
+}
+
+#[tokio::test]
+async fn every_page_has_its_variables_and_columns_are_limited() {
+    let engine = Engine::with(PROCESS).await;
+    let rows = CSV_PAGE_VALUES / CSV_VARIABLES_MAX + 1;
+    for number in 0..rows {
+        engine.create(json!({"variables": {"v0": number}})).await;
+    }
+    let columns =
+        |count| (0..count).map(|it| format!("variable=v{it}")).collect::<Vec<_>>().join("&");
+    let path = format!("/v2/process-instances/search?{}", columns(CSV_VARIABLES_MAX));
+    let (.., text) = csv(&engine.router, &path, json!({})).await;
+    let numbers: Vec<usize> =
+        variable_cells(&text)[1..].iter().map(|it| it[0].parse().unwrap()).collect();
+    assert_eq!(numbers, (0..rows).collect::<Vec<_>>());
+    for (list, query, expected) in [
+        ("process-instances", columns(CSV_VARIABLES_MAX + 1), "at most 50 variable columns"),
+        ("process-instances", "variable=".to_owned(), "blank"),
+        ("jobs", columns(1), "only /v2/process-instances/search"),
+    ] {
+        let (status, .., text) =
+            csv(&engine.router, &format!("/v2/{list}/search?{query}"), json!({})).await;
+        assert!(status == 400 && text.contains(expected), "{status} {text}");
+    }
     engine.broker.shutdown().await;
 }

@@ -235,6 +235,12 @@ impl Requests {
             ),
             ("process-definitions/statistics/message-subscriptions", json!({}), Open),
             ("incidents/statistics/process-instances-by-error", json!({}), Open),
+            ("incidents/statistics/process-instances-by-cause", json!({}), Open),
+            (
+                "incidents/statistics/process-instances-by-cause",
+                json!({"elementId": "common-job"}),
+                Open,
+            ),
             ("incidents/statistics/process-instances-by-definition", rare, Constant),
         ] {
             self.add(&format!("POST /v2/{path}"), json!({"filter": filter}), growth);
