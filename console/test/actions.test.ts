@@ -1,7 +1,7 @@
 /** Actions warn before they destroy, and report the state that they leave behind. */
 import { expect, it } from "vitest";
 import { callActivity, forEach, line, needs, script, task } from "./models.ts";
-import { deploy, failAll, search, start, stateOf, take, variablesOf } from "./server.ts";
+import { api, deploy, failAll, search, start, stateOf, take, variablesOf } from "./server.ts";
 import { session } from "./session.ts";
 
 const at = session("act-");
@@ -119,4 +119,30 @@ it("groups incidents of one cause although their messages contain values", async
   expect(await row.locator("b").innerText()).toBe("40");
   await row.getByRole("link").click();
   await me.sees("40 found");
+});
+
+it("retries only the incidents of one cause, with variables", async () => {
+  const each = forEach("each", "Each", "[1, 2]", task("act-group-pay", "Pay"));
+  await deploy({ "group.bpmn": line("act-group", "Group", [each]) });
+  const keys = [];
+  for (const order of [17, 18, 19]) {
+    keys.push((await start("act-group")).processInstanceKey);
+    const errors = [`Timeout for order ${order}`, "Card blocked"];
+    for (const [index, { jobKey }] of (await take("act-group-pay")).entries()) {
+      await api(`/v2/jobs/${jobKey}/failure`, { retries: 0, errorMessage: errors[index] });
+    }
+  }
+  const me = await at("/");
+  const row = me.page.getByRole("article").filter({ hasText: "Timeout for order …" });
+  await row.getByRole("button", { name: "Retry all" }).click();
+  await me.page.getByText("Set variables first").click();
+  await me.press("Set a variable");
+  await me.page.getByPlaceholder("name", { exact: true }).fill("limit");
+  await me.type("Value of limit", "9007199254740993");
+  await me.press("Retry 3");
+  await me.sees("3 retried");
+  const open = await openIncidents("act-group");
+  expect(open.map((it) => it.errorMessage)).toEqual(Array(3).fill("Card blocked"));
+  const limits = await search("variables", { scopeKey: { $in: keys }, name: "limit" });
+  expect(limits.map((it) => it.value)).toEqual(Array(3).fill("9007199254740993"));
 });

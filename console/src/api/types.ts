@@ -35,6 +35,8 @@ export interface ProcessInstance {
 
 export interface ElementInstance {
   elementInstanceKey: string;
+  /** The enclosing element instance, or the process instance. */
+  elementInstanceScopeKey: string | null;
   processInstanceKey: string;
   processDefinitionKey: string;
   startDate: string;
@@ -239,12 +241,6 @@ export interface VersionCount {
   processDefinitionVersion: number;
   activeInstancesWithIncidentCount: number;
   activeInstancesWithoutIncidentCount: number;
-}
-
-export interface ErrorCount {
-  errorHashCode: number;
-  errorMessage: string;
-  activeInstancesWithErrorCount: number;
 }
 
 export interface BatchOperation {

@@ -17,7 +17,7 @@ import { Errors } from "./errors.tsx";
 import { Rates } from "./rates.tsx";
 import "./home.css";
 
-/** This page asks for each error: under load it lags by so much. */
+/** The statistics read every open incident, so under load the page refreshes at most this often. */
 const PAUSE_MS = 3_000;
 
 function useCounts() {

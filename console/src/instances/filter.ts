@@ -24,6 +24,8 @@ export interface Filter {
   business: string;
   /** Hash of an incident's message, as statistics of errors name it. */
   error: string;
+  /** The `causeHashCode` of a group of incidents. */
+  cause: string;
   /** Began at or after this day, and before that one. */
   from: string;
   to: string;
@@ -46,6 +48,7 @@ export function readFilter(query: URLSearchParams): Filter {
     where: query.getAll("where").filter((one) => one.trim() !== ""),
     business: text("business"),
     error: text("error"),
+    cause: text("cause"),
     from: text("from"),
     to: text("to"),
     parent: text("parent"),
@@ -79,7 +82,9 @@ export function faults(filter: Filter): string[] {
     const read = parseCondition(one);
     return typeof read === "string" ? [`"${one}" is no condition: ${read}`] : [];
   });
-  if (!/^(-?\d+)?$/.test(filter.error)) faults.push(`"${filter.error}" is no hash of an error`);
+  for (const hash of [filter.error, filter.cause]) {
+    if (!/^(-?\d+)?$/.test(hash)) faults.push(`"${hash}" is no hash of an error`);
+  }
   if (filter.version !== "" && !/^\d+$/.test(filter.version))
     faults.push(`"${filter.version}" is no version`);
   for (const day of [filter.from, filter.to]) {
@@ -99,6 +104,7 @@ export function apiFilter(filter: Filter): Record<string, unknown> {
     wanted.businessId = /[*?]/.test(filter.business) ? { $like: filter.business } : filter.business;
   }
   if (filter.error) wanted.incidentErrorHashCode = Number(filter.error);
+  if (filter.cause) wanted.incidentCauseHashCode = Number(filter.cause);
   if (filter.parent) wanted.parentProcessInstanceKey = filter.parent;
   // The server rejects one that is not understood: left out, it would widen the search.
   if (filter.where.length > 0) wanted.variables = filter.where.map(parseCondition);

@@ -7,7 +7,8 @@ import { TenantFilter } from "../access/tenants.tsx";
 import { change } from "../address.ts";
 import { useVersions } from "../api/ask.ts";
 import { post } from "../api/client.ts";
-import type { Definition, ErrorCount, Found } from "../api/types.ts";
+import type { Definition, Found } from "../api/types.ts";
+import { useErrorMessage } from "../home/causes.ts";
 import { Icon } from "../parts/icon.tsx";
 import { escaped } from "../search/condition.ts";
 import { type Filter, STATES } from "./filter.ts";
@@ -120,31 +121,12 @@ function ProcessField({ value, tenant }: { value: string; tenant: string }) {
   );
 }
 
-const MESSAGE_CHARS_MAX = 80;
-
-/** The start of the incident message that has this hash. */
-function useErrorMessage(hash: string): string {
-  const { data, isPending } = useQuery({
-    queryKey: ["error-message", hash],
-    queryFn: ({ signal }) =>
-      post<Found<ErrorCount>>(
-        "/v2/incidents/statistics/process-instances-by-error",
-        { filter: { errorHashCode: Number(hash) } },
-        signal,
-      ),
-    enabled: /^-?\d+$/.test(hash),
-    // The chip keeps its text when the last such incident is resolved.
-    staleTime: Number.POSITIVE_INFINITY,
-  });
-  if (!data) return isPending ? "…" : "unknown";
-  const message = data.items[0]?.errorMessage ?? "no open incident has it";
-  return message.length > MESSAGE_CHARS_MAX ? `${message.slice(0, MESSAGE_CHARS_MAX)}…` : message;
-}
-
 function Chips({ filter, elementName }: { filter: Filter; elementName: (id: string) => string }) {
-  const message = useErrorMessage(filter.error);
+  const message = useErrorMessage("error", filter.error);
+  const cause = useErrorMessage("cause", filter.cause);
   const chips: [what: string, text: string, without: Parameters<typeof change>[0]][] = [];
   if (filter.element) chips.push(["at", elementName(filter.element), { element: "" }]);
+  if (filter.cause) chips.push(["error:", cause, { cause: "" }]);
   if (filter.business) chips.push(["business id", filter.business, { business: "" }]);
   if (filter.error) chips.push(["error:", message, { error: "" }]);
   if (filter.parent) chips.push(["called by", filter.parent, { parent: "" }]);

@@ -19,7 +19,6 @@ import { PlanDialog } from "../operations/plan.tsx";
 import { Csv } from "../parts/csv.tsx";
 import { Failed, Loading } from "../parts/small.tsx";
 import { Choice } from "./choice.tsx";
-import { CsvWithVariables } from "./export.tsx";
 import { apiFilter, apiSort, type Filter, faults, readFilter } from "./filter.ts";
 import { Filters } from "./filters.tsx";
 import { allKeys, useInstances } from "./list.ts";
@@ -62,12 +61,9 @@ export function InstancesPage() {
         <span class="end" />
         <Saved text={text} />
         <Choice shown={shown} />
-        {problems.length === 0 &&
-          (shown.variables.length > 0 ? (
-            <CsvWithVariables search={searchOf(filter)} names={shown.variables} />
-          ) : (
-            <Csv list="process-instances" search={searchOf(filter)} />
-          ))}
+        {problems.length === 0 && (
+          <Csv list="process-instances" search={searchOf(filter)} variables={shown.variables} />
+        )}
       </div>
       <Filters filter={filter} elementName={(id) => model.data?.elements.get(id)?.name ?? id} />
       {problems.map((problem) => (
@@ -222,7 +218,14 @@ function Selection({ filter, total, hasMore, children }: SelectionProps) {
       </div>
       <Failed error={error} />
       {children(selected, actionsFor(1).length > 0 ? setSelected : undefined)}
-      {plan && <PlanDialog action={plan} keys={[...selected]} onClose={() => setPlan(undefined)} />}
+      {plan && (
+        <PlanDialog
+          action={plan}
+          keys={[...selected]}
+          cause={filter.cause}
+          onClose={() => setPlan(undefined)}
+        />
+      )}
     </>
   );
 }

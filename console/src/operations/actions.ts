@@ -1,8 +1,9 @@
 /** What can be done with one instance or with many: the same, by the same names. */
 import type { Access, ProcessPermission } from "../access/access.ts";
 import type { PermissionType } from "../access/permissions.ts";
-import { call, post } from "../api/client.ts";
+import { call, post, Raw } from "../api/client.ts";
 import type { ProcessInstance } from "../api/types.ts";
+import { object } from "../json.ts";
 
 export type ActionId = "repair" | "cancel" | "suspend" | "resume" | "move" | "migrate" | "delete";
 
@@ -115,10 +116,24 @@ export interface Mapped {
   targetElementId: string;
 }
 
-/** How instances are migrated or moved; other actions need no more than a name. */
+/** How instances are migrated, moved or retried; other actions need no more than a name. */
 export interface Details {
   target?: string;
   mapping?: readonly Mapped[];
+  /** A retry covers only the incidents with this `causeHashCode`. */
+  cause?: string | undefined;
+  /** A retry sets these first. */
+  variables?: readonly (readonly [name: string, json: string])[];
+}
+
+const ofCause = ({ cause }: Details): object =>
+  cause ? { incidentCauseHashCode: Number(cause) } : {};
+
+/** The body of a retry. Its variables stay JSON text, so numbers keep all their digits. */
+function retryBody(fields: object, { variables = [] }: Details): Raw {
+  const members = Object.entries(fields).map(([name, it]) => [name, JSON.stringify(it)] as const);
+  if (variables.length > 0) members.push(["variables", object(variables)]);
+  return new Raw(object(members));
 }
 
 const OF_MANY: Record<ActionId, string> = {
@@ -139,9 +154,12 @@ export async function beginForMany(
   perSecond: number,
 ): Promise<string> {
   const rate = perSecond > 0 ? `?itemsPerSecond=${perSecond}` : "";
+  const filter = { processInstanceKey: { $in: keys } };
   const { batchOperationKey } = await post<{ batchOperationKey: string }>(
     `/v2/process-instances/${OF_MANY[action]}${rate}`,
-    { filter: { processInstanceKey: { $in: keys } }, ...detailsOfMany(action, details) },
+    action === "repair"
+      ? retryBody({ filter: { ...filter, ...ofCause(details) } }, details)
+      : { filter, ...detailsOfMany(action, details) },
   );
   return batchOperationKey;
 }
@@ -166,9 +184,11 @@ export async function doWithOne(
   const path = `/v2/process-instances/${key}`;
   const dry = dryRun ? "?dryRun=true" : "";
   switch (action) {
-    case "repair":
-      return (await post<{ batchOperationKey: string }>(`${path}/incident-resolution`))
+    case "repair": {
+      const body = retryBody(ofCause(details), details);
+      return (await post<{ batchOperationKey: string }>(`${path}/incident-resolution`, body))
         .batchOperationKey;
+    }
     case "migrate":
       await post(`${path}/migration${dry}`, {
         targetProcessDefinitionKey: details.target,

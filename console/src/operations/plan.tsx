@@ -7,14 +7,12 @@ import { address } from "../address.ts";
 import { get, Refusal } from "../api/client.ts";
 import type { ProcessInstance } from "../api/types.ts";
 import { count, many, words } from "../format.ts";
-import { setVariables } from "../instance/variables.tsx";
 import { Dialog } from "../parts/dialog.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { Failed, Loading } from "../parts/small.tsx";
 import { State } from "../parts/state.tsx";
 import { type Fix, Fixes, valuesOf } from "../repair/fixes.tsx";
 import { type Action, beginForMany, type Details, doWithOne } from "./actions.ts";
-import { openIncidents } from "./incidents.ts";
 import { MigrationFields } from "./migration.tsx";
 import { MoveFields } from "./move.tsx";
 import { blockers, CHECKED_MAX, type Preview, preview } from "./preview.ts";
@@ -25,10 +23,12 @@ interface Props {
   keys: readonly string[];
   /** Elements that something is known of already. */
   from?: string;
+  /** Limits a retry to the incidents with this `causeHashCode`. */
+  cause?: string;
   onClose: () => void;
 }
 
-export function PlanDialog({ action, keys, from, onClose }: Props) {
+export function PlanDialog({ action, keys, from, cause, onClose }: Props) {
   const access = useAccess();
   const client = useQueryClient();
   const found = useQuery({
@@ -47,7 +47,9 @@ export function PlanDialog({ action, keys, from, onClose }: Props) {
       <div class="stack">
         <Failed error={found.error} />
         {found.isPending && <Loading />}
-        {found.data && <Plan action={action} found={found.data} from={from} onClose={close} />}
+        {found.data && (
+          <Plan action={action} found={found.data} from={from} cause={cause} onClose={close} />
+        )}
       </div>
     </Dialog>
   );
@@ -57,10 +59,11 @@ interface PlanProps {
   action: Action;
   found: Preview;
   from: string | undefined;
+  cause: string | undefined;
   onClose: () => void;
 }
 
-function Plan({ action, found: { able, refused }, from, onClose }: PlanProps) {
+function Plan({ action, found: { able, refused }, from, cause, onClose }: PlanProps) {
   const [details, setDetails] = useState<Details | undefined>(
     needsDetails(action) ? undefined : {},
   );
@@ -70,19 +73,18 @@ function Plan({ action, found: { able, refused }, from, onClose }: PlanProps) {
   const [first] = rest;
   const check = useMutation({ mutationFn: (with_: Details) => blockers(action, rest, with_) });
   const [fixes, setFixes] = useState<Fix[]>([]);
+  const planned: Details = { ...details, cause, variables: valuesOf(fixes) };
   const one = useMutation({
     mutationFn: async (it: ProcessInstance) => {
-      await setFor([it], fixes);
-      const operation = await doWithOne(action.id, it.processInstanceKey, details ?? {});
+      const operation = await doWithOne(action.id, it.processInstanceKey, planned);
       setTried(new Set([...tried, it.processInstanceKey]));
       return { instance: it, operation };
     },
   });
   const run = useMutation({
-    mutationFn: async () => {
-      await setFor(rest, fixes);
+    mutationFn: () => {
       const chosen = rest.map((it) => it.processInstanceKey);
-      return beginForMany(action.id, chosen, details ?? {}, Number(perSecond) || 0);
+      return beginForMany(action.id, chosen, planned, Number(perSecond) || 0);
     },
   });
   if (run.data) return <Progress operation={run.data} />;
@@ -116,16 +118,13 @@ function Plan({ action, found: { able, refused }, from, onClose }: PlanProps) {
       {!isOver && action.id === "move" && (
         <MoveFields instances={able} from={from} onChange={setDetails} />
       )}
+      {!isOver && action.id === "repair" && cause && (
+        <p class="quiet">Only the incidents with this error are retried.</p>
+      )}
       {!isOver && action.id === "repair" && (
         <details open={fixes.length > 0}>
           <summary>Set variables first</summary>
           <Fixes fixes={fixes} onChange={setFixes} />
-          {fixes.length > 0 && (
-            <p class="quiet">
-              Your browser sets them incident by incident. Keep this page open until the retry
-              starts.
-            </p>
-          )}
         </details>
       )}
       <Blockers found={check.data} checked={Math.min(rest.length, CHECKED_MAX)} />
@@ -187,21 +186,7 @@ function Plan({ action, found: { able, refused }, from, onClose }: PlanProps) {
   );
 }
 
-const AT_ONCE = 6;
 const KEYS_SHOWN = 200;
-
-/** Sets the variables where each incident reads them, before anything is retried. */
-async function setFor(instances: readonly ProcessInstance[], fixes: readonly Fix[]): Promise<void> {
-  const values = valuesOf(fixes);
-  if (values.length === 0) return;
-  const waiting = await openIncidents(instances.map((it) => it.processInstanceKey));
-  const work = async () => {
-    for (let it = waiting.shift(); it; it = waiting.shift()) {
-      await setVariables(it.elementInstanceKey, values, "nearest");
-    }
-  };
-  await Promise.all(Array.from({ length: AT_ONCE }, work));
-}
 
 const needsDetails = ({ id }: Action): boolean => id === "migrate" || id === "move";
 

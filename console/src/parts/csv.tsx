@@ -4,10 +4,14 @@ interface Props {
   /** Its name in paths of the API: `user-tasks`. */
   list: string;
   search: object;
+  /** Variables that become columns; only for process instances. */
+  variables?: readonly string[];
 }
 
-export function Csv({ list, search }: Props) {
-  const address = `/console/api/csv/${list}?search=${encodeURIComponent(JSON.stringify(search))}`;
+export function Csv({ list, search, variables = [] }: Props) {
+  const query = new URLSearchParams({ search: JSON.stringify(search) });
+  for (const name of variables) query.append("variable", name);
+  const address = `/console/api/csv/${list}?${query}`;
   return (
     <a class="button" href={address} download={`${list}.csv`}>
       CSV
