@@ -22,6 +22,7 @@ import { KEYS, useKeys } from "./keys.ts";
 import { OperationPage } from "./operations/page.tsx";
 import { Dialog } from "./parts/dialog.tsx";
 import { Nothing } from "./parts/small.tsx";
+import { useZone, ZoneSwitch } from "./parts/zone.tsx";
 import { ProcessesPage } from "./processes/page.tsx";
 import { SearchField } from "./search/field.tsx";
 import { TasksPage } from "./tasks/page.tsx";
@@ -70,6 +71,8 @@ const PAGES: Record<
 
 export function App() {
   const place = usePlace();
+  // Renders every page again when the time zone changes.
+  useZone();
   const [showsKeys, setShowsKeys] = useState(false);
   const places = placesOf(useAccess());
   const isOffered = (keys: string) =>
@@ -180,6 +183,7 @@ function Bar({ place, onKeys }: { place: Place; onKeys: () => void }) {
           ○ not live
         </span>
       )}
+      <ZoneSwitch />
       <button type="button" class="bare" aria-label="Keys" title="Keys (?)" onClick={onKeys}>
         ?
       </button>

@@ -1,4 +1,5 @@
 /** How numbers, times and values are written. */
+import { offsetAt } from "./zone.ts";
 
 const numbers = new Intl.NumberFormat("en");
 
@@ -8,19 +9,58 @@ export const count = (number: number): string => numbers.format(number).replaceA
 export const many = (number: number, one: string, more = `${one}s`): string =>
   `${count(number)} ${number === 1 ? one : more}`;
 
-const two = (number: number): string => String(number).padStart(2, "0");
-
-/** In the browser's zone: the time alone for today, else with its date. */
+/** In the chosen time zone: the time alone for today, else with its date. */
 export function moment(at: string | number | Date, now = new Date()): string {
-  const date = new Date(at);
-  if (Number.isNaN(date.getTime())) return String(at);
-  const time = `${two(date.getHours())}:${two(date.getMinutes())}:${two(date.getSeconds())}`;
-  const isToday = date.toDateString() === now.toDateString();
-  return isToday ? time : `${day(date)} ${time}`;
+  const wall = toDateTimeInput(at, "seconds");
+  if (wall === "") return String(at);
+  return wall.startsWith(day(now)) ? wall.slice(11) : wall.replace("T", " ");
 }
 
-export const day = (date: Date): string =>
-  `${date.getFullYear()}-${two(date.getMonth() + 1)}-${two(date.getDate())}`;
+/** Date, time and offset in the chosen time zone: `2026-01-31 14:05:09 UTC+01:00`. */
+export function fullMoment(at: string | number | Date): string {
+  const wall = toDateTimeInput(at, "seconds");
+  return wall === "" ? String(at) : `${wall.replace("T", " ")} ${offsetName(at)}`;
+}
+
+/** The date in the chosen time zone. */
+export const day = (date: Date): string => toDateInput(date);
+
+/** The chosen time zone's offset at an instant: `UTC`, `UTC+05:30`. */
+export function offsetName(at: string | number | Date): string {
+  const offset = offsetAt(new Date(at).getTime());
+  if (offset === 0) return "UTC";
+  return `UTC${offset < 0 ? "-" : "+"}${new Date(Math.abs(offset)).toISOString().slice(11, 16)}`;
+}
+
+type Instant = string | number | Date | null | undefined;
+
+/** An instant as the value of a `datetime-local` input in the chosen time zone; "" if there is none. */
+export function toDateTimeInput(at: Instant, precision: "minutes" | "seconds" = "minutes"): string {
+  const ms = new Date(at ?? Number.NaN).getTime();
+  if (Number.isNaN(ms)) return "";
+  const wall = new Date(ms + offsetAt(ms));
+  if (Number.isNaN(wall.getTime())) return "";
+  return wall.toISOString().slice(0, precision === "seconds" ? -5 : -8);
+}
+
+/** An instant as the value of a `date` input in the chosen time zone; "" if there is none. */
+export const toDateInput = (at: Instant): string => toDateTimeInput(at).slice(0, -6);
+
+const DAY_MS = 86_400_000;
+
+/**
+ * The value of a `datetime-local` or `date` input, read in the chosen time zone, as an ISO instant; "" if it is
+ * empty or malformed. A date means the start of that day. Around a DST change this follows RFC 5545: a repeated
+ * time is its first occurrence, and a skipped time moves forward by the length of the gap.
+ */
+export function fromDateInput(value: string): string {
+  if (!/^\d{4}-\d\d-\d\d(T\d\d:\d\d(:\d\d(\.\d+)?)?)?$/.test(value)) return "";
+  const wall = Date.parse(value.includes("T") ? `${value}Z` : value);
+  if (Number.isNaN(wall)) return "";
+  const [before, after] = [offsetAt(wall - DAY_MS), offsetAt(wall + DAY_MS)];
+  const offset = [before, after].find((it) => offsetAt(wall - it) === it) ?? before;
+  return new Date(wall - offset).toISOString();
+}
 
 const UNITS: readonly [ms: number, name: string][] = [
   [86_400_000, "d"],

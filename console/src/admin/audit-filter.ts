@@ -72,15 +72,3 @@ export function auditSearch(query: URLSearchParams): { filter: object; sort: obj
     sort: [{ field: "timestamp", order: query.get("sort") === "time" ? "ASC" : "DESC" }],
   };
 }
-
-/** The URL holds UTC, so that a link means the same everywhere; a `datetime-local` field holds local time. */
-export function localTime(iso: string | null): string {
-  const date = new Date(iso ?? "");
-  if (Number.isNaN(date.getTime())) return "";
-  return new Date(date.getTime() - date.getTimezoneOffset() * 60_000).toISOString().slice(0, 16);
-}
-
-export function utcTime(local: string): string {
-  const date = new Date(local);
-  return Number.isNaN(date.getTime()) ? "" : date.toISOString();
-}

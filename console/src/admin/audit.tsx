@@ -5,14 +5,14 @@ import { TenantFilter, tenantColumns } from "../access/tenants.tsx";
 import { change, changed, usePlace } from "../address.ts";
 import { usePaged } from "../api/paging.ts";
 import { Empty } from "../cluster/health.tsx";
-import { words } from "../format.ts";
+import { fromDateInput, fullMoment, toDateTimeInput, words } from "../format.ts";
 import { Csv } from "../parts/csv.tsx";
 import { Dialog } from "../parts/dialog.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { MorePages } from "../parts/more.tsx";
 import { Failed, Loading, Time } from "../parts/small.tsx";
 import { type Column, Table } from "../parts/table.tsx";
-import { AUDIT_FIELDS, type AuditField, auditSearch, localTime, utcTime } from "./audit-filter.ts";
+import { AUDIT_FIELDS, type AuditField, auditSearch } from "./audit-filter.ts";
 import { cell } from "./list.tsx";
 
 interface Entry {
@@ -124,7 +124,7 @@ export function AuditLog() {
               .map(([name, value]) => (
                 <div key={name}>
                   <dt>{words(name.replace(/[A-Z]/g, " $&"))}</dt>
-                  <dd>{String(value)}</dd>
+                  <dd>{name === "timestamp" ? fullMoment(opened.timestamp) : String(value)}</dd>
                 </div>
               ))}
           </dl>
@@ -143,14 +143,15 @@ function useSynced(value: string) {
   return input;
 }
 
+/** The URL holds an instant, so that a link means the same in every time zone. */
 function TimeFilter({ name, title, value }: { name: string; title: string; value: string | null }) {
   return (
     <label class="field">
       {title}
       <input
         type="datetime-local"
-        ref={useSynced(localTime(value))}
-        onChange={(event) => change({ [name]: utcTime(event.currentTarget.value) })}
+        ref={useSynced(toDateTimeInput(value))}
+        onChange={(event) => change({ [name]: fromDateInput(event.currentTarget.value) })}
       />
     </label>
   );

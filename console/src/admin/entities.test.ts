@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { auditSearch, localTime, utcTime } from "./audit-filter.ts";
+import { auditSearch } from "./audit-filter.ts";
 import { bodyOf, ENTITIES } from "./entities.ts";
 
 const DRAFT = {
@@ -54,6 +54,4 @@ it("turns the audit log's URL into a search", () => {
     },
     sort: [{ field: "timestamp", order: "DESC" }],
   });
-  expect(localTime(utcTime("2026-07-01T09:30"))).toBe("2026-07-01T09:30");
-  expect([localTime("soon"), utcTime("")]).toEqual(["", ""]);
 });

@@ -8,6 +8,7 @@ import { change } from "../address.ts";
 import { useVersions } from "../api/ask.ts";
 import { post } from "../api/client.ts";
 import type { Definition, ErrorCount, Found } from "../api/types.ts";
+import { fromDateInput, fullMoment } from "../format.ts";
 import { Icon } from "../parts/icon.tsx";
 import { escaped } from "../search/condition.ts";
 import { type Filter, STATES } from "./filter.ts";
@@ -148,8 +149,8 @@ function Chips({ filter, elementName }: { filter: Filter; elementName: (id: stri
   if (filter.business) chips.push(["business id", filter.business, { business: "" }]);
   if (filter.error) chips.push(["error:", message, { error: "" }]);
   if (filter.parent) chips.push(["called by", filter.parent, { parent: "" }]);
-  if (filter.from) chips.push(["started from", filter.from, { from: "" }]);
-  if (filter.to) chips.push(["started before", filter.to, { to: "" }]);
+  if (filter.from) chips.push(["started from", fullMoment(filter.from), { from: "" }]);
+  if (filter.to) chips.push(["started before", fullMoment(filter.to), { to: "" }]);
   for (const one of filter.where)
     chips.push(["", one, { where: filter.where.filter((other) => other !== one) }]);
   return (
@@ -183,9 +184,12 @@ const MORE = {
 function MoreFilter({ where }: { where: readonly string[] }) {
   const [kind, setKind] = useState<keyof typeof MORE>("where");
   const [text, setText] = useState("");
+  const isDate = kind === "from" || kind === "to";
   const add = () => {
-    if (text.trim() === "") return;
-    change({ [kind]: kind === "where" ? [...where, text.trim()] : text.trim() });
+    // The URL holds an instant, so that a link means the same in every time zone.
+    const value = isDate ? fromDateInput(text) : text.trim();
+    if (value === "") return;
+    change({ [kind]: kind === "where" ? [...where, value] : value });
     setText("");
   };
   return (
@@ -203,7 +207,7 @@ function MoreFilter({ where }: { where: readonly string[] }) {
           ))}
         </select>
         <input
-          {...(kind === "from" || kind === "to" ? { type: "date" as const } : {})}
+          {...(isDate ? { type: "date" as const } : {})}
           aria-label={`Value: ${MORE[kind].title}`}
           placeholder={MORE[kind].hint}
           value={text}

@@ -4,7 +4,7 @@ import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { denialText } from "../access/denial.ts";
 import { Refusal } from "../api/client.ts";
-import { moment } from "../format.ts";
+import { fullMoment, moment } from "../format.ts";
 import { Icon } from "./icon.tsx";
 
 export function Time({ at }: { at: string | number | null | undefined }) {
@@ -12,7 +12,7 @@ export function Time({ at }: { at: string | number | null | undefined }) {
   const date = new Date(at);
   const full = Number.isNaN(date.getTime()) ? String(at) : date.toISOString();
   return (
-    <time dateTime={full} title={full}>
+    <time dateTime={full} title={`${fullMoment(at)}\n${full}`}>
       {moment(at)}
     </time>
   );
