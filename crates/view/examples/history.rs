@@ -4,6 +4,7 @@
 //!
 //! The instances are those of `skep bench`, one task and 14 variables, but half of the variables differ from instance to
 //! instance, as ids do. Their keys are of partition 0, which makes none: a server that goes on with the folder has larger ones.
+//! They are spread over four weeks and take between 10 ms and an hour, so that every rollup of the analytics is filled.
 #![allow(clippy::unwrap_used, clippy::disallowed_methods, reason = "a tool for those who measure")]
 
 use std::path::{Path, PathBuf};
@@ -25,6 +26,12 @@ const KEYS: u64 = 24;
 /// The definition of all instances.
 const DEFINITION: Key = 1;
 
+/// The time over which the instances start: within the default retention.
+const SPAN_MS: u64 = 28 * 24 * 60 * 60 * 1000;
+
+/// The longest duration of an instance.
+const DURATION_MAX_MS: i64 = 60 * 60 * 1000;
+
 fn main() {
     let mut arguments = std::env::args().skip(1);
     let (Some(folder), Some(count)) = (arguments.next(), arguments.next()) else {
@@ -35,7 +42,10 @@ fn main() {
     let view = View::new(skep_view::Place::Folder(folder.clone()));
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
     let making = std::sync::Arc::new(parking_lot::Mutex::new(Duration::ZERO));
-    let log = Made { next: 0, count, end: Place::default(), making: making.clone() };
+    let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap().as_millis();
+    let now = i64::try_from(now).unwrap();
+    let first_ms = now - DURATION_MAX_MS - SPAN_MS.cast_signed();
+    let log = Made { next: 0, count, first_ms, end: Place::default(), making: making.clone() };
     let (wall, cpu) = (Instant::now(), cpu());
     runtime.block_on(view.read(Box::new(log)));
     let (wall, cpu) = (wall.elapsed(), self::cpu() - cpu);
@@ -43,10 +53,13 @@ fn main() {
     let database = folder.join(database_name(1));
     let each = |time: Duration| time.as_secs_f64() * 1e6 / count as f64;
     println!(
-        "{{\"instances\": {count}, \"seconds\": {:.1}, \"cpuUsPerInstance\": {:.1}, \"bytesPerInstance\": {:.0}}}",
+        "{{\"instances\": {count}, \"seconds\": {:.1}, \"cpuUsPerInstance\": {:.1}, \"bytesPerInstance\": {:.0}, \
+         \"from\": \"{}\", \"to\": \"{}\"}}",
         wall.as_secs_f64(),
         each(cpu.saturating_sub(making)),
         std::fs::metadata(&database).unwrap().len() as f64 / count as f64,
+        skep_env::rfc3339(first_ms),
+        skep_env::rfc3339(now),
     );
     forget_place(&database);
 }
@@ -67,6 +80,8 @@ fn cpu() -> Duration {
 struct Made {
     next: u64,
     count: u64,
+    /// When the first instance starts.
+    first_ms: i64,
     end: Place,
     /// Time that making it took.
     making: std::sync::Arc<parking_lot::Mutex<Duration>>,
@@ -89,11 +104,14 @@ impl Feed for Made {
         let begun = Instant::now();
         let mut entries = Vec::new();
         if self.next == 0 {
-            entries.push(self.entry(vec![(DEFINITION, process())]));
+            entries.push(self.entry(self.first_ms, vec![(DEFINITION, process())]));
         }
         let last = (self.next + MADE).min(self.count);
         for number in self.next..last {
-            entries.extend(instance(number).map(|events| self.entry(events)));
+            let started = self.first_ms + (number * SPAN_MS / self.count).cast_signed();
+            let [begin, end] = instance(number);
+            entries.push(self.entry(started, begin));
+            entries.push(self.entry(started + duration_ms(number), end));
         }
         self.next = last;
         *self.making.lock() += begun.elapsed();
@@ -108,10 +126,7 @@ impl Feed for Made {
 }
 
 impl Made {
-    fn entry(&mut self, events: Vec<(Key, Payload)>) -> Entry {
-        // The newest ends now, and a thousand a second came before.
-        let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap().as_millis();
-        let timestamp_ms = i64::try_from(now).unwrap() - (self.count - self.next).cast_signed();
+    fn entry(&mut self, timestamp_ms: i64, events: Vec<(Key, Payload)>) -> Entry {
         let records = events.into_iter().zip(self.end.position + 1..);
         let records = records.map(|((key, payload), position)| Record {
             position,
@@ -132,6 +147,13 @@ impl Made {
         self.end = entry.end();
         entry
     }
+}
+
+/// About log-uniform, which fills the most bins of a histogram.
+fn duration_ms(number: u64) -> i64 {
+    let random = (number.wrapping_mul(0x9E37_79B9_7F4A_7C15) >> 24).cast_signed();
+    let longest = DURATION_MAX_MS >> (random % 18);
+    longest - random / 18 % (longest / 2)
 }
 
 fn process() -> Payload {

@@ -6,6 +6,7 @@ use metrics::{Gauge, gauge};
 use skep_protocol::PartitionId;
 use tokio::time::Instant;
 
+use crate::analytics::maintenance as rollups;
 use crate::batch::Batch;
 use crate::clock::RetentionClock;
 use crate::erase;
@@ -13,7 +14,7 @@ use crate::error::ViewError;
 use crate::fetching::has_room;
 use crate::limits::{
     CHORES_PAUSE, GIVE_BACK_STEPS, INSTANCES_EXPIRED_MAX, MORE_CHORES_PAUSE, REMOVED_PER_TERM_PAGE,
-    ROWS_REMOVED_MIN, SPACE_LOW_BYTES, WAL_BYTES_KEPT,
+    ROWS_COUNTED, ROWS_REMOVED_MIN, SPACE_LOW_BYTES, WAL_BYTES_KEPT,
 };
 use crate::partition::Partition;
 use crate::retention::{History, Retention};
@@ -122,7 +123,8 @@ impl Chores {
         if database.wal_bytes() > WAL_BYTES_KEPT {
             database.settle()?;
         }
-        let is_counting = database.change(states::count_older)?;
+        let is_counting = database.change(states::count_older)?
+            || database.change(|it| rollups::backfill(it, ROWS_COUNTED))?;
         if !is_counting {
             self.add_index()?;
         }

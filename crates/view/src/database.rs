@@ -10,13 +10,14 @@ use rusqlite::backup::Backup;
 use rusqlite::{Connection, OpenFlags, Transaction};
 use tokio::time::Instant;
 
+use crate::analytics::maintenance as rollups;
 use crate::batch::Batch;
 use crate::catalog::CatalogCache;
 use crate::coverage::Coverage;
 use crate::error::ViewError;
 use crate::limits::{
-    BUSY_TIMEOUT, CACHE_KIB, INDEXED_AT_START_BYTES, LOG_PAGES, PAGES_GIVEN_BACK, SEARCH_TIME_MAX,
-    STEPS_BETWEEN_LOOKS, WAL_BYTES_KEPT,
+    BUSY_TIMEOUT, CACHE_KIB, INDEXED_AT_START_BYTES, LOG_PAGES, PAGES_GIVEN_BACK, ROWS_COUNTED,
+    SEARCH_TIME_MAX, STEPS_BETWEEN_LOOKS, WAL_BYTES_KEPT,
 };
 use crate::snapshot::Snapshot;
 use crate::{checksum, erase, files, functions, indexes, schema, states};
@@ -167,6 +168,7 @@ impl Database {
                 crate::purge::clear(transaction)?;
             }
             states::write(transaction, batch, written.is_seeding)?;
+            rollups::apply(transaction, batch, written.is_seeding)?;
             batch.write(transaction)?;
             let mut place = transaction.prepare_cached(
                 "UPDATE place SET next_entry = ?1, position = ?2, is_seeding = ?3, entry_after = ?6,
@@ -191,6 +193,7 @@ impl Database {
         let mut connection = self.writer.lock();
         let transaction = connection.transaction()?;
         let done = change(&transaction)?;
+        rollups::subtract_deleted(&transaction)?;
         transaction.commit()?;
         Ok(done)
     }
@@ -278,14 +281,22 @@ fn truncate_wal(connection: &Connection) -> Result<bool, ViewError> {
 
 fn prepare(connection: &mut Connection, version: i64) -> Result<(), ViewError> {
     functions::add(connection)?;
-    connection.set_prepared_statement_cache_capacity(64);
+    connection.set_prepared_statement_cache_capacity(80);
     schema::migrate(connection, version)?;
     let bytes = "SELECT page_count * page_size FROM pragma_page_count, pragma_page_size";
     if connection.query_row(bytes, [], |row| row.get::<_, u64>(0))? <= INDEXED_AT_START_BYTES {
         // Maintenance tries again, and reports a failure.
         while indexes::add_next(connection).unwrap_or(false) {}
+        while backfill(connection).unwrap_or(false) {}
     }
     Ok(())
+}
+
+/// One step of the backfill of the rollups; false when it was done before.
+fn backfill(connection: &mut Connection) -> rusqlite::Result<bool> {
+    let transaction = connection.transaction()?;
+    let is_more = rollups::backfill(&transaction, ROWS_COUNTED)?;
+    transaction.commit().map(|()| is_more)
 }
 
 /// A file that lost its end looks whole until somebody needs the end.

@@ -52,6 +52,8 @@ const OTHERS: &[&str] = &[
     "term_run",
     "term_page",
     "state_count",
+    "rollup",
+    "rollup_deleted",
     "migrated_definition",
     "trouble",
     "decision_requirements",

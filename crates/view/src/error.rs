@@ -104,6 +104,12 @@ pub enum ViewError {
     /// A question that this version does not know.
     #[error("this node runs Skep {}, which does not support the query; upgrade it", env!("CARGO_PKG_VERSION"))]
     Unknown,
+    /// The rollups lack history that an earlier schema wrote.
+    #[error(
+        "analytics are not available yet: after the upgrade the view is still counting its history; try again in a few \
+         minutes"
+    )]
+    Backfilling,
     /// A search took too long.
     #[error(
         "the search timed out after {seconds} s: narrow it, preferably by a key, a process \

@@ -10,6 +10,7 @@
 //! | `schema` | tables and schema migrations |
 //! | [`entity`] | the searchable entities and their fields |
 //! | `search`, `filter` | translate a search into SQL and choose its indexes |
+//! | [`analytics`] | rollups of counts and durations by definition, element and time |
 //! | `access`, `catalog` | restrict a query to the rows that its caller may read |
 //! | `checksum` | page checksums |
 //! | `coverage` | records which history a database lacks |
@@ -24,6 +25,7 @@
 //! view; the view depends on neither the broker nor the engine.
 
 mod access;
+pub mod analytics;
 mod answer;
 mod audit;
 mod ballast;

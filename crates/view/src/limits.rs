@@ -37,7 +37,7 @@ pub(crate) const TERMS_SOUGHT_MIN: usize = 8;
 /// instances: about a millisecond.
 pub(crate) const VARIABLES_FEW: usize = if cfg!(test) { 3 } else { 100 };
 
-/// Bytes up to which a database gets missing indexes before it is served: some ten milliseconds.
+/// Bytes up to which a database gets missing indexes and rollups before it is served: some ten milliseconds.
 pub(crate) const INDEXED_AT_START_BYTES: u64 = 16 * 1024 * 1024;
 
 /// Longest time that one search may take on a partition.
@@ -145,7 +145,7 @@ pub(crate) const TERM_PAGE_BYTES: usize = 4_000;
 /// half of them are of variables that are gone.
 pub(crate) const REMOVED_PER_TERM_PAGE: usize = 400;
 
-/// Element instances of schema 1 that are counted at a time, some ten milliseconds.
+/// Rows of an earlier schema that are counted or rolled up at a time, some ten milliseconds.
 pub(crate) const ROWS_COUNTED: usize = 5_000;
 
 /// Characters of a value in a list; the whole is there by its key.
@@ -211,3 +211,9 @@ pub(crate) const RETENTION_RESCAN_MS: i64 = 24 * 60 * 60 * 1000;
 
 /// Retention of audit log entries: longer than that of instances, so that it still tells who deleted one.
 pub const AUDIT_RETENTION_DEFAULT: Duration = Duration::from_secs(90 * 24 * 60 * 60);
+
+/// Buckets in the series of an analytics query: more than a chart shows, and each costs up to some hundred lookups.
+pub const ANALYTICS_BUCKETS_MAX: u64 = 1_000;
+
+/// Range of an analytics query in milliseconds, ten years: it merges one histogram for each day and element.
+pub const ANALYTICS_RANGE_MAX_MS: i64 = 3_660 * 24 * 60 * 60 * 1000;

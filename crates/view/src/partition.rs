@@ -21,7 +21,7 @@ use crate::question::{Answer, Asked, Copying, Question};
 use crate::report::{Phase, Progress, Report};
 use crate::sending::Sending;
 use crate::snapshot::Snapshot;
-use crate::{audit, count, search};
+use crate::{analytics, audit, count, search};
 
 /// See the module.
 #[derive(Debug)]
@@ -365,6 +365,7 @@ impl Partition {
             Some(Question::File(filed)) => search::file(connection, filed, caller),
             Some(Question::Count(counted)) => count::run(connection, counted, caller),
             Some(Question::Keys(searched)) => count::keys(connection, searched, caller),
+            Some(Question::Analytics(query)) => analytics::query::run(connection, query, caller),
             Some(Question::Restricted(request)) => {
                 let caller = Caller::new(request, self.database.catalog.get(connection)?);
                 self.run(connection, request.question.as_ref(), Some(&caller))

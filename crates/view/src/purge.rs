@@ -6,6 +6,8 @@ use crate::coverage::{Coverage, Gap};
 
 /// Deletes all history, and the record of gaps in it.
 pub(crate) fn clear(transaction: &Transaction<'_>) -> rusqlite::Result<()> {
+    // No key is above it, so the triggers of the rollups have nothing to subtract.
+    transaction.execute("UPDATE place SET rolled_up_from = ?", [i64::MAX])?;
     // Tables with delete triggers go last, when their triggers have nothing left to update.
     let mut tables = transaction.prepare(
         "SELECT name FROM sqlite_schema t WHERE type = 'table' AND name != 'place' AND name NOT GLOB 'sqlite_*'
@@ -16,7 +18,7 @@ pub(crate) fn clear(transaction: &Transaction<'_>) -> rusqlite::Result<()> {
         transaction.execute_batch(&format!("DELETE FROM \"{table}\""))?;
     }
     transaction.execute_batch(
-        "UPDATE place SET since = NULL, evicted = NULL, unaudited = NULL, counted_from = 0",
+        "UPDATE place SET since = NULL, evicted = NULL, unaudited = NULL, counted_from = 0, rolled_up_from = 0",
     )
 }
 

@@ -5,6 +5,7 @@ use skep_protocol::access::Rights;
 use skep_search::{Cell, Order, Row, Search, Value};
 
 use crate::access::Access;
+use crate::analytics::{Analytics, AnalyticsQuery};
 use crate::coverage::Inventory;
 use crate::entity::Entity;
 use crate::error::ViewError;
@@ -17,7 +18,7 @@ pub struct Asked {
     #[prost(uint64, tag = "1")]
     pub position: u64,
     /// The question.
-    #[prost(oneof = "Question", tags = "2, 3, 10, 11, 12, 13, 20, 21, 22")]
+    #[prost(oneof = "Question", tags = "2, 3, 10, 11, 12, 13, 14, 20, 21, 22")]
     pub question: Option<Question>,
 }
 
@@ -51,6 +52,9 @@ pub enum Question {
     /// Another query, for a caller who may not read everything. Earlier releases reject this variant; they would ignore a field.
     #[prost(message, tag = "13")]
     Restricted(Box<Restricted>),
+    /// Counts and durations of a process definition over a time range.
+    #[prost(message, tag = "14")]
+    Analytics(AnalyticsQuery),
 }
 
 /// A query that returns only the rows that its caller may read.
@@ -60,7 +64,7 @@ pub struct Restricted {
     #[prost(message, required, tag = "1")]
     pub rights: Rights,
     /// A query that has an [`Access`] rule; any other is rejected.
-    #[prost(oneof = "Question", tags = "2, 3, 10, 11, 12, 13, 20, 21, 22")]
+    #[prost(oneof = "Question", tags = "2, 3, 10, 11, 12, 13, 14, 20, 21, 22")]
     pub question: Option<Question>,
     /// The username or client id.
     #[prost(string, tag = "4")]
@@ -79,6 +83,7 @@ impl Question {
             | Self::File(_)
             | Self::Count(_)
             | Self::Keys(_)
+            | Self::Analytics(_)
             | Self::Restricted(_) => true,
             Self::Copy(_) | Self::Changes(_) | Self::Inventory(()) | Self::Usage(_) => false,
         }
@@ -92,6 +97,7 @@ impl Question {
             | Self::Keys(Searched { entity, .. })
             | Self::File(Filed { entity, .. }) => Entity::named(entity).map(|it| it.access),
             Self::Count(counted) => Statistic::named(&counted.statistic).map(|it| it.over.access),
+            Self::Analytics(_) => Some(Access::of_process("definition")),
             Self::Copy(_)
             | Self::Changes(_)
             | Self::Inventory(())
@@ -219,6 +225,9 @@ pub struct Answer {
     /// The problem is overload: repeating the search at once makes it worse.
     #[prost(bool, tag = "22")]
     pub is_overloaded: bool,
+    /// To a query for analytics; none if the definition is unknown, or not readable for the caller.
+    #[prost(message, optional, boxed, tag = "14")]
+    pub analytics: Option<Box<Analytics>>,
 }
 
 /// What has changed.
@@ -289,6 +298,7 @@ impl Answer {
             | ViewError::Incomplete(_)
             | ViewError::Unconfirmed(_)
             | ViewError::Overloaded
+            | ViewError::Backfilling
             | ViewError::NoSpace
             | ViewError::Stopped { .. } => ProblemKind::Unavailable,
             ViewError::TooWide { .. } | ViewError::TooManyGroups { .. } => ProblemKind::TooWide,

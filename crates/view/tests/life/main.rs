@@ -1,6 +1,7 @@
 //! The life of a view: what it forgets and when, and what it does when its database or its disk is not what it was.
 #![allow(clippy::unwrap_used, reason = "the helpers of a test may fail as it may")]
 
+mod analytics;
 mod log;
 mod purge;
 mod replicas;

@@ -88,6 +88,24 @@ async fn a_gap_is_reported_and_repaired_when_a_replica_is_back() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_replica_that_fetches_the_history_has_the_same_analytics() {
+    let logs = [Log::new(), Log::new()];
+    for log in &logs {
+        log.commit(10, [analytics::deployed(), begun(100, 0), begun(200, 0)].concat());
+        log.commit(13, completed(100));
+    }
+    logs[1].purge(10, begun(200, 0));
+    let donor = Work::on(Place::Memory, &logs[0]).await;
+    let view = View::new(Place::Memory);
+    link(&view, &donor, true);
+    let work = Work::begin(view, &logs[1]).await;
+    let [position, _] = logs.map(|log| log.commit(30, completed(200)));
+    for replica in [&donor, &work] {
+        assert_eq!(analytics::totals(replica, position).await, [2, 2, 2, 3 + 20]);
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_copy_that_lacks_local_history_is_not_taken() {
     let folder = tempfile::tempdir().unwrap();
     let view = View::new(Place::Folder(folder.path().to_owned()));

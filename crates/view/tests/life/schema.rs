@@ -12,7 +12,7 @@ use skep_view::{Counted, Place, Restricted, database_name, statistic};
 use super::*;
 
 /// The newest schema.
-const NEWEST: u32 = 4;
+const NEWEST: u32 = 5;
 
 /// Packed, as text.
 fn packed(schema: u32) -> PathBuf {
@@ -63,6 +63,30 @@ async fn a_database_of_schema_3_is_opened_and_goes_on() {
 #[tokio::test(start_paused = true)]
 async fn a_database_of_schema_4_is_opened_and_goes_on() {
     is_opened_and_goes_on(4).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_database_of_schema_5_is_opened_and_goes_on() {
+    is_opened_and_goes_on(5).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_history_of_a_large_database_is_rolled_up_while_it_is_served() {
+    let (log, folder) = (Log::new(), tempfile::tempdir().unwrap());
+    commit(&log);
+    let large = "INSERT INTO decision_requirements (key, resource) VALUES (9, zeroblob(17000000));
+        WITH RECURSIVE n (n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM n WHERE n < 12000)
+        INSERT INTO process_instance (key, definition, state, started, ended) SELECT 1000 + n, 0, 1, n, n + 5 FROM n";
+    rusqlite::Connection::open(unpack(2, folder.path())).unwrap().execute_batch(large).unwrap();
+    let (view, _) = on_disk_with(folder.path(), false, 50 * MB);
+    let work = Work::begin(view, &log).await;
+    let position =
+        log.commit(3, [analytics::deployed(), begun(20_000, 0), completed(200)].concat());
+    let problem = analytics::ask(&work, position).await.problem.unwrap();
+    assert!(problem.reason.contains("still counting"), "{problem:?}");
+    let expected = [12_003, 12_002, 3, 12_000 * 5 + 1 + 2];
+    assert_eq!(analytics::totals(&work, position).await, expected);
+    work.end().await;
 }
 
 #[tokio::test(start_paused = true)]
@@ -168,6 +192,9 @@ async fn is_opened_and_goes_on(schema: u32) {
     let completed = rows.iter().filter(|row| row.json.contains(r#""state":"COMPLETED""#));
     assert_eq!(completed.count(), 2);
     assert_default_tenant(&work).await;
+    // 100 ran from 1 to 2, and 200 from 1 to 3. Each instance has an incident.
+    let position = log.commit(4, analytics::deployed());
+    assert_eq!(analytics::totals(&work, position).await, [3, 2, 3, 1 + 2]);
     work.end().await;
     assert!(has_last_index(&database));
     assert!(has_checksums(&database));
