@@ -1,5 +1,6 @@
 //! Queries: searches, lookups and statistics, over the view or over the engine's state.
 
+mod analytics;
 mod batch_access;
 pub(crate) mod batch_operations;
 mod batch_selection;

@@ -6,9 +6,9 @@ use skep_view::{Values, entity};
 use super::search::{listing, lookup, search, xml};
 use super::statistics::report;
 use super::{
-    ad_hoc, batch_operations as batches, cluster, conditionals, decisions, expression, forms,
-    global_listeners as listeners, identity, instances, jobs, messages, modification, resources,
-    responses, search, statistics, unimplemented, user_tasks,
+    ad_hoc, analytics, batch_operations as batches, cluster, conditionals, decisions, expression,
+    forms, global_listeners as listeners, identity, instances, jobs, messages, modification,
+    resources, responses, search, statistics, unimplemented, user_tasks,
 };
 use crate::service::Operation as Op;
 use crate::service::command::WAIT_FOR;
@@ -94,6 +94,10 @@ fn process_definitions() -> Vec<Route> {
         route("POST /v2/process-definitions/{processDefinitionKey}/statistics/element-instances",
             "Count element instances by state", statistics::elements_of_definition)
             .filters(Searchable::Report(&reports::ELEMENTS, &[])).returns(responses::ELEMENT_COUNTS),
+        route("GET /v2/process-definitions/{processDefinitionKey}/statistics/analytics",
+            "Get counts over time, duration percentiles and element metrics", analytics::of_definition)
+            .note("Skep's own route. It covers the retained history, and counts each event at its own time.")
+            .returns(analytics::RESPONSE),
         route("POST /v2/process-definitions/{processDefinitionKey}/variable-names/search",
             "List the variable names in use", statistics::variable_names)
             .searches(Searchable::Report(&reports::VARIABLE_NAMES, &[]), Schema::Group(&reports::VARIABLE_NAMES)),

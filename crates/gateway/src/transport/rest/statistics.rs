@@ -114,18 +114,21 @@ pub(super) async fn time_series(
     .await
 }
 
-/// The smallest round bucket width that keeps the series short.
 fn default_step(aggregation: &Aggregation) -> i64 {
+    let end = |name| aggregation.number(name).unwrap_or_default();
+    round_step(end("to").saturating_sub(end("from")))
+}
+
+/// The smallest round bucket width, up to a day, that keeps the series of a period short.
+pub(super) fn round_step(time: i64) -> i64 {
     const MINUTE: i64 = 60_000;
     const HOUR: i64 = 60 * MINUTE;
-    let end = |name| aggregation.number(name).unwrap_or_default();
-    let time = end("to").saturating_sub(end("from"));
     let steps = [MINUTE, 5 * MINUTE, HOUR, 6 * HOUR];
     steps.into_iter().find(|step| time / step <= SERIES_STEPS_WANTED).unwrap_or(24 * HOUR)
 }
 
 /// An ISO 8601 duration in milliseconds.
-fn step(resolution: &Value) -> Result<i64, GatewayError> {
+pub(super) fn step(resolution: &Value) -> Result<i64, GatewayError> {
     let span = resolution.as_str().and_then(|text| text.parse::<jiff::Span>().ok());
     let span =
         span.and_then(|span| span.to_duration(jiff::SpanRelativeTo::days_are_24_hours()).ok());

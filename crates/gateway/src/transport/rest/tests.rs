@@ -1,3 +1,4 @@
+mod analytics;
 mod audit_log;
 mod authorized_commands;
 mod authorized_workers;

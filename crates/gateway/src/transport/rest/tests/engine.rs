@@ -34,8 +34,13 @@ impl Engine {
 
     /// The same with further files, by name and content.
     pub(super) async fn with_files(process: &str, files: &[(&str, &str)]) -> Self {
+        Self::with_partitions(1, process, files).await
+    }
+
+    /// The same with several partitions.
+    pub(super) async fn with_partitions(count: u32, process: &str, files: &[(&str, &str)]) -> Self {
         let view = View::new(Place::Memory);
-        let (gateway, broker) = real_with(1, view.clone()).await;
+        let (gateway, broker) = real_with(count, view.clone()).await;
         let (router, grpc) = (router(gateway.clone()), GrpcService::new(gateway.clone()));
         let model = model(process);
         let resource = |(name, content): (&str, &str)| proto::Resource {

@@ -119,6 +119,7 @@ pub(super) async fn all(engine: &Engine, subject: &Subject) -> Vec<Read> {
         requests.every_field(entity, row);
     }
     requests.statistics();
+    requests.analytics(engine.gateway.node().now_ms());
     requests.lists(subject);
     requests.of_variables(subject);
     requests.reads
@@ -206,6 +207,14 @@ impl Requests {
             FieldKind::Variables => json!([{"name": "a", "value": "\"a\""}]),
             _ => json!("common"),
         }
+    }
+
+    /// Whole days around now.
+    fn analytics(&mut self, now_ms: i64) {
+        const DAY_MS: i64 = 86_400_000;
+        let [from, to] = [-1, 2].map(|days| skep_env::rfc3339((now_ms / DAY_MS + days) * DAY_MS));
+        let path = "/v2/process-definitions/{processDefinitionKey}/statistics/analytics";
+        self.add(&format!("GET {path}?from={from}&to={to}&resolution=P1D"), Value::Null, Constant);
     }
 
     fn statistics(&mut self) {
