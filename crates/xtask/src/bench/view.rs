@@ -148,13 +148,15 @@ impl Measured<'_> {
         eprintln!("writing a history of {} instances ...", self.instances);
         let mut history = Command::new(self.history()?);
         history.arg(&view).arg(self.instances.to_string());
-        eprint!("{}", shell::output(&mut history)?);
+        let written = shell::output(&mut history)?;
+        eprint!("{written}");
+        let analytics = analytics_path(&written)?;
         let (instance, ports) = self.start(&data, "on")?;
         let run = Run { in_flight: IN_FLIGHT / 8, seconds: self.seconds, ..Run::default() };
         eprintln!("searching while instances run ...");
         let times = std::thread::scope(|scope| {
             let load = scope.spawn(|| self.load.run(&instance, &run));
-            let times = search_until(ports, self.instances, || load.is_finished());
+            let times = search_until(ports, self.instances, &analytics, || load.is_finished());
             load.join().map_err(|_| "the load panicked".to_owned())??;
             times
         })?;
@@ -169,10 +171,23 @@ impl Measured<'_> {
     }
 }
 
+/// The analytics of the whole history. Its buckets are not aligned to hours, so most rollups that it reads are minutes.
+fn analytics_path(written: &str) -> Result<String, String> {
+    let report: Value = serde_json::from_str(written).unwrap_or_default();
+    let (from, to) = report["from"]
+        .as_str()
+        .zip(report["to"].as_str())
+        .ok_or_else(|| format!("no time range in the report of the history: {written}"))?;
+    Ok(format!(
+        "/v2/process-definitions/1/statistics/analytics?from={from}&to={to}&resolution=PT6H"
+    ))
+}
+
 /// Searches as the console does, one after the other, until the end.
 fn search_until(
     ports: Ports,
     instances: u64,
+    analytics: &str,
     has_ended: impl Fn() -> bool,
 ) -> Result<Vec<(String, Vec<Duration>)>, String> {
     let http = Http::to(ports.rest, REQUEST_TIMEOUT);
@@ -197,6 +212,7 @@ fn search_until(
     };
     let mut times: Vec<(String, Vec<Duration>)> =
         searches(&first, 0, instances).map(|(name, ..)| (name.to_owned(), Vec::new())).into();
+    let mut analytics_times = Vec::new();
     for round in 0.. {
         for ((_, path, body), (_, times)) in
             searches(&first, round, instances).into_iter().zip(&mut times)
@@ -206,10 +222,17 @@ fn search_until(
             times.push(begun.elapsed());
             std::thread::sleep(PAUSE);
         }
+        let begun = Instant::now();
+        let started = http.get(analytics)?["total"]["started"].take();
+        analytics_times.push(begun.elapsed());
+        if started != instances {
+            return Err(format!("the analytics count {started} of {instances} instances"));
+        }
         if has_ended() {
             break;
         }
     }
+    times.push(("analytics of a definition over 28 days".to_owned(), analytics_times));
     Ok(times)
 }
 
