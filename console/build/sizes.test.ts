@@ -13,7 +13,7 @@ it("the first page is small, with and without a diagram", () => {
     files.filter(({ path }) => pattern.test(path)).reduce((bytes, { length }) => bytes + length, 0);
   const first = sum(/^index\.html|^assets\/index-/);
   // Parts that several viewers share have names of their own.
-  const diagram = sum(/^assets\/(?!index-|admin-|form-viewer|graph-viewer)/);
+  const diagram = sum(/^assets\/(?!index-|admin-|analytics-|form-viewer|graph-viewer)/);
   const admin = sum(/^assets\/admin-/);
   expect(admin).toBeGreaterThan(1 * KB);
   expect(admin).toBeLessThan(20 * KB);

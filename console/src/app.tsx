@@ -9,6 +9,7 @@ import { canOpen, isPageId, missingFor } from "./access/pages.ts";
 import { CurrentUser, ExposedBanner } from "./access/user.tsx";
 import { address, go, type Place, usePlace } from "./address.ts";
 import { LazyAdminPage } from "./admin/lazy.tsx";
+import { LazyAnalyticsPage } from "./analytics/lazy.tsx";
 import { reach } from "./api/client.ts";
 import { useIsLive } from "./api/live.ts";
 import { HealthBanner } from "./cluster/health.tsx";
@@ -31,6 +32,7 @@ const PLACES = [
   { path: "instances", title: "Instances", keys: "g i" },
   { path: "tasks", title: "Tasks", keys: "g t" },
   { path: "processes", title: "Processes", keys: "g p" },
+  { path: "analytics", title: "Analytics", keys: "g s" },
   { path: "cluster", title: "Cluster", keys: "g c" },
   { path: "admin", title: "Admin", keys: "g a" },
 ] as const;
@@ -58,6 +60,7 @@ const PAGES: Record<
     one: (key) => <OperationPage operation={key} />,
   },
   cluster: { title: "Cluster", list: () => <ClusterPage /> },
+  analytics: { title: "Analytics", list: () => <LazyAnalyticsPage /> },
   admin: {
     title: "Admin",
     list: () => <LazyAdminPage />,

@@ -48,6 +48,7 @@ export const KEYS: readonly [keys: string, what: string][] = [
   ["g t", "go to tasks"],
   ["g p", "go to processes"],
   ["g c", "go to the cluster"],
+  ["g s", "go to analytics"],
   ["g a", "go to admin"],
   ["?", "this list"],
 ];

@@ -61,7 +61,14 @@ it("logs in, returns to the requested page, and logs out", async () => {
   await me.page.getByRole("heading", { name: "Instances" }).waitFor();
   expect(me.page.url()).toBe(`${server.url}/console/instances?state=all`);
   expect(await me.page.locator("header .user b").textContent()).toBe("admin");
-  expect(await places(me)).toEqual(["Instances", "Tasks", "Processes", "Cluster", "Admin"]);
+  expect(await places(me)).toEqual([
+    "Instances",
+    "Tasks",
+    "Processes",
+    "Analytics",
+    "Cluster",
+    "Admin",
+  ]);
   await me.press("Log out");
   await me.sees("Log in to Skep");
   const session = await me.page.request.get("/console/api/session");

@@ -30,6 +30,7 @@ const REQUIREMENTS = {
   decisions: [OPERATE, [["DECISION_DEFINITION:READ_DECISION_INSTANCE"]]],
   operations: [OPERATE, [["BATCH:READ", "*"]]],
   cluster: [OPERATE, [["SYSTEM:READ", "*"]]],
+  analytics: [OPERATE, [INSTANCES], [["PROCESS_DEFINITION:READ_PROCESS_DEFINITION"]]],
   admin: [
     [
       ["COMPONENT:ACCESS", "admin"],

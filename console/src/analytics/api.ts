@@ -1,0 +1,80 @@
+/** The analytics of process definitions, as the API returns them. */
+import { useQuery } from "@tanstack/preact-query";
+import { get } from "../api/client.ts";
+import type { Definition } from "../api/types.ts";
+import { offsetAt } from "../zone.ts";
+import { type Range, rangeParameters } from "./range.ts";
+
+export interface Counts {
+  started: number;
+  completed: number;
+  canceled: number;
+  incidents: number;
+}
+
+export interface Durations {
+  count: number;
+  meanMs: number;
+  minMs: number;
+  p50Ms: number;
+  p75Ms: number;
+  p90Ms: number;
+  p95Ms: number;
+  p99Ms: number;
+  maxMs: number;
+}
+
+export interface Metrics extends Counts {
+  duration: Durations | null;
+}
+
+export interface Bucket extends Counts {
+  time: string;
+}
+
+export interface ElementMetrics extends Metrics {
+  elementId: string;
+}
+
+export interface Analytics {
+  from: string;
+  to: string;
+  resolutionMs: number;
+  historySince: string | null;
+  historyComplete: boolean;
+  total: Metrics;
+  series: Bucket[];
+  elements: ElementMetrics[];
+}
+
+/** A version with its analytics. */
+export interface Side extends Analytics {
+  definition: Definition;
+}
+
+export const COUNTS: readonly (readonly [field: keyof Counts, title: string])[] = [
+  ["started", "Started"],
+  ["completed", "Completed"],
+  ["canceled", "Canceled"],
+  ["incidents", "Incidents"],
+];
+
+/** Half of the shortest bucket. */
+const REFRESH_MS = 30_000;
+
+/** One query for all versions, so that a relative range is the same for each. */
+export function useAnalytics(definitions: readonly Definition[], range: Range) {
+  const keys = definitions.map((it) => it.processDefinitionKey);
+  return useQuery({
+    queryKey: ["analytics", keys, range, offsetAt(Date.now())],
+    queryFn: ({ signal }): Promise<Side[]> => {
+      const parameters = new URLSearchParams(rangeParameters(range, Date.now()));
+      const read = async (definition: Definition) => {
+        const path = `/v2/process-definitions/${definition.processDefinitionKey}/statistics/analytics`;
+        return { ...(await get<Analytics>(`${path}?${parameters}`, signal)), definition };
+      };
+      return Promise.all(definitions.map(read));
+    },
+    refetchInterval: REFRESH_MS,
+  });
+}

@@ -1,0 +1,57 @@
+/** Totals and duration percentiles of the whole range. */
+import { count, duration, many } from "../format.ts";
+import { COUNTS, type Durations, type Side } from "./api.ts";
+import { Sides } from "./sides.tsx";
+
+const DURATIONS: readonly (readonly [field: keyof Durations, title: string])[] = [
+  ["meanMs", "Mean"],
+  ["p50Ms", "Median"],
+  ["p90Ms", "p90"],
+  ["p95Ms", "p95"],
+  ["p99Ms", "p99"],
+  ["maxMs", "Maximum"],
+];
+
+export function Summary({ sides }: { sides: readonly Side[] }) {
+  return (
+    <section class="sheet">
+      <h2>Instances</h2>
+      <Sides sides={sides}>
+        {({ total }, name) => (
+          <section class="summary" aria-label={`Summary of ${name}`}>
+            <dl class="figures totals">
+              {COUNTS.map(([field, title]) => (
+                <div key={field}>
+                  <dt>{title}</dt>
+                  <dd class={field === "incidents" && total[field] > 0 ? "bad" : ""}>
+                    {count(total[field])}
+                  </dd>
+                </div>
+              ))}
+            </dl>
+            <Percentiles of={total.duration} />
+          </section>
+        )}
+      </Sides>
+    </section>
+  );
+}
+
+function Percentiles({ of }: { of: Durations | null }) {
+  if (!of) return <p class="quiet">No durations: no instance completed in this range.</p>;
+  return (
+    <div>
+      <dl class="figures">
+        {DURATIONS.map(([field, title]) => (
+          <div key={field}>
+            <dt>{title}</dt>
+            <dd>{duration(of[field])}</dd>
+          </div>
+        ))}
+      </dl>
+      <p class="note">
+        Duration of {many(of.count, "completed instance")}. Percentiles are within 0.8 %.
+      </p>
+    </div>
+  );
+}
