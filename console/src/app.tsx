@@ -9,6 +9,7 @@ import { canOpen, isPageId, missingFor } from "./access/pages.ts";
 import { CurrentUser, ExposedBanner } from "./access/user.tsx";
 import { address, go, type Place, usePlace } from "./address.ts";
 import { LazyAdminPage } from "./admin/lazy.tsx";
+import { LazyAnalyticsPage } from "./analytics/lazy.tsx";
 import { reach } from "./api/client.ts";
 import { useIsLive } from "./api/live.ts";
 import { HealthBanner } from "./cluster/health.tsx";
@@ -37,6 +38,7 @@ const PLACES = [
   { path: "processes", title: "Processes", keys: "g p" },
   { path: "decisions", title: "Decisions", keys: "g d" },
   { path: "operations", title: "Operations", keys: "g o" },
+  { path: "analytics", title: "Analytics", keys: "g s" },
   { path: "cluster", title: "Cluster", keys: "g c" },
   { path: "admin", title: "Admin", keys: "g a" },
 ] as const;
@@ -69,6 +71,7 @@ const PAGES: Record<
     one: (key) => <OperationPage operation={key} />,
   },
   cluster: { title: "Cluster", list: () => <ClusterPage /> },
+  analytics: { title: "Analytics", list: () => <LazyAnalyticsPage /> },
   admin: {
     title: "Admin",
     list: () => <LazyAdminPage />,

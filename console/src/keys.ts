@@ -51,6 +51,7 @@ export const KEYS: readonly [keys: string, what: string][] = [
   ["g d", "go to decisions"],
   ["g o", "go to batch operations"],
   ["g c", "go to the cluster"],
+  ["g s", "go to analytics"],
   ["g a", "go to admin"],
   ["?", "show keyboard shortcuts"],
 ];

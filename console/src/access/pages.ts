@@ -37,6 +37,7 @@ const REQUIREMENTS = {
   ],
   operations: [OPERATE, [["BATCH:READ", "*"]]],
   cluster: [OPERATE, [["SYSTEM:READ", "*"]]],
+  analytics: [OPERATE, [INSTANCES], [["PROCESS_DEFINITION:READ_PROCESS_DEFINITION"]]],
   admin: [
     [
       ["COMPONENT:ACCESS", "admin"],
