@@ -36,6 +36,8 @@ pub(crate) struct Suite {
     searches: Option<&'static [&'static str]>,
     /// Flags of its `skep serve`. A suite that needs any runs on no other server.
     server_flags: &'static [&'static str],
+    /// Whether it gets a second server of its own, with `--auth basic`.
+    has_protected_server: bool,
     /// The folder of the repository that has its sources, under its name.
     parent: &'static str,
     /// Whether the program is an example job worker, which [`workers::verify`] tests from outside.
@@ -78,6 +80,7 @@ const SUITES: [Suite; 8] = [
         run: maven_run,
         searches: None,
         server_flags: &[],
+        has_protected_server: false,
         parent: CLIENTS,
         is_worker: false,
     },
@@ -88,6 +91,7 @@ const SUITES: [Suite; 8] = [
         run: maven_run,
         searches: Some(&["-Dexec.args=searches"]),
         server_flags: &[],
+        has_protected_server: false,
         parent: CLIENTS,
         is_worker: false,
     },
@@ -99,6 +103,7 @@ const SUITES: [Suite; 8] = [
         run: node_run,
         searches: Some(&["searches"]),
         server_flags: &[],
+        has_protected_server: false,
         parent: CLIENTS,
         is_worker: false,
     },
@@ -109,6 +114,7 @@ const SUITES: [Suite; 8] = [
         run: python_run,
         searches: None,
         server_flags: &[],
+        has_protected_server: false,
         parent: CLIENTS,
         is_worker: false,
     },
@@ -119,6 +125,7 @@ const SUITES: [Suite; 8] = [
         run: python_run,
         searches: Some(&[]),
         server_flags: &[],
+        has_protected_server: false,
         parent: CLIENTS,
         is_worker: false,
     },
@@ -129,6 +136,7 @@ const SUITES: [Suite; 8] = [
         run: go_run,
         searches: None,
         server_flags: &[],
+        has_protected_server: false,
         parent: CLIENTS,
         is_worker: false,
     },
@@ -139,6 +147,7 @@ const SUITES: [Suite; 8] = [
         run: python_run,
         searches: None,
         server_flags: &[],
+        has_protected_server: true,
         parent: CLIENTS,
         is_worker: false,
     },
@@ -161,6 +170,8 @@ struct Against {
     management: Option<String>,
     /// REST addresses of all gateways, with commas, for those that go from one to the other.
     gateways: Option<String>,
+    /// The REST address of a second server with authentication, and the file with the password of its `admin`.
+    protected: Option<(String, PathBuf)>,
 }
 
 /// What all suites of a run have in common.
@@ -321,20 +332,26 @@ fn execute_on_own_server(
     places: &Places,
     session: &Session<'_>,
 ) -> Result<(String, Duration), String> {
-    let data = places.made.join(format!("server-{}", std::process::id()));
-    let log = places.made.join("server.log");
-    let _ = std::fs::remove_file(&log);
-    let ports = Ports::free()?;
-    let outcome =
-        Server::start(session.binary, &data, &log, ports, suite.server_flags).and_then(|server| {
-            let against = Against {
-                grpc: server.grpc_address(),
-                rest: server.rest_address(),
-                management: Some(format!("127.0.0.1:{}", ports.management)),
-                gateways: None,
-            };
-            execute(suite, places, session, &against)
-        });
+    let data = places.made.join(format!("servers-{}", std::process::id()));
+    let start = |name: &str, flags: &[&str]| -> Result<(Server, Ports), String> {
+        let (log, ports) = (places.made.join(format!("{name}.log")), Ports::free()?);
+        let _ = std::fs::remove_file(&log);
+        Ok((Server::start(session.binary, &data.join(name), &log, ports, flags)?, ports))
+    };
+    let outcome = start("server", suite.server_flags).and_then(|(server, ports)| {
+        let protected =
+            suite.has_protected_server.then(|| start("protected", &["--auth", "basic"]));
+        let protected = protected.transpose()?;
+        let password_file = data.join("protected/admin-password");
+        let against = Against {
+            grpc: server.grpc_address(),
+            rest: server.rest_address(),
+            management: Some(format!("127.0.0.1:{}", ports.management)),
+            gateways: None,
+            protected: protected.as_ref().map(|(it, _)| (it.rest_address(), password_file)),
+        };
+        execute(suite, places, session, &against)
+    });
     let _ = std::fs::remove_dir_all(&data);
     outcome
 }
@@ -360,6 +377,10 @@ fn execute(
     }
     if let Some(gateways) = &against.gateways {
         command.env("SKEP_COMPAT_GATEWAYS", gateways);
+    }
+    if let Some((address, password_file)) = &against.protected {
+        command.env("SKEP_COMPAT_PROTECTED_ADDRESS", address);
+        command.env("SKEP_COMPAT_PASSWORD_FILE", password_file);
     }
     if let (Some(count), Some(arguments)) = (session.searches, suite.searches) {
         command.env("SKEP_COMPAT_SEARCHES", count.to_string()).args(arguments);

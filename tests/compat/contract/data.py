@@ -1,5 +1,6 @@
 """Something of everything that can be searched for."""
 
+import base64
 import json
 import time
 import urllib.error
@@ -17,11 +18,15 @@ Answer = tuple[int, Any]
 class Server:
     """The REST API."""
 
-    def __init__(self, address: str) -> None:
+    def __init__(self, address: str, credentials: str | None = None) -> None:
+        """`credentials` are `USERNAME:PASSWORD`."""
         self.base = f"http://{address}/v2"
+        self.headers: dict[str, str] = {}
+        if credentials:
+            self.headers["Authorization"] = f"Basic {base64.b64encode(credentials.encode()).decode()}"
 
     def send(self, method: str, path: str, body: bytes | None, kind: str) -> Answer:
-        request = urllib.request.Request(self.base + path, method=method, data=body)
+        request = urllib.request.Request(self.base + path, method=method, data=body, headers=self.headers)
         request.add_header("Content-Type", kind)
         try:
             with urllib.request.urlopen(request, timeout=PATIENCE_S) as answer:
@@ -117,6 +122,21 @@ def decide_tasks(server: Server, instances: list[str]) -> None:
     server.do(f"/user-tasks/{tasks[0]['userTaskKey']}/assignment", {"assignee": "ada"})
     server.do(f"/user-tasks/{tasks[0]['userTaskKey']}/completion", {"variables": {"agreed": True}})
     server.do(f"/user-tasks/{tasks[1]['userTaskKey']}/assignment", {"assignee": "grace"})
+
+
+def audited_task(server: Server) -> str:
+    """The key of a user task with an audit log entry of each kind, and one of a rejected command."""
+    variables = {"total": 1, "orderId": "audited", "jobType": "audited"}
+    instance = server.do("/process-instances", {"processDefinitionId": "contract", "variables": variables})
+    (task,) = server.items("/user-tasks/search", {"filter": {"processInstanceKey": instance["processInstanceKey"]}})
+    path = f"/user-tasks/{task['userTaskKey']}"
+    server.do(f"{path}/assignment", {"assignee": "ada"})
+    status, _ = server.post(f"{path}/assignment", {"assignee": "grace", "allowOverride": False})
+    assert status == 409, f"a claim of an assigned task answered {status}"
+    server.do(f"{path}/assignee", {}, "DELETE")
+    server.do(path, {"changeset": {"priority": 70}}, "PATCH")
+    server.do(f"{path}/completion", {})
+    return str(task["userTaskKey"])
 
 
 def cancel(server: Server, keys: list[str]) -> None:

@@ -21,11 +21,8 @@ from identity import Identity
 # Operations that come with agents and other things that Skep does not have yet.
 LATER = re.compile(r"^/(agent-|cluster-variables)")
 
-# An anonymous caller has no authorizations; `identity.py` checks the empty result.
-OWN_AUTHORIZATIONS = "/authentication/me/authorizations/search"
-
-# Without authentication only identity changes are audited; the gateway's tests cover a task's entries.
-TASK_AUDIT_LOG = "/user-tasks/{userTaskKey}/audit-logs/search"
+# Without authentication these find nothing: the caller has no authorizations, and only identity changes are audited.
+PROTECTED = ("/authentication/me/authorizations/search", "/user-tasks/{userTaskKey}/audit-logs/search")
 
 WINDOW = 10_000
 
@@ -81,6 +78,10 @@ class Search:
         violations = self.known.violations(answer, self.schema)
         assert not violations, f"{json.dumps(search)}: {'; '.join(violations[:5])}"
         return answer
+
+    def run(self, checks: Checks) -> None:
+        failed = [name for name, body in self.checks() if not checks.check(f"{self.template} {name}", body)]
+        print(f"{'FAIL' if failed else 'ok  '} {self.template}: {len(self.rows)} rows", flush=True)
 
     def checks(self) -> Iterator[tuple[str, Callable[[], None]]]:
         yield "finds something", self.everything
@@ -227,7 +228,7 @@ def search_all(checks: Checks, server: data.Server, known: Contract, ids: dict[s
     # Those with a key in their path need one from the others; incidents are at few elements, so they come first.
     searches.sort(key=lambda search: ("{" in search[0], search[0] != "/incidents/search", search[0]))
     for template, operation in searches:
-        if template in (OWN_AUTHORIZATIONS, TASK_AUDIT_LOG):
+        if template in PROTECTED:
             continue
         path = fill(template, keys) if template.count("{") < 2 else None
         if LATER.search(template) and (path is None or server.post(path, {})[0] == 501):
@@ -237,13 +238,28 @@ def search_all(checks: Checks, server: data.Server, known: Contract, ids: dict[s
             checks.check(template, lambda: unreachable("there is no key for its path"))
             continue
         search = Search(server, known, path, template, operation)
-        failed = [name for name, body in search.checks() if not checks.check(f"{template} {name}", body)]
-        print(f"{'FAIL' if failed else 'ok  '} {template}: {len(search.rows)} rows", flush=True)
+        search.run(checks)
         for row in search.rows:
             for name, value in row.items():
                 if isinstance(value, str) and name.endswith("Key"):
                     keys.setdefault(name, []).append(value)
     return keys
+
+
+def search_protected(checks: Checks, known: Contract, models: Path) -> None:
+    """Checks the searches that need authentication, as the administrator of a second server."""
+    if "SKEP_COMPAT_PROTECTED_ADDRESS" not in os.environ:
+        print(f"not checked, because no server has authentication: {', '.join(PROTECTED)}", flush=True)
+        return
+    password = Path(os.environ["SKEP_COMPAT_PASSWORD_FILE"]).read_text().strip()
+    server = data.Server(os.environ["SKEP_COMPAT_PROTECTED_ADDRESS"], f"admin:{password}")
+    data.deploy(server, models)
+    task = data.audited_task(server)
+    # This role adds authorizations by property.
+    server.do("/roles/task-worker/users/admin", {}, "PUT")
+    operations = dict(known.operations("post"))
+    for template in PROTECTED:
+        Search(server, known, template.format(userTaskKey=task), template, operations[template]).run(checks)
 
 
 def unreachable(reason: str) -> None:
@@ -278,7 +294,8 @@ def main() -> bool:
         print(f"SKIPPED: {missing}")
         return False
     server = data.Server(os.environ["SKEP_REST_ADDRESS"])
-    data.deploy(server, Path(os.environ["SKEP_COMPAT_MODELS"]))
+    models = Path(os.environ["SKEP_COMPAT_MODELS"])
+    data.deploy(server, models)
     try:
         data.run(server)
         entities = Identity(server, known)
@@ -290,6 +307,7 @@ def main() -> bool:
             checks.check(name, body)
     finally:
         data.clean(server)
+    search_protected(checks, known, models)
     print(f"{checks.passed} passed, {checks.failed} failed", flush=True)
     return checks.failed == 0
 

@@ -62,6 +62,7 @@ impl LocalCluster {
                     rest: text(node, "rest"),
                     management: None,
                     gateways: None,
+                    protected: None,
                 };
                 (text(node, "name"), against)
             })

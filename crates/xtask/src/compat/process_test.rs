@@ -13,6 +13,7 @@ pub(super) const SUITE: Suite = Suite {
     run,
     searches: None,
     server_flags: &["--virtual-time"],
+    has_protected_server: false,
     parent: "examples",
     is_worker: false,
 };

@@ -87,6 +87,7 @@ const fn worker(
         run,
         searches: None,
         server_flags: &[],
+        has_protected_server: false,
         parent: "examples",
         is_worker: true,
     }
