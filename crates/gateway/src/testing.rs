@@ -26,6 +26,7 @@ use tokio::sync::Notify;
 
 mod conformance;
 mod identity;
+pub(crate) mod models;
 mod real;
 
 pub(crate) use conformance::conforming;

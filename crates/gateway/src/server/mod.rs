@@ -40,8 +40,6 @@ use self::endpoint::{Endpoint, Purpose};
 use self::origin::OriginPolicy;
 pub use self::origin::TrustedHosts;
 pub use self::rest_port::openapi_document;
-#[cfg(test)]
-pub(crate) use self::rest_port::router as rest_router;
 pub use self::tls::{PerPort, PortsTls, scheme};
 use crate::limits::{AUDIT_STOP_TIMEOUT, DRAIN_TIMEOUT, REQUEST_BYTES_MAX};
 use crate::proto::gateway_server::GatewayServer;

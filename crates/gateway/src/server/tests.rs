@@ -1,8 +1,8 @@
+mod access;
 mod cors;
 mod decisions;
 mod jobs;
 mod limits;
-mod login_required;
 mod stop;
 mod tls;
 mod wire;

@@ -10,12 +10,13 @@ use skep_protocol::{
 };
 use tonic::{Code, Status};
 
-use super::protected::{Protected, grpc_request, one_task, rights};
+use super::protected::{Protected, grpc_request, rights};
 use super::*;
 use crate::proto;
 use crate::proto::gateway_server::Gateway as _;
 use crate::service::AccessPolicy;
 use crate::service::access::Principal;
+use crate::testing::models::one_task;
 use crate::transport::grpc::GrpcService;
 
 const UPDATE: Permission = permission!(ProcessDefinition: UpdateProcessInstance);

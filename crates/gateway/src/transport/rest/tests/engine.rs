@@ -7,6 +7,7 @@ use skep_view::{Place, View};
 use super::*;
 use crate::proto;
 use crate::proto::gateway_server::Gateway as _;
+pub(super) use crate::testing::models::model;
 use crate::testing::real_with;
 use crate::transport::grpc::GrpcService;
 
@@ -16,14 +17,6 @@ pub(super) struct Engine {
     pub(super) grpc: GrpcService,
     pub(super) broker: RunningNode,
     pub(super) view: View,
-}
-
-/// A model with the namespaces that it needs.
-pub(super) fn model(process: &str) -> String {
-    format!(
-        r#"<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL"
-            xmlns:zeebe="http://camunda.org/schema/zeebe/1.0">{process}</definitions>"#
-    )
 }
 
 impl Engine {

@@ -354,14 +354,6 @@ async fn setup_works_once_and_the_last_administrator_stays() {
 }
 
 #[tokio::test]
-async fn setup_is_closed_on_a_protected_gateway_without_an_administrator() {
-    let identity = Arc::new(crate::testing::FakeIdentity::default());
-    let router = router(identity.protect(Arc::new(broker().await)));
-    let body = Some(json!({"username": "ada", "password": "secret"}));
-    assert_eq!(call(&router, "POST", "/v2/setup/user", body).await.0, 403);
-}
-
-#[tokio::test]
 async fn without_multi_tenancy_other_tenants_stay_out_of_reach() {
     let api = Protected::start_with(broker().await, false).await;
     api.create("tenant", "red").await;

@@ -20,8 +20,6 @@ use crate::testing::{FakeIdentity, user};
 use crate::transport::console::Console;
 
 const READ: Permission = permission!(ProcessDefinition: ReadProcessInstance);
-const READ_TASK: Permission = permission!(ProcessDefinition: ReadUserTask);
-const READ_BATCH: Permission = permission!(Batch: Read);
 
 /// All routes of the REST port.
 fn port(gateway: &Gateway) -> Router {

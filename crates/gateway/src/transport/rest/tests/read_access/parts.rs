@@ -24,47 +24,6 @@ async fn grpc(client: &Client, entity: &str, history: bool) -> Result<Value, ton
 }
 
 #[tokio::test]
-async fn grpc_searches_need_the_permission_of_their_entity() {
-    let (engine, _) = every_read().await;
-    let client = Client::new(&engine, "eve", Rights::default());
-    // This history has no audit log; `audit_log.rs` tests its rule.
-    let of_view =
-        skep_view::entity::ALL.iter().map(|it| (it.name, true)).filter(|it| it.0 != "audit-logs");
-    let of_state =
-        ["incidents", "element-instances", "user-tasks", "wait-states"].map(|it| (it, false));
-    let mut totals = Vec::new();
-    for (entity, history) in of_view.chain(of_state) {
-        let all = grpc(&Client::unprotected(&engine.gateway), entity, history).await.unwrap();
-        assert_ne!(all["page"]["totalItems"], 0, "{entity}");
-        totals.push((entity, history, all));
-    }
-    add_red_tenant(&engine).await;
-    for (entity, history, all) in totals {
-        client.grant(admin_of(&[DEFAULT_TENANT]));
-        assert_eq!(grpc(&client, entity, history).await, Ok(all), "{entity}");
-        for lacking in [
-            rights(&[]),
-            rights(&[(READ, &["other"]), (READ_TASK, &["other"])]),
-            admin_of(&["blue"]),
-        ] {
-            client.grant(lacking);
-            match grpc(&client, entity, history).await {
-                Ok(page) => assert_eq!(
-                    (&page["items"], &page["page"]["totalItems"]),
-                    (&json!([]), &json!(0)),
-                    "{entity}"
-                ),
-                Err(code) => assert!(
-                    code == tonic::Code::PermissionDenied && entity.starts_with("batch"),
-                    "{entity}"
-                ),
-            }
-        }
-    }
-    engine.broker.shutdown().await;
-}
-
-#[tokio::test]
 async fn neither_an_alternative_nor_a_relation_reaches_another_process() {
     let (engine, _) = every_read().await;
     let all = Client::unprotected(&engine.gateway);
@@ -148,51 +107,6 @@ async fn a_task_worker_reads_its_task_with_form_and_variables_and_nothing_else()
         client.search(&format!("user-tasks/{other}/variables"), json!({})).await["items"],
         json!([])
     );
-    engine.broker.shutdown().await;
-}
-
-#[tokio::test]
-async fn an_expression_sees_only_a_scope_that_the_caller_may_read() {
-    let (engine, _) = every_read().await;
-    let red = add_red_tenant(&engine).await;
-    let evaluate = (permission!(Expression: Evaluate), &[][..]);
-    let client = Client::new(&engine, "eve", Rights::default());
-    let run = async |tenant: &str, processes: &[&str]| {
-        client.grant(Rights {
-            tenants: Ids::from_iter([tenant]),
-            ..rights(&[evaluate, (READ, processes)])
-        });
-        let (status, body) = client
-            .post("/v2/expression/evaluation", json!({"expression": "=amount", "scopeKey": red}))
-            .await;
-        (status, body["result"].clone())
-    };
-    assert_eq!(run("red", &["p"]).await, (200, json!(50)));
-    assert_eq!(run("red", &["q"]).await, (403, Value::Null));
-    assert_eq!(run(DEFAULT_TENANT, &["p"]).await, (404, Value::Null));
-    engine.broker.shutdown().await;
-}
-
-#[tokio::test]
-async fn a_deletion_looks_up_its_instance_with_its_own_permission() {
-    const DELETE: Permission = permission!(ProcessDefinition: DeleteProcessInstance);
-    let (engine, _) = every_read().await;
-    let all = Client::unprotected(&engine.gateway);
-    let ended = json!({"processDefinitionId": "p", "state": "TERMINATED"});
-    let path = format!(
-        "/v2/process-instances/{}",
-        all.first("process-instances", ended, "processInstanceKey").await
-    );
-    let client = Client::new(&engine, "eve", Rights::default());
-    for (granted, status, afterwards) in [
-        (admin_of(&["blue"]), 404, 200),
-        (rights(&[(READ, &[]), (DELETE, &["q"])]), 403, 200),
-        (rights(&[(DELETE, &["p"])]), 204, 404),
-    ] {
-        client.grant(granted);
-        assert_eq!(client.post(&format!("{path}/deletion"), json!({})).await.0, status);
-        assert_eq!(all.get(&path).await.0, afterwards);
-    }
     engine.broker.shutdown().await;
 }
 

@@ -1,7 +1,9 @@
-//! Every read route, as four kinds of callers.
+//! Every filter and sort order of every read, for restricted callers. `server/tests/access` has each route's permission.
 //!
 //! The expected responses come from unprotected gateways: over the history before another tenant was added, and over an
 //! empty broker.
+
+use skep_protocol::access::ResourceType;
 
 use super::*;
 use crate::testing::real;
@@ -9,57 +11,17 @@ use crate::testing::real;
 /// The ids of all processes, decisions, forms and files in the history.
 const IDS: &[&str] = &["p", "q", "fee", "prices", "ask", "robot"];
 
-/// What a route needs, from the REST contract.
-enum Needs {
-    PerResource(Vec<Permission>),
-    Global(Permission),
-}
-
-/// `None` for routes that read no process data.
-fn needs(route: &str) -> Option<Needs> {
-    let path = route.split(' ').nth(1).unwrap();
-    let segments: Vec<&str> = path.split('/').skip(2).collect();
-    let permission = match segments[..] {
-        ["topology" | "status" | "license" | "authentication", ..]
-        | ["system", "configuration"] => return None,
-        // The first has no tenant, and the second is a command. `console.rs` tests the third.
-        ["global-task-listeners", ..]
-        | ["process-instances", "resumption"]
-        | ["api", "cluster"] => return None,
-        ["system", "usage-metrics"] | ["api", "rates"] => {
-            return Some(Needs::Global(permission!(System: ReadUsageMetric)));
-        }
-        ["jobs", "statistics", "errors"] => READ,
-        ["jobs", "statistics", _] => {
-            return Some(Needs::Global(permission!(System: ReadJobMetric)));
-        }
-        ["batch-operations" | "batch-operation-items", ..] => {
-            return Some(Needs::Global(READ_BATCH));
-        }
-        ["api", "instances", _] => {
-            let decisions = permission!(DecisionDefinition: ReadDecisionInstance);
-            return Some(Needs::PerResource(vec![READ, READ_TASK, decisions]));
-        }
-        ["resources" | "forms", ..] => permission!(Resource: Read),
-        ["process-definitions", "statistics", _]
-        | ["process-definitions", _, "statistics" | "variable-names", _] => READ,
-        ["process-definitions", ..] => permission!(ProcessDefinition: ReadProcessDefinition),
-        ["user-tasks", ..] => READ_TASK,
-        ["decision-definitions", ..] => permission!(DecisionDefinition: ReadDecisionDefinition),
-        ["decision-instances", ..] => permission!(DecisionDefinition: ReadDecisionInstance),
-        ["decision-requirements", ..] => permission!(DecisionRequirementsDefinition: Read),
-        ["process-instances" | "element-instances" | "variables" | "jobs" | "incidents", ..]
-        | ["message-subscriptions" | "correlated-message-subscriptions", "search"]
-        | ["api", "csv", _] => READ,
-        _ => panic!("add {route} to `needs`"),
-    };
-    Some(Needs::PerResource(vec![permission]))
-}
-
-/// Whether a route gets one entity by its key, and so is forbidden and not empty.
-fn is_get(route: &str) -> bool {
-    route.contains("Key}") && !route.starts_with("POST /v2/process-definitions")
-}
+/// Reads without process data, a command, and the cluster page, which `console.rs` tests.
+const SKIPPED: &[&str] = &[
+    "/topology",
+    "/v2/status",
+    "/v2/license",
+    "/v2/authentication",
+    "/v2/system/configuration",
+    "/v2/global-task-listeners",
+    "/v2/process-instances/resumption",
+    "/console/api/cluster",
+];
 
 async fn run(client: &Client, read: &Read) -> (u16, Value) {
     let (status, mut body) =
@@ -75,7 +37,7 @@ async fn run(client: &Client, read: &Read) -> (u16, Value) {
 #[tokio::test]
 async fn every_route_returns_what_the_caller_may_read_and_nothing_else() {
     let (engine, mut reads) = every_read().await;
-    reads.retain(|read| needs(&read.route).is_some());
+    reads.retain(|read| !SKIPPED.iter().any(|it| read.route.contains(it)));
     let unprotected = Client::unprotected(&engine.gateway);
     let mut complete = Vec::new();
     for read in &reads {
@@ -88,20 +50,16 @@ async fn every_route_returns_what_the_caller_may_read_and_nothing_else() {
     assert_eq!(empty.send("PUT", "/v2/clock", &now).await.0, 204);
 
     let client = Client::new(&engine, "eve", Rights::default());
+    let is_global = |it: Permission| matches!(it.0, ResourceType::System | ResourceType::Batch);
+    let on_each: Vec<_> =
+        Permission::all().map(|it| (it, if is_global(it) { &[][..] } else { IDS })).collect();
     let on_other: Vec<_> = Permission::all().map(|it| (it, &["other"][..])).collect();
     let mut changed_by_red = 0;
     for (read, complete) in reads.iter().zip(complete) {
         assert!(complete.0 < 300, "{read:?}");
         changed_by_red += usize::from(run(&unprotected, read).await != complete);
         let missing = run(&empty, read).await;
-        let (needed, is_forbidden): (Vec<(Permission, &[&str])>, bool) =
-            match needs(&read.route).unwrap() {
-                Needs::PerResource(all) => {
-                    (all.into_iter().map(|it| (it, IDS)).collect(), is_get(&read.route))
-                }
-                Needs::Global(permission) => (vec![(permission, &[][..])], true),
-            };
-        client.grant(rights(&needed));
+        client.grant(rights(&on_each));
         assert_eq!(run(&client, read).await, complete, "with the right: {read:?}");
         client.grant(admin_of(&["blue"]));
         assert_eq!(run(&client, read).await, missing, "of another tenant: {read:?}");
@@ -109,13 +67,8 @@ async fn every_route_returns_what_the_caller_may_read_and_nothing_else() {
             [("without rights", rights(&[])), ("on another process", rights(&on_other))]
         {
             client.grant(lacking);
-            let (status, body) = run(&client, read).await;
-            if is_forbidden {
-                let denial = json!(needed[0].0.denial(None));
-                assert_eq!((status, &body["detail"]), (403, &denial), "{who}: {read:?}");
-            } else {
-                assert_eq!((status, body), missing, "{who}: {read:?}");
-            }
+            let found = run(&client, read).await;
+            assert!(found.0 == 403 || found == missing, "{who}: {read:?}: {found:?}");
         }
     }
     assert!(changed_by_red > 100, "the other tenant's rows match only {changed_by_red} requests");
