@@ -354,9 +354,6 @@ pub const CHANGES_BEHIND_MAX: usize = 16;
 /// Keys that a page may want to hear of: as many as it shows, and as an address has room for.
 pub const KEYS_WATCHED_MAX: usize = 1_000;
 
-/// Rows of a list as CSV: what spreadsheets can open.
-pub const CSV_ROWS_MAX: usize = 1_000_000;
-
 /// Rows that are asked for at a time for such a list: they are held in memory until their reader takes them.
 pub const CSV_PAGE_ROWS: usize = 2_000;
 

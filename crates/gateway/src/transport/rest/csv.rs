@@ -21,7 +21,7 @@ use serde_json::{Map, Value, json};
 
 use super::csv_variables::VariableColumns;
 use crate::error::GatewayError;
-use crate::limits::{CSV_ROWS_MAX, REQUEST_BYTES_MAX, SEARCH_WINDOW_MAX};
+use crate::limits::{REQUEST_BYTES_MAX, SEARCH_WINDOW_MAX};
 use crate::service::{Call, Gateway, Operation, Protocol, Scope};
 use crate::transport::http::route::{LinkedSearch, Route};
 use crate::transport::http::{Problem, parse, problem, too_large};
@@ -129,7 +129,7 @@ impl Download {
             ));
         }
         let asked = request["page"]["limit"].as_u64().and_then(|it| usize::try_from(it).ok());
-        let rows_left = asked.map_or(CSV_ROWS_MAX, |asked| asked.min(CSV_ROWS_MAX));
+        let rows_left = asked.unwrap_or(usize::MAX);
         let page = Page { items: Vec::new(), page: PageInfo { end_cursor: None } };
         let mut download =
             Self { head, next, scope, request, rows_left, columns: Vec::new(), variables, page };
