@@ -87,7 +87,7 @@ pub(super) async fn assign(
 }
 
 #[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
+#[serde(rename_all = "camelCase")]
 pub(super) struct Unassignment {
     /// The request fails with 409 unless the task has this assignee; the empty string means unassigned. A Skep extension.
     expected_assignee: Option<String>,
