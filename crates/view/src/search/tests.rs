@@ -134,12 +134,14 @@ impl Whole {
 /// All rows of an entity with all fields, without a condition.
 fn all(connection: &Connection, entity: &Entity) -> Vec<Whole> {
     // What other tables have is not looked at.
-    let sql_of = |column: &Column| if column.beside.is_some() { "NULL" } else { column.sql };
-    let columns = entity.columns.iter().filter(|it| !it.is_relation).map(sql_of);
+    let sql_of = |column: &Column| {
+        if column.beside.is_some() || column.is_relation { "NULL" } else { column.sql }
+    };
+    let columns = entity.columns.iter().map(sql_of);
     let sql = format!("SELECT {} FROM {}", columns.collect::<Vec<_>>().join(", "), entity.from);
     let mut statement = connection.prepare(&sql).expect("SQL");
     let rows = statement.query_map([], |row| {
-        let values = entity.columns.iter().filter(|it| !it.is_relation).enumerate();
+        let values = entity.columns.iter().enumerate();
         let values = values.map(|(index, column)| {
             let value = match (row.get::<_, Parameter>(index)?, column.kind) {
                 (Parameter::Integer(number), FieldKind::Choice(names)) => {
