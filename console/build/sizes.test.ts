@@ -13,7 +13,9 @@ it("the first page is small, with and without a diagram", () => {
     files.filter(({ path }) => pattern.test(path)).reduce((bytes, { length }) => bytes + length, 0);
   const first = sum(/^index\.html|^assets\/index-/);
   // Parts that several viewers share have names of their own.
-  const diagram = sum(/^assets\/(?!index-|admin-|analytics-|form-viewer|graph-viewer|json-codemirror)/);
+  const diagram = sum(
+    /^assets\/(?!index-|admin-|analytics-|form-viewer|graph-viewer|json-codemirror)/,
+  );
   const editor = sum(/^assets\/json-codemirror-/);
   expect(editor).toBeGreaterThan(10 * KB);
   expect(editor).toBeLessThan(120 * KB);

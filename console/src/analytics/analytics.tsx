@@ -5,6 +5,7 @@ import { TenantFilter, TenantLabel, tenantColumns, useTenantFilter } from "../ac
 import { address, usePlace } from "../address.ts";
 import { spansTenants, useVersions } from "../api/ask.ts";
 import type { Definition } from "../api/types.ts";
+import { NotFound } from "../cluster/health.tsx";
 import { duration, fullMoment } from "../format.ts";
 import { DefinitionList } from "../parts/definitions.tsx";
 import { Failed, Loading, Nothing } from "../parts/small.tsx";
@@ -69,9 +70,9 @@ function Process({ process }: { process: string }) {
   const latest = versions[0];
   if (!latest) {
     return (
-      <Nothing>
+      <NotFound what={`the process ${process}`}>
         No process has the ID "{process}". {all}
-      </Nothing>
+      </NotFound>
     );
   }
   if (spansTenants(versions)) {

@@ -112,7 +112,7 @@ const processColumns = (access: Access): Column<ProcessCount>[] => [
   },
   ...tenantColumns(access),
   {
-    title: "Running",
+    title: "Active",
     kind: "number",
     cell: (it) =>
       count(it.activeInstancesWithoutIncidentCount + it.activeInstancesWithIncidentCount),

@@ -62,21 +62,15 @@ export function useTask(key: string, read: typeof readTask) {
 export const claim = (key: string, assignee: string): Promise<void> =>
   post(`/v2/user-tasks/${key}/assignment`, { assignee, allowOverride: false });
 
+/** Fails if the assignee is no longer the one that the page shows. */
 export async function unassign(task: Task): Promise<void> {
-  await checkAssignee(task);
-  await call("DELETE", `/v2/user-tasks/${task.userTaskKey}/assignee`);
+  const query = new URLSearchParams({ expectedAssignee: task.assignee ?? "" });
+  await call("DELETE", `/v2/user-tasks/${task.userTaskKey}/assignee?${query}`);
 }
 
+/** Fails if the assignee is no longer the one that the page shows. */
 export async function complete(task: Task, variables: string): Promise<void> {
-  if (!task.isJob) await checkAssignee(task);
   const path = `/v2/${task.isJob ? "jobs" : "user-tasks"}/${task.userTaskKey}/completion`;
-  await post(path, new Raw(`{"variables":${variables}}`));
-}
-
-/** The API lets anyone complete or unassign a task, so a stale page must not. */
-async function checkAssignee(shown: Task): Promise<void> {
-  const { assignee } = await get<UserTask>(`/v2/user-tasks/${shown.userTaskKey}`);
-  if (assignee !== null && assignee !== shown.assignee) {
-    throw new Error(`${assignee} has claimed this task in the meantime.`);
-  }
+  const expected = task.isJob ? "" : `,"expectedAssignee":${JSON.stringify(task.assignee ?? "")}`;
+  await post(path, new Raw(`{"variables":${variables}${expected}}`));
 }
