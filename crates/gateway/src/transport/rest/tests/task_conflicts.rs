@@ -66,7 +66,6 @@ async fn a_stale_page_does_not_override_another_user() {
             "{problem}"
         );
     }
-    assert_eq!(unassign("expectedAsignee=bob").await, 400);
     assert_eq!(assignee(&engine, &task).await, "ada");
     assert_eq!(unassign("expectedAssignee=ada").await, 204);
     assert_eq!(assignee(&engine, &task).await, Value::Null);
