@@ -16,7 +16,7 @@ use crate::keycloak::{self, Keycloak};
 use crate::server::{Ports, Server};
 use crate::shell::run_quietly;
 
-/// Servers alternate this often, because machines drift.
+/// Measurements of each ratio, on new servers.
 const ROUNDS: usize = 5;
 
 /// Instances in flight, as in the default workload.
@@ -30,6 +30,9 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Revocations of which the slowest is reported.
 const REVOCATIONS: usize = 10;
+
+/// A server, and the load for it.
+type Loaded = (Instance, Run);
 
 struct Bench<'a> {
     binary: &'a Path,
@@ -57,31 +60,18 @@ pub(super) fn run(
     let keycloak = Keycloak::start(&target.join("compat/keycloak"), TOKEN_LIFETIME)?;
     let bench = Bench { binary, load, keycloak, folder, seconds };
 
-    let (mut protected, mut unprotected) = (Vec::new(), Vec::new());
-    for round in 1..=ROUNDS {
-        let open = bench.cpu_unprotected(binary)?;
-        let closed = bench.cpu_protected()?;
-        let earlier = baseline.map(|it| bench.cpu_unprotected(it)).transpose()?;
-        eprintln!(
-            "round {round}: {open:.1} us unprotected, {closed:.1} us protected, baseline {earlier:.1?}"
-        );
-        protected.push(closed / open);
-        unprotected.extend(earlier.map(|earlier| open / earlier));
-    }
-    let mut rows =
-        vec![("CPU per instance, protected / unprotected".to_owned(), spread(protected))];
-    if baseline.is_some() {
-        rows.push(("CPU per instance, unprotected / baseline".to_owned(), spread(unprotected)));
+    let open = || bench.unprotected(binary, "unprotected");
+    let mut rows = vec![(
+        "CPU per instance, protected / unprotected".to_owned(),
+        bench.cpu_ratio(|| Ok([bench.protected()?, open()?]))?,
+    )];
+    if let Some(baseline) = baseline {
+        let ratio = bench.cpu_ratio(|| Ok([open()?, bench.unprotected(baseline, "baseline")?]))?;
+        rows.push(("CPU per instance, unprotected / baseline".to_owned(), ratio));
     }
     rows.extend(bench.reads()?);
     let rows: String = rows.iter().map(|(name, value)| format!("| {name} | {value} |\n")).collect();
     Ok(format!("| metric | result |\n|---|---|\n{rows}"))
-}
-
-/// The median of ratios, and their range.
-fn spread(mut ratios: Vec<f64>) -> String {
-    ratios.sort_by(f64::total_cmp);
-    format!("{:.2} ({:.2} to {:.2})", ratios[ratios.len() / 2], ratios[0], ratios[ratios.len() - 1])
 }
 
 impl Bench<'_> {
@@ -89,21 +79,16 @@ impl Bench<'_> {
         self.folder.join(name).to_string_lossy().into_owned()
     }
 
-    fn empty_data(&self) {
-        let _ = std::fs::remove_dir_all(self.folder.join("data"));
-    }
-
-    fn start(&self, binary: &Path, flags: &[&str]) -> Result<(Instance, Ports), String> {
-        let (data, log, ports) =
-            (self.folder.join("data"), self.folder.join("server.log"), Ports::free()?);
-        let server = Server::start(binary, &data, &log, ports, flags)?;
-        Ok((Instance::of(server, &data, &log, ports), ports))
+    fn empty_data(&self, name: &str) -> PathBuf {
+        let data = self.folder.join(name);
+        let _ = std::fs::remove_dir_all(&data);
+        data
     }
 
     /// Fills a new data folder while authentication is off, and restarts with it.
     fn start_protected(&self, has_history: bool) -> Result<(Instance, Ports), String> {
-        self.empty_data();
-        let (mut open, ports) = self.start(self.binary, &[])?;
+        let data = self.empty_data("protected");
+        let (mut open, ports) = start(self.binary, &data, &[])?;
         fixture::authorize(ports)?;
         if has_history {
             fixture::fill(self.binary, ports, &self.folder.join("models"))?;
@@ -119,27 +104,45 @@ impl Bench<'_> {
             ["--oidc-audiences", keycloak::AUDIENCE],
             ["--oidc-client-id-claim", "client_id"],
         ];
-        self.start(self.binary, flags.as_flattened())
+        start(self.binary, &data, flags.as_flattened())
     }
 
-    fn cpu(&self, server: &Instance, login: Vec<(&'static str, String)>) -> Result<f64, String> {
-        let run = Run { in_flight: IN_FLIGHT, seconds: self.seconds, login, ..Run::default() };
-        self.load.run(server, &run)?.number("server.cpuUsPerInstance")
+    /// The median and the range of the ratios of two servers' CPU time per instance.
+    ///
+    /// Both are under load at the same time: a shared machine drifts by more than they differ.
+    fn cpu_ratio(&self, start: impl Fn() -> Result<[Loaded; 2], String>) -> Result<String, String> {
+        let cpu =
+            |(server, run): &Loaded| self.load.run(server, run)?.number("server.cpuUsPerInstance");
+        let mut ratios = Vec::new();
+        for round in 1..=ROUNDS {
+            let [first, second] = start()?;
+            let (first, second) = std::thread::scope(|scope| {
+                let second = scope.spawn(|| cpu(&second));
+                Ok::<_, String>((cpu(&first)?, second.join().map_err(|_| "the load panicked")??))
+            })?;
+            eprintln!("round {round} of {ROUNDS}: {first:.0} us / {second:.0} us");
+            ratios.push(first / second);
+        }
+        ratios.sort_by(f64::total_cmp);
+        Ok(format!("{:.2} ({:.2} to {:.2})", ratios[ROUNDS / 2], ratios[0], ratios[ROUNDS - 1]))
     }
 
-    fn cpu_unprotected(&self, binary: &Path) -> Result<f64, String> {
-        self.empty_data();
-        self.cpu(&self.start(binary, &[])?.0, Vec::new())
+    fn workload(&self) -> Run {
+        Run { in_flight: IN_FLIGHT, seconds: self.seconds, ..Run::default() }
     }
 
-    fn cpu_protected(&self) -> Result<f64, String> {
+    fn unprotected(&self, binary: &Path, name: &str) -> Result<Loaded, String> {
+        Ok((start(binary, &self.empty_data(name), &[])?.0, self.workload()))
+    }
+
+    fn protected(&self) -> Result<Loaded, String> {
         let login = vec![
             ("SKEP_CA_CERT", self.file("api-ca.crt")),
             ("SKEP_TOKEN_URL", self.keycloak.token_url()),
             ("SKEP_CLIENT_ID", keycloak::WORKER.to_owned()),
             ("SKEP_CLIENT_SECRET", keycloak::SECRET.to_owned()),
         ];
-        self.cpu(&self.start_protected(false)?.0, login)
+        Ok((self.start_protected(false)?.0, Run { login, ..self.workload() }))
     }
 
     fn reads(&self) -> Result<Vec<(String, String)>, String> {
@@ -160,6 +163,12 @@ impl Bench<'_> {
         rows.push((name, format!("{} ms", slowest.as_millis())));
         Ok(rows)
     }
+}
+
+fn start(binary: &Path, data: &Path, flags: &[&str]) -> Result<(Instance, Ports), String> {
+    let (log, ports) = (data.with_extension("log"), Ports::free()?);
+    let server = Server::start(binary, data, &log, ports, flags)?;
+    Ok((Instance::of(server, data, &log, ports), ports))
 }
 
 /// Grants a permission, and returns the time from the request that revokes it until it has no effect.
