@@ -45,7 +45,7 @@ it("is anything wrong? the start page says it without a step", async () => {
   await failAll("home-ring", "Nobody opens <script>alert(1)</script>");
   const me = await at("/");
   await me.sees("Nobody opens <script>alert(1)</script>");
-  await me.sees(/Home delivery · Ring · since/);
+  await me.sees(/Home delivery · Ring · version 1 · since/);
   expect(me.steps).toBe(0);
 });
 

@@ -1,4 +1,5 @@
 /** Totals and duration percentiles of the whole range. */
+import { Empty } from "../cluster/health.tsx";
 import { count, duration, many } from "../format.ts";
 import { COUNTS, type Durations, type Side } from "./api.ts";
 import { Sides } from "./sides.tsx";
@@ -38,7 +39,7 @@ export function Summary({ sides }: { sides: readonly Side[] }) {
 }
 
 function Percentiles({ of }: { of: Durations | null }) {
-  if (!of) return <p class="quiet">No durations: no instance completed in this range.</p>;
+  if (!of) return <Empty what="completed instances in this range" />;
   return (
     <div>
       <dl class="figures">

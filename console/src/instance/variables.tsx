@@ -6,6 +6,7 @@ import { address } from "../address.ts";
 import { get } from "../api/client.ts";
 import { usePaged } from "../api/paging.ts";
 import type { InstancePage, Variable } from "../api/types.ts";
+import { Empty } from "../cluster/health.tsx";
 import { useKeys } from "../keys.ts";
 import type { Model } from "../model/model.ts";
 import { Icon } from "../parts/icon.tsx";
@@ -115,7 +116,7 @@ function ScopeRows({ scope, isInnermost, onEdit }: RowsProps & { isInnermost: bo
           <td colSpan={4}>
             <Failed error={list.error} />
             {list.isPending && <Loading />}
-            {isEmpty && <span class="quiet">No variables in the scope "{scope.name}".</span>}
+            {isEmpty && <Empty what={`variables in the scope "${scope.name}"`} />}
             <MorePages list={list} what={`variables in "${scope.name}"`} />
           </td>
         </tr>
