@@ -14,6 +14,7 @@ use tokio::time::{Instant, sleep_until};
 use crate::batch::Batch;
 use crate::changes::Touched;
 use crate::chores::Chores;
+use crate::coverage::Gap;
 use crate::database::Written;
 use crate::error::ViewError;
 use crate::fetching::{FetchError, Fetching, Replacement, has_room};
@@ -312,10 +313,26 @@ impl<'a> Filling<'a> {
         self.partition.write(&batch, written)
     }
 
+    /// Whether an unreachable replica may be the only one with the history of a new gap. It has to catch up from the log:
+    /// a snapshot would give it a gap too, and then no view would be complete.
+    fn retains_log_for_peer(&self) -> bool {
+        let is_new = |gap: &Gap| self.feed.acknowledged().position < gap.last;
+        // With a reachable source, the room for its database matters more.
+        let needs_room =
+            || self.partition.is_outdone() && self.view.free_bytes() < SPACE_TIGHT_BYTES;
+        self.partition.coverage().gaps.last().is_some_and(is_new)
+            && !self.partition.are_gaps_confirmed()
+            && self.view.has_others(self.partition.number())
+            && !needs_room()
+    }
+
     /// Tells the log what it may forget: what is in the database for good.
     fn acknowledge(&mut self) -> Result<(), ViewError> {
         self.write()?;
-        if self.upgrade.is_none() && self.partition.database().settle()? {
+        if self.upgrade.is_none()
+            && !self.retains_log_for_peer()
+            && self.partition.database().settle()?
+        {
             self.feed.acknowledge(self.place);
             self.acknowledged = (Instant::now(), self.place);
         } else {

@@ -164,8 +164,13 @@ impl Partition {
 
     /// Whether it has gaps that a replica which has not responded yet may be able to fill.
     pub(crate) fn has_unconfirmed_gaps(&self) -> bool {
+        !self.are_gaps_confirmed() && !self.is_outdone()
+    }
+
+    /// Whether no other replica can fill any of its gaps.
+    pub(crate) fn are_gaps_confirmed(&self) -> bool {
         let gaps = self.coverage().gaps;
-        !gaps.is_empty() && gaps != *self.shared_gaps.lock() && !self.is_outdone()
+        gaps.is_empty() || gaps == *self.shared_gaps.lock()
     }
 
     pub(crate) fn is_blocked(&self) -> bool {

@@ -174,6 +174,11 @@ fn two_empty_replicas_do_not_wait_for_each_other() {
 }
 
 #[test]
+fn the_only_complete_view_is_down_while_the_others_rebuild() {
+    holds("the-only-complete-view-is-down-while-the-others-rebuild");
+}
+
+#[test]
 fn a_learner_with_the_newest_log_does_not_block_an_election() {
     holds("a-learner-has-the-newest-log");
 }
