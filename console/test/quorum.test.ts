@@ -20,7 +20,7 @@ const OUTAGE = "No partition has a leader.";
 
 /** Statements that something does not exist, or that all is well. */
 const CLAIM =
-  /(^|[.:] )(No|Nothing|None) |[Tt]here (is|are) no(ne)?\b|\bnot found|\bhealthy\b|(^|\s)0\s+(running|open|with incidents)/;
+  /(^|[.:] )(No|Nothing|None) |[Tt]here (is|are) no(ne)?\b|\bnot found|\bhealthy\b|(^|\s)0\s+(active|open|with incidents)/;
 
 const DOUBT = /unknown|(cannot|could not) be read|may be incomplete/i;
 

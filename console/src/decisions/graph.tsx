@@ -60,6 +60,8 @@ export function Graph({ xml, evaluated = [], selected, onSelect }: Props) {
   if (error)
     return <Failed error={new Error(`The decision graph cannot be drawn: ${error.message}`)} />;
   return (
-    <section class="sheet diagram graph" aria-label="Decision requirements graph" ref={place} />
+    <section class="sheet diagram graph" aria-label="Decision requirements graph">
+      <div class="canvas" ref={place} />
+    </section>
   );
 }

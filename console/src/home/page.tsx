@@ -58,7 +58,7 @@ export function HomePage() {
       {counts.data && (
         <div class="row numbers">
           <a href={address(["instances"])}>
-            <b>{isCurrent || running > 0 ? count(running) : "?"}</b> running
+            <b>{isCurrent || running > 0 ? count(running) : "?"}</b> active
           </a>
           <a
             href={address(["instances"], { state: "incident" })}

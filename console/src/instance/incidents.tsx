@@ -2,8 +2,10 @@
 
 import { useState } from "preact/hooks";
 import { address, changed } from "../address.ts";
+import { useModel } from "../api/ask.ts";
 import { isPartial } from "../api/paging.ts";
 import type { Incident, InstancePage as Page } from "../api/types.ts";
+import { nameOf } from "../model/elements.ts";
 import type { Model } from "../model/model.ts";
 import { Icon } from "../parts/icon.tsx";
 import { More } from "../parts/more.tsx";
@@ -53,7 +55,7 @@ export function Incidents({
             {own.includes(it) ? (
               <a href={changed(selecting(it))}>{placeOf(it)}</a>
             ) : (
-              <b>{it.elementId}</b>
+              <ElementName of={it} />
             )}
             {it.processInstanceKey !== page.instance.processInstanceKey && (
               <>
@@ -86,4 +88,10 @@ export function Incidents({
       />
     </>
   );
+}
+
+/** The element of an incident in a called instance, which has another model. */
+function ElementName({ of }: { of: Incident }) {
+  const model = useModel(of.processDefinitionKey, of.processDefinitionId).data;
+  return <b>{nameOf(model, of.elementId)}</b>;
 }
