@@ -99,5 +99,5 @@ it("publishes the awaited message, says who got it, and advances the clock to th
   await me.sees('The timer "Cool down" has fired. The instance has completed.');
   expect([await stateOf(key), await stateOf(rival)]).toEqual(["COMPLETED", "COMPLETED"]);
   await me.press("Reset server clock");
-  await me.page.getByRole("button", { name: "Reset server clock" }).waitFor({ state: "detached" });
+  await me.sees("The clock was reset.");
 });

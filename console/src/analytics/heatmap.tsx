@@ -116,6 +116,7 @@ function Heatmap({ side: { definition, elements }, name, metric, levels }: Props
             xml={model.xml}
             process={processDefinitionId}
             label={`${metric.title} on the diagram of ${name}`}
+            opensWhole
             selected={selected}
             onSelect={(element) => change({ element })}
           />

@@ -22,6 +22,8 @@ interface Props {
   markers?: Readonly<Record<string, string>>;
   selected?: string | undefined;
   onSelect?: (element: string | undefined) => void;
+  /** Opens on the whole diagram instead of at a readable zoom. */
+  opensWhole?: boolean;
   /** Makes the diagram resizable. Its height is remembered under this name. */
   resizable?: string;
   /** Controls below the diagram, which stay with it in full screen. */
@@ -72,6 +74,9 @@ export function Diagram(props: Props) {
   useLayoutEffect(() => {
     drawn?.camera.follow([selected ? [selected] : [], failed, active]);
   }, [drawn, selected, failed, active]);
+  useLayoutEffect(() => {
+    if (props.opensWhole) drawn?.camera.fit();
+  }, [drawn, props.opensWhole]);
   useLayoutEffect(() => {
     // What was clicked is in view already, if only in part.
     if (selected && selected !== clicked.current) drawn?.camera.reveal(selected);

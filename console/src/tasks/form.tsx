@@ -4,6 +4,8 @@ import type { RefObject } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { children, inexactNumbers } from "../json.ts";
 import { Loading } from "../parts/small.tsx";
+import { useZone } from "../parts/zone.tsx";
+import { LOCAL } from "../zone.ts";
 import { submission } from "./submission.ts";
 import "./form.css";
 
@@ -27,12 +29,17 @@ interface Props {
   isReadOnly?: boolean;
 }
 
+/** The form viewer has no setting for the time zone. */
+const DATE_TIME_FIELD = /"type"\s*:\s*"datetime"/;
+
 export function FormView({ schema, variables, handle, isReadOnly = false }: Props) {
   const place = useRef<HTMLDivElement>(null);
   const [state, setState] = useState<"loading" | "ready" | Error>("loading");
   // What is typed must survive an update of the page: the form is made once for a schema.
   const [stored] = useState(variables);
   const [hasFilePicker, setHasFilePicker] = useState(false);
+  const zone = useZone();
+  const browserZone = Intl.DateTimeFormat().resolvedOptions().timeZone;
   const rounded = useMemo(
     () =>
       [...children(stored)].flatMap(([name, json]) => {
@@ -72,6 +79,11 @@ export function FormView({ schema, variables, handle, isReadOnly = false }: Prop
         <p class="told warned">
           File upload is not supported, because Skep does not store documents. A form that requires
           a file cannot be submitted here.
+        </p>
+      )}
+      {zone !== LOCAL && zone !== browserZone && DATE_TIME_FIELD.test(schema) && (
+        <p class="told warned">
+          Times in this form are in your browser's time zone, {browserZone}, and not in {zone}.
         </p>
       )}
       {rounded.length > 0 && (

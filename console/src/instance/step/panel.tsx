@@ -132,7 +132,6 @@ export function StepPanel({ page, model, selection, onClose }: Props) {
           place={opened.place}
           onClose={() => setOpened(undefined)}
           onDone={(effect) => {
-            if (opened.Dialog === ClockDialog) sessionStorage.setItem(PINNED, "true");
             setDone({ ...opened, effect, id: performance.now() });
             setOpened(undefined);
             change(NO_SELECTION);
@@ -213,9 +212,6 @@ function CalledInstances({ page }: { page: InstancePage }) {
   );
 }
 
-/** Set in the tab's storage once it has pinned the clock; the API does not report a pinned clock. */
-const PINNED = "clock-pinned";
-
 function Clock({
   page,
   isRunning,
@@ -235,27 +231,28 @@ function Clock({
   });
   const reset = useMutation({
     mutationFn: () => post("/v2/clock/reset"),
-    onSuccess: () => sessionStorage.removeItem(PINNED),
   });
   if (!canChange) return null;
   const timer = isRunning && next.data;
   return (
     <>
       <Failed error={next.error ?? reset.error} />
-      {sessionStorage.getItem(PINNED) && (
-        <button
-          type="button"
-          title="Returns the whole server to real time"
-          onClick={() => reset.mutate()}
-        >
-          Reset server clock
-        </button>
-      )}
+      {reset.isSuccess && <span role="status">The clock was reset.</span>}
+      <button
+        type="button"
+        title="Returns the whole server to real time"
+        onClick={() => reset.mutate()}
+      >
+        Reset server clock
+      </button>
       {timer && (
         <button
           type="button"
           title={`Due at ${moment(dueOf(timer))}`}
-          onClick={() => onAdvance(timer)}
+          onClick={() => {
+            reset.reset();
+            onAdvance(timer);
+          }}
         >
           Advance to next timer
         </button>
