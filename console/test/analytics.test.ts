@@ -61,7 +61,7 @@ it("compares two versions, and keeps the choice in the URL", async () => {
   const me = await open(path);
   const { page } = me;
   await poll(totals(page, 2)).toEqual(["2", "0", "0", "2"]);
-  await me.sees("no instance completed in this range");
+  await me.sees("No completed instances in this range");
   await page.getByLabel("Compare with").selectOption("1");
   await poll(totals(page, 1)).toEqual(["4", "3", "1", "0"]);
   await me.sees("Duration of 3 completed instances");
