@@ -66,7 +66,10 @@ fn main() {
 
 /// The log of whoever goes on with it begins anew.
 fn forget_place(database: &Path) {
-    let database = rusqlite::Connection::open(database).unwrap();
+    // The VFS that the view has registered: a page without its checksum would make the server discard the file.
+    let flags = rusqlite::OpenFlags::default();
+    let database =
+        rusqlite::Connection::open_with_flags_and_vfs(database, flags, c"skep-checksums").unwrap();
     database.execute("UPDATE place SET next_entry = 0, position = 0", []).unwrap();
 }
 
