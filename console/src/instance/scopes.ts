@@ -39,7 +39,7 @@ export function knownParents(instance: string): Map<string, string> {
 }
 
 /**
- * Finds the scope of each child among the candidates. The API filters by scope but does not return it. So the candidates
+ * Finds the scope of each child among the candidates. Brokers of earlier releases only filter by scope. So the candidates
  * are numbered from 1, and one search per bit finds the children whose scope has that bit set: 11 searches for 1 500
  * candidates. A child of no candidate gets `undefined`.
  */

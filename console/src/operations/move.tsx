@@ -10,16 +10,15 @@ import { useStanding } from "./standing.ts";
 interface Props {
   /** Instances of one definition. */
   instances: readonly ProcessInstance[];
-  from: string | undefined;
   onChange: (details: Details | undefined) => void;
 }
 
-export function MoveFields({ instances, from, onChange }: Props) {
+export function MoveFields({ instances, onChange }: Props) {
   const [first] = instances;
   const model = useModel(first?.processDefinitionKey, first?.processDefinitionId);
   const counts = useStanding(instances);
   const standing = counts.data && [...counts.data.keys()];
-  const [source, setSource] = useState(from ?? "");
+  const [source, setSource] = useState("");
   const [target, setTarget] = useState("");
   const at = source || standing?.[0] || "";
   useEffect(() => {

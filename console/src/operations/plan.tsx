@@ -23,14 +23,12 @@ import { OneVersion } from "./source-version.tsx";
 interface Props {
   action: Action;
   keys: readonly string[];
-  /** Elements that something is known of already. */
-  from?: string;
   /** Limits a retry to the incidents with this `causeHashCode`. */
   cause?: string;
   onClose: () => void;
 }
 
-export function PlanDialog({ action, keys, from, cause, onClose }: Props) {
+export function PlanDialog({ action, keys, cause, onClose }: Props) {
   const access = useAccess();
   const client = useQueryClient();
   const found = useQuery({
@@ -51,7 +49,7 @@ export function PlanDialog({ action, keys, from, cause, onClose }: Props) {
         {found.isPending && <Loading />}
         {found.data && (
           <OneVersion found={found.data} isNeeded={needsDetails(action)} onSwitch={found.refetch}>
-            {(it) => <Plan action={action} found={it} from={from} cause={cause} onClose={close} />}
+            {(it) => <Plan action={action} found={it} cause={cause} onClose={close} />}
           </OneVersion>
         )}
       </div>
@@ -62,12 +60,11 @@ export function PlanDialog({ action, keys, from, cause, onClose }: Props) {
 interface PlanProps {
   action: Action;
   found: Preview;
-  from: string | undefined;
   cause: string | undefined;
   onClose: () => void;
 }
 
-function Plan({ action, found: { able, refused }, from, cause, onClose }: PlanProps) {
+function Plan({ action, found: { able, refused }, cause, onClose }: PlanProps) {
   const [details, setDetails] = useState<Details | undefined>(
     needsDetails(action) ? undefined : {},
   );
@@ -122,9 +119,7 @@ function Plan({ action, found: { able, refused }, from, cause, onClose }: PlanPr
       {!isOver && action.id === "migrate" && (
         <MigrationFields instances={able} onChange={setDetails} />
       )}
-      {!isOver && action.id === "move" && (
-        <MoveFields instances={able} from={from} onChange={setDetails} />
-      )}
+      {!isOver && action.id === "move" && <MoveFields instances={able} onChange={setDetails} />}
       {!isOver && action.id === "repair" && cause && (
         <p class="quiet">Only the incidents with this error are retried.</p>
       )}
