@@ -16,6 +16,7 @@ use skep_view::View;
 
 use crate::cluster::{ClusterSettings, SettingsError, check_address};
 use crate::limits;
+use crate::metadata::Zone;
 use crate::timeouts::Timeouts;
 
 /// Where state and log are kept.
@@ -60,6 +61,8 @@ pub struct BrokerConfig {
     pub checkpoint_interval_ms: u64,
     /// The cluster that this node belongs to; without it the node is alone.
     pub cluster: Option<ClusterSettings>,
+    /// The failure domain of this broker; replicas are spread across them.
+    pub zone: Option<Zone>,
     /// When other brokers are given up.
     pub timeouts: Timeouts,
     /// Time between two comparisons of the replicas of each partition that this node leads; zero for none.
@@ -91,6 +94,7 @@ impl Default for BrokerConfig {
             checkpoint_log_bytes: limits::CHECKPOINT_LOG_BYTES,
             checkpoint_interval_ms: limits::CHECKPOINT_INTERVAL_MS,
             cluster: None,
+            zone: None,
             timeouts: Timeouts::default(),
             state_check_interval: limits::STATE_CHECK_INTERVAL,
             client_address: String::new(),

@@ -277,6 +277,15 @@ pub const CLUSTER_BROKERS_MAX: usize = 64;
 /// Voters of the metadata group: five survive the loss of two, more would only make it slower.
 pub const METADATA_VOTERS_MAX: usize = 5;
 
+/// Voters of the metadata group when more would put half of them into one zone: the fewest that survive a loss.
+pub(crate) const METADATA_VOTERS_FEW: usize = 3;
+
+/// Bytes of a zone's name: those of a Kubernetes label value, where most names come from.
+pub(crate) const ZONE_NAME_BYTES_MAX: usize = 63;
+
+/// How often a broker of a new cluster with zones looks whether it can spread the replicas: less than an election takes.
+pub(crate) const ZONE_BOOTSTRAP_POLL: std::time::Duration = std::time::Duration::from_millis(200);
+
 /// Longest cluster configuration that is read, in bytes. One with 64 brokers and 8191 partitions of
 /// three replicas takes less than 2 MB.
 pub const CLUSTER_CONFIG_BYTES_MAX: u64 = 8 * 1024 * 1024;

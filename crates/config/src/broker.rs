@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use skep_broker::metadata::Zone;
 use skep_broker::{ClusterSettings, Remembered, SettingsError, Timeouts, keeps_history_by_default};
 use skep_engine::limits::RunawayLimits;
 use skep_env::OsDisk;
@@ -37,6 +38,8 @@ pub struct ServerConfig {
     pub node_id: u32,
     /// The cluster; `None` for a single broker.
     pub cluster: Option<ClusterSettings>,
+    /// See [`ZONE`].
+    pub zone: Option<Zone>,
     /// See [`BACKUP_DIR`].
     pub backup_dir: Option<PathBuf>,
     /// See [`VIRTUAL_TIME`].
@@ -96,6 +99,7 @@ impl ServerConfig {
             partitions: resolver.get(&PARTITIONS),
             node_id: resolver.get(&NODE_ID),
             cluster: cluster(resolver),
+            zone: resolver.get(&ZONE),
             backup_dir: resolver.get(&BACKUP_DIR),
             virtual_time: resolver.get(&VIRTUAL_TIME),
             allows_purge: resolver.get(&ALLOW_PURGE),

@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use skep_broker::CLUSTER_ID_DEFAULT;
+use skep_broker::metadata::Zone;
 use skep_gateway::TenantRateLimits;
 use skep_gateway::authentication::{Claim, HttpUrl, RedirectUri, SignatureAlgorithm};
 use skep_gateway::management::LogLevel;
@@ -387,6 +388,9 @@ declare! {
             .default("1")
             .default_help("from the data folder, else 1")
             .aliases(&["CAMUNDA_CLUSTER_REPLICATIONFACTOR", "ZEEBE_BROKER_CLUSTER_REPLICATIONFACTOR"]);
+
+        /// Failure domain of this broker, such as an availability zone; a partition's replicas are spread across zones
+        ZONE: Option<Zone> = broker("zone", "NAME").default_help("no zone");
 
         /// Listen address for other nodes; without --cluster-tls it is unauthenticated, so keep it on a trusted network
         CLUSTER_BIND: Option<HostPort> =

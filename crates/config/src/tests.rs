@@ -384,3 +384,14 @@ fn a_gateway_needs_brokers_and_ignores_the_variables_of_a_broker() {
     assert!(warnings.len() == 2 && warnings[0].to_string().contains("SKEP_PARTITIONS"));
     assert!(bind.is_loopback());
 }
+
+#[test]
+fn a_zone_is_validated_and_makes_no_cluster() {
+    let resolve =
+        |zone| ServerConfig::resolve(&flags(""), &environment(&[("SKEP_ZONE", zone)]), None);
+    let config = resolve("eu-west-1a").unwrap();
+    assert_eq!((config.zone.unwrap().as_str(), config.cluster), ("eu-west-1a", None));
+    assert_eq!(resolve("").unwrap().zone, None);
+    let error = resolve("eu west").unwrap_err().text();
+    assert!(error.contains("SKEP_ZONE") && error.contains("not a zone name"), "{error}");
+}

@@ -9,6 +9,7 @@ use std::path::PathBuf;
 use std::str::FromStr;
 use std::time::Duration;
 
+use skep_broker::metadata::Zone;
 use skep_gateway::TenantRateLimits;
 use skep_gateway::management::LogLevel;
 use skep_gateway::server::{CorsOrigins, TrustedHosts};
@@ -99,6 +100,12 @@ impl Value for bool {
             "false" | "f" | "off" | "no" | "n" | "0" => Ok(false),
             _ => Err(format!("'{text}' is neither true nor false")),
         }
+    }
+}
+
+impl Value for Zone {
+    fn parse(text: &str) -> Result<Self, String> {
+        text.parse()
     }
 }
 

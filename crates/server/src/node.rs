@@ -288,6 +288,7 @@ fn broker_config(
         node_id: config.node_id,
         partitions: config.partitions,
         cluster: config.cluster.clone(),
+        zone: config.zone.clone(),
         client_address: client_address(config, addresses.grpc),
         memory_bytes: config.memory_bytes,
         runaway: config.runaway,

@@ -7,6 +7,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
+use skep_broker::metadata::Zone;
 use skep_broker::{
     BrokerConfig, ClusterSettings, DataLocation, GatewayConfig, RunningNode, Timeouts,
 };
@@ -91,6 +92,7 @@ struct Inner {
     /// Where all brokers put backups.
     share: SimDisk,
     readers: Rc<RefCell<Option<MakeReader>>>,
+    zones: Rc<RefCell<BTreeMap<NodeId, Zone>>>,
 }
 
 /// Makes the readers of a node's logs in one of its lives: node, number of the life from 1.
@@ -113,6 +115,7 @@ impl SimCluster {
             nodes: RefCell::default(),
             share,
             readers: Rc::default(),
+            zones: Rc::default(),
         };
         let cluster = Self(Rc::new(inner));
         for number in 0..brokers {
@@ -150,6 +153,11 @@ impl SimCluster {
         *self.0.readers.borrow_mut() = Some(make);
     }
 
+    /// The zone that a broker names from its next start on.
+    pub fn set_zone(&self, id: NodeId, zone: Zone) {
+        self.0.zones.borrow_mut().insert(id, zone);
+    }
+
     fn configure(&self, id: NodeId) -> Configure {
         if id.is_gateway() {
             let config = GatewayConfig {
@@ -160,7 +168,7 @@ impl SimCluster {
             return Box::new(move |_, _| NodeConfig::Gateway(config.clone()));
         }
         let (config, trace) = (self.0.config.clone(), self.0.world.trace().clone());
-        let readers = self.0.readers.clone();
+        let (readers, zones) = (self.0.readers.clone(), self.0.zones.clone());
         let cluster = self.settings(id);
         Box::new(move |life, node| {
             NodeConfig::Broker(Box::new(BrokerConfig {
@@ -174,6 +182,7 @@ impl SimCluster {
                 checkpoint_interval_ms: u64::try_from(config.checkpoint_interval.as_millis())
                     .unwrap_or(u64::MAX),
                 cluster: cluster.clone(),
+                zone: zones.borrow().get(&id).cloned(),
                 client_address: format!("{}:{CLIENT_PORT}", name(id)),
                 state: Some(node.stores.open(life, &trace)),
                 backup_dir: config.backups.then(|| BACKUPS.into()),

@@ -174,7 +174,7 @@ impl Server {
 }
 
 /// How the REST port responds to a management path.
-const NO_SUCH_PATH: &str = "No endpoint has this path";
+pub const NO_SUCH_PATH: &str = "No endpoint has this path";
 
 /// The remedy for an error response with this status.
 pub type Advice = fn(u16) -> &'static str;

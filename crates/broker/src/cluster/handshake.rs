@@ -178,6 +178,7 @@ mod tests {
             purpose: Purpose::Link,
             address: format!("host-{id}:1"),
             client_address: String::new(),
+            zone: None,
             config_version: 1,
             partition_count: 3,
             replication_factor: 3,

@@ -41,6 +41,7 @@ impl Cluster {
     fn up(&self, link: &Arc<Link>) {
         tracing::info!(node = %link.name(), address = link.peer.address, "connected");
         self.view.up(&link.peer);
+        self.learn_zone(&link.peer);
         if let Some(config) = self.config()
             && config.version > link.peer.config_version
         {

@@ -24,6 +24,7 @@ mod start;
 mod tell;
 mod transport;
 mod view;
+mod zones;
 
 use bytes::Bytes;
 use futures::future::BoxFuture;

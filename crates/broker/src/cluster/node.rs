@@ -24,7 +24,7 @@ use crate::cluster::link::{Link, Reply, Unsent, name_of};
 use crate::cluster::view::View;
 use crate::cluster::{NoAnswer, ReplicaReceiver, metrics as names};
 use crate::jobs::JobHub;
-use crate::metadata::{ClusterConfig, KnownConfig};
+use crate::metadata::{ClusterConfig, KnownConfig, Zone, Zones};
 use crate::node::Members;
 
 /// What a node of a cluster is made of.
@@ -35,6 +35,7 @@ pub(crate) struct ClusterParts {
     /// Where brokers dial this node; empty for gateways.
     pub(crate) address: String,
     pub(crate) client_address: String,
+    pub(crate) zone: Option<Zone>,
     pub(crate) network: Arc<dyn Network>,
     /// A link that is silent for this long is broken.
     pub(crate) link_silence: Duration,
@@ -56,6 +57,8 @@ pub(crate) type MetadataTold = Box<dyn Fn() -> Option<ReplicaState> + Send + Syn
 pub(crate) struct Cluster {
     pub(crate) parts: ClusterParts,
     pub(crate) view: View,
+    /// The zone that each broker named last, also of those that are down.
+    pub(crate) zones: watch::Sender<Zones>,
     links: RwLock<BTreeMap<NodeName, Arc<Link>>>,
     /// Replicas that take messages of the replication.
     replicas: RwLock<BTreeMap<PartitionId, Arc<dyn ReplicaReceiver>>>,
@@ -76,6 +79,7 @@ impl Cluster {
     pub(crate) fn new(parts: ClusterParts) -> Arc<Self> {
         let cluster = Arc::new(Self {
             view: View::new(),
+            zones: watch::Sender::new(Zones::default()),
             links: RwLock::default(),
             replicas: RwLock::default(),
             manage: OnceLock::new(),
@@ -89,6 +93,7 @@ impl Cluster {
             parts,
         });
         cluster.view.up(&cluster.hello(Purpose::Link));
+        cluster.learn_zone(&cluster.hello(Purpose::Link));
         cluster
     }
 
@@ -110,6 +115,7 @@ impl Cluster {
             purpose,
             address: self.parts.address.clone(),
             client_address: self.parts.client_address.clone(),
+            zone: self.parts.zone.clone(),
             config_version: version,
             partition_count,
             replication_factor,

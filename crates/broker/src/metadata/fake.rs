@@ -225,6 +225,10 @@ impl ReplicaHost for FakeCluster {
         self.state.lock().connected.contains(&node).then(|| format!("node-{node}:26502"))
     }
 
+    fn zones(&self) -> super::Zones {
+        super::Zones::default()
+    }
+
     async fn history(&self, _: u64, _: PartitionId, _: u32) -> super::ReplicaHistory {
         super::ReplicaHistory::Off
     }

@@ -9,6 +9,7 @@ use skep_protocol::PartitionId;
 use crate::cluster::NoAnswer;
 use crate::metadata::config::{ClusterConfig, Member, MemberState};
 use crate::metadata::history::ReplicaHistory;
+use crate::metadata::zones::Zones;
 
 /// A partition as its leader sees it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -58,6 +59,9 @@ impl From<NoAnswer> for HostError {
 pub trait ReplicaHost: Send + Sync {
     /// The address of a broker that is connected, member of the cluster or not.
     fn broker_address(&self, node: u32) -> Option<String>;
+
+    /// The zones of the members, and of other brokers that are connected.
+    fn zones(&self) -> Zones;
 
     /// Asks the leader of a partition for its state.
     async fn status(&self, partition: PartitionId) -> Result<GroupStatus, HostError>;

@@ -46,6 +46,8 @@ pub enum ManageRequest {
     },
     /// Give every partition the leader that its priorities want.
     Rebalance,
+    /// The zones of the brokers, and the quorums that depend on one; any node answers.
+    Zones,
     /// What exporters do, on all nodes.
     Exporting {
         /// What they shall do; without it: what they do.
@@ -108,6 +110,7 @@ impl Coordinator {
                 Ok(view::cluster(&*self.config()?, self.waiting_for().as_deref()))
             }
             ManageRequest::Rebalance => self.rebalance().await,
+            ManageRequest::Zones => Ok(self.host.zones().report(&*self.config()?)),
             ManageRequest::Exporting { state } => self.exporting(state).await,
             ManageRequest::Exporter { name, change } => self.exporter(&name, &change).await,
             ManageRequest::Exporters | ManageRequest::DeadLetters(_) => Err(Refusal::unsupported(
@@ -130,12 +133,12 @@ impl Coordinator {
         let now_ms = self.clock.now_ms();
         if dry_run {
             let config = self.config()?;
-            let plan = plan(&config, wanted)?;
+            let plan = plan(&config, wanted, &self.host.zones())?;
             return Ok(view::planned(&config, &plan, config.next_change_id()));
         }
         let mut answer = Value::Null;
         self.decide(|config| {
-            let plan = plan(config, wanted)?;
+            let plan = plan(config, wanted, &self.host.zones())?;
             answer = view::planned(config, &plan, config.next_change_id());
             Ok(transition::start(config, plan.operations, now_ms))
         })

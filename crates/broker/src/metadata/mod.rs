@@ -25,6 +25,7 @@ mod step;
 mod store;
 mod transition;
 mod view;
+mod zones;
 
 pub use config::{
     BrokerEntry, CONFIG_FORMAT, ClusterConfig, ExportingState, METADATA_PARTITION, Member,
@@ -49,3 +50,4 @@ pub use skep_feed::{DeadLetterAction, DeadLetterRequest};
 pub use store::MetadataStore;
 pub(crate) use store::learned;
 pub(crate) use view::{change as change_view, cluster as cluster_view, planned as planned_view};
+pub use zones::{Zone, Zones};

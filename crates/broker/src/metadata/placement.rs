@@ -2,11 +2,15 @@
 //!
 //! A new cluster is filled round robin. Later the placement follows the brokers with as few moves
 //! as the balance allows: each partition on distinct brokers, the numbers of replicas and of first
-//! choices as leader ("primaries") of any two brokers at most one apart.
+//! choices as leader ("primaries") of any two brokers at most one apart. With zones, see `spread`.
+
+mod spread;
 
 use std::collections::{BTreeMap, VecDeque};
 
 use skep_protocol::PartitionId;
+
+pub(crate) use spread::Spread;
 
 /// The brokers of each partition, highest priority first.
 pub type Placement = BTreeMap<PartitionId, Vec<u32>>;

@@ -9,12 +9,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 use skep_protocol::PartitionId;
 
-use crate::limits::METADATA_VOTERS_MAX;
 use crate::metadata::config::{ClusterConfig, METADATA_PARTITION, MemberState, check_counts};
 use crate::metadata::operation::Operation;
-use crate::metadata::placement::{self, Placement};
+use crate::metadata::placement::{Placement, Spread};
 use crate::metadata::refusal::Refusal;
 use crate::metadata::transition;
+use crate::metadata::zones::Zones;
 
 /// What an operator wants of the cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -49,6 +49,12 @@ pub enum Wanted {
         /// The partition.
         partition: PartitionId,
     },
+}
+
+impl Wanted {
+    /// The same sizes: replicas move only to be spread across zones, or balanced.
+    pub const SAME_SHAPE: Self =
+        Self::Shape { brokers: None, partition_count: None, replication_factor: None };
 }
 
 /// The brokers that are wanted.
@@ -111,17 +117,18 @@ pub struct Plan {
 /// Plans a change.
 ///
 /// # Errors
-/// Conflict while another change is under way; invalid when no such cluster can be.
-pub fn plan(config: &ClusterConfig, wanted: &Wanted) -> Result<Plan, Refusal> {
+/// Conflict while another change is under way; invalid when no such cluster can be; unavailable while
+/// the zone of a broker is unknown.
+pub fn plan(config: &ClusterConfig, wanted: &Wanted, zones: &Zones) -> Result<Plan, Refusal> {
     check_idle(config)?;
     let operations = match wanted {
         Wanted::Shape { brokers, partition_count, replication_factor } => {
             let shape =
                 Shape::new(config, brokers.as_ref(), *partition_count, *replication_factor)?;
-            shape.operations(config)
+            shape.operations(config, zones)?
         }
-        Wanted::AddBroker(broker) => add_broker(config, *broker)?,
-        Wanted::RemoveBroker(broker) => remove_broker(config, *broker)?,
+        Wanted::AddBroker(broker) => add_broker(config, *broker, zones)?,
+        Wanted::RemoveBroker(broker) => remove_broker(config, *broker, zones)?,
         Wanted::Join { broker, partition, priority } => {
             join(config, *broker, *partition, *priority)?
         }
@@ -177,15 +184,15 @@ impl Shape {
         Ok(Self { brokers, partition_count, replication_factor })
     }
 
-    fn operations(&self, config: &ClusterConfig) -> Vec<Operation> {
+    fn operations(&self, config: &ClusterConfig, zones: &Zones) -> Result<Vec<Operation>, Refusal> {
         let nodes: Vec<u32> = self.brokers.iter().copied().collect();
-        let current = config.placement();
-        let target =
-            placement::rebalanced(&current, &nodes, self.partition_count, self.replication_factor);
+        zones.check_known(&nodes)?;
+        let spread = Spread::new(zones, &nodes, self.replication_factor as usize);
+        let target = spread.place(&config.placement(), self.partition_count);
         let mut operations = Vec::new();
         let added = self.brokers.iter().filter(|broker| !config.brokers.contains_key(broker));
         operations.extend(added.map(|&broker_id| Operation::BrokerAdd { broker_id }));
-        follow_metadata(config, &nodes, &mut operations);
+        follow_metadata(config, &nodes, zones, &mut operations);
         for (partition, members) in target.range(..=config.partition_count) {
             follow(config, *partition, members, &mut operations);
         }
@@ -198,7 +205,7 @@ impl Shape {
         }
         let removed = config.brokers.keys().filter(|broker| !self.brokers.contains(broker));
         operations.extend(removed.map(|&broker_id| Operation::BrokerRemove { broker_id }));
-        operations
+        Ok(operations)
     }
 
     /// New partitions: they begin, get their replicas, learn the deployments, then requests.
@@ -253,18 +260,34 @@ fn follow(
 }
 
 /// The metadata group stays where it is as far as that is possible, and is as large as it may be.
-fn follow_metadata(config: &ClusterConfig, nodes: &[u32], operations: &mut Vec<Operation>) {
+fn follow_metadata(
+    config: &ClusterConfig,
+    nodes: &[u32],
+    zones: &Zones,
+    operations: &mut Vec<Operation>,
+) {
+    let voters = Spread::metadata_voters(zones, nodes);
     let current = config.metadata.iter().map(|member| member.node);
     let mut members: Vec<u32> = current.filter(|node| nodes.contains(node)).collect();
     for node in nodes {
-        if members.len() < METADATA_VOTERS_MAX && !members.contains(node) {
+        if members.len() < voters && !members.contains(node) {
             members.push(*node);
         }
+    }
+    let spread = Spread::new(zones, nodes, voters);
+    if spread.is_constraining() {
+        let current = config.metadata.iter().map(|member| member.node).collect();
+        let placed = spread.place(&Placement::from([(1, current)]), 1);
+        members = placed.into_values().flatten().collect();
     }
     follow(config, METADATA_PARTITION, &members, operations);
 }
 
-fn add_broker(config: &ClusterConfig, broker_id: u32) -> Result<Vec<Operation>, Refusal> {
+fn add_broker(
+    config: &ClusterConfig,
+    broker_id: u32,
+    zones: &Zones,
+) -> Result<Vec<Operation>, Refusal> {
     check_counts(
         config.brokers.len() + usize::from(!config.brokers.contains_key(&broker_id)),
         config.partition_count,
@@ -275,25 +298,37 @@ fn add_broker(config: &ClusterConfig, broker_id: u32) -> Result<Vec<Operation>, 
     }
     let mut operations = vec![Operation::BrokerAdd { broker_id }];
     let nodes: Vec<u32> = config.brokers.keys().copied().chain([broker_id]).collect();
-    follow_metadata(config, &nodes, &mut operations);
+    zones.check_known(&nodes)?;
+    follow_metadata(config, &nodes, zones, &mut operations);
     Ok(operations)
 }
 
-fn remove_broker(config: &ClusterConfig, broker_id: u32) -> Result<Vec<Operation>, Refusal> {
+fn remove_broker(
+    config: &ClusterConfig,
+    broker_id: u32,
+    zones: &Zones,
+) -> Result<Vec<Operation>, Refusal> {
     if !config.brokers.contains_key(&broker_id) {
         return Err(no_broker(broker_id));
     }
     let nodes: Vec<u32> = config.brokers.keys().copied().filter(|it| *it != broker_id).collect();
     check_counts(nodes.len(), config.partition_count, config.replication_factor)?;
+    zones.check_known(&nodes)?;
     let mut operations = Vec::new();
-    follow_metadata(config, &nodes, &mut operations);
+    follow_metadata(config, &nodes, zones, &mut operations);
     let mut loads: BTreeMap<u32, usize> =
         nodes.iter().map(|node| (*node, config.partitions_of(*node).count())).collect();
     let held: Vec<_> = config.partitions_of(broker_id).collect();
     for (partition_id, member) in held {
         let free =
             nodes.iter().copied().filter(|node| config.member(partition_id, *node).is_none());
-        let heir = free.min_by_key(|node| loads.get(node).copied());
+        let in_zone_of = |node: u32| {
+            let staying = config.members(partition_id).iter().filter(|it| it.node != broker_id);
+            staying
+                .filter(|it| zones.of(it.node).is_some_and(|it| zones.of(node) == Some(it)))
+                .count()
+        };
+        let heir = free.min_by_key(|node| (in_zone_of(*node), loads.get(node).copied()));
         if let Some(heir) = heir {
             *loads.entry(heir).or_default() += 1;
             let priority = member.priority;

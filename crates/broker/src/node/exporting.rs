@@ -125,6 +125,7 @@ impl Inner {
             | ManageRequest::ShowChange { .. }
             | ManageRequest::CancelChange { .. }
             | ManageRequest::Rebalance
+            | ManageRequest::Zones
             | ManageRequest::Exporters
             | ManageRequest::DeadLetters(_)
             | ManageRequest::Purge { .. }

@@ -17,6 +17,7 @@ impl RunningNode {
             ManageRequest::DeadLetters(request) => {
                 self.0.dead_letters(&request, self.topology().partition_count).await
             }
+            ManageRequest::Zones => Ok(self.0.zone_report()),
             ManageRequest::Purge { dry_run } => self.purge(dry_run).await,
             // Clients poll these for the end of a purge.
             ManageRequest::Cluster if self.purges_alone() => {
@@ -26,7 +27,11 @@ impl RunningNode {
                 change_view(&self.config_alone()?, id, None)
                     .ok_or_else(|| Refusal::not_found(format!("there is no change {id}")))
             }
-            request => self.0.manage(request).await,
+            request => {
+                let mut response = self.0.manage(request).await?;
+                self.0.zones().annotate(&mut response);
+                Ok(response)
+            }
         }
     }
 }

@@ -24,8 +24,8 @@ const SESSION_TIMEOUT: Duration = Duration::from_secs(1);
     after_help = "Example:\n  skep status\n  skep status --address cluster.local:26500 --management cluster.local:9600"
 )]
 pub(crate) struct StatusArgs {
-    /// Management address of any node, to also show pending deployment distributions and the lag of that
-    /// node's view
+    /// Management address of any node, to also show zones, pending deployment distributions and the lag of
+    /// that node's view
     #[arg(long, env = "SKEP_MANAGEMENT", value_name = "ADDRESS")]
     management: Option<String>,
 
@@ -51,8 +51,22 @@ impl StatusArgs {
                 );
             }
         }
-        let distributions = self.actuator(connection, "distributions")?;
-        let view = self.actuator(connection, "view")?;
+        let field =
+            |name| Ok::<_, Failure>(self.actuator(connection, name)?.map(|it| it[name].clone()));
+        let (distributions, view) = (field("distributions")?, field("view")?);
+        let zones = match self.actuator(connection, "zones") {
+            // An earlier release.
+            Err(failure) if failure.is_about(http::NO_SUCH_PATH) => None,
+            zones => zones?,
+        };
+        let zones = zones.filter(|report| report["zones"] != json!([]));
+        if let Some(report) = &zones {
+            json["zones"] = report["zones"].clone();
+            json["zoneWarnings"] = report["warnings"].clone();
+            for warning in report["warnings"].as_array().into_iter().flatten() {
+                note!("warning: {}", warning.as_str().unwrap_or_default());
+            }
+        }
         if let Some(distributions) = &distributions {
             json["distributions"] = distributions.clone();
         }
@@ -72,6 +86,10 @@ impl StatusArgs {
         let rows: Vec<Value> = topology.brokers.iter().flat_map(partition_rows).collect();
         let columns = ["node", "address", "version", "partition", "role", "health"];
         print_line(&rows_as_table(&columns, &rows))?;
+        if let Some(zones) = zones.as_ref().and_then(|report| report["zones"].as_array()) {
+            let columns = ["name", "brokers", "criticalPartitions"];
+            print_line(&format!("\nzones:\n{}", rows_as_table(&columns, zones)))?;
+        }
         if let Some(view) = view.as_ref().and_then(Value::as_array).filter(|view| !view.is_empty())
         {
             let columns = [
@@ -102,12 +120,12 @@ impl StatusArgs {
         }
     }
 
-    /// The field `name` of `/actuator/NAME`; `None` without `--management`, or without the permission.
+    /// The response of `/actuator/NAME`; `None` without `--management`, or without the permission.
     fn actuator(&self, connection: &ConnectionArgs, name: &str) -> Result<Option<Value>, Failure> {
         let Some(address) = &self.management else { return Ok(None) };
         let (nodes, path) = (connection.management(address)?, format!("/actuator/{name}"));
         match http::ask(&nodes, ("GET", &path), None, PATIENCE, |_| "Check --management.") {
-            Ok(json) => Ok(Some(json[name].clone())),
+            Ok(json) => Ok(Some(json)),
             Err(failure) if failure.is(AccessProblem::PermissionDenied) => {
                 note!("warning: {path} is left out: {}", failure.text());
                 Ok(None)

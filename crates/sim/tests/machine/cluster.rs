@@ -11,7 +11,7 @@ use crate::support::{Client, TIMEOUT};
 const MINUTE: Duration = Duration::from_secs(60);
 
 /// Waits until every partition takes commands through this gateway, and has the process.
-async fn ready(cluster: &SimCluster, client: &Client) {
+pub(crate) async fn ready(cluster: &SimCluster, client: &Client) {
     let partitions = cluster.config().partitions;
     for partition in 1..=partitions {
         let started = cluster.world().elapsed();
@@ -26,14 +26,20 @@ async fn ready(cluster: &SimCluster, client: &Client) {
 async fn started(world: &World) -> (SimCluster, Client) {
     let cluster = SimCluster::new(world, ClusterConfig::default());
     cluster.start_all().await.expect("it starts");
-    let client = Client(cluster.backend(NodeId::gateway(0)));
+    let client = deployed(&cluster).await;
+    (cluster, client)
+}
+
+/// A client of the first gateway, once every partition has the process.
+pub(crate) async fn deployed(cluster: &SimCluster) -> Client {
+    let (world, client) = (cluster.world(), Client(cluster.backend(NodeId::gateway(0))));
     let begun = world.elapsed();
     while let Err(error) = client.deploy().await {
         assert!(world.elapsed() - begun < MINUTE, "{error:?}");
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
-    ready(&cluster, &client).await;
-    (cluster, client)
+    ready(cluster, &client).await;
+    client
 }
 
 /// The broker that leads a partition, as the first gateway sees it.
@@ -65,7 +71,7 @@ async fn loses_its_leaders(world: World, how: Crash) -> u32 {
     acknowledged
 }
 
-fn check<T: std::fmt::Debug>(simulated: Simulated<T>) -> T {
+pub(crate) fn check<T: std::fmt::Debug>(simulated: Simulated<T>) -> T {
     assert_eq!(simulated.panics, Vec::<String>::new());
     simulated.value.expect("no panic")
 }

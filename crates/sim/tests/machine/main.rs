@@ -4,3 +4,4 @@ mod cluster;
 mod crash;
 mod node;
 mod support;
+mod zones;

@@ -5,6 +5,7 @@ use std::fmt;
 use bytes::{BufMut, BytesMut};
 
 use super::wire::{FrameError, Reader, put_text};
+use crate::metadata::Zone;
 
 /// Version of the frames that this code speaks.
 pub(crate) const PROTOCOL_VERSION: u16 = 3;
@@ -72,6 +73,8 @@ pub(crate) struct Hello {
     pub(crate) address: String,
     /// Where clients reach this node.
     pub(crate) client_address: String,
+    /// The zone of a broker. Earlier releases do not send it, and skip it.
+    pub(crate) zone: Option<Zone>,
     /// Version of the cluster configuration that the node has; 0: none yet.
     pub(crate) config_version: u64,
     pub(crate) partition_count: u32,
@@ -104,6 +107,10 @@ impl Hello {
         out.put_u32_le(self.partition_count);
         out.put_u32_le(self.replication_factor);
         out.put_u64_le(self.members);
+        if let Some(zone) = &self.zone {
+            out.put_u8(ZONE_TAG);
+            put_text(out, zone.as_str());
+        }
     }
 
     /// Fields that a later version appends are for that version.
@@ -136,10 +143,22 @@ impl Hello {
             partition_count: reader.u32()?,
             replication_factor: reader.u32()?,
             members: reader.u64()?,
+            zone: zone(reader)?,
         };
         reader.rest();
         Ok(hello)
     }
+}
+
+/// Tells the zone from other optional fields at the end of a hello.
+const ZONE_TAG: u8 = b'Z';
+
+fn zone(reader: &mut Reader) -> Result<Option<Zone>, FrameError> {
+    if reader.0.first() != Some(&ZONE_TAG) {
+        return Ok(None);
+    }
+    reader.u8()?;
+    reader.text()?.parse().map(Some).map_err(|_| FrameError::Malformed("an invalid zone name"))
 }
 
 /// Why a node is not let in.

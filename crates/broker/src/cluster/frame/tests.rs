@@ -18,6 +18,7 @@ fn hello(name: NodeName, purpose: Purpose) -> Hello {
         purpose,
         address: "127.0.0.1:26502".to_owned(),
         client_address: "127.0.0.1:26500".to_owned(),
+        zone: "eu-1a".parse().ok(),
         config_version: 7,
         partition_count: 3,
         replication_factor: 2,
@@ -157,6 +158,7 @@ fn every_cut_is_an_error_or_a_shorter_message() {
                         | Frame::Submit { .. }
                         | Frame::Command { .. }
                         | Frame::StreamOpen { .. }
+                        | Frame::Hello(Hello { zone: None, .. })
                 );
                 assert!(open_end, "{frame:?} cut at {length}");
             }

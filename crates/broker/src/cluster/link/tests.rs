@@ -47,6 +47,7 @@ fn peer() -> Hello {
         purpose: Purpose::Link,
         address: String::new(),
         client_address: String::new(),
+        zone: None,
         config_version: 1,
         partition_count: 1,
         replication_factor: 1,

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use skep_env::{Random, SeededRandom};
 
+use crate::metadata::Zones;
 use crate::metadata::config::{ClusterConfig, MemberState};
 use crate::metadata::fake::FakeCluster;
 use crate::metadata::operation::ChangeStatus;
@@ -126,7 +127,7 @@ async fn every_change_ends_as_wanted_or_cancelled() {
         let mut run = Run { config, cluster, random };
         for _ in 0..4 {
             let wanted = some_wish(&run.config, &run.random);
-            match plan(&run.config, &wanted) {
+            match plan(&run.config, &wanted, &Zones::default()) {
                 Ok(plan) => run.change(plan).await,
                 Err(refusal) => {
                     assert_ne!(refusal.kind, RefusalKind::Conflict, "{refusal}");
@@ -154,7 +155,7 @@ async fn a_dead_broker_can_be_replaced() {
         partition_count: None,
         replication_factor: None,
     };
-    let plan = plan(&config, &wanted).unwrap();
+    let plan = plan(&config, &wanted, &Zones::default()).unwrap();
     let config = transition::start(&config, plan.operations, 1);
     let mut run = Run { config, cluster, random: SeededRandom::new(2) };
     run.calm_down().await;
@@ -168,7 +169,8 @@ async fn a_change_that_would_cost_the_majority_waits() {
     let cluster = FakeCluster::new(&config, 1);
     cluster.disconnect(2);
     // Broker 1 is healthy and asked to leave: of 0 and 2 only one would be left.
-    let plan = plan(&config, &Wanted::Leave { broker: 1, partition: 1 }).unwrap();
+    let plan =
+        plan(&config, &Wanted::Leave { broker: 1, partition: 1 }, &Zones::default()).unwrap();
     let config = transition::start(&config, plan.operations, 1);
     let mut run = Run { config, cluster, random: SeededRandom::new(2) };
     for _ in 0..50 {

@@ -5,7 +5,7 @@ use skep_env::{Random, SeededRandom};
 use super::*;
 
 /// The largest and the smallest number of times that a broker is counted.
-fn spread(nodes: &[u32], counted: impl Iterator<Item = u32>) -> usize {
+pub(super) fn spread(nodes: &[u32], counted: impl Iterator<Item = u32>) -> usize {
     let mut counts: BTreeMap<u32, usize> = nodes.iter().map(|node| (*node, 0)).collect();
     for node in counted {
         *counts.get_mut(&node).expect("only brokers of the cluster") += 1;
@@ -27,7 +27,7 @@ fn check(placement: &Placement, nodes: &[u32], partitions: u32, replication_fact
 }
 
 /// Replicas that are somewhere in `after` where they were not `before`.
-fn moved(before: &Placement, after: &Placement) -> usize {
+pub(super) fn moved(before: &Placement, after: &Placement) -> usize {
     let new = |(partition, members): (&PartitionId, &Vec<u32>)| {
         let old = before.get(partition).map_or(&[][..], Vec::as_slice);
         members.iter().filter(|node| !old.contains(node)).count()

@@ -3,6 +3,10 @@ use std::collections::BTreeMap;
 use super::*;
 use crate::metadata::refusal::RefusalKind;
 
+fn plan(config: &ClusterConfig, wanted: &Wanted) -> Result<Plan, Refusal> {
+    super::plan(config, wanted, &Zones::default())
+}
+
 fn initial(brokers: u32, partitions: u32, replication_factor: u32) -> ClusterConfig {
     let brokers: BTreeMap<u32, String> =
         (0..brokers).map(|node| (node, format!("node-{node}:26502"))).collect();

@@ -10,7 +10,9 @@ use parking_lot::Mutex;
 use skep_protocol::{PartitionId, Payload, PurgeIntent, ScaleIntent, ScaleRecord};
 
 use super::request::{NodeRequest, decode, encode};
-use crate::metadata::{GroupStatus, HostError, Reconfiguration, ReplicaHistory, ReplicaHost};
+use crate::metadata::{
+    GroupStatus, HostError, Reconfiguration, ReplicaHistory, ReplicaHost, Zones,
+};
 use crate::node::first_partition::unexpected_response;
 use crate::node::{Inner, RunningNode};
 
@@ -86,6 +88,10 @@ impl ReplicaHost for Nodes {
             return Some(cluster.parts.address.clone());
         }
         cluster.is_linked(node).then(|| cluster.address_of(node)).flatten()
+    }
+
+    fn zones(&self) -> Zones {
+        self.inner.upgrade().map(|inner| inner.zones()).unwrap_or_default()
     }
 
     async fn status(&self, partition: PartitionId) -> Result<GroupStatus, HostError> {

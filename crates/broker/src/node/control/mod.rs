@@ -6,6 +6,7 @@ mod hand_over;
 mod host;
 mod local;
 pub(super) mod request;
+mod zones;
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
@@ -88,6 +89,7 @@ pub(super) fn start(inner: &Arc<Inner>) {
     cluster.on_manage(Box::new(move |document| answer_node(&serve, &document)));
     cluster.tell_metadata(Box::new(move || tell.upgrade()?.metadata_state()));
     if inner.shape.node_id.is_some() {
+        zones::start(inner, cluster);
         cluster.spawn(follow_configs(weak));
     }
 }

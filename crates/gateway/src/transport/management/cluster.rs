@@ -238,6 +238,10 @@ async fn rebalance(State(management): State<Management>) -> Reply {
     ask(&management, StatusCode::OK, ManageRequest::Rebalance).await
 }
 
+async fn zones(State(management): State<Management>) -> Reply {
+    ask(&management, StatusCode::OK, ManageRequest::Zones).await
+}
+
 async fn exporting(State(management): State<Management>) -> Reply {
     ask(&management, StatusCode::OK, ManageRequest::Exporting { state: None }).await
 }
@@ -288,6 +292,7 @@ pub(super) fn routes() -> Vec<Route> {
         route("DELETE /actuator/cluster/changes/{id}", change, cancel_change),
         route("POST /actuator/cluster/purge", Rule::Needs(Operation::PurgeCluster), purge),
         route("POST /actuator/rebalance", change, rebalance),
+        route("GET /actuator/zones", READ, zones),
         route("GET /actuator/exporting", READ, exporting),
         route("POST /actuator/exporting/pause", pause, pause_exporting),
         route("POST /actuator/exporting/resume", pause, resume_exporting),
