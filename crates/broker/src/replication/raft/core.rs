@@ -17,6 +17,7 @@ use crate::replication::raft::hard_state::Hard;
 use crate::replication::raft::proposals::Refusals;
 use crate::replication::raft::state_machine::StateMachine;
 use crate::replication::raft::status::ReplicaStatus;
+use crate::replication::raft::ticks::LeaderContact;
 use crate::replication::raft::types::{TypeConfig, Vote, new_log_id, new_vote};
 use crate::replication::{EventQueue, Peers};
 use crate::timeouts::Timeouts;
@@ -33,6 +34,7 @@ pub(crate) struct Core {
     pub(crate) hard: Hard,
     pub(crate) timeouts: Timeouts,
     pub(crate) hold: ElectionHold,
+    pub(crate) contact: Arc<LeaderContact>,
     pub(crate) refusals: Arc<Refusals>,
     pub(crate) admission: Arc<Admission>,
     pub(crate) peers: Arc<dyn Peers>,

@@ -17,6 +17,7 @@ use openraft::raft::{
 };
 use parking_lot::Mutex;
 use tokio::sync::{mpsc, oneshot};
+use tokio::time::Instant;
 
 use crate::limits;
 use crate::replication::raft::admission::Admission;
@@ -26,6 +27,7 @@ use crate::replication::raft::heartbeats::Acknowledged;
 use crate::replication::raft::log_storage::LogReader;
 use crate::replication::raft::snapshot_receive::{SnapshotReceive, Taken};
 use crate::replication::raft::state_machine::StateMachine;
+use crate::replication::raft::ticks::LeaderContact;
 use crate::replication::raft::types::{self, TypeConfig};
 use crate::replication::raft::wire::{
     AppendReply, LogRange, ProbeReply, Reply, Request, SnapshotPiece, SnapshotReply, Standing,
@@ -48,6 +50,7 @@ pub(crate) struct RaftInbox {
     pub(crate) log: LogReader,
     pub(crate) acknowledged: Acknowledged,
     pub(crate) hold: ElectionHold,
+    pub(crate) contact: Arc<LeaderContact>,
     pub(crate) applied: Arc<Mutex<Applied>>,
 }
 
@@ -100,7 +103,15 @@ impl RaftInbox {
             Request::Log(range) => std::future::ready(self.log(range)).boxed(),
             _ if !self.admission.is_started() => refuse("the replica is still bootstrapping"),
             Request::Append(request) => {
-                append(raft, self.admission.clone(), self.acknowledged.clone(), request).boxed()
+                let (contact, arrived) = (self.contact.clone(), Instant::now());
+                let reply =
+                    append(raft, self.admission.clone(), self.acknowledged.clone(), request);
+                let record = move |reply: &Reply| {
+                    if matches!(reply, Reply::Append(AppendReply::Success)) {
+                        contact.record(arrived);
+                    }
+                };
+                reply.inspect(record).boxed()
             }
             Request::Vote(VoteRequest { last_log_id, .. })
             | Request::PreVote(VoteRequest { last_log_id, .. })

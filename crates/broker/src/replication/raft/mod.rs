@@ -39,6 +39,7 @@ mod state_machine;
 mod status;
 #[cfg(test)]
 mod tests;
+mod ticks;
 mod timing;
 mod transfer;
 mod types;

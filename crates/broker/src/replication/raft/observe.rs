@@ -1,5 +1,5 @@
 //! Watches openraft: what others may know, leadership that ends without a vote, leaders without a
-//! quorum.
+//! quorum. It also stands in for openraft's ticks where it can; see `ticks`.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -25,7 +25,6 @@ pub(crate) async fn observe(core: Arc<Core>) {
         metrics.borrow_and_update();
         let status = core.look();
         notice_end(&core, &status);
-        core.raft.runtime_config().tick(!status.is_alone(core.node_id));
         let term = status.is_leader.then_some(status.term);
         if leading_since.map(|(term, _)| term) != term {
             leading_since = term.map(|term| (term, Instant::now()));
@@ -37,24 +36,41 @@ pub(crate) async fn observe(core: Arc<Core>) {
         {
             return;
         }
-        core.status.send_if_modified(|known| {
+        if watches_quorum && core.raft.trigger().heartbeat().await.is_err() {
+            return;
+        }
+        let quiet_until =
+            core.contact.quiet_until(core.timeouts.election_min()).filter(|_| !status.is_leader);
+        let needs_ticks =
+            !watches_quorum && quiet_until.is_none() && !status.is_alone(core.node_id);
+        core.raft.runtime_config().tick(needs_ticks);
+        let has_changed = core.status.send_if_modified(|known| {
             let changed = *known != status;
             *known = status;
             changed
         });
-        let pause = if watches_quorum {
-            core.timeouts.heartbeat
-        } else {
-            Duration::from_millis(timing::STATUS_PAUSE_MS)
-        };
         let news = async {
-            tokio::time::sleep(pause).await;
-            if watches_quorum { Ok(()) } else { metrics.changed().await }
+            if watches_quorum {
+                tokio::time::sleep(core.timeouts.heartbeat).await;
+                return Ok(());
+            }
+            // An idle follower waits without this timer, so that only heartbeats wake its thread.
+            if has_changed || quiet_until.is_none() {
+                tokio::time::sleep(Duration::from_millis(timing::STATUS_PAUSE_MS)).await;
+            }
+            metrics.changed().await
+        };
+        let silence = async {
+            match quiet_until {
+                Some(until) => tokio::time::sleep_until(until).await,
+                None => std::future::pending().await,
+            }
         };
         let ended = tokio::select! {
             biased;
             changed = server.changed() => changed.is_err(),
             changed = news => changed.is_err(),
+            () = silence => false,
         };
         if ended {
             return;

@@ -119,6 +119,7 @@ impl RaftReplication {
             hard: hard.clone(),
             timeouts,
             hold,
+            contact: Arc::default(),
             refusals,
             admission: Arc::new(Admission::new(hard, is_started, timeouts.link_silence())),
             peers: settings.peers,
@@ -157,6 +158,7 @@ impl RaftReplication {
             log: reader.clone(),
             acknowledged: Acknowledged::new(core.hard.clone()),
             hold: core.hold.clone(),
+            contact: core.contact.clone(),
             applied: core.applied.clone(),
         };
         let tasks = vec![

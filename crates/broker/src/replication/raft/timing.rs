@@ -76,7 +76,7 @@ pub(crate) fn config(
         // A member that lost its disk comes back empty; `admission` makes that safe.
         allow_log_reversion: Some(true),
         // Ticks are for heartbeats and election timeouts. A member without others needs neither, and
-        // an idle node should sleep; they are turned on when others come.
+        // an idle node should sleep; `observe` turns them on and off from then on.
         enable_tick: ticks,
         // A new life is a new term: only so is it known what the life before it proposed.
         enable_leader_restore: Some(false),
