@@ -61,7 +61,10 @@ impl Cluster {
                 link.told_of(&job_type);
                 self.parts.hub.announcements.announce_here(&job_type);
             }
-            Frame::Config { version, document } => self.learn(version, &document),
+            Frame::Config { version, document } => {
+                link.note_config_version(version);
+                self.learn(version, &document);
+            }
             Frame::Manage { request, document } => self.serve_management(link, request, document),
             Frame::Hello(_) | Frame::Refused(_) => link.give_up("unexpected second handshake"),
             Frame::Heartbeat => {}

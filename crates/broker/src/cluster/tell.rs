@@ -14,9 +14,10 @@ use crate::jobs::{JobStreamSpec, StreamListener};
 use crate::metadata::ClusterConfig;
 use crate::partition::Control;
 
-/// Tells the roles of this node whenever they change, and now and then. So does a broker with the configuration:
-/// who has lost a word of it would not know the cluster as long as the link lives.
+/// Tells the roles of this node whenever they change, and now and then. A broker also repeats the configuration to those
+/// that have not shown that they have it: who has lost it would not know the cluster as long as the link lives.
 pub(super) async fn tell_status(cluster: Arc<Cluster>) {
+    let mut config_due = Instant::now();
     loop {
         let next = Instant::now() + skep_env::knob!(STATUS_INTERVAL);
         let status = cluster.status();
@@ -25,9 +26,14 @@ pub(super) async fn tell_status(cluster: Arc<Cluster>) {
         }
         cluster.send_to_all(&Frame::Status(status));
         if cluster.parts.name.broker().is_some()
+            && Instant::now() >= config_due
             && let Some(config) = cluster.config()
         {
-            cluster.send_to_all(&config_frame(&config));
+            config_due = next;
+            let mut frame = None;
+            for link in cluster.links().iter().filter(|it| it.config_version() < config.version) {
+                let _ = link.send(frame.get_or_insert_with(|| config_frame(&config)));
+            }
         }
         tokio::select! {
             biased;
@@ -37,7 +43,7 @@ pub(super) async fn tell_status(cluster: Arc<Cluster>) {
     }
 }
 
-/// Hands on every newer configuration to those that do not have it.
+/// Hands on every newer configuration to all nodes. To those that have it already, this acknowledges it.
 pub(super) async fn tell_config(cluster: Arc<Cluster>) {
     let mut configs = cluster.parts.known.subscribe();
     while configs.changed().await.is_ok() {
@@ -76,7 +82,11 @@ fn tell_reachable(cluster: &Cluster, before: &Leaders, now: &Leaders) {
         let reachable = leader.is_some();
         cluster.parts.members.each(|member| {
             if member.id != partition {
-                member.inbox.control(Control::Reachable { partition, reachable });
+                // Followers send nothing. Waking them all would cost a failover the square of the partition count.
+                member.inbox.control_later(Control::Reachable { partition, reachable });
+                if member.status.is_leader() {
+                    member.inbox.wake.notify_one();
+                }
             }
         });
     }

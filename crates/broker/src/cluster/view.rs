@@ -68,8 +68,12 @@ impl View {
         let mut nodes = self.nodes.lock();
         let Some(known) = nodes.get_mut(&id) else { return };
         if known.incarnation == status.incarnation && known.status.sequence < status.sequence {
+            // Most are repetitions, and the leaders are computed from the replicas of all brokers.
+            let has_news = !claims(&known.status).eq(claims(&status));
             known.status = status;
-            self.publish(&nodes);
+            if has_news {
+                self.publish(&nodes);
+            }
         }
     }
 
@@ -141,18 +145,23 @@ impl View {
     }
 }
 
+/// The partitions that a node says it leads, and their terms.
+fn claims(status: &NodeStatus) -> impl Iterator<Item = (PartitionId, u64)> {
+    let leading = status.replicas.iter().filter(|replica| {
+        replica.status.role == PartitionRole::Leader
+            && !matches!(replica.status.health, PartitionHealth::Dead { .. })
+    });
+    leading.map(|replica| (replica.status.id, replica.term))
+}
+
 /// The connected nodes that say that they lead, of several the one with the highest term.
 fn leaders(nodes: &BTreeMap<u32, Known>) -> Leaders {
     let mut leaders = Leaders::new();
     for (&node, known) in nodes {
-        for replica in &known.status.replicas {
-            let dead = matches!(replica.status.health, PartitionHealth::Dead { .. });
-            if replica.status.role != PartitionRole::Leader || dead {
-                continue;
-            }
-            let leader = leaders.entry(replica.status.id).or_insert(Leader { node, term: 0 });
-            if replica.term >= leader.term {
-                *leader = Leader { node, term: replica.term };
+        for (partition, term) in claims(&known.status) {
+            let leader = leaders.entry(partition).or_insert(Leader { node, term: 0 });
+            if term >= leader.term {
+                *leader = Leader { node, term };
             }
         }
     }

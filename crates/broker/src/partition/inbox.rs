@@ -112,11 +112,15 @@ impl Inbox {
 
     /// Asks something of the partition. What is asked after its end is dropped.
     pub(crate) fn control(&self, control: Control) {
+        self.control_later(control);
+        self.wake.notify_one();
+    }
+
+    /// The same without waking the partition, which looks at least every [`limits::DUE_SLEEP_MAX_MS`].
+    pub(crate) fn control_later(&self, control: Control) {
         let mut queues = self.queues.lock();
         if !queues.closed {
             queues.controls.push_back(control);
-            drop(queues);
-            self.wake.notify_one();
         }
     }
 

@@ -43,6 +43,16 @@ pub(super) struct Shared {
     wire: Mutex<Wire>,
     /// The agenda has something earlier than before.
     earlier: Notify,
+    traffic: Mutex<Traffic>,
+}
+
+/// What all hosts have sent since the simulation began.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Traffic {
+    /// Frames.
+    pub frames: u64,
+    /// Their bytes, without framing.
+    pub bytes: u64,
 }
 
 /// How long data that the other side does not acknowledge keeps a connection alive; as TCP's user
@@ -58,7 +68,7 @@ const WINDOW_BYTES: usize = 4 * 1024 * 1024;
 impl SimNetwork {
     pub(crate) fn new(seeds: Seeds, trace: Arc<Trace>) -> Self {
         let wire = Mutex::new(Wire::new(seeds));
-        Self(Arc::new(Shared { trace, wire, earlier: Notify::new() }))
+        Self(Arc::new(Shared { trace, wire, earlier: Notify::new(), traffic: Mutex::default() }))
     }
 
     /// Carries out the agenda, for as long as the simulation runs.
@@ -156,6 +166,11 @@ impl SimNetwork {
         self.0.wire.lock().between(one, other).len()
     }
 
+    /// The traffic so far.
+    pub fn traffic(&self) -> Traffic {
+        *self.0.traffic.lock()
+    }
+
     /// How long a message from one host to another takes now; `None` when it does not arrive. For
     /// what goes between hosts without a connection: calls of clients.
     pub(crate) fn latency(&self, from: u32, to: u32) -> Option<Duration> {
@@ -176,6 +191,10 @@ impl SimNetwork {
         let checksum = u64::from(crc32c::crc32c(&frame));
         let numbers = [connection, direction as u64, frame.len() as u64, checksum];
         self.0.trace.add(Kind::Send, numbers);
+        let mut traffic = self.0.traffic.lock();
+        *traffic =
+            Traffic { frames: traffic.frames + 1, bytes: traffic.bytes + frame.len() as u64 };
+        drop(traffic);
         self.change(|wire, trace| wire.send(connection, direction, frame, trace));
     }
 

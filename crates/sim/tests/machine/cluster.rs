@@ -124,3 +124,20 @@ fn a_cluster_goes_on_when_one_broker_is_cut_off_paused_or_wiped() {
     });
     check(run);
 }
+
+#[test]
+fn an_idle_cluster_does_not_repeat_its_configuration() {
+    // Heartbeats and roles average 45 bytes. A configuration per link and second would add half as much again.
+    let bytes_per_frame = check(simulate(4, Options::default(), async |world: World| {
+        let config =
+            ClusterConfig { brokers: 4, gateways: 0, partitions: 12, ..ClusterConfig::default() };
+        let cluster = SimCluster::new(&world, config);
+        cluster.start_all().await.expect("it starts");
+        tokio::time::sleep(Duration::from_secs(5)).await;
+        let before = cluster.network().traffic();
+        tokio::time::sleep(Duration::from_secs(2)).await;
+        let after = cluster.network().traffic();
+        (after.bytes - before.bytes) / (after.frames - before.frames)
+    }));
+    assert!(bytes_per_frame < 60, "{bytes_per_frame}");
+}

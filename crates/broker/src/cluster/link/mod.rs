@@ -50,6 +50,8 @@ pub(crate) struct Link {
     asked: Mutex<BTreeSet<String>>,
     /// Frames received so far: shows whether the other side lives.
     heard: AtomicU64,
+    /// The newest version of the cluster configuration that the other side has shown.
+    config_version: AtomicU64,
     /// Why it broke, once it has.
     broken: watch::Sender<Option<String>>,
 }
@@ -57,6 +59,7 @@ pub(crate) struct Link {
 impl Link {
     pub(crate) fn new(peer: Hello, faults: Option<LinkFaults>) -> Arc<Self> {
         Arc::new(Self {
+            config_version: AtomicU64::new(peer.config_version),
             peer,
             outgoing: Outgoing::default(),
             faults,
@@ -73,6 +76,16 @@ impl Link {
     /// Who is at the other side.
     pub(crate) fn name(&self) -> NodeName {
         self.peer.name
+    }
+
+    /// The other side has at least this version of the cluster configuration.
+    pub(crate) fn config_version(&self) -> u64 {
+        self.config_version.load(Ordering::Acquire)
+    }
+
+    /// The other side has sent this version.
+    pub(crate) fn note_config_version(&self, version: u64) {
+        self.config_version.fetch_max(version, Ordering::AcqRel);
     }
 
     /// Queues a frame: the one place where everything passes that leaves.
