@@ -2,11 +2,12 @@
 //!
 //! Starts, loads, stops and kills the server; the load itself and its figures are those of `skep bench`.
 //! With `--decisions`: expressions and decisions beside a rival, which needs no server. With `--view`: what the view costs.
-//! With `--access`: the cost of access control.
+//! With `--access`: the cost of access control. With `--sizing`: the tables of `docs/operating/sizing.md`.
 
 mod access;
 mod figures;
 mod load;
+mod sizing;
 mod system;
 mod view;
 
@@ -32,6 +33,8 @@ pub(crate) struct Options {
     /// Measure the cost of TLS, tokens and 10 000 authorizations; needs Java and Maven for Keycloak
     #[arg(long, conflicts_with_all = ["against", "decisions", "view", "only"])]
     access: bool,
+    #[command(flatten)]
+    sizing: sizing::Options,
     /// An earlier `skep` to compare the unprotected server of `--access` with
     #[arg(long, value_name = "FILE", requires = "access")]
     baseline: Option<PathBuf>,
@@ -122,6 +125,9 @@ pub(crate) fn run(options: Options) -> Outcome {
     if options.decisions {
         return decisions(&root, &options);
     }
+    if options.sizing.simulated {
+        return sizing::simulate(&root);
+    }
     let target = workspace::metadata(false)?.target_directory;
     let binary = match &options.binary {
         Some(binary) => binary.clone(),
@@ -144,6 +150,10 @@ pub(crate) fn run(options: Options) -> Outcome {
         let root = options.binary.is_none().then_some(root.as_path());
         let measured = Measured { root, binary: &binary, load: &load, seconds, instances };
         return finish(&measured.run()?, options.output.as_deref());
+    }
+    if options.sizing.sizing {
+        let table = sizing::run(&binary, &load, &options)?;
+        return finish(&table, options.output.as_deref());
     }
     if options.access {
         let table =

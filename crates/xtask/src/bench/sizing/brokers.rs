@@ -1,0 +1,189 @@
+//! The three broker processes that `--sizing` measures.
+
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+
+use serde_json::{Value, json};
+
+use crate::bench::system::Instance;
+use crate::http::Http;
+use crate::server::{Ports, Server};
+
+/// Brokers, and the replication factor.
+pub(super) const COUNT: u16 = 3;
+
+/// The broker that is killed; clients use broker 0.
+const VICTIM: u16 = COUNT - 1;
+
+/// `USER_HZ`, the unit of CPU times in `/proc`.
+const CLOCK_TICK: Duration = Duration::from_millis(10);
+
+/// Pause between two looks at the topology: the resolution of a failover.
+const POLL: Duration = Duration::from_millis(5);
+
+/// Longest wait for a response or for leaders.
+const TIMEOUT: Duration = Duration::from_secs(30);
+
+/// What each broker is started with.
+struct Settings {
+    binary: PathBuf,
+    folder: PathBuf,
+    first_port: u16,
+    partitions: u32,
+}
+
+/// Running brokers; they are killed when this is dropped.
+pub(super) struct Brokers {
+    settings: Settings,
+    instances: Vec<Instance>,
+    /// The REST API of the first.
+    pub(super) rest: Http,
+}
+
+impl Settings {
+    /// The ports of a broker, and its cluster port.
+    fn ports(&self, id: u16) -> (Ports, u16) {
+        let first = self.first_port + 4 * id;
+        (Ports { rest: first, grpc: first + 1, management: first + 2 }, first + 3)
+    }
+
+    /// Starts a broker and waits until it is ready.
+    fn start(&self, id: u16) -> Result<Instance, String> {
+        let peers: Vec<_> =
+            (0..COUNT).map(|id| format!("{id}=127.0.0.1:{}", self.ports(id).1)).collect();
+        let arguments = format!(
+            "--node-id {id} --peers {} --partitions {} --replication-factor {COUNT}",
+            peers.join(","),
+            self.partitions
+        );
+        let arguments: Vec<&str> = arguments.split(' ').collect();
+        let data = self.folder.join(format!("broker-{id}"));
+        let (log, ports) = (data.with_extension("log"), self.ports(id).0);
+        let server = Server::start(&self.binary, &data, &log, ports, &arguments)?;
+        Ok(Instance::of(server, &data, &log, ports))
+    }
+}
+
+impl Brokers {
+    /// Starts a new cluster in this folder, and waits until all brokers are ready.
+    pub(super) fn start(
+        binary: &Path,
+        folder: &Path,
+        first_port: u16,
+        partitions: u32,
+    ) -> Result<Self, String> {
+        let emptied = if folder.exists() { std::fs::remove_dir_all(folder) } else { Ok(()) };
+        emptied
+            .and_then(|()| std::fs::create_dir_all(folder))
+            .map_err(|error| format!("cannot empty {}: {error}", folder.display()))?;
+        let settings = Settings {
+            binary: binary.to_owned(),
+            folder: folder.to_owned(),
+            first_port,
+            partitions,
+        };
+        // None is ready without another.
+        let instances = std::thread::scope(|scope| {
+            let settings = &settings;
+            let starting: Vec<_> =
+                (0..COUNT).map(|id| scope.spawn(move || settings.start(id))).collect();
+            let panicked = |_| Err("starting a broker panicked".to_owned());
+            starting
+                .into_iter()
+                .map(|it| it.join().unwrap_or_else(panicked))
+                .collect::<Result<_, _>>()
+        })?;
+        Ok(Self { rest: Http::to(settings.ports(0).0.rest, TIMEOUT), settings, instances })
+    }
+
+    /// The broker that clients use.
+    pub(super) fn first(&self) -> &Instance {
+        &self.instances[0]
+    }
+
+    /// The CPU time of all brokers so far.
+    pub(super) fn cpu_time(&self) -> Result<Duration, String> {
+        let of = |instance| {
+            let path = in_proc(instance, "stat")?;
+            let stat = std::fs::read_to_string(&path).unwrap_or_default();
+            cpu_time(&stat).ok_or_else(|| format!("cannot read the CPU time in {path}"))
+        };
+        self.instances.iter().map(of).sum()
+    }
+
+    /// The entries of a folder in `/proc/PID` of the first broker.
+    pub(super) fn count_in_proc(&self, folder: &str) -> Result<usize, String> {
+        let path = in_proc(self.first(), folder)?;
+        std::fs::read_dir(&path)
+            .map(Iterator::count)
+            .map_err(|error| format!("cannot list {path}: {error}"))
+    }
+
+    /// Kills a broker that leads its share, and times until the others lead every partition. Then it starts again.
+    pub(super) fn fail_over(&mut self) -> Result<Duration, String> {
+        let partitions = self.settings.partitions as usize;
+        let management = Http::to(self.settings.ports(0).0.management, TIMEOUT);
+        let share = partitions / usize::from(COUNT);
+        self.wait_for("balanced leaders", |topology| {
+            // Without a coordinator, or with a replica that lags, it has to be repeated.
+            let is_balanced = leaders(topology, |id| id == VICTIM) >= share;
+            if !is_balanced {
+                let _ = management.post("/actuator/rebalance", &json!({}));
+            }
+            is_balanced && leaders(topology, |_| true) == partitions
+        })?;
+        let killed = Instant::now();
+        self.instances[usize::from(VICTIM)].kill()?;
+        self.wait_for("new leaders", |topology| {
+            leaders(topology, |id| id != VICTIM) == partitions
+        })?;
+        let time = killed.elapsed();
+        self.instances[usize::from(VICTIM)] = self.settings.start(VICTIM)?;
+        Ok(time)
+    }
+
+    fn wait_for(&self, what: &str, holds: impl Fn(&Value) -> bool) -> Result<(), String> {
+        let started = Instant::now();
+        while !holds(&self.rest.get("/v2/topology")?) {
+            if started.elapsed() > TIMEOUT {
+                return Err(format!(
+                    "no {what} after {TIMEOUT:?}; see the logs in {}",
+                    self.settings.folder.display()
+                ));
+            }
+            std::thread::sleep(POLL);
+        }
+        Ok(())
+    }
+}
+
+fn in_proc(instance: &Instance, name: &str) -> Result<String, String> {
+    Ok(format!("/proc/{}/{name}", instance.process_id().ok_or("a broker has no process")?))
+}
+
+/// User and system time in a line of `/proc/PID/stat`. The program's name may contain spaces.
+fn cpu_time(stat: &str) -> Option<Duration> {
+    let mut ticks = stat.rsplit_once(')')?.1.split_whitespace().skip(11).map(str::parse::<u32>);
+    Some(CLOCK_TICK * (ticks.next()?.ok()? + ticks.next()?.ok()?))
+}
+
+/// How many partitions the selected brokers lead.
+fn leaders(topology: &Value, is_selected: impl Fn(u16) -> bool) -> usize {
+    let brokers = topology["brokers"].as_array().into_iter().flatten();
+    let selected =
+        brokers.filter(|broker| (0..COUNT).any(|id| broker["nodeId"] == id && is_selected(id)));
+    let replicas = selected.filter_map(|broker| broker["partitions"].as_array()).flatten();
+    replicas.filter(|replica| replica["role"] == "leader").count()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn cpu_time_is_user_plus_system() {
+        let stat = "7 (a b) c) S 1 7 7 0 -1 4194304 900 0 0 0 120 30 5 5 20 0 12";
+        assert_eq!(cpu_time(stat), Some(Duration::from_millis(1_500)));
+        assert_eq!(cpu_time(""), None);
+    }
+}
