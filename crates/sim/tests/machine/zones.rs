@@ -70,6 +70,24 @@ fn a_new_cluster_spreads_itself_and_survives_each_zone() {
 }
 
 #[test]
+fn the_first_spread_outlives_a_late_broker_and_a_restart() {
+    check(simulate(2, Options::default(), async |world: World| {
+        let cluster = six_brokers(&world);
+        name_zones(&cluster);
+        let early = || (0..5).map(NodeId::broker);
+        for id in early() {
+            cluster.start(id).await.expect("it starts");
+        }
+        until(&cluster, NodeId(0), ManageRequest::Rebalance, |_| true).await;
+        let is_led = |it: &SimCluster| it.backend(NodeId(0)).topology().is_led();
+        assert!(cluster.wait_until(Duration::from_secs(60), is_led).await);
+        early().for_each(|id| cluster.crash(id, Crash::PowerLoss));
+        cluster.start_all().await.expect("all start");
+        until_spread(&cluster).await;
+    }));
+}
+
+#[test]
 fn zones_that_come_later_move_nothing_until_an_operator_asks() {
     check(simulate(3, Options::default(), async |world: World| {
         let cluster = six_brokers(&world);

@@ -14,6 +14,9 @@ use brokers::Brokers;
 /// Searches that are timed for each row.
 const SEARCHES: u32 = 100;
 
+/// How long the views may take to catch up with the instances.
+const VIEW_LAG_MAX: Duration = Duration::from_secs(60);
+
 /// Brokers that are killed for each row.
 const FAILOVERS: usize = 3;
 
@@ -86,8 +89,13 @@ fn row(
     let (threads, descriptors) = (brokers.count_in_proc("task")?, brokers.count_in_proc("fd")?);
 
     load.run(brokers.first(), &Run::filling(options.sizing.sizing_instances))?;
-    // Waits for the views, and opens their connections.
-    search(&brokers)?;
+    let filled = Instant::now();
+    while let Err(error) = search(&brokers) {
+        if filled.elapsed() > VIEW_LAG_MAX {
+            return Err(error);
+        }
+        std::thread::sleep(Duration::from_millis(200));
+    }
     let mut searches = (0..SEARCHES).map(|_| search(&brokers)).collect::<Result<Vec<_>, _>>()?;
     searches.sort();
 
