@@ -121,16 +121,14 @@ fn report_connection<F: Future>(connect: F) -> impl Future<Output = F::Output> {
     }
 }
 
-impl Client {
-    /// Creates a client. It opens no connection yet.
-    ///
-    /// # Errors
-    /// When reqwest rejects the configuration.
-    pub fn new(options: Options) -> Result<Self, Error> {
-        let proxies = options.proxies.clone();
+impl Options {
+    /// A reqwest builder with these connection settings, for a library that sends its own requests. It follows no
+    /// redirects and has no timeout except that for connecting.
+    pub fn reqwest_builder(&self) -> reqwest::ClientBuilder {
+        let proxies = self.proxies.clone();
         let mut builder = reqwest::Client::builder()
             .user_agent(concat!("skep/", env!("CARGO_PKG_VERSION")))
-            .tls_backend_preconfigured(options.tls.client_config())
+            .tls_backend_preconfigured(self.tls.client_config())
             .proxy(reqwest::Proxy::custom(move |url| proxies.select(url).ok()?))
             .redirect(reqwest::redirect::Policy::none())
             .connector_layer(MapFutureLayer::new(report_connection));
@@ -139,16 +137,26 @@ impl Client {
         {
             builder = builder.tcp_user_timeout(None);
         }
-        if let Some(timeout) = options.connect_timeout {
+        if let Some(timeout) = self.connect_timeout {
             builder = builder.connect_timeout(timeout);
         }
-        if let Some((host, address)) = &options.resolve {
+        if let Some((host, address)) = &self.resolve {
             builder = builder.resolve(host, *address);
         }
-        if options.title_case_headers {
+        if self.title_case_headers {
             builder = builder.http1_title_case_headers();
         }
-        let inner = builder.build().map_err(|error| {
+        builder
+    }
+}
+
+impl Client {
+    /// Creates a client. It opens no connection yet.
+    ///
+    /// # Errors
+    /// When reqwest rejects the configuration.
+    pub fn new(options: Options) -> Result<Self, Error> {
+        let inner = options.reqwest_builder().build().map_err(|error| {
             Error::new(
                 ErrorKind::Invalid,
                 format!("cannot create the HTTP client: {}", root_cause(&error)),

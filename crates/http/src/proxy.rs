@@ -56,7 +56,10 @@ impl Proxies {
     }
 
     /// The proxy for a URL, with its credentials. An invalid proxy fails only the requests that need it.
-    pub(crate) fn select(&self, url: &Url) -> Result<Option<Url>, Error> {
+    ///
+    /// # Errors
+    /// When the variable for this URL is not a proxy's URL.
+    pub fn select(&self, url: &Url) -> Result<Option<Url>, Error> {
         let proxy = if url.scheme() == "https" { &self.https } else { &self.http };
         let intercept =
             || self.matcher.as_ref()?.intercept(&url.origin().ascii_serialization().parse().ok()?);
