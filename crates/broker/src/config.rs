@@ -14,6 +14,7 @@ use skep_feed::Readers;
 use skep_storage::StateStore;
 use skep_view::View;
 
+use crate::backup::BackupSettings;
 use crate::cluster::{ClusterSettings, SettingsError, check_address};
 use crate::limits;
 use crate::metadata::Zone;
@@ -71,6 +72,8 @@ pub struct BrokerConfig {
     pub client_address: String,
     /// Folder that backups are written to, on a share that every broker of the cluster sees.
     pub backup_dir: Option<PathBuf>,
+    /// Object storage, schedule and retention of backups.
+    pub backups: BackupSettings,
     /// Whether this broker agrees to a purge, which deletes all data of the cluster.
     pub allows_purge: bool,
     /// For tests and simulation: stores that live in memory and outlive a simulated crash. Without
@@ -99,6 +102,7 @@ impl Default for BrokerConfig {
             state_check_interval: limits::STATE_CHECK_INTERVAL,
             client_address: String::new(),
             backup_dir: None,
+            backups: BackupSettings::default(),
             allows_purge: false,
             state: None,
             readers: Readers::new(),

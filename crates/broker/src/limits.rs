@@ -245,6 +245,39 @@ pub const BACKUP_ASKS_MAX: usize = 64;
 /// Pause between two looks for parts in the store, in milliseconds.
 pub const BACKUP_POLL_MS: u64 = 100;
 
+/// The same for object storage, where each poll is a billed request.
+pub const BACKUP_REMOTE_POLL_MS: u64 = 500;
+
+/// Interval at which a broker reads other brokers' backups from the store, for its metrics: about a scrape interval.
+pub const BACKUP_REFRESH_INTERVAL: std::time::Duration = std::time::Duration::from_secs(30);
+
+/// New backups that a refresh reads one by one; for more, listing the whole store takes fewer requests.
+pub const BACKUP_SINGLE_READS_MAX: usize = 4;
+
+/// Failed backups that are kept, in memory or by the retention: enough for a diagnosis, without filling the store.
+pub const BACKUP_FAILURES_KEPT: usize = 10;
+
+/// Interval at which the backup scheduler reads the clock: the resolution of cron.
+pub const BACKUP_SCHEDULE_POLL: std::time::Duration = std::time::Duration::from_secs(1);
+
+/// Pause of the scheduler while another backup or a cluster change is in progress, in milliseconds.
+pub const BACKUP_SCHEDULE_RECHECK_MS: i64 = 2_000;
+
+/// First backoff after a failed scheduled backup, in milliseconds: longer than the lease of a lost coordinator.
+pub const BACKUP_RETRY_MS: i64 = 30_000;
+
+/// Longest backoff, in milliseconds: a daily backup resumes within an hour of a repair.
+pub const BACKUP_RETRY_MS_MAX: i64 = 3_600_000;
+
+/// Interval of the retention check, in milliseconds; a completed scheduled backup triggers one too.
+pub const BACKUP_CLEANUP_MS: i64 = 60_000;
+
+/// Pause after a failed cleanup, in milliseconds: a missing permission must not flood the log.
+pub const BACKUP_CLEANUP_RETRY_MS: i64 = 600_000;
+
+/// Backups deleted before the schedule is checked again, so that a long cleanup delays no backup much.
+pub const BACKUP_CLEANUP_BATCH: usize = 32;
+
 /// A partition without a part is asked again after this, in microseconds: its leader may be new.
 pub const BACKUP_ASK_AGAIN_US: u64 = 2_000_000;
 

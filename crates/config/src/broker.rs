@@ -10,6 +10,7 @@ use skep_engine::limits::RunawayLimits;
 use skep_env::OsDisk;
 use skep_terminal::failure::Failure;
 
+use crate::backup::BackupConfig;
 use crate::common::CommonConfig;
 use crate::contact_points;
 use crate::declaration::{Declaration, Role};
@@ -40,8 +41,8 @@ pub struct ServerConfig {
     pub cluster: Option<ClusterSettings>,
     /// See [`ZONE`].
     pub zone: Option<Zone>,
-    /// See [`BACKUP_DIR`].
-    pub backup_dir: Option<PathBuf>,
+    /// The backup store, schedule and retention.
+    pub backup: BackupConfig,
     /// See [`VIRTUAL_TIME`].
     pub virtual_time: bool,
     /// See [`ALLOW_PURGE`].
@@ -100,7 +101,7 @@ impl ServerConfig {
             node_id: resolver.get(&NODE_ID),
             cluster: cluster(resolver),
             zone: resolver.get(&ZONE),
-            backup_dir: resolver.get(&BACKUP_DIR),
+            backup: BackupConfig::read(resolver),
             virtual_time: resolver.get(&VIRTUAL_TIME),
             allows_purge: resolver.get(&ALLOW_PURGE),
             in_memory: resolver.get(&IN_MEMORY),
@@ -134,9 +135,9 @@ impl ServerConfig {
             let error = format!("memory must be at least 64MB, but it is {memory_bytes} bytes");
             resolver.reject(&[&MEMORY], error);
         }
-        if self.in_memory && self.backup_dir.is_some() {
-            let error = "in-memory data cannot be backed up; remove --in-memory or --backup-dir";
-            resolver.reject(&[&BACKUP_DIR, &IN_MEMORY], error);
+        if self.in_memory && self.backup.location.is_some() {
+            let error = "in-memory data cannot be backed up; remove --in-memory, or --backup-dir and --backup-url";
+            resolver.reject(&[&BACKUP_DIR, &BACKUP_URL, &IN_MEMORY], error);
         }
         if self.virtual_time && self.cluster.as_ref().is_some_and(|it| it.peers.len() > 1) {
             let error =

@@ -7,6 +7,7 @@ use std::fmt;
 use clap::builder::{OsStringValueParser, PathBufValueParser, TypedValueParser};
 use clap::{Arg, ArgMatches, Args, Command, FromArgMatches, ValueHint};
 
+use crate::backup::STORE_SETTINGS;
 use crate::declaration::{BOTH, Declaration, Role};
 use crate::settings::ALL;
 use crate::values::Kind;
@@ -17,6 +18,12 @@ pub type ServerOptions = Options<{ Role::Broker as u8 }>;
 pub type GatewayOptions = Options<{ Role::Gateway as u8 }>;
 /// The flags of both.
 pub type AnyOptions = Options<BOTH>;
+
+/// The flags that locate a backup store.
+pub type StoreOptions = Options<STORE>;
+
+/// In place of a set of roles: only [`STORE_SETTINGS`].
+const STORE: u8 = 0;
 
 /// Flag values by key.
 pub(crate) type Flags = BTreeMap<&'static str, OsString>;
@@ -40,7 +47,10 @@ impl<const ROLES: u8> Options<ROLES> {
     }
 
     fn declarations() -> impl Iterator<Item = &'static Declaration> {
-        ALL.iter().filter(|setting| setting.roles & ROLES != 0 && !setting.is_secret())
+        ALL.iter().filter(|setting| match ROLES {
+            STORE => STORE_SETTINGS.iter().any(|it| it.key == setting.key),
+            _ => setting.roles & ROLES != 0 && !setting.is_secret(),
+        })
     }
 }
 

@@ -13,6 +13,7 @@
 //! | `resolver` | merges the sources by precedence and collects every problem |
 //! | `broker`, `gateway`, `common`, `exporters`, `identity` | the typed configuration and its validation |
 //! | `access` | authentication and the access policy, also from Camunda's properties |
+//! | `backup` | the backup store, schedule and retention, also from Zeebe's properties |
 //! | `protection`, `contact_points` | Zeebe settings that would be dangerous to ignore |
 //! | `tls` | the TLS of each port and between nodes, and the TLS settings that Skep lacks |
 //! | `preflight`, `report` | what `skep config` checks and prints |
@@ -22,6 +23,7 @@
 #![forbid(unsafe_code)]
 
 mod access;
+mod backup;
 mod broker;
 mod common;
 mod contact_points;
@@ -48,11 +50,12 @@ mod tls;
 mod values;
 
 pub use access::{AccessConfig, Auth, ClientAuthentication, ClockSkew};
+pub use backup::{BackupConfig, BackupLocation, BackupSchedule};
 pub use broker::ServerConfig;
 pub use common::CommonConfig;
 pub use declaration::{Declaration, Role, Setting};
 pub use exporters::ExporterSettings;
-pub use flags::{AnyOptions, GatewayOptions, Options, ServerOptions};
+pub use flags::{AnyOptions, GatewayOptions, Options, ServerOptions, StoreOptions};
 pub use gateway::GatewaySettings;
 pub use identity::IdentityConfig;
 pub use preflight::inspect;

@@ -8,6 +8,8 @@ use std::ffi::{OsStr, OsString};
 use std::fmt::Display;
 use std::path::Path;
 
+use skep_object_storage::Variables;
+
 use crate::declaration::{Declaration, Role, Setting};
 use crate::file::{SettingsFile, text};
 use crate::flags::Flags;
@@ -56,6 +58,8 @@ pub(crate) struct Resolver {
     invalid: BTreeSet<&'static str>,
     /// The environment over the Spring Boot properties, declared or not.
     pub(crate) properties: Properties,
+    /// The variables of object storage providers.
+    pub(crate) provider_variables: Variables,
     pub(crate) report: Report,
 }
 
@@ -68,7 +72,8 @@ impl Resolver {
         file: Option<&Path>,
     ) -> Self {
         let (values, invalid, properties, report) = Default::default();
-        let mut this = Self { role, values, invalid, properties, report };
+        let provider_variables = Variables::of(environment);
+        let mut this = Self { role, values, invalid, properties, provider_variables, report };
         this.read_flags(flags);
         let variables = Properties::of_environment(environment);
         this.read_properties(&variables);

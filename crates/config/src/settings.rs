@@ -6,14 +6,17 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use skep_broker::CLUSTER_ID_DEFAULT;
+use skep_broker::backup::Retention;
 use skep_broker::metadata::Zone;
 use skep_gateway::TenantRateLimits;
 use skep_gateway::authentication::{Claim, HttpUrl, RedirectUri, SignatureAlgorithm};
 use skep_gateway::management::LogLevel;
 use skep_gateway::server::{CorsOrigins, TrustedHosts};
+use skep_object_storage::StoreUrl;
 use skep_view::History;
 
 use crate::access::{Auth, ClientAuthentication, ClockSkew};
+use crate::backup::BackupSchedule;
 use crate::declaration::{both, broker, declare, gateway};
 use crate::tls::{ClientAuthMode, ClusterTlsMode, PemFile};
 use crate::values::{ByteSize, HostPort, LogFormat, Peers, Secret, WhenFull};
@@ -323,12 +326,46 @@ declare! {
 
         /// Memory budget for the state of all partitions, such as 512MB; at least 64MB
         MEMORY: ByteSize = broker("memory", "SIZE").default("1GB");
+    }
 
+    "Backups" {
         /// Backup folder; all brokers of a cluster need the same shared one
         BACKUP_DIR: Option<PathBuf> = broker("backup-dir", "FOLDER").default_help("no backups").aliases(&[
             "CAMUNDA_DATA_PRIMARYSTORAGE_BACKUP_FILESYSTEM_BASEPATH",
+            "CAMUNDA_DATA_BACKUP_FILESYSTEM_BASEPATH",
             "ZEEBE_BROKER_DATA_BACKUP_FILESYSTEM_BASEPATH",
         ]);
+
+        /// Object storage instead of a folder: `s3://BUCKET/PREFIX`, `gs://BUCKET/PREFIX` or
+        /// `az://CONTAINER/PREFIX`; credentials come from the provider's environment variables
+        BACKUP_URL: Option<StoreUrl> = broker("backup-url", "URL");
+
+        /// Server of the object storage, such as `https://s3.example.com:9000`
+        BACKUP_ENDPOINT: Option<String> =
+            broker("backup-endpoint", "URL").default_help("AWS_ENDPOINT_URL for S3, else the provider's");
+
+        /// Region of the S3 bucket
+        BACKUP_REGION: Option<String> = broker("backup-region", "REGION").default_help("AWS_REGION, else us-east-1");
+
+        /// Put the S3 bucket in the path instead of the host name
+        BACKUP_PATH_STYLE: Option<bool> = broker("backup-path-style", "BOOL").default_help("true with an endpoint");
+
+        /// PEM file with CA certificates of the object storage, besides the system's
+        BACKUP_CA_FILE: Option<PathBuf> = broker("backup-ca-file", "FILE").default_help("AWS_CA_BUNDLE");
+
+        /// Timeout of a listing or metadata request to the object storage; transfers get 20 times as long
+        BACKUP_TIMEOUT: Duration = broker("backup-timeout", "DURATION").default("6s");
+
+        /// Take backups at an interval such as 6h, or by a cron expression in UTC such as `0 2 * * *`
+        BACKUP_SCHEDULE: BackupSchedule = broker("backup-schedule", "SCHEDULE")
+            .default("none")
+            .aliases(&["CAMUNDA_DATA_PRIMARYSTORAGE_BACKUP_SCHEDULE"]);
+
+        /// Completed backups to keep: a number such as 7, an age such as 30d, or both as `30d,7`; the newest is
+        /// always kept
+        BACKUP_RETENTION: Option<Retention> = broker("backup-retention", "RETENTION")
+            .default_help("all")
+            .aliases(&["CAMUNDA_DATA_PRIMARYSTORAGE_BACKUP_RETENTION_WINDOW"]);
     }
 
     "History" {

@@ -285,7 +285,10 @@ fn backups_need_data_on_a_disk() {
     };
     let text = resolve(&both).unwrap_err().text();
     assert!(text.contains("--backup-dir"), "{text}");
-    assert_eq!(resolve(&both[..1]).unwrap().backup_dir, Some(PathBuf::from("/share")));
+    assert_eq!(
+        resolve(&both[..1]).unwrap().backup.location,
+        Some(BackupLocation::Folder("/share".into()))
+    );
 }
 
 #[test]

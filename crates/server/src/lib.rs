@@ -3,6 +3,7 @@
 //! | module | job |
 //! |---|---|
 //! | `node` | opens the ports and the data, starts broker and gateway, and shuts them down |
+//! | `backups` | opens the backup store |
 //! | `exporters` | builds the configured exporters and applies pause and resume to them |
 //! | `identity` | applies the configured identity data and creates the first administrator |
 //! | `tls` | loads the certificates and starts their reloading |
@@ -15,6 +16,7 @@
 #![allow(clippy::disallowed_methods)]
 #![forbid(unsafe_code)]
 
+mod backups;
 mod console;
 #[cfg(feature = "evidence")]
 mod evidence;

@@ -283,6 +283,7 @@ fn broker_config(
         let folder = config.data_dir.clone();
         (DataLocation::Folder(folder.clone()), Place::Folder(folder.join(VIEW_FOLDER)))
     };
+    let (backup_dir, backups) = crate::backups::open(&config.backup)?;
     Ok(BrokerConfig {
         data,
         node_id: config.node_id,
@@ -294,7 +295,8 @@ fn broker_config(
         runaway: config.runaway,
         state_check_interval: config.state_check_interval,
         timeouts: config.timeouts,
-        backup_dir: config.backup_dir.clone(),
+        backup_dir,
+        backups,
         allows_purge: config.allows_purge,
         readers,
         view: config.has_view.then(|| {

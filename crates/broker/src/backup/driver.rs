@@ -1,5 +1,6 @@
 //! The task of a node that takes backups and answers questions about them.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -13,12 +14,13 @@ use skep_protocol::{
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::MissedTickBehavior;
 
+use crate::backup::catalog::{Catalog, Summary};
+use crate::backup::failures::{Failure, Failures};
 use crate::backup::handle::Ask;
-use crate::backup::manifest::MANIFEST;
 use crate::backup::request::BackupRequest;
-use crate::backup::running::{Progress, Running};
-use crate::backup::status::{Asker, status_of};
-use crate::backup::{BackupError, BackupId, BackupState, BackupStatus, BackupStore};
+use crate::backup::running::{PartFailures, Progress, Running};
+use crate::backup::status::{self, Asker, last_from, located, unfinished};
+use crate::backup::{BackupError, BackupId, BackupState, BackupStatus, BackupStore, ReadLocal};
 use crate::error::BrokerError;
 use crate::limits;
 
@@ -45,6 +47,9 @@ pub(crate) struct DriverSettings {
     pub(crate) incarnation: u64,
     pub(crate) submit: Submit,
     pub(crate) cluster: Box<dyn Fn() -> Option<ClusterFacts> + Send + Sync>,
+    pub(crate) local: ReadLocal,
+    pub(crate) part_failures:
+        Box<dyn Fn(BackupId) -> BoxFuture<'static, PartFailures> + Send + Sync>,
 }
 
 /// Takes one backup at a time.
@@ -52,8 +57,10 @@ pub(crate) struct Driver {
     settings: DriverSettings,
     asks: mpsc::Receiver<Ask>,
     running: Option<Running>,
-    /// One that failed, when the store did not take the reason.
-    untold: Option<(BackupId, BackupRequest)>,
+    failures: Failures,
+    catalog: Catalog,
+    /// Whether the last refresh failed.
+    is_store_down: bool,
 }
 
 /// CHECKPOINT CREATE.
@@ -77,19 +84,36 @@ fn created(payload: &Payload, id: BackupId) -> Result<(), BackupError> {
 
 impl Driver {
     pub(crate) fn new(settings: DriverSettings, asks: mpsc::Receiver<Ask>) -> Self {
-        Self { settings, asks, running: None, untold: None }
+        Self {
+            settings,
+            asks,
+            running: None,
+            failures: Failures::default(),
+            catalog: Catalog::default(),
+            is_store_down: false,
+        }
     }
 
     /// Works until the node stops: until the other end of `alive` is dropped.
     pub(crate) async fn run(mut self, mut alive: oneshot::Receiver<()>) {
-        let mut looks =
-            tokio::time::interval(Duration::from_millis(skep_env::knob!(limits::BACKUP_POLL_MS)));
+        let poll_ms = if self.is_remote() {
+            limits::BACKUP_REMOTE_POLL_MS
+        } else {
+            skep_env::knob!(limits::BACKUP_POLL_MS)
+        };
+        let mut looks = tokio::time::interval(Duration::from_millis(poll_ms));
+        let mut refreshes = tokio::time::interval(limits::BACKUP_REFRESH_INTERVAL);
         looks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
             let ask = match self.running.as_mut() {
                 None => tokio::select! {
                     biased;
                     _ = &mut alive => return,
+                    _ = refreshes.tick() => {
+                        self.refresh();
+                        refreshes.reset();
+                        continue;
+                    }
                     ask = self.asks.recv() => ask,
                 },
                 Some(running) => tokio::select! {
@@ -98,6 +122,8 @@ impl Driver {
                     // Before questions: however many there are, they do not hold the backup up.
                     _ = looks.tick() => {
                         self.advance();
+                        // Otherwise a slow store would leave no time for requests.
+                        looks.reset();
                         continue;
                     }
                     () = running.heard() => continue,
@@ -111,45 +137,103 @@ impl Driver {
         }
     }
 
-    fn advance(&mut self) {
-        let Some(running) = self.running.as_mut() else { return };
-        let id = running.id();
-        match running.advance(&self.settings) {
-            Progress::Going => return,
-            Progress::Completed => tracing::info!(backup = id, "the backup is complete"),
-            Progress::Failed(reason) => {
-                tracing::error!(backup = id, %reason, "the backup failed");
-                self.untold = Some((id, running.failed(reason)));
-                self.tell();
-            }
-        }
-        self.running = None;
+    fn is_remote(&self) -> bool {
+        self.settings.store.url().is_some()
     }
 
-    /// Writes down why a backup failed; tried again whenever somebody asks. Until then it is
-    /// INCOMPLETE, which is as true.
-    fn tell(&mut self) {
-        let store = &*self.settings.store;
-        self.untold = self.untold.take().filter(|(id, request)| {
-            let is_deleted = store.list().is_ok_and(|ids| !ids.contains(id));
-            !is_deleted && request.write(store, *id).is_err()
-        });
+    fn advance(&mut self) {
+        let Some(mut running) = self.running.take() else { return };
+        match running.advance(&self.settings) {
+            Progress::Going => self.running = Some(running),
+            Progress::Completed => {
+                tracing::info!(backup = running.id(), "the backup is complete");
+                self.catalog.note(Summary::of(&running.status(BackupState::Completed)));
+                self.catalog.publish();
+            }
+            Progress::Failed(reason) => {
+                self.fail(running.failed(reason));
+                self.failures.flush(&*self.settings.store);
+            }
+        }
+    }
+
+    fn fail(&mut self, failure: Failure) {
+        let status = located(failure.status, &*self.settings.store);
+        let reason = status.failure_reason.as_deref().unwrap_or_default();
+        tracing::error!(backup = status.backup_id, %reason, "the backup failed");
+        self.catalog.note_failure(failure.request.created_at_ms);
+        self.catalog.publish();
+        self.failures.add(Failure { status, ..failure });
+    }
+
+    /// Updates the catalog and the metrics from the store.
+    fn refresh(&mut self) {
+        let (asker, store) = (self.asker(), &*self.settings.store);
+        let mut refreshed = self.catalog.refresh(store, asker);
+        if refreshed.is_ok() && self.failures.statuses().next().is_some() {
+            self.failures.flush(store);
+            refreshed = self.catalog.refresh(store, asker);
+        }
+        match (&refreshed, self.is_store_down) {
+            (Err(error), false) => tracing::warn!(%error, "cannot list the backups"),
+            (Ok(()), true) => tracing::info!("the backup store is available again"),
+            _ => {}
+        }
+        self.is_store_down = refreshed.is_err();
+        self.catalog.publish();
     }
 
     async fn answer(&mut self, ask: Ask) {
-        self.tell();
         // Whoever does not wait for the answer any more does not need it.
         match ask {
             Ask::Take(id, reply) => drop(reply.send(self.take(id).await)),
             Ask::List(reply) => drop(reply.send(self.list())),
+            Ask::Summaries(reply) => drop(reply.send(Ok(self.summaries()))),
             Ask::Get(id, reply) => drop(reply.send(self.get(id))),
             Ask::Delete(id, reply) => drop(reply.send(self.delete(id))),
         }
     }
 
     async fn take(&mut self, id: BackupId) -> Result<(), BackupError> {
-        self.check(id)?;
         let created_at_ms = self.settings.clock.now_ms();
+        let error = match self.start(id, created_at_ms).await {
+            Err(error @ BackupError::Store { .. }) => error,
+            other => return other,
+        };
+        if !self.is_remote() {
+            self.catalog.note_failure(created_at_ms);
+            self.catalog.publish();
+            return Err(error);
+        }
+        let partition_count = (self.settings.cluster)().map_or(0, |it| it.partition_count);
+        let request = BackupRequest {
+            failure_reason: Some(error.to_string()),
+            ..self.request(created_at_ms, partition_count)
+        };
+        let parts = (0..partition_count).map(|_| None);
+        let status = unfinished(id, &request, BackupState::Failed, parts);
+        self.fail(Failure { request, status, has_started: false });
+        Ok(())
+    }
+
+    fn request(&self, created_at_ms: i64, partition_count: u32) -> BackupRequest {
+        BackupRequest {
+            node_id: self.settings.node_id,
+            incarnation: self.settings.incarnation,
+            skep_version: env!("CARGO_PKG_VERSION").to_owned(),
+            created_at_ms,
+            alive_until_ms: self
+                .settings
+                .clock
+                .now_ms()
+                .saturating_add(limits::BACKUP_DRIVER_LEASE_MS),
+            partition_count,
+            failure_reason: None,
+        }
+    }
+
+    async fn start(&mut self, id: BackupId, created_at_ms: i64) -> Result<(), BackupError> {
+        self.check(id)?;
         let unknown = "this node has no cluster configuration yet; try again in a moment";
         let cluster = (self.settings.cluster)()
             .ok_or_else(|| BackupError::Unavailable { reason: unknown.to_owned() })?;
@@ -170,15 +254,7 @@ impl Driver {
                 return Err(BackupError::Unavailable { reason });
             }
         }
-        let mut request = BackupRequest {
-            node_id: self.settings.node_id,
-            incarnation: self.settings.incarnation,
-            skep_version: env!("CARGO_PKG_VERSION").to_owned(),
-            created_at_ms,
-            alive_until_ms: created_at_ms.saturating_add(limits::BACKUP_DRIVER_LEASE_MS),
-            partition_count: cluster.partition_count,
-            failure_reason: None,
-        };
+        let mut request = self.request(created_at_ms, cluster.partition_count);
         let store = &*self.settings.store;
         // Again, behind the cut: what was true before it may not have been true at it.
         let still = self.check_partitions(&cluster).await;
@@ -233,47 +309,91 @@ impl Driver {
                 running.id()
             ));
         }
-        let ids = self.settings.store.list().map_err(|error| BackupError::store(&error))?;
-        match ids.last() {
-            Some(last) if *last >= id => conflict(format!(
+        let stored = last_from(&*self.settings.store, id);
+        let last = match &stored {
+            Ok(last) => *last,
+            // The id of an existing backup must not be reported as FAILED.
+            Err(_) => self
+                .catalog
+                .summaries()
+                .map(|it| it.id)
+                .chain([(self.settings.local)().checkpoint])
+                .max(),
+        };
+        match last.max(self.failures.statuses().next_back().map(|it| it.backup_id)) {
+            Some(last) if last >= id => conflict(format!(
                 "the backup id must be higher than that of the last backup, {last}, but it is {id}"
             )),
-            _ => Ok(()),
+            _ => stored.map(drop).map_err(|error| BackupError::store(&error)),
         }
     }
 
     fn asker(&self) -> Asker {
         Asker {
-            node_id: self.settings.node_id,
+            node_id: Some(self.settings.node_id),
             incarnation: self.settings.incarnation,
             running: self.running.as_ref().map(Running::id),
             now_ms: self.settings.clock.now_ms(),
         }
     }
 
-    fn list(&self) -> Result<Vec<BackupStatus>, BackupError> {
-        let ids = self.settings.store.list().map_err(|error| BackupError::store(&error))?;
-        ids.into_iter().map(|id| self.status(id)).collect()
+    fn list(&mut self) -> Result<Vec<BackupStatus>, BackupError> {
+        let mut statuses =
+            status::list(&*self.settings.store, self.asker()).map_err(|error| {
+                match (error, self.failures.statuses().next_back()) {
+                    (BackupError::Store { reason }, Some(failed)) => BackupError::Store {
+                        reason: format!("{reason}. Backup {} is FAILED", failed.backup_id),
+                    },
+                    (error, _) => error,
+                }
+            })?;
+        self.failures.merge_into(&mut statuses);
+        self.failures.flush(&*self.settings.store);
+        statuses.iter().for_each(|status| self.catalog.note(Summary::of(status)));
+        self.catalog.publish();
+        Ok(statuses)
+    }
+
+    fn summaries(&mut self) -> Vec<Summary> {
+        if self.running.is_none() {
+            self.refresh();
+        }
+        let running =
+            self.running.iter().map(|it| Summary::of(&it.status(BackupState::InProgress)));
+        let all = self
+            .catalog
+            .summaries()
+            .chain(self.failures.statuses().map(Summary::of))
+            .chain(running);
+        all.map(|it| (it.id, it)).collect::<BTreeMap<_, _>>().into_values().collect()
     }
 
     fn get(&self, id: BackupId) -> Result<BackupStatus, BackupError> {
-        let ids = self.settings.store.list().map_err(|error| BackupError::store(&error))?;
-        if ids.contains(&id) { self.status(id) } else { Err(BackupError::NotFound { id }) }
-    }
-
-    fn status(&self, id: BackupId) -> Result<BackupStatus, BackupError> {
-        status_of(&*self.settings.store, id, self.asker())
-            .map(|status| BackupStatus { backup_dir: self.settings.store.location(), ..status })
-            .map_err(|error| BackupError::store(&error))
-    }
-
-    fn delete(&self, id: BackupId) -> Result<(), BackupError> {
-        if self.get(id)?.state == BackupState::InProgress {
-            let reason = format!("backup {id} is in progress; wait until it has finished");
-            return Err(BackupError::Conflict { reason });
+        let store = &*self.settings.store;
+        // Clients poll this. It must cost no request, and work while the store is down.
+        if self.is_remote() {
+            if let Some(running) = self.running.as_ref().filter(|it| it.id() == id) {
+                return Ok(located(running.status(BackupState::InProgress), store));
+            }
+            if let Some(failure) = self.failures.get(id) {
+                return Ok(failure.status.clone());
+            }
         }
-        let deleted = self.settings.store.delete(id, MANIFEST);
-        deleted.map_err(|error| BackupError::store(&error))?;
+        let stored = status::get(store, id, self.asker())?;
+        Ok(match self.failures.get(id) {
+            Some(failure) if stored.state != BackupState::Completed => failure.status.clone(),
+            _ => stored,
+        })
+    }
+
+    fn delete(&mut self, id: BackupId) -> Result<(), BackupError> {
+        match status::delete(&*self.settings.store, id, self.asker()) {
+            Err(BackupError::NotFound { .. }) if self.failures.get(id).is_some() => {}
+            other => other?,
+        }
+        self.failures.remove(id);
+        self.catalog.forget(id);
+        self.catalog.publish();
         tracing::info!(backup = id, "deleted a backup");
         Ok(())
     }

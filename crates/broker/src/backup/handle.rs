@@ -2,6 +2,7 @@
 
 use tokio::sync::{mpsc, oneshot};
 
+use crate::backup::catalog::Summary;
 use crate::backup::{BackupError, BackupId, BackupStatus};
 use crate::limits;
 
@@ -11,6 +12,7 @@ type Reply<T> = oneshot::Sender<Result<T, BackupError>>;
 pub(crate) enum Ask {
     Take(BackupId, Reply<()>),
     List(Reply<Vec<BackupStatus>>),
+    Summaries(Reply<Vec<Summary>>),
     Get(BackupId, Reply<BackupStatus>),
     Delete(BackupId, Reply<()>),
 }
@@ -40,7 +42,8 @@ impl Backups {
     ///
     /// # Errors
     /// Conflict when the number is not higher than every earlier one, or another backup is being
-    /// taken; unavailable when partition 1 does not answer.
+    /// taken; unavailable when partition 1 does not answer. If object storage cannot be used, the
+    /// request is accepted and the backup is FAILED.
     pub async fn take(&self, id: BackupId) -> Result<(), BackupError> {
         self.ask(|reply| Ask::Take(id, reply)).await
     }
@@ -51,6 +54,11 @@ impl Backups {
     /// When the store cannot be read.
     pub async fn list(&self) -> Result<Vec<BackupStatus>, BackupError> {
         self.ask(Ask::List).await
+    }
+
+    /// The outcomes of all backups, ascending; the last known ones if the store cannot be read.
+    pub(crate) async fn summaries(&self) -> Result<Vec<Summary>, BackupError> {
+        self.ask(Ask::Summaries).await
     }
 
     /// How a backup is.

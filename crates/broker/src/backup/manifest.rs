@@ -18,7 +18,7 @@ pub(crate) fn format_of(parts: &[Part]) -> u32 {
 }
 
 /// Name of the manifest in the folder of a backup.
-pub(crate) const MANIFEST: &str = "manifest.json";
+pub const MANIFEST: &str = "manifest.json";
 
 /// A file of a backup.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -191,7 +191,8 @@ pub(crate) fn checksum_text(crc: u32) -> String {
 pub fn read_manifest(store: &dyn BackupStore, id: BackupId) -> Result<Manifest, BackupError> {
     let bytes = store.get(id, MANIFEST).map_err(|error| BackupError::store(&error))?;
     let Some(bytes) = bytes else {
-        let ids = store.list().map_err(|error| BackupError::store(&error))?;
+        let ids = store.listing(Some(id)).and_then(|listing| listing.ids());
+        let ids = ids.map_err(|error| BackupError::store(&error))?;
         return Err(if ids.contains(&id) {
             BackupError::Unusable {
                 id,

@@ -1,4 +1,4 @@
-//! Backups: a consistent cut through all partitions, in a folder, under one manifest.
+//! Backups: a consistent cut through all partitions, in a store, under one manifest.
 //!
 //! 1. The node that is asked (the *driver*) sends CHECKPOINT CREATE to every partition. Commands
 //!    between partitions carry the last checkpoint of their sender, and a receiver makes it first,
@@ -9,15 +9,20 @@
 //! 3. The driver sees the parts appear in the store and writes the manifest, last. A backup without
 //!    a valid manifest is none.
 //!
-//! Every node needs the same store: a folder that all of them see. All that there is to know about
-//! a backup is in the store, so any node answers questions about it.
+//! Every node needs the same store: a shared folder or a bucket. A backup's state is in the store, so
+//! any node reports it. Only a failure that cannot be written there stays with its driver.
+//!
+//! Store calls block. They run on the driver's thread and on one thread for each part, never on a
+//! partition's thread or a shared runtime. The scheduler and the retention are clients of the driver.
 //!
 //! # Layout of a backup
 //! - `request.json`: who takes it, until when it is believed to be alive, why it failed.
 //! - `partition-P/node-N.snapshot`, `.log`, `.part.json`, `.failed.json`: what node N wrote.
 //! - `manifest.json`: see [`Manifest`].
 
+mod catalog;
 mod driver;
+mod failures;
 mod handle;
 mod log_file;
 mod manage;
@@ -26,12 +31,16 @@ mod part;
 mod request;
 mod restore;
 mod retained_log;
+mod retention;
 mod running;
+mod schedule;
+mod scheduler;
 mod status;
 mod store;
 mod verify;
 
 use std::io;
+use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 use skep_protocol::PartitionId;
@@ -39,14 +48,31 @@ use skep_protocol::PartitionId;
 pub(crate) use driver::{ClusterFacts, Driver, DriverSettings, Submit};
 pub use handle::Backups;
 pub use manage::BackupCall;
-pub use manifest::{FORMAT_VERSION, Manifest, Part, StoredFile, read_manifest};
+pub use manifest::{FORMAT_VERSION, MANIFEST, Manifest, Part, StoredFile, read_manifest};
 pub(crate) use part::{Captured, PartFailure, PartSettings, write_part};
+pub use request::REQUEST;
 pub use restore::{RestoreSettings, Restored, restore};
-pub use store::{BackupStore, FolderStore, NewFile};
+pub use retention::Retention;
+pub(crate) use running::PartFailures;
+pub use schedule::Schedule;
+pub(crate) use scheduler::{LocalState, ReadLocal, Scheduler};
+pub use status::Offline;
+pub use store::{BackupStore, FolderStore, Listing, NewFile, RemoteError, id_of};
 pub use verify::verify;
 
 /// Number of a backup; higher than that of every earlier one.
 pub type BackupId = u64;
+
+/// The backup settings besides the folder.
+#[derive(Clone, Debug, Default)]
+pub struct BackupSettings {
+    /// A store that replaces the folder.
+    pub store: Option<Arc<dyn BackupStore>>,
+    /// When backups are taken automatically.
+    pub schedule: Option<Schedule>,
+    /// Which backups are kept; all by default.
+    pub retention: Option<Retention>,
+}
 
 /// How far a backup, or a partition's part of it, is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -95,6 +121,9 @@ pub struct BackupStatus {
     /// The folder of the store, as the responding broker sees it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub backup_dir: Option<String>,
+    /// The URL of the store, if it is object storage.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub backup_url: Option<String>,
     /// The parts, by partition.
     pub partitions: Vec<PartStatus>,
 }
@@ -103,7 +132,7 @@ pub struct BackupStatus {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error, Serialize, Deserialize)]
 pub enum BackupError {
     /// No store is configured.
-    #[error("this node has no backup store; start it with --backup-dir FOLDER")]
+    #[error("this node has no backup store; start it with --backup-dir FOLDER or --backup-url URL")]
     NotConfigured,
     /// The number cannot be used.
     #[error("{reason}")]
@@ -132,11 +161,9 @@ pub enum BackupError {
         reason: String,
     },
     /// The store cannot be used.
-    #[error(
-        "the backup store cannot be used: {reason}; check the folder, its disk and its permissions"
-    )]
+    #[error("the backup store cannot be used: {reason}")]
     Store {
-        /// What the system said.
+        /// Cause and remedy.
         reason: String,
     },
     /// The data folder cannot be filled.
@@ -149,7 +176,12 @@ pub enum BackupError {
 
 impl BackupError {
     fn store(error: &io::Error) -> Self {
-        Self::Store { reason: error.to_string() }
+        let reason = if RemoteError::caused(error) {
+            error.to_string()
+        } else {
+            format!("{error}; check the folder, its disk and its permissions")
+        };
+        Self::Store { reason }
     }
 
     fn target(error: impl std::fmt::Display) -> Self {

@@ -17,7 +17,7 @@ use crate::backup::store::NewFile;
 use crate::backup::{BackupId, BackupStore, Part, StoredFile, log_file, part_folder};
 use crate::feed::Backlog;
 use crate::limits;
-use crate::partition::{Control, Inbox, PartStep, Wanted};
+use crate::partition::{Control, Inbox, PartStep, Status, Wanted};
 use crate::replication::{EntryId, ReplicationError};
 
 /// Opens the state as of the last stored checkpoint.
@@ -32,6 +32,8 @@ pub(crate) struct PartSettings {
     pub(crate) view: OpenView,
     /// What can be searched in.
     pub(crate) history: Option<View>,
+    /// Keeps a failure that cannot be written to the store.
+    pub(crate) status: Arc<Status>,
 }
 
 /// Reads committed entries: after, up to, bytes.
@@ -74,6 +76,7 @@ struct Place {
     partition: PartitionId,
     node_id: u32,
     history: Option<View>,
+    status: Arc<Status>,
     /// The checkpoint is not new.
     is_repeated: bool,
 }
@@ -115,6 +118,7 @@ pub(crate) fn write_part(
         partition,
         node_id: settings.node_id,
         history: settings.history.clone(),
+        status: settings.status.clone(),
         is_repeated: wanted.is_repeated,
     };
     // Made here, so that they are dropped even when there is no thread to be had.
@@ -144,6 +148,7 @@ impl Place {
             );
             if let Err(error) = self.write_failure(&failure) {
                 tracing::warn!(partition = self.partition, %error, "cannot write the failure reason to the backup store");
+                self.status.set_backup_failure(self.id, failure.reason);
             }
         }
     }
@@ -201,7 +206,10 @@ impl Place {
             created_at_ms: self.clock.now_ms(),
         };
         let json = serde_json::to_vec_pretty(&part).map_err(PartFailure::new)?;
-        self.store.put(self.id, &self.name(PART_SUFFIX), &json).map_err(failed)?;
+        // Not `put`: object storage retries a file for longer, and the whole part depends on this one.
+        let mut file = self.create(PART_SUFFIX)?;
+        file.append(&json)?;
+        file.finish()?;
         tracing::info!(
             partition = self.partition,
             backup = self.id,

@@ -6,8 +6,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::backup::{BackupId, BackupStore};
 
-/// Name of the file.
-pub(crate) const REQUEST: &str = "request.json";
+/// Name of the file that records who coordinates a backup, and why it failed.
+pub const REQUEST: &str = "request.json";
 
 /// A backup that was asked for.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

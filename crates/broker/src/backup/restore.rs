@@ -25,7 +25,9 @@ use tokio::sync::oneshot;
 use crate::backup::log_file::LogReader;
 use crate::backup::manifest::verify_file;
 use crate::backup::retained_log::retain;
-use crate::backup::{BackupError, BackupId, BackupStore, Manifest, Part, read_manifest};
+use crate::backup::{
+    BackupError, BackupId, BackupStore, Manifest, Part, RemoteError, read_manifest,
+};
 use crate::cluster::CLUSTER_ID_DEFAULT;
 use crate::config::{Environment, OpenState};
 use crate::feed::mark_restored;
@@ -238,8 +240,9 @@ impl Target<'_> {
                 continue;
             }
             let log = self.store.open(self.manifest.backup_id, &part.log.name);
-            let log = log.and_then(LogReader::new).map_err(|error| self.unusable(part, &error))?;
-            let purged = retain(log, part, &journal).await.map_err(BackupError::target)?;
+            let log =
+                log.and_then(LogReader::new).map_err(|error| self.unreadable(part, &error))?;
+            let purged = retain(log, part, &journal).await.map_err(not_copied)?;
             let replica = restored_replica(part.entry_index, purged, &members)
                 .map_err(BackupError::target)?;
             let position = self.fill_partition(folder, part, &replica).await?;
@@ -287,12 +290,12 @@ impl Target<'_> {
         if let Some(file) = &part.snapshot {
             let mut bytes =
                 self.store.open(id, &file.name).map_err(|it| BackupError::store(&it))?;
-            import(&store, &mut *bytes).map_err(|error| self.unusable(part, &error))?;
+            import(&store, &mut *bytes).map_err(|error| self.unreadable(part, &error))?;
         }
         let mut replay = Replay { store: &store, replica, engine: self.engine(&store, partition)? };
         let log = self.store.open(id, &part.log.name).map_err(|it| BackupError::store(&it))?;
-        let mut log = LogReader::new(log).map_err(|error| self.unusable(part, &error))?;
-        while let Some((_, batch)) = log.next().map_err(|error| self.unusable(part, &error))? {
+        let mut log = LogReader::new(log).map_err(|error| self.unreadable(part, &error))?;
+        while let Some((_, batch)) = log.next().map_err(|error| self.unreadable(part, &error))? {
             let records =
                 codec::decode_entries(batch).map_err(|error| self.unusable(part, &error))?;
             let within = records.partition_point(|it| it.position <= part.checkpoint_position);
@@ -379,7 +382,7 @@ impl Target<'_> {
             target.sync_data()?;
             disk.sync_dir(&view)
         });
-        copied.map_err(BackupError::target)
+        copied.map_err(not_copied)
     }
 
     /// What was stored is what was replayed, row by row.
@@ -415,11 +418,28 @@ impl Target<'_> {
         Ok(Arc::new(tables.map_err(BackupError::target)?))
     }
 
+    fn unreadable(&self, part: &Part, error: &io::Error) -> BackupError {
+        if RemoteError::caused(error) {
+            BackupError::store(error)
+        } else {
+            self.unusable(part, error)
+        }
+    }
+
     fn unusable(&self, part: &Part, error: &dyn std::fmt::Display) -> BackupError {
         BackupError::Unusable {
             id: self.manifest.backup_id,
             reason: format!("partition {}: {error}", part.partition_id),
         }
+    }
+}
+
+/// The error of a copy from the store into the data folder.
+fn not_copied(error: io::Error) -> BackupError {
+    if RemoteError::caused(&error) {
+        BackupError::store(&error)
+    } else {
+        BackupError::target(error)
     }
 }
 

@@ -9,10 +9,11 @@ use skep_engine::Response;
 use skep_protocol::{CheckpointIntent, PartitionId, Payload};
 
 use crate::backup::driver::{ClusterFacts, DriverSettings, create_command};
+use crate::backup::failures::Failure;
 use crate::backup::manifest::{MANIFEST, Manifest, format_of};
 use crate::backup::request::BackupRequest;
-use crate::backup::status::part_of;
-use crate::backup::{BackupId, BackupStore, Part};
+use crate::backup::status::{last_from, part_of, unfinished};
+use crate::backup::{BackupId, BackupState, BackupStatus, BackupStore, Part, RemoteError};
 use crate::error::BrokerError;
 use crate::limits;
 
@@ -34,7 +35,13 @@ struct Asked {
     problem: String,
 }
 
-type Answer = (PartitionId, Result<Response, BrokerError>);
+/// Partitions whose part failed without a trace in the store, each with the cause.
+pub(crate) type PartFailures = Vec<(PartitionId, String)>;
+
+enum Answer {
+    Checkpoint(PartitionId, Result<Response, BrokerError>),
+    Failures(PartFailures),
+}
 
 fn is_new(response: &Response) -> bool {
     let Response::Accepted { payload, .. } = response else { return false };
@@ -49,6 +56,9 @@ pub(crate) struct Running {
     partitions: BTreeMap<PartitionId, Asked>,
     answers: FuturesUnordered<BoxFuture<'static, Answer>>,
     heard: Vec<Answer>,
+    reported: PartFailures,
+    /// When the brokers last reported their failures, monotonic microseconds; none while a request is open.
+    reported_us: Option<u64>,
     started_us: u64,
     lease_us: u64,
     /// The store has failed since then, monotonic microseconds.
@@ -78,6 +88,8 @@ impl Running {
             partitions,
             answers: FuturesUnordered::new(),
             heard: Vec::new(),
+            reported: Vec::new(),
+            reported_us: Some(now_us),
             started_us: now_us,
             lease_us: now_us,
             store_failing_us: None,
@@ -91,8 +103,19 @@ impl Running {
     }
 
     /// What is to be written down of it when it failed.
-    pub(crate) fn failed(&self, reason: String) -> BackupRequest {
-        BackupRequest { failure_reason: Some(reason), ..self.request.clone() }
+    pub(crate) fn failed(mut self, reason: String) -> Failure {
+        self.request.failure_reason = Some(reason);
+        Failure {
+            status: self.status(BackupState::Failed),
+            request: self.request,
+            has_started: true,
+        }
+    }
+
+    /// Its status as of the last step.
+    pub(crate) fn status(&self, state: BackupState) -> BackupStatus {
+        let parts = self.partitions.values().map(|asked| asked.part.clone().map(Ok));
+        unfinished(self.id, &self.request, state, parts)
     }
 
     /// Waits for an answer of a partition; [`Running::advance`] looks at it.
@@ -106,14 +129,22 @@ impl Running {
     /// One step; called often.
     pub(crate) fn advance(&mut self, settings: &DriverSettings) -> Progress {
         let now_us = settings.clock.monotonic_us();
-        match self.try_advance(settings, now_us) {
+        let progress = self.try_advance(settings, now_us);
+        if matches!(progress, Ok(Progress::Going) | Err(_))
+            && let Some(reason) = self.reported_failure(settings, now_us)
+        {
+            return Progress::Failed(reason);
+        }
+        match progress {
             Ok(progress) => {
                 self.store_failing_us = None;
                 progress
             }
             Err(error) => {
                 let since_us = *self.store_failing_us.get_or_insert(now_us);
-                if now_us.saturating_sub(since_us) < limits::BACKUP_SILENCE_US_MAX {
+                let is_denied =
+                    RemoteError::caused(&error) && error.kind() == io::ErrorKind::PermissionDenied;
+                if !is_denied && now_us.saturating_sub(since_us) < limits::BACKUP_SILENCE_US_MAX {
                     return Progress::Going;
                 }
                 Progress::Failed(format!("the backup store cannot be used: {error}"))
@@ -121,15 +152,31 @@ impl Running {
         }
     }
 
+    /// A failure that a broker could not write to the store. Polls the brokers for more.
+    fn reported_failure(&mut self, settings: &DriverSettings, now_us: u64) -> Option<String> {
+        let interval_us = skep_env::knob!(limits::BACKUP_ASK_AGAIN_US);
+        if self.reported_us.take_if(|at_us| now_us.saturating_sub(*at_us) >= interval_us).is_some()
+        {
+            let failures = (settings.part_failures)(self.id);
+            self.answers.push(Box::pin(async move { Answer::Failures(failures.await) }));
+        }
+        let is_open =
+            |id: &PartitionId| self.partitions.get(id).is_some_and(|it| it.part.is_none());
+        let (partition, reason) = self.reported.iter().find(|(partition, _)| is_open(partition))?;
+        Some(format!("partition {partition}: {reason}"))
+    }
+
     /// Fails when the store cannot be used, which may pass.
     fn try_advance(&mut self, settings: &DriverSettings, now_us: u64) -> io::Result<Progress> {
         let store = &*settings.store;
-        let overtaken = self.take_answers(now_us) && store.list()?.last() > Some(&self.id);
+        let overtaken = self.take_answers(now_us)
+            && last_from(store, self.id.saturating_add(1))? > Some(self.id);
+        let listing = store.listing(Some(self.id))?;
         for (partition, asked) in &mut self.partitions {
             if asked.part.is_some() {
                 continue;
             }
-            match part_of(store, self.id, *partition)? {
+            match part_of(&*listing, self.id, *partition)? {
                 Some(Ok(part)) => asked.part = Some(part),
                 Some(Err(failure)) => {
                     return Ok(Progress::Failed(format!("partition {partition}: {failure}")));
@@ -156,7 +203,14 @@ impl Running {
     /// Whether a partition that has no part had made this checkpoint before, or a later one.
     fn take_answers(&mut self, now_us: u64) -> bool {
         let mut refused = false;
-        for (partition, answer) in self.heard.drain(..) {
+        for answer in self.heard.drain(..) {
+            let (partition, answer) = match answer {
+                Answer::Checkpoint(partition, answer) => (partition, answer),
+                Answer::Failures(failures) => {
+                    (self.reported, self.reported_us) = (failures, Some(now_us));
+                    continue;
+                }
+            };
             let Some(asked) = self.partitions.get_mut(&partition) else { continue };
             asked.waiting = false;
             match answer {
@@ -199,7 +253,7 @@ impl Running {
             asked.asked_us = Some(now_us);
             let partition = *partition;
             let answer = (settings.submit)(partition, create_command(self.id));
-            self.answers.push(Box::pin(async move { (partition, answer.await) }));
+            self.answers.push(Box::pin(async move { Answer::Checkpoint(partition, answer.await) }));
         }
     }
 

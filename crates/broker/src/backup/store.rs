@@ -1,7 +1,6 @@
 //! Where backups lie: named bytes under the number of a backup.
 //!
-//! The one implementation is a folder, on a disk or a share that all nodes see under the same path.
-//! An object store would be another; nothing else knows the difference.
+//! This crate implements a folder that all nodes share. `skep-object-storage` implements buckets.
 
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
@@ -11,9 +10,9 @@ use skep_env::{Disk, DiskFile, OpenMode, remove_tree};
 
 use crate::backup::BackupId;
 
-/// A place for backups. Names have at most one `/`.
-pub trait BackupStore: Send + Sync {
-    /// The backups of which anything is there, ascending.
+/// A place for backups. Names have at most one `/`. Every call may block.
+pub trait BackupStore: Send + Sync + std::fmt::Debug {
+    /// The backups of which anything is there, ascending. Object storage may add ids that have no files.
     ///
     /// # Errors
     /// When the store cannot be read.
@@ -46,6 +45,22 @@ pub trait BackupStore: Send + Sync {
     /// Its absolute path, when it is a folder.
     fn location(&self) -> Option<String>;
 
+    /// Its URL, when it is object storage.
+    fn url(&self) -> Option<String> {
+        None
+    }
+
+    /// The contents of the store, or at least those of one backup, for reading many small files.
+    ///
+    /// # Errors
+    /// When the store cannot be read.
+    fn listing(&self, _only: Option<BackupId>) -> io::Result<Box<dyn Listing + '_>> {
+        Ok(Box::new(Uncached(self)))
+    }
+
+    /// Makes pending and later calls fail where it can, so that they do not delay a shutdown.
+    fn close(&self) {}
+
     /// Writes a small file in one go.
     ///
     /// # Errors
@@ -74,6 +89,55 @@ pub trait BackupStore: Send + Sync {
             )));
         }
         Ok(Some(bytes))
+    }
+}
+
+/// A read-only view of a store. Object storage serves it from one list request and a cache.
+pub trait Listing {
+    /// The backups that have files, ascending.
+    ///
+    /// # Errors
+    /// When the store cannot be read.
+    fn ids(&self) -> io::Result<Vec<BackupId>>;
+
+    /// As [`BackupStore::files`].
+    ///
+    /// # Errors
+    /// When the store cannot be read.
+    fn files(&self, id: BackupId, folder: &str) -> io::Result<Vec<String>>;
+
+    /// As [`BackupStore::get`].
+    ///
+    /// # Errors
+    /// When the store cannot be read.
+    fn get(&self, id: BackupId, name: &str) -> io::Result<Option<Vec<u8>>>;
+}
+
+struct Uncached<'a, S: ?Sized>(&'a S);
+
+impl<S: BackupStore + ?Sized> Listing for Uncached<'_, S> {
+    fn ids(&self) -> io::Result<Vec<BackupId>> {
+        self.0.list()
+    }
+
+    fn files(&self, id: BackupId, folder: &str) -> io::Result<Vec<String>> {
+        self.0.files(id, folder)
+    }
+
+    fn get(&self, id: BackupId, name: &str) -> io::Result<Option<Vec<u8>>> {
+        self.0.get(id, name)
+    }
+}
+
+/// A failed request to object storage, with cause and remedy, inside an [`io::Error`]. It does not mean that the
+/// backup is damaged.
+#[derive(Debug, thiserror::Error)]
+#[error("{0}")]
+pub struct RemoteError(pub String);
+
+impl RemoteError {
+    pub(crate) fn caused(error: &io::Error) -> bool {
+        error.get_ref().is_some_and(|inner| inner.is::<Self>())
     }
 }
 
@@ -171,8 +235,9 @@ fn parent(path: &Path) -> &Path {
     path.parent().unwrap_or(Path::new("."))
 }
 
-/// Only names that this code makes: not `007`.
-fn id_of(name: &str) -> Option<BackupId> {
+/// The id of the backup in a folder of this name. `007` is none.
+#[must_use]
+pub fn id_of(name: &str) -> Option<BackupId> {
     name.parse().ok().filter(|id: &BackupId| id.to_string() == name)
 }
 

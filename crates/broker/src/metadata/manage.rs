@@ -118,7 +118,7 @@ impl Coordinator {
             )),
             ManageRequest::Backups(_) => Err(Refusal::unsupported(
                 "the coordinator does not serve backup requests; send the request to a broker \
-                 with --backup-dir",
+                 with --backup-dir or --backup-url",
             )),
             ManageRequest::Purge { dry_run } => self.purge(dry_run).await,
         }

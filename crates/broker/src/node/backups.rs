@@ -3,13 +3,14 @@
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
+use futures::future::join_all;
 use skep_env::Disk;
 use skep_protocol::{Command, PartitionId};
 use tokio::sync::oneshot;
 
 use crate::backup::{
-    BackupCall, BackupError, BackupStore, Backups, ClusterFacts, Driver, DriverSettings,
-    FolderStore, Submit,
+    BackupCall, BackupError, BackupId, BackupSettings, BackupStore, Backups, ClusterFacts, Driver,
+    DriverSettings, FolderStore, LocalState, PartFailures, ReadLocal, Scheduler, Submit,
 };
 use crate::cluster::CLUSTER_ID_DEFAULT;
 use crate::config::{BrokerConfig, DataLocation, Environment};
@@ -17,12 +18,21 @@ use crate::error::BrokerError;
 use crate::limits;
 use crate::metadata::{Managed, Refusal, RefusalKind};
 use crate::node::control::request::{NodeRequest, decode, encode};
+use crate::node::members::Member;
+use crate::node::replica::Replicas;
 use crate::node::{Inner, RunningNode};
 
 /// The task that takes backups; dropping this ends it.
 pub(super) struct RunningBackups {
     handle: Backups,
+    store: Arc<dyn BackupStore>,
     _alive: oneshot::Sender<()>,
+}
+
+impl Drop for RunningBackups {
+    fn drop(&mut self) {
+        self.store.close();
+    }
 }
 
 /// Where backups go, if anywhere. What is kept in memory is not backed up.
@@ -30,10 +40,12 @@ pub(super) fn store_of(
     config: &BrokerConfig,
     disk: &Arc<dyn Disk>,
 ) -> Option<Arc<dyn BackupStore>> {
-    let folder = config.backup_dir.clone()?;
+    let folder = || -> Option<Arc<dyn BackupStore>> {
+        Some(Arc::new(FolderStore::new(disk.clone(), config.backup_dir.clone()?)))
+    };
     match config.data {
         DataLocation::Memory => None,
-        DataLocation::Folder(_) => Some(Arc::new(FolderStore::new(disk.clone(), folder))),
+        DataLocation::Folder(_) => config.backups.store.clone().or_else(folder),
     }
 }
 
@@ -64,28 +76,45 @@ impl RunningNode {
     pub(super) fn start_backups(
         &self,
         store: Option<Arc<dyn BackupStore>>,
+        BackupSettings { schedule, retention, .. }: BackupSettings,
         env: &Environment,
     ) -> Result<(), BrokerError> {
         let Some(store) = store else { return Ok(()) };
         let node = Arc::downgrade(&self.0);
-        let facts = node.clone();
+        let [facts, replicas, reports] = [(); 3].map(|()| node.clone());
+        let local: ReadLocal =
+            Arc::new(move || replicas.upgrade().map(|it| it.local_state()).unwrap_or_default());
+        let url = store.url();
         let (backups, asks) = Backups::new();
         let settings = DriverSettings {
-            store,
+            store: store.clone(),
             clock: env.clock.clock(),
             node_id: self.0.shape.node_id.unwrap_or(0),
             incarnation: env.random.next_u64(),
             submit: submit(node),
             cluster: Box::new(move || facts.upgrade()?.facts()),
+            local: local.clone(),
+            part_failures: Box::new(move |id| {
+                Box::pin(part_failures(reports.clone(), id, url.clone()))
+            }),
         };
+        let clock = env.clock.clock();
+        let scheduler = Scheduler { backups: backups.clone(), clock, local, schedule, retention };
         let driver = Driver::new(settings, asks);
         let (alive, stopped) = oneshot::channel();
-        let body = Box::new(move || Box::pin(driver.run(stopped)) as _);
+        let run = move || async move {
+            tokio::select! {
+                biased;
+                () = driver.run(stopped) => {}
+                () = scheduler.run() => {}
+            }
+        };
+        let body = Box::new(move || Box::pin(run()) as _);
         let thread = env.tasks.dedicated("skep-backups", body).map_err(|error| {
             BrokerError::internal(format!("cannot start the backup task: {error}"))
         })?;
         self.0.bodies.lock().push((None, thread));
-        *self.0.backups.lock() = Some(RunningBackups { handle: backups, _alive: alive });
+        *self.0.backups.lock() = Some(RunningBackups { handle: backups, store, _alive: alive });
         Ok(())
     }
 }
@@ -93,7 +122,63 @@ impl RunningNode {
 /// How long another node may take to answer: it may have to wait for partition 1.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(15);
 
+/// Collects from all connected brokers the failures that they cannot write to the store.
+async fn part_failures(node: Weak<Inner>, id: BackupId, url: Option<String>) -> PartFailures {
+    let here = |node: Arc<Inner>| {
+        (node.part_failures_here(id, url.as_deref()), node.cluster.clone(), node.shape.node_id)
+    };
+    let Some((mut failures, cluster, own)) = node.upgrade().map(here) else { return Vec::new() };
+    let request = encode(&NodeRequest::BackupFailures { id, url });
+    let (Some(cluster), Ok(request)) = (cluster, request) else { return failures };
+    let brokers = cluster.config().map(|config| config.brokers.clone()).unwrap_or_default();
+    let others = brokers.into_keys().filter(|it| Some(*it) != own && cluster.is_linked(*it));
+    let responses = join_all(others.map(|it| cluster.manage(it, request.clone(), ANSWER_TIMEOUT)));
+    for response in responses.await.into_iter().flatten() {
+        failures.extend(decode::<PartFailures>(&response).unwrap_or_default());
+    }
+    failures
+}
+
 impl Inner {
+    /// The partitions that this broker cannot back up into the coordinator's store, each with the cause.
+    pub(super) fn part_failures_here(&self, id: BackupId, url: Option<&str>) -> PartFailures {
+        let config = |it: &Replicas| {
+            let BrokerConfig { backup_dir, backups, .. } = &it.parts.config;
+            (
+                backup_dir.is_some() || backups.store.is_some(),
+                backups.store.as_ref().and_then(|it| it.url()),
+            )
+        };
+        let Some((has_store, own)) = self.replicas.lock().as_ref().map(config) else {
+            return Vec::new();
+        };
+        // A broker that shuts down has closed its store. Its successor writes the part.
+        if has_store && self.backups.lock().is_none() {
+            return Vec::new();
+        }
+        let mismatch = (!has_store || own.as_deref() != url).then(|| {
+            let own = if has_store { own.as_deref().unwrap_or("a folder") } else { "not set" };
+            let other = url.unwrap_or("a folder");
+            format!("its backup store is {own}, but the coordinator's is {other}; give all brokers the same store")
+        });
+        let node = self.shape.node_id.unwrap_or(0);
+        let failure = |member: Arc<Member>| {
+            let mismatch = || mismatch.clone().filter(|_| member.status.is_leader());
+            let reason = member.status.backup_failure(id).or_else(mismatch)?;
+            Some((member.id, format!("broker {node}: {reason}")))
+        };
+        self.members.all().into_iter().filter_map(failure).collect()
+    }
+
+    fn local_state(&self) -> LocalState {
+        let members = self.members.all();
+        let checkpoints = members.iter().filter_map(|it| it.status.backup_checkpoint());
+        LocalState {
+            leads_first_partition: members.iter().any(|it| it.id == 1 && it.status.is_leader()),
+            checkpoint: checkpoints.map(|(id, _)| id).max().unwrap_or(0),
+        }
+    }
+
     /// Answers a request about backups: here, or where there is a store.
     pub(super) async fn manage_backups(&self, call: BackupCall) -> Managed {
         let here = self.backups.lock().as_ref().map(|it| it.handle.clone());

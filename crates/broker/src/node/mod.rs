@@ -118,10 +118,11 @@ impl RunningNode {
             config.readers.push(Arc::new(view.clone()));
         }
         let store = backups::store_of(&config, &env.disk);
+        let backup_settings = config.backups.clone();
         let check_interval = config.state_check_interval;
         let broker = Self(Arc::new(start::start(config, env.clone()).await?));
         control::start(&broker.0);
-        broker.start_backups(store, &env)?;
+        broker.start_backups(store, backup_settings, &env)?;
         if let Some(cluster) = &broker.0.cluster {
             if !check_interval.is_zero() {
                 cluster.spawn(state_check::run(Arc::downgrade(&broker.0), check_interval));

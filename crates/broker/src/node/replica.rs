@@ -139,7 +139,7 @@ impl Replicas {
     ) -> Result<Dedicated, BrokerError> {
         let store = self.parts.data.store(&self.parts.config, member.id)?;
         let seed = Seed {
-            backup: self.part_settings(&store),
+            backup: self.part_settings(member, &store),
             config: self.parts.config.clone(),
             clock: self.parts.clock.clone(),
             member: member.clone(),
@@ -165,7 +165,7 @@ impl Replicas {
     }
 
     /// How a replica writes its parts of backups; not at all without a place for them.
-    fn part_settings(&self, state: &Store) -> Option<PartSettings> {
+    fn part_settings(&self, member: &Member, state: &Store) -> Option<PartSettings> {
         let state = state.clone();
         Some(PartSettings {
             store: store_of(&self.parts.config, &self.parts.data.disk)?,
@@ -174,6 +174,7 @@ impl Replicas {
             node_id: self.parts.config.node_id,
             view: Box::new(move || state.tables.view()),
             history: self.parts.config.view.clone(),
+            status: member.status.clone(),
         })
     }
 

@@ -24,6 +24,8 @@ pub(crate) struct Status {
     position: AtomicU64,
     /// Id and position of the last committed CHECKPOINT, for backups.
     backup_checkpoint: Mutex<Option<(u64, u64)>>,
+    /// The id and cause of the last failed backup that could not be recorded in the store.
+    backup_failure: Mutex<Option<(u64, String)>>,
     /// What other partitions have not acknowledged.
     distributions: Mutex<Vec<DistributionStatus>>,
     health: Mutex<PartitionHealth>,
@@ -49,6 +51,7 @@ impl Status {
             changed,
             position: AtomicU64::new(0),
             backup_checkpoint: Mutex::new(None),
+            backup_failure: Mutex::new(None),
             distributions: Mutex::default(),
             health: Mutex::new(PartitionHealth::Healthy),
             dead: AtomicBool::new(false),
@@ -120,6 +123,14 @@ impl Status {
 
     pub(crate) fn backup_checkpoint(&self) -> Option<(u64, u64)> {
         *self.backup_checkpoint.lock()
+    }
+
+    pub(crate) fn set_backup_failure(&self, id: u64, reason: String) {
+        *self.backup_failure.lock() = Some((id, reason));
+    }
+
+    pub(crate) fn backup_failure(&self, id: u64) -> Option<String> {
+        self.backup_failure.lock().clone().filter(|it| it.0 == id).map(|it| it.1)
     }
 
     pub(crate) fn set_distributions(&self, distributions: Vec<DistributionStatus>) {

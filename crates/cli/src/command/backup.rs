@@ -1,12 +1,16 @@
 //! `skep backup`: backups of a running cluster, over the management port of any of its nodes.
+//! With a store on the command line, `list`, `show` and `delete` need no node.
 
 use std::time::{Duration, Instant};
 
 use clap::{Args, Subcommand};
 use serde_json::{Value, json};
+use skep_broker::backup::{BackupError, BackupStatus, Offline};
 use skep_env::{Clock, SystemClock};
+use skep_gateway::management::backup_json;
 use skep_terminal::http;
 
+use super::backup_store::{StoreArgs, refused};
 use super::backup_verify::VerifyArgs;
 use crate::connection::GlobalConnection;
 use crate::duration;
@@ -72,10 +76,15 @@ pub(crate) struct CreateArgs {
 }
 
 #[derive(Debug, Args)]
-#[command(after_help = "Example:\n  skep backup list --management 10.0.0.1:9600")]
+#[command(
+    after_help = "With --backup-dir or --backup-url it reads the store directly, and needs no node.\n\nExamples:\n  skep backup list --management 10.0.0.1:9600\n  skep backup list --backup-url s3://backups/prod"
+)]
 pub(crate) struct ListArgs {
     #[command(flatten)]
     target: TargetArgs,
+
+    #[command(flatten)]
+    store: StoreArgs,
 }
 
 #[derive(Debug, Args)]
@@ -87,6 +96,9 @@ pub(crate) struct ShowArgs {
 
     #[command(flatten)]
     target: TargetArgs,
+
+    #[command(flatten)]
+    store: StoreArgs,
 }
 
 #[derive(Debug, Args)]
@@ -98,6 +110,9 @@ pub(crate) struct DeleteArgs {
 
     #[command(flatten)]
     target: TargetArgs,
+
+    #[command(flatten)]
+    store: StoreArgs,
 }
 
 impl BackupCommand {
@@ -121,6 +136,19 @@ impl TargetArgs {
     pub(super) fn show(&self, id: u64) -> Result<Value, Failure> {
         self.ask("GET", &format!("/actuator/backups/{id}"), None)
     }
+}
+
+/// Runs a request on the store itself.
+fn offline<T>(
+    store: &StoreArgs,
+    request: impl FnOnce(Offline<'_>) -> Result<T, BackupError>,
+) -> Result<T, Failure> {
+    request(Offline { store: &*store.open()?, now_ms: SystemClock.now_ms() }).map_err(refused)
+}
+
+/// A backup as a node would report it.
+fn reported(backup: &BackupStatus) -> Result<Value, Failure> {
+    serde_json::from_str(&backup_json(backup)).map_err(|error| Failure::Local(error.to_string()))
 }
 
 fn advice(status: u16) -> &'static str {
@@ -192,7 +220,14 @@ fn bytes_of(backup: &Value) -> u64 {
 
 impl ListArgs {
     fn run(self, format: Format) -> Result<(), Failure> {
-        let backups = self.target.ask("GET", "/actuator/backups", None)?;
+        let backups: Value = if self.store.has_flag() {
+            offline(&self.store, |store| store.list())?
+                .iter()
+                .map(reported)
+                .collect::<Result<_, _>>()?
+        } else {
+            self.target.ask("GET", "/actuator/backups", None)?
+        };
         let mut rows = backups.as_array().cloned().unwrap_or_default();
         if format == Format::Table {
             for row in &mut rows {
@@ -209,7 +244,11 @@ impl ListArgs {
 
 impl ShowArgs {
     fn run(self, format: Format) -> Result<(), Failure> {
-        let backup = self.target.show(self.id)?;
+        let backup = if self.store.has_flag() {
+            reported(&offline(&self.store, |store| store.get(self.id))?)?
+        } else {
+            self.target.show(self.id)?
+        };
         if format == Format::Json {
             return format.record(&backup);
         }
@@ -226,7 +265,11 @@ impl ShowArgs {
 
 impl DeleteArgs {
     fn run(self, format: Format) -> Result<(), Failure> {
-        self.target.ask("DELETE", &format!("/actuator/backups/{}", self.id), None)?;
+        if self.store.has_flag() {
+            offline(&self.store, |store| store.delete(self.id))?;
+        } else {
+            self.target.ask("DELETE", &format!("/actuator/backups/{}", self.id), None)?;
+        }
         let sentence = format!("Deleted backup {}.", self.id);
         format.done(&sentence, &json!({ "backupId": self.id }))
     }

@@ -6,10 +6,11 @@ use std::sync::Arc;
 use clap::Args;
 use serde_json::{Value, json};
 use skep_broker::Environment;
-use skep_broker::backup::{BackupError, FolderStore, Restored, verify};
+use skep_broker::backup::{BackupError, BackupStore, FolderStore, Restored, verify};
 use skep_env::OsDisk;
 
 use super::backup::TargetArgs;
+use super::backup_store::StoreArgs;
 use crate::failure::Failure;
 use crate::output::Format;
 use skep_server as server;
@@ -21,10 +22,6 @@ pub(crate) struct VerifyArgs {
     #[arg(value_name = "ID")]
     id: u64,
 
-    /// Backup folder [default: the --backup-dir of the node at --management]
-    #[arg(long, env = "SKEP_BACKUP_DIR", value_name = "FOLDER")]
-    backup_dir: Option<PathBuf>,
-
     #[command(flatten)]
     target: TargetArgs,
 
@@ -35,19 +32,24 @@ pub(crate) struct VerifyArgs {
     /// Accept partitions without history, as brokers with --view off write them
     #[arg(long)]
     allow_missing_history: bool,
+
+    #[command(flatten)]
+    store: StoreArgs,
 }
 
 const AFTER_HELP: &str = "\
 Restores every partition into a local scratch folder, which is then deleted. Verifies all checksums,
-replays the log up to the backup's checkpoint, and reads every page of the history.
+replays the log up to the backup's checkpoint, and reads every page of the history. Without a backup store
+in the flags, the environment or --config, it uses that of the node at --management, with local credentials.
 
 Examples:
   skep backup verify 42
-  skep backup verify 42 --backup-dir /share --scratch-dir /var/tmp";
+  skep backup verify 42 --backup-dir /share --scratch-dir /var/tmp
+  skep backup verify 42 --backup-url s3://backups/prod";
 
 impl VerifyArgs {
     pub(super) fn run(self, format: Format) -> Result<(), Failure> {
-        let store = FolderStore::new(Arc::new(OsDisk), self.folder()?);
+        let store = self.store()?;
         let parent = self.scratch_dir.clone().unwrap_or_else(std::env::temp_dir);
         let scratch = tempfile::Builder::new().prefix("skep-verify-").tempdir_in(&parent);
         let scratch = scratch.map_err(|error| {
@@ -56,7 +58,7 @@ impl VerifyArgs {
             Failure::guided(2, reason, "Name an existing, writable folder with --scratch-dir.")
         })?;
         let (id, machine) = (self.id, Environment::system());
-        let verifying = verify(&store, id, scratch.path(), &machine);
+        let verifying = verify(&*store, id, scratch.path(), &machine);
         let restored = server::runtime()?.block_on(verifying).map_err(failed)?;
         let Restored { partitions, histories, .. } = &restored;
         let missing: Vec<_> = partitions.keys().filter(|it| !histories.contains_key(it)).collect();
@@ -80,12 +82,17 @@ impl VerifyArgs {
         format.done(&sentence, &outcome(&restored))
     }
 
-    fn folder(&self) -> Result<PathBuf, Failure> {
-        if let Some(folder) = &self.backup_dir {
-            return Ok(folder.clone());
+    fn store(&self) -> Result<Box<dyn BackupStore>, Failure> {
+        if let Some(store) = self.store.find(None)? {
+            return Ok(store);
         }
-        let reported = self.target.show(self.id)?["backupDir"].as_str().map(PathBuf::from);
-        reported.filter(|folder| folder.join(self.id.to_string()).is_dir()).ok_or_else(|| {
+        let backup = self.target.show(self.id)?;
+        if let Some(store) = self.store.find(backup["backupUrl"].as_str())? {
+            return Ok(store);
+        }
+        let folder = backup["backupDir"].as_str().map(PathBuf::from);
+        let folder = folder.filter(|folder| folder.join(self.id.to_string()).is_dir());
+        folder.map(|it| Box::new(FolderStore::new(Arc::new(OsDisk), it)) as _).ok_or_else(|| {
             Failure::guided(
                 2,
                 format!("the folder of backup {} was not found on this machine", self.id),
@@ -110,11 +117,11 @@ fn outcome(restored: &Restored) -> Value {
 
 fn failed(error: BackupError) -> Failure {
     let (code, advice) = match &error {
-        BackupError::NotFound { .. } => (4, "Check the ID and --backup-dir."),
+        BackupError::NotFound { .. } => (4, "Check the ID and the backup store."),
         BackupError::Unusable { .. } => (3, "Take another backup."),
         _ => (
             1,
-            "The backup was not verified. Check --backup-dir, and that --scratch-dir has enough space.",
+            "The backup was not verified. Check the backup store, and that --scratch-dir has enough space.",
         ),
     };
     Failure::guided(code, error.to_string(), advice)

@@ -1,16 +1,13 @@
 //! `skep restore`: creates a broker's data folder from a backup, offline.
 
 use std::path::PathBuf;
-use std::sync::Arc;
 
 use clap::Args;
 use serde_json::json;
-use skep_broker::backup::{
-    BackupError, FolderStore, RestoreSettings, Restored, read_manifest, restore,
-};
+use skep_broker::backup::{BackupError, RestoreSettings, Restored, read_manifest, restore};
 use skep_broker::{BrokerConfig, Environment};
-use skep_env::OsDisk;
 
+use super::backup_store::StoreArgs;
 use crate::failure::Failure;
 use crate::output::Format;
 use skep_config::Peers;
@@ -19,10 +16,6 @@ use skep_server as server;
 #[derive(Debug, Args)]
 #[command(after_help = AFTER_HELP)]
 pub(crate) struct RestoreArgs {
-    /// Backup folder: the brokers' --backup-dir
-    #[arg(long, env = "SKEP_BACKUP_DIR", value_name = "FOLDER")]
-    backup_dir: PathBuf,
-
     /// ID of the backup; `skep backup list` shows the IDs
     #[arg(long, value_name = "ID")]
     backup_id: u64,
@@ -62,23 +55,28 @@ pub(crate) struct RestoreArgs {
     /// Print the backup's manifest without restoring it
     #[arg(long)]
     check: bool,
+
+    #[command(flatten)]
+    store: StoreArgs,
 }
 
 const AFTER_HELP: &str = "\
 The backup is validated before anything is written. A broker does not start on an incomplete folder:
 after an interruption, run the restore again. Restore all brokers of a cluster from the same backup
 before starting any. `skep serve --data-dir` is then enough: the folder stores the cluster's settings.
+The backup store is set as for a broker: by flags, environment variables or --config.
 
 Examples:
   skep restore --backup-dir /share --backup-id 42 --data-dir /data
   skep restore --backup-dir /share --backup-id 42 --data-dir /data --node-id 1 --peers 0=a:26502,1=b:26502 --replication-factor 2
+  skep restore --backup-url s3://backups/prod --backup-id 42 --data-dir /data
   skep restore --backup-dir /share --backup-id 42 --check --output json";
 
 impl RestoreArgs {
     pub(crate) fn run(self, format: Format) -> Result<(), Failure> {
-        let store = FolderStore::new(Arc::new(OsDisk), &self.backup_dir);
+        let store = self.store.open()?;
         let Some(data_dir) = self.data_dir.clone().filter(|_| !self.check) else {
-            let manifest = read_manifest(&store, self.backup_id).map_err(refused)?;
+            let manifest = read_manifest(&*store, self.backup_id).map_err(refused)?;
             let json = serde_json::to_value(&manifest)
                 .map_err(|error| Failure::Local(error.to_string()))?;
             let sentence = format!(
@@ -105,7 +103,7 @@ impl RestoreArgs {
             without_history: self.without_history,
         };
         let machine = Environment::system();
-        let restoring = restore(&store, &settings, &machine);
+        let restoring = restore(&*store, &settings, &machine);
         let restored = server::runtime()?.block_on(restoring).map_err(refused)?;
         let partitions: Vec<String> = restored.partitions.keys().map(ToString::to_string).collect();
         let sentence = format!(

@@ -229,6 +229,9 @@ impl Inner {
         match request {
             NodeRequest::Manage(request) => encode(&self.coordinate(request).await),
             NodeRequest::Backups(call) => encode(&self.answer_backups(call).await),
+            NodeRequest::BackupFailures { id, url } => {
+                encode(&self.part_failures_here(id, url.as_deref()))
+            }
             NodeRequest::Exporters => encode(&self.exporters_here()),
             NodeRequest::DeadLetters(request) => encode(&self.dead_letters_here(&request)),
             NodeRequest::Portrait => encode(&self.portrait()),

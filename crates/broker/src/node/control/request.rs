@@ -21,6 +21,13 @@ pub(in crate::node) enum NodeRequest {
     Manage(ManageRequest),
     /// For a broker with a store of backups; answered with a `Managed`.
     Backups(BackupCall),
+    /// For any broker; answered with `PartFailures`. Earlier releases refuse it.
+    BackupFailures {
+        /// The backup.
+        id: u64,
+        /// The coordinator's object storage, if it uses one.
+        url: Option<String>,
+    },
     /// For any broker: what its exporters tell.
     Exporters,
     /// For any broker: the dead letters of the partitions that it leads.

@@ -90,7 +90,9 @@ fn state_name(state: BackupState) -> &'static str {
     }
 }
 
-fn backup_json(backup: &BackupStatus) -> String {
+/// A backup as the management API shows it.
+#[must_use]
+pub fn backup_json(backup: &BackupStatus) -> String {
     let mut json = Json::object();
     json.integer("backupId", backup.backup_id.cast_signed());
     json.string("state", state_name(backup.state));
@@ -100,6 +102,9 @@ fn backup_json(backup: &BackupStatus) -> String {
     let version = backup.skep_version.as_deref().unwrap_or("");
     if let Some(folder) = &backup.backup_dir {
         json.string("backupDir", folder);
+    }
+    if let Some(url) = &backup.backup_url {
+        json.string("backupUrl", url);
     }
     json.list("details", backup.partitions.iter().map(|part| part_json(part, version)));
     json.end()

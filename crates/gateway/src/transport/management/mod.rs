@@ -28,6 +28,7 @@ use self::route::{READ, Route, Rule, route};
 use crate::service::authentication::LogLimit;
 use crate::service::{Gateway, Operation};
 use crate::transport::http::problem;
+pub use backups::backup_json;
 pub use faults::Chaos;
 pub use loggers::{LogControl, LogLevel};
 pub use metrics::{MetricsHandle, install_metrics};

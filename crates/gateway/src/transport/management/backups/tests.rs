@@ -26,6 +26,7 @@ fn backup() -> BackupStatus {
         |partition_id, state, part| PartStatus { partition_id, state, failure_reason: None, part };
     BackupStatus {
         backup_dir: None,
+        backup_url: None,
         backup_id: 7,
         state: BackupState::InProgress,
         failure_reason: None,

@@ -1,0 +1,164 @@
+//! Takes scheduled backups and applies the retention, on the leader of partition 1.
+//!
+//! It keeps no durable state: a new leader reads from the store whether the current period has its backup. Two
+//! nodes that both act as leader compute the same backup id, and partition 1 accepts only one of them.
+
+use std::sync::Arc;
+
+use skep_env::Clock;
+
+use crate::backup::catalog::Summary;
+use crate::backup::schedule::Period;
+use crate::backup::{BackupError, BackupId, BackupState, Backups, Retention, Schedule};
+use crate::limits;
+
+/// What the replicas on this node know.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct LocalState {
+    pub(crate) leads_first_partition: bool,
+    /// The highest checkpoint id; 0 if there is none.
+    pub(crate) checkpoint: BackupId,
+}
+
+/// Reads the [`LocalState`].
+pub(crate) type ReadLocal = Arc<dyn Fn() -> LocalState + Send + Sync>;
+
+/// The settings of the scheduler.
+pub(crate) struct Scheduler {
+    pub(crate) backups: Backups,
+    pub(crate) clock: Arc<dyn Clock>,
+    pub(crate) local: ReadLocal,
+    pub(crate) schedule: Option<Schedule>,
+    pub(crate) retention: Option<Retention>,
+}
+
+/// The scheduler's progress during one leadership. Times are epoch milliseconds.
+#[derive(Default)]
+struct Progress {
+    period: Period,
+    next_check_ms: i64,
+    next_cleanup_ms: i64,
+    /// A checkpoint without a backup in the store, and when it was first seen.
+    unclaimed: Option<(BackupId, i64)>,
+    /// The last refusal that was logged.
+    refusal: Option<BackupError>,
+}
+
+/// What a period needs.
+#[derive(Debug, PartialEq, Eq)]
+enum Need {
+    Nothing,
+    WaitUntil(i64),
+    Backup,
+}
+
+fn need(period: &Period, backups: &[Summary], now_ms: i64) -> Need {
+    let attempts =
+        || backups.iter().filter(|it| it.created_at_ms.is_some_and(|at| period.contains(&at)));
+    if attempts().any(|it| it.state == BackupState::Completed) {
+        return Need::Nothing;
+    }
+    if backups.iter().any(|it| it.state == BackupState::InProgress) {
+        return Need::WaitUntil(now_ms + limits::BACKUP_SCHEDULE_RECHECK_MS);
+    }
+    let Some(last_ms) = attempts().filter_map(|it| it.created_at_ms).max() else {
+        return Need::Backup;
+    };
+    let double = |backoff_ms: i64, _| (backoff_ms * 2).min(limits::BACKUP_RETRY_MS_MAX);
+    let retry_ms = last_ms + attempts().skip(1).fold(limits::BACKUP_RETRY_MS, double);
+    if retry_ms <= now_ms { Need::Backup } else { Need::WaitUntil(retry_ms) }
+}
+
+impl Scheduler {
+    /// Runs until it is dropped.
+    pub(crate) async fn run(self) {
+        if self.schedule.is_none() && self.retention.is_none() {
+            return std::future::pending().await;
+        }
+        let mut progress = Progress::default();
+        loop {
+            tokio::time::sleep(limits::BACKUP_SCHEDULE_POLL).await;
+            if !(self.local)().leads_first_partition {
+                progress = Progress::default();
+                continue;
+            }
+            if let Some(schedule) = &self.schedule {
+                self.follow(schedule, &mut progress).await;
+            }
+            if let Some(retention) = &self.retention
+                && self.clock.now_ms() >= progress.next_cleanup_ms
+            {
+                let pause_ms = self.clean_up(retention).await.unwrap_or_else(|error| {
+                    tracing::warn!(%error, "cannot apply the backup retention");
+                    limits::BACKUP_CLEANUP_RETRY_MS
+                });
+                progress.next_cleanup_ms = self.clock.now_ms() + pause_ms;
+            }
+        }
+    }
+
+    async fn follow(&self, schedule: &Schedule, progress: &mut Progress) {
+        let now_ms = self.clock.now_ms();
+        if !progress.period.contains(&now_ms) {
+            (progress.period, progress.next_check_ms) = (schedule.period(now_ms), now_ms);
+        }
+        if now_ms < progress.next_check_ms {
+            return;
+        }
+        let Ok(backups) = self.backups.summaries().await else { return };
+        progress.next_check_ms = match need(&progress.period, &backups, now_ms) {
+            Need::Nothing => {
+                progress.next_cleanup_ms = now_ms;
+                progress.period.end
+            }
+            Need::WaitUntil(at_ms) => at_ms,
+            Need::Backup => now_ms + self.take(&backups, progress, now_ms).await,
+        };
+    }
+
+    /// Starts the period's backup; returns the pause before the next check, in milliseconds.
+    async fn take(&self, backups: &[Summary], progress: &mut Progress, now_ms: i64) -> i64 {
+        let (checkpoint, stored) =
+            ((self.local)().checkpoint, backups.last().map_or(0, |it| it.id));
+        // Another node may be between its checkpoint and its first write to the store.
+        let is_claimed = backups.iter().any(|it| it.id >= checkpoint && it.created_at_ms.is_some());
+        if checkpoint != 0 && !is_claimed {
+            progress.unclaimed.take_if(|(id, _)| *id != checkpoint);
+            let (_, since_ms) = *progress.unclaimed.get_or_insert((checkpoint, now_ms));
+            if now_ms.abs_diff(since_ms) < limits::BACKUP_DRIVER_LEASE_MS.unsigned_abs() {
+                return limits::BACKUP_SCHEDULE_RECHECK_MS;
+            }
+        }
+        let tick = u64::try_from(progress.period.start).unwrap_or(0);
+        let id = tick.max(checkpoint.max(stored).saturating_add(1));
+        let Err(error) = self.backups.take(id).await else {
+            progress.refusal = None;
+            return 0;
+        };
+        if progress.refusal.as_ref() != Some(&error) {
+            tracing::warn!(backup = id, %error, "cannot start the scheduled backup; retrying");
+        }
+        match progress.refusal.insert(error) {
+            BackupError::Store { .. } => limits::BACKUP_RETRY_MS,
+            _ => limits::BACKUP_SCHEDULE_RECHECK_MS,
+        }
+    }
+
+    /// Deletes expired backups; returns the pause before the next cleanup, in milliseconds.
+    async fn clean_up(&self, retention: &Retention) -> Result<i64, BackupError> {
+        let now_ms = self.clock.now_ms();
+        if retention.expired(&self.backups.summaries().await?, now_ms).is_empty() {
+            return Ok(limits::BACKUP_CLEANUP_MS);
+        }
+        // Summaries are cached. A backup is deleted only if its successors are complete now.
+        let backups: Vec<_> = self.backups.list().await?.iter().map(Summary::of).collect();
+        let expired = retention.expired(&backups, now_ms);
+        for id in expired.iter().take(limits::BACKUP_CLEANUP_BATCH) {
+            match self.backups.delete(*id).await {
+                Ok(()) | Err(BackupError::NotFound { .. }) => {}
+                Err(error) => return Err(error),
+            }
+        }
+        Ok(if expired.len() > limits::BACKUP_CLEANUP_BATCH { 0 } else { limits::BACKUP_CLEANUP_MS })
+    }
+}

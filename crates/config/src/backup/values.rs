@@ -1,0 +1,59 @@
+//! The syntax of backup URLs, schedules and retentions.
+
+use std::num::NonZeroU32;
+use std::time::Duration;
+
+use skep_broker::backup::{Retention, Schedule};
+use skep_object_storage::StoreUrl;
+
+use crate::values::Value;
+
+impl Value for StoreUrl {
+    fn parse(text: &str) -> Result<Self, String> {
+        text.parse()
+    }
+}
+
+/// A duration as `6h`, or in ISO 8601 as `PT6H` or `P7D`.
+fn duration(text: &str) -> Option<Duration> {
+    if !text.starts_with(['P', 'p']) {
+        return Duration::parse(text).ok();
+    }
+    let span: jiff::Span = text.parse().ok()?;
+    span.to_duration(jiff::SpanRelativeTo::days_are_24_hours()).ok()?.try_into().ok()
+}
+
+/// An interval, a cron expression or `none`.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct BackupSchedule(pub Option<Schedule>);
+
+impl Value for BackupSchedule {
+    fn parse(text: &str) -> Result<Self, String> {
+        let text = text.trim();
+        if text.is_empty() || text.eq_ignore_ascii_case("none") {
+            return Ok(Self(None));
+        }
+        duration(text)
+            .map_or_else(|| Schedule::cron(text), Schedule::every)
+            .map(|it| Self(Some(it)))
+    }
+}
+
+/// A count, an age or both: `7`, `30d`, `30d,7`.
+impl Value for Retention {
+    fn parse(text: &str) -> Result<Self, String> {
+        let (mut count, mut age) = (None, None);
+        for part in text.split(',').map(str::trim) {
+            match (part.parse::<NonZeroU32>(), duration(part)) {
+                (Ok(number), _) if count.is_none() => count = Some(number),
+                (_, Some(time)) if age.is_none() && !time.is_zero() => age = Some(time),
+                _ => {
+                    return Err(format!(
+                        "'{text}' is not a number of backups from 1, an age such as 30d, or both as 30d,7"
+                    ));
+                }
+            }
+        }
+        Ok(Self { count: count.unwrap_or(NonZeroU32::MIN), age })
+    }
+}

@@ -1,0 +1,29 @@
+//! A [`BackupStore`](skep_broker::backup::BackupStore) in S3, Google Cloud Storage or Azure Blob Storage, on the
+//! `object_store` crate. Keys are `PREFIX/ID/NAME`, the layout of a backup folder. See ADR 31.
+//!
+//! | module | job |
+//! |---|---|
+//! | `location` | parses `s3://`, `gs://` and `az://` URLs |
+//! | `config` | the settings of a store, and the providers' environment variables |
+//! | `provider` | configures each provider's client |
+//! | `transport` | gives the clients Skep's TLS configuration and proxy selection |
+//! | `executor` | runs the asynchronous clients for blocking callers |
+//! | `store` | the store: listings, multipart uploads, resumable downloads |
+//! | `explain` | turns errors into cause and remedy |
+//!
+//! *Never:* a credential in an error or in `Debug`; a whole file in memory; the deletion of a key that is not part of
+//! a Skep backup.
+#![forbid(unsafe_code)]
+
+mod config;
+mod executor;
+mod explain;
+mod limits;
+mod location;
+mod provider;
+mod store;
+mod transport;
+
+pub use config::{StoreConfig, Variables};
+pub use location::{Provider, StoreUrl};
+pub use store::Bucket;

@@ -1,0 +1,23 @@
+//! Opens the backup store of a broker.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use skep_broker::backup::BackupSettings;
+use skep_config::{BackupConfig, BackupLocation};
+use skep_object_storage::Bucket;
+use skep_terminal::failure::Failure;
+
+/// The broker's backup folder and its other backup settings.
+pub(crate) fn open(config: &BackupConfig) -> Result<(Option<PathBuf>, BackupSettings), Failure> {
+    let BackupConfig { location, schedule, retention } = config.clone();
+    let settings = BackupSettings { store: None, schedule, retention };
+    Ok(match location {
+        None => (None, settings),
+        Some(BackupLocation::Folder(folder)) => (Some(folder), settings),
+        Some(BackupLocation::Bucket(config)) => {
+            let bucket = Bucket::new(&config).map_err(Failure::Start)?;
+            (None, BackupSettings { store: Some(Arc::new(bucket)), ..settings })
+        }
+    })
+}
