@@ -11,17 +11,17 @@ use crate::*;
 
 mod inspection;
 
-fn flags<const ROLES: u8>(line: &str) -> Options<ROLES> {
+pub(crate) fn flags<const ROLES: u8>(line: &str) -> Options<ROLES> {
     let command = Options::<ROLES>::augment_args(Command::new("skep").no_binary_name(true));
     Options::from_arg_matches(&command.try_get_matches_from(line.split_whitespace()).unwrap())
         .unwrap()
 }
 
-fn environment(pairs: &[(&str, &str)]) -> BTreeMap<String, String> {
+pub(crate) fn environment(pairs: &[(&str, &str)]) -> BTreeMap<String, String> {
     pairs.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect()
 }
 
-fn file(text: &str) -> tempfile::NamedTempFile {
+pub(crate) fn file(text: &str) -> tempfile::NamedTempFile {
     let file = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(file.path(), text).unwrap();
     file

@@ -102,3 +102,20 @@ impl fmt::Debug for Variables {
         f.debug_set().entries(self.0.keys()).finish()
     }
 }
+
+#[cfg(test)]
+impl StoreConfig {
+    pub(crate) fn of(url: &str, variables: &[(&str, &str)]) -> Self {
+        let environment =
+            variables.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
+        Self {
+            url: url.parse().unwrap(),
+            endpoint: None,
+            region: None,
+            path_style: None,
+            ca_file: None,
+            timeout: Duration::from_secs(60),
+            variables: Variables::of(&environment.collect()),
+        }
+    }
+}

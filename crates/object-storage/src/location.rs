@@ -76,3 +76,37 @@ impl fmt::Display for StoreUrl {
         write!(f, "{}://{}{separator}{}", self.provider.scheme(), self.bucket, self.prefix)
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_url_has_one_canonical_form() {
+        for (text, canonical) in [
+            ("s3://b", "s3://b"),
+            ("S3://b/", "s3://b"),
+            ("gs://my.bucket/a/b/", "gs://my.bucket/a/b"),
+            ("az://c/zürich prod", "az://c/zürich prod"),
+        ] {
+            assert_eq!(text.parse::<StoreUrl>().unwrap().to_string(), canonical);
+        }
+    }
+
+    #[test]
+    fn an_invalid_url_is_rejected_without_being_quoted() {
+        for text in [
+            "/hush",
+            "https://hush/b",
+            "s3://",
+            "s3://../hush",
+            "s3://k:hush@b",
+            "az://c?sig=hush",
+            "s3://hush:9000/b",
+            "s3://b/hush//a",
+            "s3://b/../hush",
+        ] {
+            assert!(!text.parse::<StoreUrl>().unwrap_err().contains("hush"), "{text}");
+        }
+    }
+}

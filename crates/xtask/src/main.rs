@@ -7,6 +7,7 @@
     reason = "talks to a person: reads the wall clock, the environment and waits for other processes"
 )]
 
+mod backup_test;
 mod bench;
 mod broken;
 mod chaos_compat;
@@ -110,6 +111,8 @@ enum Task {
     },
     /// Inject faults into a cluster of real processes under load, and check that no acknowledged command is lost
     ClusterTest(cluster_test::TestOptions),
+    /// Back a cluster up to a real S3 server and restore it; needs SeaweedFS (`weed`) on PATH
+    BackupTest(backup_test::Options),
     /// Run the cluster benchmarks of docs/benchmarks.md
     ClusterBench(cluster_test::BenchOptions),
     /// Check that the experiment for zeebe#9877 fails on a build with that bug
@@ -147,6 +150,7 @@ fn main() -> ExitCode {
         Task::InstallTest => install::run(),
         Task::CrashTest { rounds, seed, debug } => crash::run(rounds, seed, debug),
         Task::ClusterTest(options) => cluster_test::test(&options),
+        Task::BackupTest(options) => backup_test::run(&options),
         Task::ClusterBench(options) => cluster_test::bench(&options),
         Task::ChaosBroken => broken::run(),
         Task::Sim { arguments } => sim::run(&arguments),

@@ -45,3 +45,45 @@ impl Retention {
         expired
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Backup N of `states` has id N and started at second N; the time is second 100.
+    fn expired(states: &str, count: u32, age_s: Option<u64>) -> Vec<BackupId> {
+        let summary = |(id, letter): (u32, char)| Summary {
+            id: id.into(),
+            state: match letter {
+                'C' => BackupState::Completed,
+                'I' => BackupState::Incomplete,
+                'P' => BackupState::InProgress,
+                _ => BackupState::Failed,
+            },
+            created_at_ms: (letter != '?').then_some(i64::from(id) * 1_000),
+        };
+        let backups: Vec<_> = (1..).zip(states.chars()).map(summary).collect();
+        let count = NonZeroU32::new(count).unwrap();
+        Retention { count, age: age_s.map(Duration::from_secs) }.expired(&backups, 100_000)
+    }
+
+    #[test]
+    fn only_completed_backups_count() {
+        assert_eq!(expired("CCCC", 2, None), [1, 2]);
+        assert_eq!(expired("CFCFICFFP", 2, None), [1, 2]);
+        assert_eq!(expired("CFIFP", 1, None), [0; 0]);
+    }
+
+    #[test]
+    fn the_last_completed_backup_outlives_its_age() {
+        assert_eq!(expired("CCFF", 1, Some(1)), [1]);
+        assert_eq!(expired("CCCCC", 1, Some(98)), [1, 2]);
+        assert_eq!(expired("CCCCC", 4, Some(98)), [1]);
+    }
+
+    #[test]
+    fn failures_do_not_pile_up_and_unreadable_backups_stay() {
+        assert_eq!(expired("CFFFFFFFFFFFF", 1, None), [2, 3]);
+        assert_eq!(expired("?PCC", 1, None), [3]);
+    }
+}

@@ -101,3 +101,52 @@ impl Schedule {
         tick..self.next_after(now_ms).unwrap_or(i64::MAX)
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn ms(time: &str) -> i64 {
+        format!("2026-{time}:00Z").parse::<jiff::Timestamp>().unwrap().as_millisecond()
+    }
+
+    #[test]
+    fn an_interval_is_aligned_to_the_epoch() {
+        let schedule = Schedule::every(Duration::from_secs(6 * 3_600)).unwrap();
+        for now in [ms("03-04T06:00"), ms("03-04T09:13"), ms("03-04T12:00") - 1] {
+            assert_eq!(schedule.period(now), ms("03-04T06:00")..ms("03-04T12:00"));
+        }
+        assert!(Schedule::every(Duration::from_millis(999)).is_err());
+        assert!(Schedule::every(Duration::MAX).is_err());
+    }
+
+    #[test]
+    fn cron_has_five_or_six_fields_and_a_zone() {
+        // A Wednesday.
+        let now = ms("03-04T09:13");
+        for (text, from, to) in [
+            ("0 2 * * *", "03-04T02:00", "03-05T02:00"),
+            ("0 */5 * * * *", "03-04T09:10", "03-04T09:15"),
+            ("@weekly", "03-01T00:00", "03-08T00:00"),
+            ("CRON_TZ=Europe/Berlin 0 2 * * *", "03-04T01:00", "03-05T01:00"),
+            ("0 0 3 * FRI", "03-03T00:00", "03-06T00:00"),
+            ("0 0 0 13 * FRI", "02-13T00:00", "03-13T00:00"),
+        ] {
+            assert_eq!(Schedule::cron(text).unwrap().period(now), ms(from)..ms(to), "{text}");
+        }
+    }
+
+    #[test]
+    fn an_invalid_expression_is_rejected_with_its_cause() {
+        for (text, cause) in [
+            ("daily", "neither an interval"),
+            ("", "neither an interval"),
+            ("0 25 * * *", "hour"),
+            ("0 0 31 4 *", "matches no date"),
+            ("CRON_TZ=Mars 0 2 * * *", "time zone"),
+        ] {
+            let error = Schedule::cron(text).unwrap_err();
+            assert!(error.contains(cause), "{text}: {error}");
+        }
+    }
+}

@@ -162,3 +162,41 @@ impl Scheduler {
         Ok(if expired.len() > limits::BACKUP_CLEANUP_BATCH { 0 } else { limits::BACKUP_CLEANUP_MS })
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use BackupState::{Completed, Failed, InProgress, Incomplete};
+
+    use super::*;
+
+    /// The period is the second day; times are seconds from its start.
+    fn needs(backups: &[(BackupState, i64)], now_s: i64) -> Need {
+        const DAY_MS: i64 = 86_400_000;
+        let summary = |(id, (state, at_s)): (u64, &(BackupState, i64))| Summary {
+            id,
+            state: *state,
+            created_at_ms: Some(DAY_MS + at_s * 1_000),
+        };
+        let backups: Vec<_> = (1..).zip(backups).map(summary).collect();
+        match need(&(DAY_MS..2 * DAY_MS), &backups, DAY_MS + now_s * 1_000) {
+            Need::WaitUntil(at_ms) => Need::WaitUntil((at_ms - DAY_MS) / 1_000),
+            other => other,
+        }
+    }
+
+    #[test]
+    fn a_period_needs_one_completed_backup() {
+        assert_eq!(needs(&[], 0), Need::Backup);
+        assert_eq!(needs(&[(Completed, -1)], 5_000), Need::Backup);
+        assert_eq!(needs(&[(Completed, 0), (Failed, 9)], 5_000), Need::Nothing);
+        assert_eq!(needs(&[(InProgress, -1)], 0), Need::WaitUntil(2));
+    }
+
+    #[test]
+    fn failed_attempts_are_retried_with_backoff() {
+        assert_eq!(needs(&[(Incomplete, 0)], 29), Need::WaitUntil(30));
+        assert_eq!(needs(&[(Incomplete, 0)], 30), Need::Backup);
+        assert_eq!(needs(&[(Incomplete, 0), (Failed, 30)], 31), Need::WaitUntil(90));
+        assert_eq!(needs(&[(Failed, 0); 70], 1), Need::WaitUntil(3_600));
+    }
+}

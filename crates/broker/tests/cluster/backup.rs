@@ -26,7 +26,7 @@ async fn take(node: &RunningNode, id: u64) -> Result<(), Refusal> {
 }
 
 /// Waits for the end of a backup.
-async fn ended(node: &RunningNode, id: u64) -> BackupStatus {
+pub(crate) async fn ended(node: &RunningNode, id: u64) -> BackupStatus {
     let ending = async {
         loop {
             match manage(node, BackupCall::Get { id }).await {

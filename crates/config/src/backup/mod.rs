@@ -1,5 +1,7 @@
 //! The backup store, schedule and retention.
 
+#[cfg(test)]
+mod tests;
 mod values;
 mod zeebe;
 

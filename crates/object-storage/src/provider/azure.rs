@@ -70,3 +70,33 @@ fn connection_string(text: &str) -> Result<Vec<(Key, String)>, String> {
     let given = keys.into_iter().filter_map(|(name, key)| Some((key, field(name)?.to_owned())));
     Ok(given.chain([(Key::Endpoint, server)]).collect())
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_connection_string_gives_account_endpoint_and_credentials() {
+        for (text, expected) in [
+            ("AccountName=a;AccountKey=aw==", ["a", "https://a.blob.core.windows.net", "aw==", ""]),
+            ("accountname=a;EndpointSuffix=cn.test;", ["a", "https://a.blob.cn.test", "", ""]),
+            (
+                "BlobEndpoint=https://a.blob.test/;SharedAccessSignature=sv=1&sig=x",
+                ["a", "https://a.blob.test", "", "sv=1&sig=x"],
+            ),
+            (
+                "BlobEndpoint=http://127.0.0.1:9/dev/;AccountKey=aw==",
+                ["dev", "http://127.0.0.1:9/dev", "aw==", ""],
+            ),
+        ] {
+            let builder =
+                builder(&StoreConfig::of("az://c", &[("AZURE_STORAGE_CONNECTION_STRING", text)]))
+                    .unwrap();
+            let keys = [Key::AccountName, Key::Endpoint, Key::AccessKey, Key::SasKey];
+            assert_eq!(
+                keys.map(|key| builder.get_config_value(&key).unwrap_or_default()),
+                expected
+            );
+        }
+    }
+}

@@ -72,3 +72,30 @@ fn endpoint(text: &str) -> Result<Url, String> {
 fn base(url: &Url) -> &str {
     url.as_str().trim_end_matches('/')
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn invalid_settings_are_explained_without_their_secrets() {
+        let account = ("AZURE_STORAGE_ACCOUNT", "a");
+        for (url, variables, cause) in [
+            ("s3://b", &[("AWS_SECRET_ACCESS_KEY", "hush")][..], "AWS_ACCESS_KEY_ID"),
+            ("s3://b", &[("AWS_ENDPOINT_URL", "hush:9000")], "not a URL"),
+            ("s3://b", &[("AWS_ENDPOINT_URL", "https://a:hush@h")], "has credentials"),
+            ("s3://b", &[("AWS_REGION", "eu west")], "not a region"),
+            ("s3://b", &[("AWS_CA_BUNDLE", "/missing.pem")], "/missing.pem"),
+            ("gs://b", &[("GOOGLE_APPLICATION_CREDENTIALS", "/missing.json")], "/missing.json"),
+            ("gs://b", &[("GOOGLE_SERVICE_ACCOUNT_KEY", r#""hush\nhush""#)], "service account"),
+            ("az://c", &[], "AZURE_STORAGE_ACCOUNT"),
+            ("az://c", &[account, ("AZURE_STORAGE_KEY", "hush!")], "Access Key"),
+            ("az://c", &[("AZURE_STORAGE_CONNECTION_STRING", "hush")], "connection string"),
+        ] {
+            let config = StoreConfig::of(url, variables);
+            let error = config.check().unwrap_err();
+            assert!(error.contains(cause), "{variables:?}: {error}");
+            assert!(!format!("{error}{config:?}").contains("hush"), "{error}");
+        }
+    }
+}

@@ -44,3 +44,26 @@ pub(super) fn builder(config: &StoreConfig) -> Result<AmazonS3Builder, String> {
     }
     Ok(builder.with_bucket_name(bucket))
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn path_style_is_the_default_with_an_endpoint_or_dots() {
+        for (url, endpoint, path_style, expected) in [
+            ("s3://b", None, None, (None, "true")),
+            ("s3://b.c", None, None, (None, "false")),
+            ("s3://b", None, Some(true), (None, "false")),
+            ("s3://b", Some("http://h.test:9/"), None, (Some("http://h.test:9"), "false")),
+            ("s3://b", Some("https://h.test"), Some(false), (Some("https://b.h.test"), "true")),
+        ] {
+            let variables = [("AWS_ENDPOINT_URL", endpoint.unwrap_or_default())];
+            let builder =
+                builder(&StoreConfig { path_style, ..StoreConfig::of(url, &variables) }).unwrap();
+            let [endpoint, is_virtual] = [Key::S3Endpoint, Key::VirtualHostedStyleRequest]
+                .map(|key| builder.get_config_value(&key));
+            assert_eq!((endpoint.as_deref(), is_virtual.unwrap().as_str()), expected);
+        }
+    }
+}

@@ -2,6 +2,8 @@
 
 mod download;
 mod listing;
+#[cfg(test)]
+mod tests;
 mod upload;
 
 use std::io::{self, ErrorKind, Read};
