@@ -1,12 +1,12 @@
 //! What the broker counts and measures, through the `metrics` facade.
 //!
-//! Each has a row in `docs/operating/metrics.md`. The journal's figures are read when
-//! [`crate::RunningNode::publish_metrics`] is called.
+//! Each has a row in `docs/operating/metrics.md`. The gauges of the whole node are sampled by
+//! [`crate::RunningNode::publish_metrics`].
 
 use std::collections::HashMap;
 
 use metrics::{Counter, Gauge, Histogram, counter, gauge, histogram};
-use skep_protocol::{ErrorType, PartitionId, Payload, Record};
+use skep_protocol::{ElementType, ErrorType, PartitionId, Payload, ProcessInstanceIntent, Record};
 
 /// Bounds of the histograms here that do not measure time, with their names.
 pub const BUCKETS: &[(&str, &[f64])] = &[
@@ -64,6 +64,9 @@ pub(crate) struct PartitionMetrics {
     pub(crate) replayed: Counter,
     pub(crate) replay_time: Gauge,
     pub(crate) jobs_pushed: Counter,
+    instances_started: Counter,
+    instances_completed: Counter,
+    instances_terminated: Counter,
     /// Of each error type that there ever was an incident of.
     incidents: HashMap<ErrorType, Gauge>,
 }
@@ -72,7 +75,11 @@ impl PartitionMetrics {
     pub(crate) fn new(partition: PartitionId) -> Self {
         let partition = partition.to_string();
         let label = || [("partition", partition.clone())];
+        let instances = |event: &'static str| counter!("skep_process_instances_total", "partition" => partition.clone(), "event" => event);
         Self {
+            instances_started: instances("started"),
+            instances_completed: instances("completed"),
+            instances_terminated: instances("terminated"),
             commands: HashMap::new(),
             records: counter!("skep_records_total", &label()),
             processing: histogram!("skep_processing_seconds", &label()),
@@ -123,6 +130,38 @@ impl PartitionMetrics {
             let count =
                 by_type.iter().find(|(of, _)| of == error_type).map_or(0, |(_, count)| *count);
             gauge.set(figure(count));
+        }
+    }
+
+    /// Counts the event if it starts or ends a process instance.
+    pub(crate) fn element_event(&self, intent: ProcessInstanceIntent, element: ElementType) {
+        let counter = match (element, intent) {
+            (ElementType::Process, ProcessInstanceIntent::ElementActivated) => {
+                &self.instances_started
+            }
+            (ElementType::Process, ProcessInstanceIntent::ElementCompleted) => {
+                &self.instances_completed
+            }
+            (ElementType::Process, ProcessInstanceIntent::ElementTerminated) => {
+                &self.instances_terminated
+            }
+            _ => return,
+        };
+        counter.increment(1);
+    }
+
+    /// Zeroes the gauges of a replica that has stopped. Its series remain until the process exits.
+    pub(crate) fn reset(&mut self) {
+        self.incidents(&[]);
+        for gauge in [
+            &self.leader,
+            &self.requests_queued,
+            &self.requests_in_flight,
+            &self.requests_limit,
+            &self.rounds_in_flight,
+            &self.dirty_bytes,
+        ] {
+            gauge.set(0.0);
         }
     }
 

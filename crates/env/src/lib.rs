@@ -26,6 +26,7 @@ mod random;
 mod rfc3339;
 pub mod simulation;
 pub mod task;
+pub mod usage;
 pub mod watch;
 
 pub use clock::{ChangeListener, Clock, ControlledClock, SystemClock};

@@ -16,6 +16,8 @@ use crate::pem::{self, Certificate, seconds, timestamp};
 
 /// When the first certificate of a file expires; labels `port` and `kind`.
 const EXPIRY: &str = "skep_tls_expiry_timestamp_seconds";
+/// The validity period of that certificate; labels `port` and `kind`.
+const LIFETIME: &str = "skep_tls_lifetime_seconds";
 /// 1 while changed files cannot be loaded; label `port`.
 const RELOAD_FAILED: &str = "skep_tls_reload_failed";
 
@@ -135,8 +137,10 @@ impl<T: Clone + Send + 'static> Reloading<T> {
         gauge!(RELOAD_FAILED, "port" => port).set(u8::from(state.error.is_some()));
         let may_warn = now >= state.next_warning;
         for expiry in &state.expiries {
-            let Certificate { not_after, subject, .. } = &expiry.certificate;
+            let Certificate { not_before, not_after, subject, .. } = &expiry.certificate;
             gauge!(EXPIRY, "port" => port, "kind" => expiry.kind).set(*not_after as f64);
+            gauge!(LIFETIME, "port" => port, "kind" => expiry.kind)
+                .set((not_after - not_before) as f64);
             if may_warn && expiry.is_near(now) {
                 state.next_warning = now + EXPIRY_WARNING_INTERVAL.as_secs() as i64;
                 tracing::warn!(

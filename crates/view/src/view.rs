@@ -228,12 +228,24 @@ impl View {
 
     /// Changes what there is of a partition, and closes the database that was there.
     pub(crate) fn set_seat(&self, number: PartitionId, seat: Option<Seat>) {
+        let is_removed = seat.is_none();
         let before = match seat {
             Some(seat) => self.0.partitions.lock().insert(number, seat),
             None => self.0.partitions.lock().remove(&number),
         };
         if let Some(Seat::Open(partition)) = before {
             partition.close();
+        }
+        if is_removed {
+            // Series remain until the process exits, and must not report a replica that has moved away.
+            for name in [
+                "skep_view_lag_records",
+                "skep_view_lag_seconds",
+                "skep_view_incomplete",
+                "skep_view_bytes",
+            ] {
+                metrics::gauge!(name, "partition" => number.to_string()).set(0.0);
+            }
         }
     }
 

@@ -5,6 +5,7 @@ mod control;
 mod data;
 mod exporting;
 mod first_partition;
+mod gauges;
 mod history;
 mod local;
 mod manage;
@@ -46,7 +47,6 @@ use crate::jobs::{
     ActivatedJobs, JobHub, JobStream, JobStreamSpec, JobStreamStatus, JobsAvailable,
 };
 use crate::metadata::{ClusterConfig, replicas_of};
-use crate::metrics::{figure, seconds};
 use crate::node::backups::RunningBackups;
 use crate::node::control::ControlPlane;
 use crate::node::replica::Replicas;
@@ -376,20 +376,6 @@ impl RunningNode {
     #[must_use]
     pub fn job_streams(&self) -> Vec<JobStreamStatus> {
         self.0.hub.status()
-    }
-
-    /// Brings the figures of the journal up to date; call it before metrics are read.
-    pub fn publish_metrics(&self) {
-        let replicas = self.0.replicas.lock();
-        let Some(journal) = replicas.as_ref().map(|replicas| &replicas.parts.data.journal) else {
-            return;
-        };
-        let stats = journal.flushed_stats();
-        metrics::counter!("skep_journal_bytes_total").absolute(stats.bytes);
-        metrics::counter!("skep_journal_fsyncs_total").absolute(stats.fsyncs);
-        metrics::gauge!("skep_journal_fsync_seconds_total").set(seconds(stats.fsync_us_total));
-        metrics::gauge!("skep_journal_fsync_seconds_max").set(seconds(stats.fsync_us_max));
-        metrics::gauge!("skep_journal_disk_bytes").set(figure(journal.disk_bytes()));
     }
 
     /// Stops: other brokers lead what this one led, nothing is accepted any more, what was accepted is

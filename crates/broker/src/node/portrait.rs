@@ -96,7 +96,7 @@ impl Inner {
         }
     }
 
-    fn disk_room(&self) -> Option<DiskRoom> {
+    pub(super) fn disk_room(&self) -> Option<DiskRoom> {
         let (disk, folder) = {
             let replicas = self.replicas.lock();
             let data = &replicas.as_ref()?.parts.data;

@@ -228,6 +228,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
                 reason
             }
         };
+        self.metrics.reset();
         self.parts.status.set_health(PartitionHealth::Dead { reason: reason.clone() });
         self.abandon(&reason);
         for request in self.parts.inbox.close() {
@@ -423,6 +424,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
 
     /// Answers a request that was not processed.
     pub(super) fn refuse(&self, request: Box<Request>, error: BrokerError) {
+        metrics::counter!(crate::metrics::COMMANDS_REFUSED, "reason" => "exhausted").increment(1);
         self.parts.limiter.done(request.bytes, None, self.parts.clock.monotonic_us());
         let _ = request.reply.send(Err(error));
     }

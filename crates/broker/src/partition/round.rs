@@ -239,6 +239,9 @@ impl<E: Processing, R: Replication> Partition<E, R> {
                     Payload::Incident(IncidentIntent::Created, incident) => {
                         round.incidents.push((record.key, incident));
                     }
+                    Payload::ProcessInstance(intent, element) => {
+                        self.metrics.element_event(intent, element.element_type());
+                    }
                     Payload::Purge(PurgeIntent::Purged, purge) => {
                         let (partition, id) = (self.parts.id, purge.purge_id);
                         tracing::info!(partition, id, "purging: all data is deleted");

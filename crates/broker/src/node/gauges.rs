@@ -1,0 +1,90 @@
+//! Sampled metrics of a node: its identity, its knowledge of the cluster, its replicas and its disk.
+
+use std::collections::BTreeSet;
+
+use metrics::{counter, gauge};
+use skep_protocol::PartitionId;
+use skep_view::Phase;
+
+use crate::metrics::{COMMANDS_REFUSED, figure, seconds};
+use crate::node::RunningNode;
+use crate::topology::{PartitionHealth, PartitionRole, Topology};
+
+impl RunningNode {
+    /// Samples the metrics that no event updates; call it about once a second.
+    pub fn publish_metrics(&self) {
+        let topology = self.topology();
+        publish_cluster(&topology);
+        if topology.node_id.is_some() {
+            self.publish_replicas();
+            self.publish_storage();
+        }
+    }
+
+    fn publish_replicas(&self) {
+        let (mut healthy, mut unhealthy, mut dead) = (0, 0, 0);
+        self.0.members.each(|member| match member.status.read().health {
+            PartitionHealth::Healthy => healthy += 1,
+            PartitionHealth::Unhealthy { .. } => unhealthy += 1,
+            PartitionHealth::Dead { .. } => dead += 1,
+        });
+        for (health, count) in [("healthy", healthy), ("unhealthy", unhealthy), ("dead", dead)] {
+            gauge!("skep_replicas", "health" => health).set(figure(count));
+        }
+        let (mut searchable, mut seeding, mut stopped) = (0, 0, 0);
+        for report in self.views() {
+            match report.phase {
+                Phase::Searchable(_) => searchable += 1,
+                Phase::Seeding => seeding += 1,
+                Phase::Stopped(_) => stopped += 1,
+            }
+        }
+        for (state, count) in
+            [("searchable", searchable), ("seeding", seeding), ("stopped", stopped)]
+        {
+            gauge!("skep_views", "state" => state).set(figure(count));
+        }
+        // `rate` misses the first increment of a counter that does not start at 0.
+        for reason in ["exhausted", "unavailable", "paused"] {
+            counter!(COMMANDS_REFUSED, "reason" => reason).increment(0);
+        }
+    }
+
+    fn publish_storage(&self) {
+        if let Some(disk) = self.0.disk_room() {
+            gauge!("skep_disk_free_bytes").set(figure(disk.free));
+            gauge!("skep_disk_size_bytes").set(figure(disk.total));
+        }
+        let replicas = self.0.replicas.lock();
+        let Some(journal) = replicas.as_ref().map(|replicas| &replicas.parts.data.journal) else {
+            return;
+        };
+        let stats = journal.flushed_stats();
+        counter!("skep_journal_bytes_total").absolute(stats.bytes);
+        counter!("skep_journal_fsyncs_total").absolute(stats.fsyncs);
+        gauge!("skep_journal_fsync_seconds_total").set(seconds(stats.fsync_us_total));
+        gauge!("skep_journal_fsync_seconds_max").set(seconds(stats.fsync_us_max));
+        gauge!("skep_journal_disk_bytes").set(figure(journal.disk_bytes()));
+    }
+}
+
+fn publish_cluster(topology: &Topology) {
+    let role = if topology.node_id.is_some() { "broker" } else { "gateway" };
+    let labels = [
+        ("cluster_id", topology.cluster_id.clone()),
+        ("role", role.to_owned()),
+        ("node_id", topology.node_id.map(|id| id.to_string()).unwrap_or_default()),
+        ("version", env!("CARGO_PKG_VERSION").to_owned()),
+    ];
+    gauge!("skep_node_info", &labels).set(1.0);
+    gauge!("skep_cluster_brokers").set(topology.cluster_size);
+    gauge!("skep_cluster_brokers_reachable").set(figure(topology.brokers.len() as u64));
+    // Every node reports every partition: one whose brokers are all down would have no series otherwise.
+    let replicas = topology.brokers.iter().flat_map(|broker| &broker.partitions);
+    let led: BTreeSet<PartitionId> =
+        replicas.filter(|it| it.role == PartitionRole::Leader).map(|it| it.id).collect();
+    for partition in 1..=topology.partition_count {
+        gauge!("skep_partition_has_leader", "partition" => partition.to_string())
+            .set(u8::from(led.contains(&partition)));
+    }
+}
