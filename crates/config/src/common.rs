@@ -14,6 +14,7 @@ use crate::report::Problem;
 use crate::resolver::Resolver;
 use crate::settings::*;
 use crate::tls::TlsConfig;
+use crate::traces::TraceConfig;
 use crate::values::{LogFormat, Secret};
 
 /// Ports, logging and fault injection.
@@ -51,6 +52,8 @@ pub struct CommonConfig {
     pub log_format: LogFormat,
     /// See [`LOG_LEVEL`].
     pub log_level: LogLevel,
+    /// Trace export, if it is enabled.
+    pub traces: Option<TraceConfig>,
     /// Warnings to log once logging is set up.
     pub warnings: Vec<Problem>,
 }
@@ -86,6 +89,7 @@ impl CommonConfig {
             }),
             log_format: resolver.get(&LOG_FORMAT),
             log_level: resolver.get(&LOG_LEVEL),
+            traces: TraceConfig::read(resolver),
             warnings: Vec::new(),
         }
     }

@@ -15,6 +15,7 @@
 //! | `access` | authentication and the access policy, also from Camunda's properties |
 //! | `protection`, `contact_points` | Zeebe settings that would be dangerous to ignore |
 //! | `tls` | the TLS of each port and between nodes, and the TLS settings that Skep lacks |
+//! | `traces` | trace export, from the standard `OTEL_` variables |
 //! | `preflight`, `report` | what `skep config` checks and prints |
 //! | `redact` | keeps credentials out of output |
 //!
@@ -45,6 +46,7 @@ mod spring;
 #[cfg(test)]
 mod tests;
 mod tls;
+mod traces;
 mod values;
 
 pub use access::{AccessConfig, Auth, ClientAuthentication, ClockSkew};
@@ -58,4 +60,5 @@ pub use identity::IdentityConfig;
 pub use preflight::inspect;
 pub use report::{EffectiveValue, Origin, Problem, Report, Source};
 pub use tls::{ClientAuthMode, ClusterTlsMode, PemFile, TlsConfig};
+pub use traces::{OtlpUrl, TraceConfig};
 pub use values::{ByteSize, HostPort, LogFormat, Peers, Secret, WhenFull};

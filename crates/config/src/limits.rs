@@ -12,6 +12,12 @@ pub(crate) const MEMORY_BYTES_MIN: usize = 64 * 1024 * 1024;
 /// Maximum number of partitions at startup: each is a thread with its own log stream.
 pub(crate) const PARTITIONS_MAX: u32 = 256;
 
+/// Largest span queue, spans: at about a kilobyte each, a larger one could exhaust the memory while a collector is down.
+pub(crate) const TRACE_QUEUE_SPANS_MAX: u64 = 1 << 20;
+
+/// Longest timeout or batch delay of the trace export, milliseconds: a day. More is a mistake in the unit.
+pub(crate) const TRACE_MILLISECONDS_MAX: u64 = 86_400_000;
+
 /// Minimum length of the chaos token, bytes: a shorter one could be guessed.
 pub(crate) const CHAOS_TOKEN_BYTES_MIN: usize = 16;
 

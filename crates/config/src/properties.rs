@@ -7,8 +7,8 @@ use crate::limits::SUGGESTION_DISTANCE_MAX;
 use crate::report::{Origin, Source};
 
 /// Prefixes of the environment variables that configure a server.
-const PREFIXES: [&str; 7] =
-    ["SKEP_", "ZEEBE_", "CAMUNDA_", "SERVER_", "MANAGEMENT_", "SPRING_", "LOGGING_"];
+const PREFIXES: [&str; 8] =
+    ["SKEP_", "ZEEBE_", "CAMUNDA_", "SERVER_", "MANAGEMENT_", "SPRING_", "LOGGING_", "OTEL_"];
 
 /// A value with its origin. It has no `Debug`: any value may be a secret.
 #[derive(Clone)]

@@ -351,6 +351,10 @@ pub(crate) const READ_RIGHTS_RECHECK_PAUSE: Duration = Duration::from_millis(500
 /// Changes that a slow reader may be behind: four seconds of them. Then it only hears that there were some.
 pub const CHANGES_BEHIND_MAX: usize = 16;
 
+/// Longest `tracestate` header that is copied into a span, bytes: the minimum that W3C Trace Context asks for. Queued
+/// spans keep it in memory.
+pub(crate) const TRACESTATE_BYTES_MAX: usize = 512;
+
 /// Keys that a page may want to hear of: as many as it shows, and as an address has room for.
 pub const KEYS_WATCHED_MAX: usize = 1_000;
 

@@ -7,6 +7,8 @@
 //! | `identity` | applies the configured identity data and creates the first administrator |
 //! | `tls` | loads the certificates and starts their reloading |
 //! | `logging` | installs the log subscriber and changes log levels at run time |
+//! | `traces` | exports the spans of requests by OTLP |
+//! | `process_metrics` | CPU time and memory of the process as metrics |
 //! | `console` | the web console that `build.rs` embeds |
 //! | `evidence` | records committed entries for `skep chaos soak` (feature `evidence`) |
 //!
@@ -23,6 +25,8 @@ mod identity;
 mod limits;
 pub mod logging;
 mod node;
+mod process_metrics;
 mod tls;
+mod traces;
 
 pub use node::{NO_EVIDENCE, Server, reachable, runtime};

@@ -11,6 +11,21 @@ pub(crate) const IDENTITY_RETRY_PAUSE: Duration = Duration::from_secs(5);
 /// How long the start of a single broker waits for its identity data, so that the first login works.
 pub(crate) const IDENTITY_START_WAIT: Duration = Duration::from_secs(30);
 
+/// How long a shutdown waits for the last spans: a collector that hangs must not use up a pod's grace period.
+pub(crate) const TRACE_FLUSH_TIMEOUT: Duration = Duration::from_secs(3);
+
+/// First pause before a failed trace export is retried. It doubles, so the default timeout allows six attempts.
+pub(crate) const TRACE_RETRY_PAUSE: Duration = Duration::from_millis(250);
+
+/// Shortest time between two warnings about dropped spans: an outage of the collector can last for days.
+pub(crate) const TRACE_WARNING_INTERVAL: Duration = Duration::from_secs(60);
+
+/// Silence during a gRPC export after which the collector is pinged, so that a dead connection is replaced.
+pub(crate) const TRACE_KEEPALIVE_INTERVAL: Duration = Duration::from_secs(30);
+
+/// Characters of a collector's reason for rejecting spans that are logged: enough for a sentence or two.
+pub(crate) const TRACE_REASON_CHARS: usize = 300;
+
 /// File descriptor limit below which a server warns: every client, partition and peer needs some, and most systems
 /// allow half a million.
 pub(crate) const DESCRIPTORS_FEW: u64 = 1_024;

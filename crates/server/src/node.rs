@@ -10,7 +10,7 @@ use skep_broker::{
     BrokerConfig, BrokerError, DataLocation, Environment, GatewayConfig, RunningNode,
 };
 use skep_env::fault::crash::end_this_process;
-use skep_env::{SystemClock, descriptors};
+use skep_env::{Clock, SystemClock, descriptors};
 use skep_feed::{Reader, Readers};
 use skep_gateway::management::{Chaos, LogControl, Management, MetricsHandle, install_metrics};
 use skep_gateway::server::{
@@ -24,8 +24,10 @@ use crate::console;
 use crate::exporters::{Exporters, Pull};
 use crate::identity::{Identity, Initialized};
 use crate::limits::{DESCRIPTORS_FEW, IDENTITY_START_WAIT, SERVER_THREADS_MAX};
+use crate::process_metrics;
 use crate::tls::Certificates;
-use skep_config::{CommonConfig, GatewaySettings, Secret, ServerConfig, WhenFull};
+use crate::traces::Traces;
+use skep_config::{CommonConfig, GatewaySettings, Secret, ServerConfig, TraceConfig, WhenFull};
 use skep_terminal::failure::Failure;
 
 /// Interval of metrics upkeep; scrapes are less frequent than this.
@@ -42,6 +44,7 @@ pub struct Server {
     /// Background tasks, aborted at shutdown.
     tasks: Vec<JoinHandle<()>>,
     initialized: Initialized,
+    traces: Option<Traces>,
     /// The bound addresses of its ports.
     pub addresses: BoundAddresses,
     /// Whether the binary has the web console.
@@ -128,6 +131,9 @@ impl Server {
         self.running.shutdown().await;
         self.node.shutdown().await;
         self.tasks.iter().for_each(JoinHandle::abort);
+        if let Some(traces) = self.traces {
+            traces.flush().await;
+        }
     }
 }
 
@@ -146,6 +152,7 @@ struct Opened {
     recovery_token: Option<Secret>,
     rate_limits: Option<skep_gateway::TenantRateLimits>,
     metrics: MetricsHandle,
+    traces: Option<TraceConfig>,
     policy: AccessPolicy,
 }
 
@@ -182,6 +189,7 @@ impl Opened {
             recovery_token,
             rate_limits,
             metrics,
+            traces: config.traces.clone(),
             policy,
         })
     }
@@ -200,8 +208,11 @@ impl Opened {
             recovery_token,
             rate_limits,
             metrics,
+            traces,
             policy,
         } = self;
+        let traces = traces.map(|config| Traces::start(&config, &node.topology())).transpose()?;
+        let listeners = listeners.with_tracer(traces.as_ref().map(|it| it.tracer.clone()));
         let address =
             Address { host: addresses.grpc.ip().to_string(), port: addresses.grpc.port() };
         // Request durations use the system clock, even with virtual time.
@@ -229,7 +240,7 @@ impl Opened {
         let running = listeners.trusting(trusted).showing(console).serve(&gateway, management);
         tasks.push(tokio::spawn(metrics_upkeep(node.clone(), metrics.clone())));
         tasks.extend(certificates.watch());
-        Ok(Server { node, running, tasks, initialized, addresses, has_console, metrics })
+        Ok(Server { node, running, tasks, initialized, traces, addresses, has_console, metrics })
     }
 }
 
@@ -342,9 +353,11 @@ fn client_address(config: &ServerConfig, grpc: SocketAddr) -> String {
 
 async fn metrics_upkeep(node: RunningNode, metrics: MetricsHandle) {
     let mut ticks = tokio::time::interval(METRICS_UPKEEP);
+    let started_ms = SystemClock.now_ms();
     loop {
         ticks.tick().await;
         node.publish_metrics();
+        process_metrics::publish(started_ms);
         metrics.upkeep();
         descriptors::replenish();
     }

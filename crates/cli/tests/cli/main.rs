@@ -15,4 +15,5 @@ mod proxy;
 mod server;
 #[cfg(all(feature = "lab", target_os = "linux"))]
 mod testbench;
+mod traces;
 mod zbctl;

@@ -10,6 +10,8 @@ use serde_json::Value;
 pub(crate) struct Server {
     process: Child,
     pub(crate) grpc: String,
+    /// The URL of the REST port, without a path.
+    pub(crate) rest: String,
     pub(crate) management: SocketAddr,
     /// The working directory of the server and of commands.
     folder: tempfile::TempDir,
@@ -18,10 +20,16 @@ pub(crate) struct Server {
 impl Server {
     /// Starts a server with these additional options in a new temporary folder.
     pub(crate) fn start(options: &[&str]) -> Self {
+        Self::start_as("serve", options, &[])
+    }
+
+    /// Starts `serve` or `gateway`, with additional environment variables.
+    pub(crate) fn start_as(role: &str, options: &[&str], variables: &[(&str, &str)]) -> Self {
         let folder = tempfile::tempdir().unwrap();
         let mut process = Command::new(env!("CARGO_BIN_EXE_skep"))
-            .args(["serve", "--grpc-port", "0", "--rest-port", "0", "--management-port", "0"])
+            .args([role, "--grpc-port", "0", "--rest-port", "0", "--management-port", "0"])
             .args(options)
+            .envs(variables.iter().copied())
             .current_dir(folder.path())
             .stdout(Stdio::piped())
             .spawn()
@@ -33,9 +41,10 @@ impl Server {
             lines.find_map(value).unwrap()
         };
         let grpc = banner("gRPC ");
+        let rest = banner("REST ").trim_end_matches("/v2").to_owned();
         let management = banner("management ");
         let management = management.trim_start_matches("http://").split('/').next().unwrap();
-        Self { process, grpc, management: management.parse().unwrap(), folder }
+        Self { process, grpc, rest, management: management.parse().unwrap(), folder }
     }
 
     pub(crate) fn folder(&self) -> &Path {

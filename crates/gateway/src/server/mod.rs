@@ -2,7 +2,7 @@
 //!
 //! `accept` takes connections, `connections` limits them, and `client` serves each. A request
 //! passes through `drain` and `endpoint`, which applies the `origin` policy, and through
-//! `authenticate` before it reaches a transport. `tls` and `cors` have the settings of the same names.
+//! `trace` and `authenticate` before it reaches a transport. `tls` and `cors` have the settings of the same names.
 
 mod accept;
 mod authenticate;
@@ -15,6 +15,7 @@ mod origin;
 mod rest_port;
 mod socket;
 mod tls;
+mod trace;
 
 use std::io;
 use std::net::{IpAddr, SocketAddr};
@@ -23,6 +24,7 @@ use std::time::Duration;
 use axum::Router;
 use axum::response::Response;
 use http::HeaderValue;
+use opentelemetry_sdk::trace::SdkTracer;
 use skep_env::descriptors::OpenFiles;
 use tokio::net::TcpListener;
 use tokio::task::JoinHandle;
@@ -88,6 +90,7 @@ pub struct Listeners {
     trusted: TrustedHosts,
     console: Console,
     authentication: AuthenticationSettings,
+    tracer: Option<SdkTracer>,
 }
 
 /// The addresses that are listened on.
@@ -125,8 +128,19 @@ impl Listeners {
             management: management_address,
             has_tls: PerPort::default(),
         };
-        let (tls, cors, trusted, console, authentication) = Default::default();
-        Ok(Self { grpc, rest, management, addresses, tls, cors, trusted, console, authentication })
+        let (tls, cors, trusted, console, authentication, tracer) = Default::default();
+        Ok(Self {
+            grpc,
+            rest,
+            management,
+            addresses,
+            tls,
+            cors,
+            trusted,
+            console,
+            authentication,
+            tracer,
+        })
     }
 
     /// Serves these ports with TLS.
@@ -153,6 +167,12 @@ impl Listeners {
         Self { authentication, ..self }
     }
 
+    /// Records a span for each gRPC and REST request.
+    #[must_use]
+    pub fn with_tracer(self, tracer: Option<SdkTracer>) -> Self {
+        Self { tracer, ..self }
+    }
+
     /// Serves this console.
     #[must_use]
     pub fn showing(self, console: Console) -> Self {
@@ -173,10 +193,11 @@ impl Listeners {
         let shares = Shares::of(OpenFiles::now());
         let (addresses, trusted) = (self.addresses, self.trusted);
         gateway.listen_on([addresses.rest, addresses.grpc, addresses.management].map(|it| it.ip()));
-        let tls = self.tls;
+        let (tls, tracer) = (self.tls, self.tracer);
         let authentication = Authentication::start(gateway, self.authentication, &management);
         let endpoint = move |purpose, router| {
             let router = authentication.around(purpose, router);
+            let router = trace::around(tracer.as_ref(), purpose, router);
             let (address, tls) = match purpose {
                 Purpose::Grpc => (addresses.grpc, &tls.grpc),
                 Purpose::Rest => (addresses.rest, &tls.rest),

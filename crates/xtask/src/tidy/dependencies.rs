@@ -42,14 +42,14 @@ const LAW: [(&str, &[&str]); 30] = [
         "config",
         &[
             "text", "yaml", "engine", "env", "exporter", "view", "broker", "gateway", "terminal",
-            "tls",
+            "tls", "http",
         ],
     ),
     (
         "server",
         &[
             "protocol", "env", "feed", "exporter", "view", "broker", "gateway", "check",
-            "terminal", "config", "tls",
+            "terminal", "config", "tls", "http",
         ],
     ),
     ("lab", &["http", "terminal", "protocol", "env", "broker", "client", "chaos", "check"]),

@@ -13,6 +13,7 @@ mod modification;
 pub(super) mod outcome;
 mod resources;
 mod result_timeout;
+mod span;
 mod user_tasks;
 
 use std::time::Duration;
@@ -121,7 +122,9 @@ impl Scope {
         match response {
             Response::Accepted { key, position, payload } => {
                 self.gateway().acknowledge(partition, position);
-                Ok(Accepted { key, partition, position, payload: *payload })
+                let accepted = Accepted { key, partition, position, payload: *payload };
+                span::record(&accepted);
+                Ok(accepted)
             }
             Response::Rejected { intent, rejection } => {
                 outcome::not_applied();
