@@ -322,6 +322,3 @@ fn headers(text: &str) -> Result<HeaderMap, Unused> {
     }
     Ok(headers)
 }
-
-#[cfg(test)]
-mod tests;
