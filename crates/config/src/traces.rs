@@ -322,3 +322,6 @@ fn headers(text: &str) -> Result<HeaderMap, Unused> {
     }
     Ok(headers)
 }
+
+#[cfg(test)]
+mod tests;

@@ -22,6 +22,7 @@ mod install;
 mod keycloak;
 mod licence;
 mod lint;
+mod monitoring;
 mod notices;
 mod portable;
 mod server;
@@ -77,6 +78,8 @@ enum Task {
     Compat(compat::Options),
     /// Log in with the official clients and the console against a real Keycloak
     LoginTest(compat::login::Options),
+    /// Run the dashboard's queries and the alert rules on a real Prometheus that scrapes a loaded cluster
+    MonitoringTest(monitoring::Options),
     /// Check the golden files of `skep chaos run --compat` against the real Chaos Toolkit
     ChaosCompat {
         /// Only cases with this in their name
@@ -142,6 +145,7 @@ fn main() -> ExitCode {
         Task::Lint => lint::run(),
         Task::Compat(options) => compat::run(&options),
         Task::LoginTest(options) => compat::login::run(&options),
+        Task::MonitoringTest(options) => monitoring::run(&options),
         Task::ChaosCompat { only, write } => chaos_compat::run(only.as_deref(), write),
         Task::Dist => dist::run(),
         Task::InstallTest => install::run(),

@@ -34,6 +34,12 @@ impl Query {
         ];
         values.iter().fold(self.expression.clone(), |text, (name, value)| text.replace(name, value))
     }
+
+    /// Without the constant that a panel shows for a feature that is off or an event that has not happened.
+    pub(crate) fn without_fallback(&self) -> Self {
+        let expression = self.expression.split(" or on () ").next().unwrap().to_owned();
+        Self { title: self.title.clone(), expression }
+    }
 }
 
 pub(crate) fn root() -> PathBuf {

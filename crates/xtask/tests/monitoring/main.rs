@@ -1,7 +1,19 @@
-//! Tests of `deploy/monitoring`.
+//! Tests of `deploy/monitoring`. The quick ones are here; `cargo xtask monitoring-test` also runs `live`.
+#![allow(clippy::disallowed_methods, reason = "starts real processes and waits for them")]
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
+#[path = "../support/binary.rs"]
+mod binary;
+mod cluster;
 mod files;
+#[path = "../../src/http.rs"]
+#[allow(dead_code, reason = "shared with the tasks")]
+mod http;
+mod live;
+#[path = "../support/look.rs"]
+mod look;
+mod prometheus;
+mod sink;
 
 use std::collections::BTreeSet;
 use std::io::ErrorKind;

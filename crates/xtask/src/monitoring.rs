@@ -1,0 +1,31 @@
+//! `cargo xtask monitoring-test`: the dashboard and the alert rules against a real Prometheus; see `tests/monitoring`.
+
+use std::path::PathBuf;
+
+use crate::shell::{self, Outcome};
+use crate::workspace;
+
+/// Arguments of `monitoring-test`.
+#[derive(clap::Args)]
+pub(crate) struct Options {
+    /// Test this binary instead of a debug build
+    #[arg(long, value_name = "FILE")]
+    binary: Option<PathBuf>,
+    /// Listen on consecutive ports from this one, instead of on free ones
+    #[arg(long, value_name = "PORT")]
+    first_port: Option<u16>,
+}
+
+/// Runs the quick checks and the live test.
+pub(crate) fn run(options: &Options) -> Outcome {
+    let mut command = shell::cargo(&workspace::root());
+    command.args(["test", "--locked", "--package", "skep-xtask", "--test", "monitoring", "--"]);
+    command.args(["--nocapture", "--include-ignored"]);
+    if let Some(binary) = &options.binary {
+        let binary = std::fs::canonicalize(binary)
+            .map_err(|error| format!("cannot find {}: {error}", binary.display()))?;
+        command.env("SKEP_MONITORING_BINARY", binary);
+    }
+    command.envs(options.first_port.map(|port| ("SKEP_MONITORING_FIRST_PORT", port.to_string())));
+    shell::run(&mut command)
+}
