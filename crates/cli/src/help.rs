@@ -39,9 +39,9 @@ const GROUPS: [(&str, &[&str]); 7] = [
         "Jobs and user tasks",
         &["worker", "activate", "complete", "fail", "throw", "update", "assign"],
     ),
-    ("Operations", &["status", "can", "exporters", "backup", "restore"]),
+    ("Operations", &["status", "health", "can", "exporters", "backup", "restore"]),
     ("Testing", &["cluster", "chaos", "zbchaos", "testbench", "bench", "compat"]),
-    ("Shell", &["completion"]),
+    ("Shell", &["completion", "man"]),
 ];
 
 /// Parses the arguments; prints help or a usage error and exits where clap would.
@@ -70,7 +70,8 @@ pub(crate) fn parse() -> Cli {
 
 /// Hides `--tls` and its siblings from commands that connect to nothing, where they would read as server settings.
 fn without_client_flags(root: Command, subcommand: Option<&OsStr>) -> Command {
-    let offline = ["serve", "gateway", "demo", "config", "lint", "restore", "completion"];
+    let offline =
+        ["serve", "gateway", "demo", "config", "health", "lint", "restore", "completion", "man"];
     if !subcommand.is_some_and(|name| offline.iter().any(|it| name == *it)) {
         return root;
     }

@@ -26,6 +26,10 @@ pub(crate) const DEPLOYMENT_BYTES_MAX: usize = 4 * 1024 * 1024 - 256 * 1024;
 /// Files of one deployment; a gateway takes no more.
 pub(crate) const DEPLOYMENT_FILES_MAX: usize = 1_000;
 
+/// How long `skep health` waits for a connection, and then for the response: together less than the image's health
+/// check timeout of 10 s, so that the container engine records the reason.
+pub(crate) const HEALTH_TIMEOUT: Duration = Duration::from_secs(4);
+
 /// Rows of one search request: a gateway rejects a larger page.
 pub(crate) const SEARCH_PAGE_MAX: usize = 10_000;
 

@@ -16,6 +16,7 @@
 //! | `protection`, `contact_points` | Zeebe settings that would be dangerous to ignore |
 //! | `tls` | the TLS of each port and between nodes, and the TLS settings that Skep lacks |
 //! | `preflight`, `report` | what `skep config` checks and prints |
+//! | `management` | where `skep health` finds the management port |
 //! | `redact` | keeps credentials out of output |
 //!
 //! *Never:* a write, a socket or a secret in a message.
@@ -32,6 +33,7 @@ mod flags;
 mod gateway;
 mod identity;
 mod limits;
+mod management;
 mod preflight;
 mod properties;
 mod protection;
@@ -55,6 +57,7 @@ pub use exporters::ExporterSettings;
 pub use flags::{AnyOptions, GatewayOptions, Options, ServerOptions};
 pub use gateway::GatewaySettings;
 pub use identity::IdentityConfig;
+pub use management::ManagementPort;
 pub use preflight::inspect;
 pub use report::{EffectiveValue, Origin, Problem, Report, Source};
 pub use tls::{ClientAuthMode, ClusterTlsMode, PemFile, TlsConfig};

@@ -22,6 +22,8 @@ const OTHER_VARIABLES: &[&str] = &[
     "SKEP_ADDRESS",
     "SKEP_CONFIG",
     "SKEP_CLUSTER_DIR",
+    // The container image sets it, and also runs standalone gateways.
+    "SKEP_DATA_DIR",
     "SKEP_MANAGEMENT",
     "SKEP_CHAOS_QUIET",
     "SKEP_CHAOS_RUN",

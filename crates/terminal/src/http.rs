@@ -7,7 +7,7 @@ use serde_json::Value;
 use skep_client::{AccessProblem, Credentials};
 pub use skep_http::Response;
 use skep_http::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, HeaderValue};
-use skep_http::tls::{Problem, Tls, Verification};
+use skep_http::tls::Problem;
 use skep_http::{Client, Endpoint, ErrorKind, Method, Options, Proxies, Request, StatusCode};
 
 use crate::access;
@@ -138,8 +138,7 @@ impl Server {
         if self.tls.is_some() {
             return Ok(());
         }
-        let tls = Some(Tls { verification: Verification::None, ..Tls::default() });
-        let probe = Self { tls, credentials: Credentials::default(), ..self.clone() };
+        let probe = self.clone().with_unverified_tls();
         let has_tls = match probe.send(("GET", "/"), None, timeout) {
             Ok(outcome) => !outcome.is_err_and(|error| error.is_unsent()),
             Err(failure) => failure.is(AccessProblem::ClientCertificate),

@@ -5,7 +5,7 @@ use std::net::{IpAddr, SocketAddr, SocketAddrV4, ToSocketAddrs};
 
 use skep_client::{Client, ClientBuilder, Credentials};
 pub use skep_http::tls::Stream;
-use skep_http::tls::Tls;
+use skep_http::tls::{Tls, Verification};
 
 use crate::access;
 use crate::address::Address;
@@ -85,6 +85,13 @@ impl Server {
     pub fn with_port(mut self, port: u16) -> Self {
         self.address.port = port;
         self
+    }
+
+    /// The same port over TLS, without verifying its certificate, and therefore without credentials.
+    #[must_use]
+    pub fn with_unverified_tls(self) -> Self {
+        let tls = Some(Tls { verification: Verification::None, ..Tls::default() });
+        Self { tls, credentials: Credentials::default(), ..self }
     }
 
     /// The same port with other credentials.

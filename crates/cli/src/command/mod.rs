@@ -21,10 +21,12 @@ mod evaluate;
 mod exporters;
 mod fail;
 mod gateway;
+mod health;
 #[cfg(all(feature = "lab", target_os = "linux"))]
 mod lab;
 mod lint;
 mod list;
+mod man;
 mod migrate;
 mod modify;
 mod publish;
@@ -63,6 +65,8 @@ pub(crate) enum Command {
     Lab(lab::LabCommand),
     /// Show the cluster topology: brokers, partitions and leaders
     Status(status::StatusArgs),
+    /// Check the health of the server on this machine or in this container
+    Health(health::HealthArgs),
     /// Check whether a user or client has a permission, and show why
     Can(can::CanArgs),
     /// Validate BPMN, DMN and form files offline
@@ -144,6 +148,8 @@ pub(crate) enum Command {
     Restore(Box<restore::RestoreArgs>),
     /// Print a shell completion script
     Completion(completion::CompletionArgs),
+    /// Write the man pages of all commands
+    Man(man::ManArgs),
 }
 
 impl Command {
@@ -158,6 +164,8 @@ impl Command {
             Self::Config(command) => command.run(format),
             Self::Demo(args) => args.run(),
             Self::Completion(args) => args.run(),
+            Self::Man(args) => args.run(format),
+            Self::Health(args) => args.run(format),
             Self::Lint(args) => args.run(format),
             Self::Restore(args) => args.run(format),
             Self::Exporters(args) => args.run(format),
@@ -205,6 +213,8 @@ impl Command {
             Self::Config(command) => command.run(format),
             Self::Demo(args) => args.run(),
             Self::Completion(args) => args.run(),
+            Self::Man(args) => args.run(format),
+            Self::Health(args) => args.run(format),
             Self::Lint(args) => args.run(format),
             Self::Restore(args) => args.run(format),
             Self::Exporters(args) => args.run(format),

@@ -8,6 +8,7 @@ mod cluster;
 mod cluster_tls;
 mod connecting;
 mod exporters;
+mod health;
 mod identity;
 mod instances;
 mod models;
