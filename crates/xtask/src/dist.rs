@@ -1,85 +1,94 @@
-//! `cargo xtask dist`: an archive of the program, as others install it without a toolchain.
+//! `cargo xtask dist`: the archive, the Debian package and the container image, with their checksums.
 
-use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
+use crate::package::files::{self, file_name};
+use crate::package::{Contents, archive, debian, image};
 use crate::shell::{self, Outcome};
-use crate::{compat, notices, workspace};
+use crate::workspace;
 
-/// Shells with a file of completions, named as each of them looks for it.
-const COMPLETIONS: [(&str, &str); 3] =
-    [("bash", "skep.bash"), ("zsh", "_skep"), ("fish", "skep.fish")];
-
-/// What the README's commands and its reader need.
-const FROM_REPOSITORY: [&str; 4] = ["README.md", "LICENSE", "models/bench", "models/order"];
-
-/// Makes the archive and says where it is.
-pub(crate) fn run() -> Outcome {
-    let archive = make()?;
-    let bytes = fs::metadata(&archive).map_err(|error| failed(&archive, &error))?.len();
-    println!("{} ({} MB)", archive.display(), bytes.div_ceil(1_000_000));
-    Ok(())
+/// Arguments of `cargo xtask dist`.
+#[derive(clap::Args)]
+pub(crate) struct Options {
+    /// Package this build of the checkout instead of making a release build
+    #[arg(long, value_name = "FILE")]
+    binary: Option<PathBuf>,
+    /// Build only this package; may be given several times
+    #[arg(long, value_name = "FORMAT")]
+    only: Vec<Format>,
 }
 
-/// Builds the program and packs it: stripped, with completions and the notices of what is in it.
-pub(crate) fn make() -> Result<PathBuf, String> {
-    let root = workspace::root();
-    let metadata = workspace::metadata(false)?;
-    let package = metadata.packages.iter().find(|package| package.name == "skep-cli");
-    let version = &package.ok_or("the workspace has no skep-cli")?.version;
-    let built = compat::build(&root, &metadata.target_directory, true)?;
-    let machine = machine(&root)?;
-    let name = format!("skep-{version}-{machine}");
-    let dist = metadata.target_directory.join("dist");
-    let folder = dist.join(&name);
-    if folder.exists() {
-        fs::remove_dir_all(&folder).map_err(|error| failed(&folder, &error))?;
-    }
-    let completions = folder.join("completions");
-    fs::create_dir_all(&completions).map_err(|error| failed(&completions, &error))?;
-    let program = folder.join("skep");
-    copy(&built, &program)?;
-    shell::run(Command::new("strip").arg(&program))?;
-    for (shell, file) in COMPLETIONS {
-        let script = shell::output(Command::new(&program).args(["completion", shell]))?;
-        write(&completions.join(file), &script)?;
-    }
-    for path in FROM_REPOSITORY {
-        copy(&root.join(path), &folder.join(path))?;
-    }
-    write(&folder.join("NOTICES.txt"), &notices::of(&root, "skep-cli", &machine)?)?;
-    let archive = dist.join(format!("{name}.tar.gz"));
-    shell::run(Command::new("tar").arg("-czf").arg(&archive).arg("-C").arg(&dist).arg(&name))?;
-    Ok(archive)
+#[derive(Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
+enum Format {
+    Archive,
+    Deb,
+    Image,
 }
 
-/// What this machine is called by cargo, such as `x86_64-unknown-linux-gnu`.
-fn machine(root: &Path) -> Result<String, String> {
-    let said = shell::output(shell::cargo(root).arg("-vV"))?;
-    let line = said.lines().find_map(|line| line.strip_prefix("host: "));
-    line.map(str::to_owned).ok_or_else(|| "cargo -vV names no host".to_owned())
-}
-
-/// Copies a file, or a folder with all that is in it.
-pub(crate) fn copy(from: &Path, to: &Path) -> Outcome {
-    if !from.is_dir() {
-        if let Some(folder) = to.parent() {
-            fs::create_dir_all(folder).map_err(|error| failed(folder, &error))?;
-        }
-        return fs::copy(from, to).map(|_| ()).map_err(|error| failed(from, &error));
-    }
-    for entry in fs::read_dir(from).map_err(|error| failed(from, &error))? {
-        let entry = entry.map_err(|error| failed(from, &error))?;
-        copy(&entry.path(), &to.join(entry.file_name()))?;
+/// Replaces `target/dist`.
+pub(crate) fn run(options: &Options) -> Outcome {
+    for package in make(options.binary.as_deref(), &formats(&options.only)?)? {
+        println!("{} ({} MB)", package.display(), files::size(&package)?.div_ceil(1_000_000));
     }
     Ok(())
 }
 
-fn write(path: &Path, text: &str) -> Outcome {
-    fs::write(path, text).map_err(|error| failed(path, &error))
+/// Makes a release build and only its archive.
+pub(crate) fn archive() -> Result<PathBuf, String> {
+    Ok(make(None, &[Format::Archive])?.remove(0))
 }
 
-fn failed(path: &Path, error: &std::io::Error) -> String {
-    format!("{}: {error}", path.display())
+/// The folder of the packages.
+pub(crate) fn folder() -> Result<PathBuf, String> {
+    Ok(workspace::metadata(false)?.target_directory.join("dist"))
+}
+
+fn formats(only: &[Format]) -> Result<Vec<Format>, String> {
+    let mut formats = vec![Format::Archive, Format::Deb, Format::Image];
+    formats.retain(|format| only.is_empty() || only.contains(format));
+    if formats == [Format::Archive] || Path::new("/etc/debian_version").exists() {
+        return Ok(formats);
+    }
+    let reason = "they take the libraries of a Debian or Ubuntu system; \
+                  deploy/docker/Dockerfile builds the image elsewhere";
+    if !only.is_empty() {
+        return Err(format!("cannot build a Debian package or an image: {reason}"));
+    }
+    shell::skip_missing("the Debian package and the image", reason)?;
+    Ok(vec![Format::Archive])
+}
+
+fn make(binary: Option<&Path>, formats: &[Format]) -> Result<Vec<PathBuf>, String> {
+    if formats.contains(&Format::Deb) && !shell::is_installed("dpkg-shlibdeps", "--version") {
+        return Err("the Debian package needs dpkg-shlibdeps: apt-get install dpkg-dev".to_owned());
+    }
+    let dist = folder()?;
+    let binary = match binary {
+        Some(binary) => files::canonical(binary)?,
+        None => build(&dist.with_file_name("release"))?,
+    };
+    if files::canonical(&dist).is_ok_and(|dist| binary.starts_with(dist)) {
+        return Err(format!("{} is about to be replaced; move --binary out of it", dist.display()));
+    }
+    files::remove(&dist)?;
+    let contents = Contents::prepare(&binary, &dist)?;
+    let make = |format: &Format| match format {
+        Format::Archive => archive::make(&contents),
+        Format::Deb => debian::make(&contents),
+        Format::Image => image::make(&contents),
+    };
+    let packages = formats.iter().map(make).collect::<Result<Vec<_>, _>>()?;
+    let mut sums = String::new();
+    for package in &packages {
+        sums += &format!("{}  {}\n", files::sha256(package)?, file_name(package));
+    }
+    files::write(&dist.join("SHA256SUMS"), sums)?;
+    Ok(packages)
+}
+
+fn build(release: &Path) -> Result<PathBuf, String> {
+    let mut cargo = shell::cargo(&workspace::root());
+    cargo.args(["build", "--locked", "--release", "--package", "skep-cli"]);
+    shell::run(cargo.env("SKEP_CONSOLE", "required"))?;
+    files::canonical(&release.join("skep"))
 }

@@ -50,7 +50,7 @@ pub(crate) fn run() -> Outcome {
 
     shell::run(&mut cargo(commands::RELEASE, &root))?;
     println!("$ {}", commands::DIST);
-    let archive = dist::make()?;
+    let archive = dist::archive()?;
     let unpack = ["--strip-components", "1", "-xzf"];
     shell::run(Command::new("tar").args(unpack).arg(&archive).arg("-C").arg(&unpacked))?;
     test_binary(&unpacked.join("skep"), &unpacked.join("models"))?;

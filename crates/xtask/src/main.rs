@@ -23,6 +23,8 @@ mod keycloak;
 mod licence;
 mod lint;
 mod notices;
+mod package;
+mod package_test;
 mod portable;
 mod server;
 mod shell;
@@ -92,8 +94,10 @@ enum Task {
         #[arg(long)]
         test: bool,
     },
-    /// Build a release archive: target/dist/skep-VERSION-MACHINE.tar.gz
-    Dist,
+    /// Build the archive, the Debian package and the container image in target/dist
+    Dist(dist::Options),
+    /// Check and run the packages in target/dist, the Compose file and the workflows; needs root
+    PackageTest(package_test::Options),
     /// Install from the archive and by cargo install --git, and follow the README with each
     InstallTest,
     /// Kill a server under load repeatedly, and check that no acknowledged command is lost
@@ -143,7 +147,8 @@ fn main() -> ExitCode {
         Task::Compat(options) => compat::run(&options),
         Task::LoginTest(options) => compat::login::run(&options),
         Task::ChaosCompat { only, write } => chaos_compat::run(only.as_deref(), write),
-        Task::Dist => dist::run(),
+        Task::Dist(options) => dist::run(&options),
+        Task::PackageTest(options) => package_test::run(&options),
         Task::InstallTest => install::run(),
         Task::CrashTest { rounds, seed, debug } => crash::run(rounds, seed, debug),
         Task::ClusterTest(options) => cluster_test::test(&options),
