@@ -18,6 +18,7 @@
 //! | `tls` | the TLS of each port and between nodes, and the TLS settings that Skep lacks |
 //! | `traces` | trace export, from the standard `OTEL_` variables |
 //! | `preflight`, `report` | what `skep config` checks and prints |
+//! | `management` | where `skep health` finds the management port |
 //! | `redact` | keeps credentials out of output |
 //!
 //! *Never:* a write, a socket or a secret in a message.
@@ -35,6 +36,7 @@ mod flags;
 mod gateway;
 mod identity;
 mod limits;
+mod management;
 mod preflight;
 mod properties;
 mod protection;
@@ -60,6 +62,7 @@ pub use exporters::ExporterSettings;
 pub use flags::{AnyOptions, GatewayOptions, Options, ServerOptions, StoreOptions};
 pub use gateway::GatewaySettings;
 pub use identity::IdentityConfig;
+pub use management::ManagementPort;
 pub use preflight::inspect;
 pub use report::{EffectiveValue, Origin, Problem, Report, Source};
 pub use tls::{ClientAuthMode, ClusterTlsMode, PemFile, TlsConfig};
