@@ -59,8 +59,19 @@ pub struct Process {
     pub has_inclusive_joins: bool,
     /// Whether something can be compensated.
     pub has_compensation: bool,
+    /// Something in it that earlier releases cannot parse.
+    pub newer_construct: Option<NewerConstruct>,
     /// Warnings that did not stop the deployment (for example dropped empty headers).
     pub warnings: Vec<Violation>,
+}
+
+/// A construct that releases up to commit 11899db reject.
+#[derive(Clone, Debug)]
+pub struct NewerConstruct {
+    /// The element that has it.
+    pub element_id: Arc<str>,
+    /// What it is, for error messages.
+    pub name: &'static str,
 }
 
 /// One flow element, or the process itself.

@@ -12,6 +12,7 @@ mod globals;
 mod listeners;
 mod mappings;
 mod multi_instance;
+mod newer;
 mod origin;
 mod references;
 mod rules;
@@ -108,6 +109,7 @@ fn check_ids(report: &mut Report, definitions: Node<'_>) {
 
 /// Turns a draft without violations into a process; nothing if something is missing.
 fn finish(draft: ProcessDraft<'_>, warnings: Vec<Violation>) -> Option<Process> {
+    let newer_construct = newer::find(&draft);
     let mut elements = Vec::with_capacity(draft.elements.len());
     for element in draft.elements {
         let id: Arc<str> = Arc::from(element.id);
@@ -151,6 +153,7 @@ fn finish(draft: ProcessDraft<'_>, warnings: Vec<Violation>) -> Option<Process> 
     Some(Process {
         has_inclusive_joins,
         has_compensation,
+        newer_construct,
         id: Arc::clone(&root.id),
         name: Arc::clone(&root.name),
         version_tag: draft.version_tag.unwrap_or_default(),

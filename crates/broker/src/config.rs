@@ -11,6 +11,7 @@ use skep_env::{
     TcpNetwork,
 };
 use skep_feed::Readers;
+use skep_protocol::FeatureLevel;
 use skep_storage::StateStore;
 use skep_view::View;
 
@@ -64,6 +65,8 @@ pub struct BrokerConfig {
     pub timeouts: Timeouts,
     /// Time between two comparisons of the replicas of each partition that this node leads; zero for none.
     pub state_check_interval: Duration,
+    /// This broker keeps the feature level from rising above this one. It never lowers it.
+    pub max_feature_level: FeatureLevel,
     /// Where clients reach this node, `host:port`: what topologies show.
     pub client_address: String,
     /// Folder that backups are written to, on a share that every broker of the cluster sees.
@@ -93,6 +96,7 @@ impl Default for BrokerConfig {
             cluster: None,
             timeouts: Timeouts::default(),
             state_check_interval: limits::STATE_CHECK_INTERVAL,
+            max_feature_level: FeatureLevel::LATEST,
             client_address: String::new(),
             backup_dir: None,
             allows_purge: false,

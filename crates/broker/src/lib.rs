@@ -57,6 +57,7 @@
 //! | `jobs` | job streams and long-polling notifications |
 //! | `feed` | readers of the committed log, and log retention for them |
 //! | `divergence` | comparison of the replicas' state digests (ADR 22) |
+//! | `features` | the feature level, which keeps new records off during a rolling upgrade (ADR 32) |
 //! | [`backup`] | a consistent cut through all partitions, and its restore |
 //! | `node` | the process and its replicas, which follow the configuration |
 //!
@@ -68,6 +69,7 @@ pub mod cluster;
 mod config;
 mod divergence;
 mod error;
+mod features;
 mod feed;
 mod inspection;
 mod jobs;
@@ -85,6 +87,7 @@ pub use cluster::{CLUSTER_ID_DEFAULT, ClusterSettings, SettingsError};
 pub use config::{BrokerConfig, DataLocation, Environment, GatewayConfig, NodeClock, OpenState};
 pub use divergence::Divergence;
 pub use error::BrokerError;
+pub use features::{NodeVersion, UpgradeStatus};
 pub use inspection::{Inspection, StateSummary};
 pub use jobs::{ActivatedJobs, JobStream, JobStreamSpec, JobStreamStatus, JobsAvailable};
 pub use node::{
@@ -94,6 +97,7 @@ pub use node::{
 #[cfg(feature = "mutation")]
 pub use skep_engine::mutation;
 pub use skep_engine::{ActivatedJob, Response, read};
+pub use skep_protocol::FeatureLevel;
 pub use timeouts::Timeouts;
 pub use topology::{
     BrokerStatus, DistributionStatus, PartitionHealth, PartitionRole, PartitionStatus, Topology,

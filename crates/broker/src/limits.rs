@@ -277,6 +277,10 @@ pub const CLUSTER_BROKERS_MAX: usize = 64;
 /// Voters of the metadata group: five survive the loss of two, more would only make it slower.
 pub const METADATA_VOTERS_MAX: usize = 5;
 
+/// Interval at which the coordinator checks whether the feature level can rise, until it is the latest. It adds to the
+/// time in which new features are still rejected after the last upgrade.
+pub const FEATURE_LEVEL_POLL_INTERVAL: std::time::Duration = std::time::Duration::from_millis(250);
+
 /// Longest cluster configuration that is read, in bytes. One with 64 brokers and 8191 partitions of
 /// three replicas takes less than 2 MB.
 pub const CLUSTER_CONFIG_BYTES_MAX: u64 = 8 * 1024 * 1024;

@@ -4,7 +4,9 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use skep_broker::{ClusterSettings, Remembered, SettingsError, Timeouts, keeps_history_by_default};
+use skep_broker::{
+    ClusterSettings, FeatureLevel, Remembered, SettingsError, Timeouts, keeps_history_by_default,
+};
 use skep_engine::limits::RunawayLimits;
 use skep_env::OsDisk;
 use skep_terminal::failure::Failure;
@@ -59,6 +61,8 @@ pub struct ServerConfig {
     pub timeouts: Timeouts,
     /// See [`STATE_CHECK_INTERVAL`].
     pub state_check_interval: Duration,
+    /// See [`MAX_FEATURE_LEVEL`].
+    pub max_feature_level: FeatureLevel,
     /// Limits on runaway models.
     pub runaway: RunawayLimits,
     /// See [`EVIDENCE`].
@@ -107,6 +111,7 @@ impl ServerConfig {
             history_when_full: resolver.get(&HISTORY_WHEN_FULL),
             timeouts: timeouts(resolver),
             state_check_interval: resolver.get(&STATE_CHECK_INTERVAL),
+            max_feature_level: resolver.get(&MAX_FEATURE_LEVEL).unwrap_or(FeatureLevel::LATEST),
             runaway: RunawayLimits {
                 instance_tokens: resolver.get(&MAX_INSTANCE_TOKENS).get(),
                 signal_backlog: resolver.get(&MAX_SIGNAL_BACKLOG).get(),

@@ -396,6 +396,11 @@ declare! {
         CLUSTER_ADVERTISE: Option<HostPort> =
             broker("cluster-advertise", "HOST:PORT").default_help("this broker's address in --peers");
 
+        /// Highest feature level that the cluster may rise to; `1` keeps a rollback possible after the last
+        /// node is upgraded
+        MAX_FEATURE_LEVEL: Option<skep_broker::FeatureLevel> =
+            broker("max-feature-level", "NUMBER").default_help("the latest");
+
         /// Join the existing cluster of --peers: wait until this broker is added to it
         JOIN: bool = broker("join", "BOOL")
             .default("false")

@@ -9,6 +9,7 @@ use std::path::PathBuf;
 use std::str::FromStr;
 use std::time::Duration;
 
+use skep_broker::FeatureLevel;
 use skep_gateway::TenantRateLimits;
 use skep_gateway::management::LogLevel;
 use skep_gateway::server::{CorsOrigins, TrustedHosts};
@@ -88,6 +89,13 @@ from_str! {
     u32: "a number from 0 to 4294967295",
     NonZeroU32: "a number from 1 to 4294967295",
     LogLevel: "a log level: off, error, warn, info, debug or trace",
+}
+
+impl Value for FeatureLevel {
+    fn parse(text: &str) -> Result<Self, String> {
+        let level = text.parse().ok().and_then(Self::from_number).filter(|it| *it <= Self::LATEST);
+        level.ok_or_else(|| format!("'{text}' is not a feature level from 1 to {}", Self::LATEST))
+    }
 }
 
 impl Value for bool {

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use skep_protocol::{
-    Caller, Command, Key, NO_KEY, PartitionId, Payload, ProcessInstanceBatchIntent,
+    Caller, Command, FeatureLevel, Key, NO_KEY, PartitionId, Payload, ProcessInstanceBatchIntent,
     ProcessInstanceBatchRecord, Record, RecordType, Rejection, RejectionType, TimerIntent, key,
 };
 
@@ -114,6 +114,7 @@ pub(crate) struct Context<'a> {
     /// Steps that a runaway limit stopped, by root process instance.
     pub(crate) parked: BTreeMap<Key, Vec<Queued>>,
     pub(crate) limits: RunawayLimits,
+    pub(crate) feature_level: FeatureLevel,
     /// Running callers and scopes around them: tokens, flow scope, call activity. The steps of a slice share most of
     /// them. An entry may be stale for the rest of this command, which delays a stop by one slice.
     pub(crate) callers: BTreeMap<Key, (u32, Key, Key)>,
@@ -145,6 +146,7 @@ impl<'a> Context<'a> {
         receivers: &'a mut Receivers,
         settings: Settings,
         limits: RunawayLimits,
+        feature_level: FeatureLevel,
         now_ms: i64,
         request: Option<RequestId>,
         command: &Command,
@@ -165,6 +167,7 @@ impl<'a> Context<'a> {
             parked: BTreeMap::new(),
             callers: BTreeMap::new(),
             limits,
+            feature_level,
             local_commands: VecDeque::new(),
             path: Path::default(),
             outcome,
@@ -243,6 +246,11 @@ impl<'a> Context<'a> {
         rejection: Option<Rejection>,
         payload: Payload,
     ) {
+        // A forgotten check fails this command, instead of stopping every replica of an earlier release.
+        if let Some(reason) = payload.feature().and_then(|it| it.unavailable_at(self.feature_level))
+        {
+            panic!("{reason}");
+        }
         self.bytes += payload.bytes_estimate();
         let record = Record {
             position: self.state.meta.last_position + 1,

@@ -9,7 +9,8 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
 use skep_protocol::{
-    Command, ErrorIntent, ErrorRecord, ErrorType, Key, NO_KEY, PartitionId, Payload, RejectionType,
+    Command, ErrorIntent, ErrorRecord, ErrorType, FeatureLevel, Key, NO_KEY, PartitionId, Payload,
+    Rejection, RejectionType,
 };
 
 use skep_protocol::codec::ENTRY_RECORDS_MAX;
@@ -22,7 +23,7 @@ use crate::limits::{
     OUTCOME_BYTES_MAX, RunawayLimits, SLICE_BYTES_MAX, SLICE_RECORDS_MAX, SLICE_STEPS_MAX,
     SLICE_WORK_MAX,
 };
-use crate::outcome::{Effect, Outcome, RequestId};
+use crate::outcome::{Effect, Outcome, RequestId, Response};
 use crate::problem::Problem;
 use crate::resend::Resending;
 use crate::schedule;
@@ -52,6 +53,7 @@ pub struct Engine {
     receivers: Receivers,
     resending: Resending,
     limits: RunawayLimits,
+    feature_level: FeatureLevel,
     scheduler: schedule::Scheduler,
     stored_position: u64,
     checkpoint: Option<Arc<Checkpoint>>,
@@ -73,6 +75,7 @@ impl Engine {
             receivers: Receivers::default(),
             resending: Resending::default(),
             limits: RunawayLimits::default(),
+            feature_level: FeatureLevel::LATEST,
             scheduler: schedule::Scheduler::default(),
             checkpoint: None,
         })
@@ -81,6 +84,12 @@ impl Engine {
     /// Replaces the default limits on runaway models.
     pub fn set_limits(&mut self, limits: RunawayLimits) {
         self.limits = limits;
+    }
+
+    /// Sets the level that commands are processed at; the default is the latest. Like the time, it is an input of the
+    /// leader's decisions: [`Engine::replay`] does not depend on it.
+    pub fn set_feature_level(&mut self, level: FeatureLevel) {
+        self.feature_level = level;
     }
 
     /// Processes one command as of `now_ms` and adds what it gives to `outcome`, whose records must
@@ -97,6 +106,12 @@ impl Engine {
         outcome: &mut Outcome,
     ) {
         assert!(outcome.records.is_empty(), "the outcome has records of another command");
+        if let Some(rejection) = self.above_level(&command, request.is_some()) {
+            // Not logged: an earlier release could not read the rejection either. Other partitions send again.
+            let response = Response::Rejected { intent: command.payload.intent_name(), rejection };
+            outcome.effects.extend(request.map(|request| Effect::Respond { request, response }));
+            return;
+        }
         crate::target::inherit_tenant(&self.state, &mut command);
         let effects_before = outcome.effects.len();
         let mut attempt = self.attempt(&command, request, now_ms, outcome, SLICE_STEPS_MAX);
@@ -118,6 +133,14 @@ impl Engine {
         }
         outcome.failure = outcome.failure.take().or_else(|| self.state.take_failure());
         self.state.commit();
+    }
+
+    /// Due work and commands of other partitions follow from the state, so their fields are within the level.
+    fn above_level(&self, command: &Command, is_request: bool) -> Option<Rejection> {
+        if !is_request {
+            return command.feature()?.rejection_at(self.feature_level);
+        }
+        command.requested_features().find_map(|it| it.rejection_at(self.feature_level))
     }
 
     fn attempt(
@@ -166,6 +189,7 @@ impl Engine {
             &mut self.receivers,
             self.settings,
             self.limits,
+            self.feature_level,
             now_ms,
             request,
             command,

@@ -6,7 +6,7 @@
 //! commands that are sent to another node.
 //!
 //! To add a value type, change [`value`], [`intent`] and one line in `payload.rs`. The compiler
-//! then asks for its applier in the engine.
+//! then asks for its applier in the engine, and a test for its [`FeatureLevel`].
 //!
 //! # The log
 //!
@@ -24,6 +24,7 @@
 pub mod access;
 mod caller;
 pub mod codec;
+mod feature_level;
 pub mod fields;
 pub mod fnv;
 pub mod intent;
@@ -36,6 +37,7 @@ pub mod value;
 pub mod wire;
 
 pub use caller::Caller;
+pub use feature_level::{Feature, FeatureLevel};
 pub use intent::*;
 pub use key::{Key, NO_KEY, PartitionId};
 pub use payload::{Payload, ValueType};

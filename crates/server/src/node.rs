@@ -292,6 +292,7 @@ fn broker_config(
         memory_bytes: config.memory_bytes,
         runaway: config.runaway,
         state_check_interval: config.state_check_interval,
+        max_feature_level: config.max_feature_level,
         timeouts: config.timeouts,
         backup_dir: config.backup_dir.clone(),
         allows_purge: config.allows_purge,

@@ -167,6 +167,7 @@ impl SimCluster {
                 allows_purge: false,
                 data: DataLocation::Folder("/data".into()),
                 node_id: id.0,
+                max_feature_level: skep_broker::FeatureLevel::LATEST,
                 partitions: config.partitions,
                 memory_bytes: config.memory_bytes,
                 journal_segment_bytes: config.segment_bytes,

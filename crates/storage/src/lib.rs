@@ -21,7 +21,7 @@ pub mod snapshot;
 pub mod state;
 
 pub use crash_points::CRASH_POINTS;
-pub use data_dir::{DataDir, DataDirError, UnfinishedDataDir};
+pub use data_dir::{DataDir, DataDirError, FolderLevel, UnfinishedDataDir};
 pub use journal::{Journal, JournalError, JournalOptions, StreamHandle};
 pub use snapshot::{SnapshotError, SnapshotInfo};
 pub use state::{DiskStore, MemoryStore, StateError, StateStore, StateView, WriteBatch};

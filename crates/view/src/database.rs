@@ -8,6 +8,7 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use rusqlite::backup::Backup;
 use rusqlite::{Connection, OpenFlags, Transaction};
+use skep_protocol::FeatureLevel;
 use tokio::time::Instant;
 
 use crate::analytics::maintenance as rollups;
@@ -20,7 +21,7 @@ use crate::limits::{
     SEARCH_TIME_MAX, STEPS_BETWEEN_LOOKS, WAL_BYTES_KEPT,
 };
 use crate::snapshot::Snapshot;
-use crate::{checksum, erase, files, functions, indexes, schema, states};
+use crate::{checksum, erase, files, functions, indexes, rollback, schema, states};
 
 /// See the module.
 #[derive(Debug)]
@@ -31,6 +32,8 @@ pub(crate) struct Database {
     /// None: in memory, where only one connection sees the database.
     path: Option<PathBuf>,
     has_checksums: bool,
+    /// See [`rollback`]. Changed only while `writer` is locked.
+    allows_rollback: AtomicBool,
     /// A search or a snapshot found damage.
     is_damaged: Arc<AtomicBool>,
     pub(crate) catalog: CatalogCache,
@@ -48,7 +51,12 @@ pub(crate) struct Written {
 impl Database {
     /// Opens or makes the database in this file.
     pub(crate) fn open(path: &Path) -> Result<Self, ViewError> {
-        Self::open_verified(path).map_err(|error| {
+        Self::open_at(path, FeatureLevel::LATEST)
+    }
+
+    /// The same in a cluster at this level: at level 1 the database stays usable by earlier releases, if it is.
+    pub(crate) fn open_at(path: &Path, level: FeatureLevel) -> Result<Self, ViewError> {
+        Self::open_verified(path, level).map_err(|error| {
             // A newer release may have other checksums.
             let flags = OpenFlags::SQLITE_OPEN_READ_ONLY;
             if matches!(error, ViewError::Checksum)
@@ -62,26 +70,32 @@ impl Database {
         })
     }
 
-    fn open_verified(path: &Path) -> Result<Self, ViewError> {
+    fn open_verified(path: &Path, level: FeatureLevel) -> Result<Self, ViewError> {
+        if level == FeatureLevel::V1 && files::size(path) == 0 {
+            // The checksum VFS gives every empty file checksums, so the header is written without it.
+            write_header(&Connection::open(path)?, false)?;
+        }
         let mut connection = checksum::open(path, OpenFlags::default())?;
         let version = schema::version(&connection, &path.display().to_string())?;
         if version == 0 {
-            connection.pragma_update(None, "page_size", 8_192)?;
-            checksum::request_checksums(&connection)?;
-            // What rows leave can be given back to a full disk.
-            connection.pragma_update(None, "auto_vacuum", "INCREMENTAL")?;
+            write_header(&connection, level > FeatureLevel::V1)?;
         }
         connection.pragma_update(None, "journal_mode", "WAL")?;
         connection.pragma_update(None, "synchronous", "NORMAL")?;
         connection.pragma_update(None, "wal_autocheckpoint", LOG_PAGES)?;
         connection.pragma_update(None, "journal_size_limit", WAL_BYTES_KEPT)?;
         connection.pragma_update(None, "cache_size", -CACHE_KIB)?;
-        prepare(&mut connection, version)?;
+        let allows_rollback = prepare(&mut connection, version, level)?.into();
         check_length(&connection, path)?;
         let mut header = [0; 100];
         checksum::read_page(&connection, 0, &mut header)?;
         let has_checksums = checksum::is_enabled(&header);
-        Ok(Self { path: Some(path.to_owned()), has_checksums, ..Self::of(connection) })
+        Ok(Self {
+            path: Some(path.to_owned()),
+            has_checksums,
+            allows_rollback,
+            ..Self::of(connection)
+        })
     }
 
     fn of(writer: Connection) -> Self {
@@ -91,6 +105,7 @@ impl Database {
             writer: Mutex::new(writer),
             path: None,
             has_checksums: false,
+            allows_rollback: AtomicBool::new(false),
             is_damaged,
             catalog,
         }
@@ -99,7 +114,7 @@ impl Database {
     /// One that ends with the process.
     pub(crate) fn in_memory() -> Result<Self, ViewError> {
         let mut connection = Connection::open_in_memory()?;
-        prepare(&mut connection, 0)?;
+        prepare(&mut connection, 0, FeatureLevel::LATEST)?;
         Ok(Self::of(connection))
     }
 
@@ -114,12 +129,25 @@ impl Database {
         let mut connection = Connection::open_in_memory()?;
         Backup::new(&source, &mut connection)?.step(-1)?;
         let version = schema::version(&connection, "the copy")?;
-        prepare(&mut connection, version)?;
+        prepare(&mut connection, version, FeatureLevel::LATEST)?;
         Ok(Self::of(connection))
     }
 
     pub(crate) fn has_checksums(&self) -> bool {
         self.has_checksums
+    }
+
+    /// Whether releases of feature level 1 can open it.
+    pub(crate) fn allows_rollback(&self) -> bool {
+        self.allows_rollback.load(Ordering::Relaxed)
+    }
+
+    /// From now on they refuse it.
+    pub(crate) fn end_rollback(&self) -> Result<(), ViewError> {
+        let mut connection = self.writer.lock();
+        rollback::close(&mut connection)?;
+        self.allows_rollback.store(false, Ordering::Relaxed);
+        Ok(())
     }
 
     /// Whether a search or a snapshot found damage.
@@ -170,6 +198,9 @@ impl Database {
             states::write(transaction, batch, written.is_seeding)?;
             rollups::apply(transaction, batch, written.is_seeding)?;
             batch.write(transaction)?;
+            if self.allows_rollback() {
+                rollback::note_position(transaction, written.position)?;
+            }
             let mut place = transaction.prepare_cached(
                 "UPDATE place SET next_entry = ?1, position = ?2, is_seeding = ?3, entry_after = ?6,
                  time = coalesce(?4, time), since = coalesce(since, ?5)",
@@ -268,6 +299,17 @@ impl Database {
     }
 }
 
+/// The settings that only an empty database takes.
+fn write_header(connection: &Connection, has_checksums: bool) -> rusqlite::Result<()> {
+    connection.pragma_update(None, "page_size", 8_192)?;
+    if has_checksums {
+        checksum::request_checksums(connection)?;
+    }
+    // What rows leave can be given back to a full disk.
+    connection.pragma_update(None, "auto_vacuum", "INCREMENTAL")?;
+    connection.pragma_update(None, "journal_mode", "WAL")
+}
+
 /// Checkpoints and empties the WAL, as far as readers allow. True when the database file has everything.
 fn truncate_wal(connection: &Connection) -> Result<bool, ViewError> {
     connection.busy_timeout(Duration::ZERO)?;
@@ -279,17 +321,31 @@ fn truncate_wal(connection: &Connection) -> Result<bool, ViewError> {
     Ok(done?)
 }
 
-fn prepare(connection: &mut Connection, version: i64) -> Result<(), ViewError> {
+/// Migrates the database; returns whether it allows a rollback.
+fn prepare(
+    connection: &mut Connection,
+    version: i64,
+    level: FeatureLevel,
+) -> Result<bool, ViewError> {
     functions::add(connection)?;
     connection.set_prepared_statement_cache_capacity(80);
-    schema::migrate(connection, version)?;
+    let had_window = version > rollback::USER_VERSION && rollback::schema(connection)?.is_some();
+    let allows_rollback =
+        level == FeatureLevel::V1 && (had_window || version <= rollback::USER_VERSION);
+    schema::migrate(connection, version, allows_rollback || had_window)?;
+    if had_window {
+        rollback::catch_up(connection)?;
+        if !allows_rollback {
+            rollback::close(connection)?;
+        }
+    }
     let bytes = "SELECT page_count * page_size FROM pragma_page_count, pragma_page_size";
     if connection.query_row(bytes, [], |row| row.get::<_, u64>(0))? <= INDEXED_AT_START_BYTES {
         // Maintenance tries again, and reports a failure.
         while indexes::add_next(connection).unwrap_or(false) {}
         while backfill(connection).unwrap_or(false) {}
     }
-    Ok(())
+    Ok(allows_rollback)
 }
 
 /// One step of the backfill of the rollups; false when it was done before.

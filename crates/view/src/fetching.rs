@@ -164,7 +164,7 @@ impl Fetching<'_> {
             return Err(FetchError::Failed("checksum mismatch in its snapshot".to_owned()));
         }
         let database = match &file {
-            Some(file) => Database::open(file.path())?,
+            Some(file) => Database::open_at(file.path(), self.view.feature_level())?,
             None => Database::from_image(image)?,
         };
         let written = database.written()?;

@@ -8,7 +8,7 @@ use std::time::Duration;
 use skep_env::knob;
 use skep_feed::{Entry, Feed, News, Place};
 use skep_protocol::codec::Unread;
-use skep_protocol::{CheckpointIntent, Payload};
+use skep_protocol::{CheckpointIntent, FeatureLevel, Payload};
 use tokio::time::{Instant, sleep_until};
 
 use crate::batch::Batch;
@@ -18,7 +18,7 @@ use crate::coverage::Gap;
 use crate::database::Written;
 use crate::error::ViewError;
 use crate::fetching::{FetchError, Fetching, Replacement, has_room};
-use crate::files::StagedFile;
+use crate::files::{StagedFile, UPGRADED};
 use crate::fold::{fold, is_told};
 use crate::lag::Lag;
 use crate::limits::{
@@ -156,7 +156,16 @@ impl<'a> Filling<'a> {
         let free = self.view.free_bytes();
         self.acknowledge_pause =
             if free < SPACE_TIGHT_BYTES { knob!(WRITE_PAUSE) } else { knob!(ACKNOWLEDGE_PAUSE) };
+        let database = self.partition.database();
+        if database.allows_rollback() && self.view.feature_level() > FeatureLevel::V1 {
+            match database.end_rollback() {
+                // It must not keep the log from being read; the next maintenance tries again.
+                Err(error) if error.is_no_space() => {}
+                ended => ended?,
+            }
+        }
         if self.needs_upgrade
+            && !database.allows_rollback()
             && has_room(free, self.partition.database().bytes())
             && let Some(path) = self.view.path(self.partition.number())
         {
@@ -178,6 +187,16 @@ impl<'a> Filling<'a> {
     }
 
     async fn take_news(&mut self, news: News) -> Result<Option<End>, ViewError> {
+        // A broker with a new disk may create its database before it learns that the cluster is at level 1.
+        if self.place.position == 0
+            && self.view.feature_level() == FeatureLevel::V1
+            && !self.partition.database().allows_rollback()
+            && self.partition.database().since()?.is_none()
+            && let Some(path) = self.view.path(self.partition.number())
+        {
+            let empty = StagedFile::create(&path, UPGRADED)?;
+            return Ok(Some(End::Replaced(Replacement::File(empty))));
+        }
         match news {
             News::Entries(entries) => entries.iter().try_for_each(|entry| self.take(entry))?,
             // Entries without records are gone, and nobody lacks them.

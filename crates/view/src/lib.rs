@@ -8,6 +8,7 @@
 //! |---|---|
 //! | `fold` | turns records into rows |
 //! | `schema` | tables and schema migrations |
+//! | `rollback` | keeps a database usable by the previous release during an upgrade |
 //! | [`entity`] | the searchable entities and their fields |
 //! | `search`, `filter` | translate a search into SQL and choose its indexes |
 //! | [`analytics`] | rollups of counts and durations by definition, element and time |
@@ -62,6 +63,7 @@ mod repair;
 mod report;
 mod restored;
 mod retention;
+mod rollback;
 mod row;
 mod schema;
 mod search;

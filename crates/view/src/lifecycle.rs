@@ -40,9 +40,10 @@ impl View {
             OsDisk.open(path, OpenMode::Create).map_err(ViewError::disk(path))?;
         }
         files::remove_temporary(path)?;
-        let database = Database::open(path)?;
+        let database = Database::open_at(path, self.feature_level())?;
         let (bytes, wanted) = (database.bytes(), Arc::new(()));
         if !database.has_checksums()
+            && !database.allows_rollback()
             && bytes <= UPGRADED_AT_START_BYTES
             && has_room(self.free_bytes(), bytes)
             // After a failure the background upgrade tries again, and reports it.

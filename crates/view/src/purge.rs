@@ -10,7 +10,8 @@ pub(crate) fn clear(transaction: &Transaction<'_>) -> rusqlite::Result<()> {
     transaction.execute("UPDATE place SET rolled_up_from = ?", [i64::MAX])?;
     // Tables with delete triggers go last, when their triggers have nothing left to update.
     let mut tables = transaction.prepare(
-        "SELECT name FROM sqlite_schema t WHERE type = 'table' AND name != 'place' AND name NOT GLOB 'sqlite_*'
+        "SELECT name FROM sqlite_schema t WHERE type = 'table' AND name NOT IN ('place', 'rollback_window')
+         AND name NOT GLOB 'sqlite_*'
          ORDER BY EXISTS (SELECT 1 FROM sqlite_schema WHERE type = 'trigger' AND tbl_name = t.name), name",
     )?;
     let tables = tables.query_map([], |row| row.get(0))?;

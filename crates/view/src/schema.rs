@@ -3,6 +3,7 @@
 use rusqlite::Connection;
 
 use crate::error::ViewError;
+use crate::rollback;
 
 /// The steps from one version to the next; the first makes an empty file one of version 1. What was released is
 /// never changed: a new version is a new step.
@@ -19,7 +20,10 @@ const STEPS: &[&str] = &[
 /// # Errors
 /// When only a newer release knows it: nothing of it was changed.
 pub(crate) fn version(connection: &Connection, path: &str) -> Result<i64, ViewError> {
-    let found: i64 = connection.pragma_query_value(None, "user_version", |row| row.get(0))?;
+    let mut found: i64 = connection.pragma_query_value(None, "user_version", |row| row.get(0))?;
+    if found == rollback::USER_VERSION {
+        found = rollback::schema(connection)?.unwrap_or(found);
+    }
     let known = i64::try_from(STEPS.len()).unwrap_or(i64::MAX);
     if found > known {
         return Err(ViewError::Newer { path: path.to_owned(), found, known });
@@ -27,12 +31,20 @@ pub(crate) fn version(connection: &Connection, path: &str) -> Result<i64, ViewEr
     Ok(found)
 }
 
-/// Brings a database of this version to the newest one.
-pub(crate) fn migrate(connection: &mut Connection, found: i64) -> Result<(), ViewError> {
+/// Brings a database of this version to the newest one; with `allows_rollback`, earlier releases can still open it.
+pub(crate) fn migrate(
+    connection: &mut Connection,
+    found: i64,
+    allows_rollback: bool,
+) -> Result<(), ViewError> {
     for (step, version) in STEPS.iter().zip(1..).filter(|(_, version)| *version > found) {
         let transaction = connection.transaction()?;
         transaction.execute_batch(step)?;
-        transaction.pragma_update(None, "user_version", version)?;
+        if allows_rollback && version > rollback::USER_VERSION {
+            rollback::set_schema(&transaction, version)?;
+        } else {
+            transaction.pragma_update(None, "user_version", version)?;
+        }
         transaction.commit()?;
     }
     Ok(())

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 use skep_env::{Disk, OsDisk};
-use skep_protocol::PartitionId;
+use skep_protocol::{FeatureLevel, PartitionId};
 use tokio::time::Instant;
 
 use crate::ballast::Ballast;
@@ -102,6 +102,7 @@ struct Inner {
     searches: SearchSlots,
     steps: OnceLock<Arc<AtomicU64>>,
     others: Mutex<Option<Arc<dyn Others>>>,
+    feature_level: Mutex<Box<dyn Fn() -> FeatureLevel + Send>>,
     partitions: Mutex<BTreeMap<PartitionId, Seat>>,
 }
 
@@ -148,6 +149,7 @@ impl View {
             searches,
             steps: OnceLock::new(),
             others,
+            feature_level: Mutex::new(Box::new(|| FeatureLevel::LATEST)),
             partitions,
         }))
     }
@@ -220,6 +222,16 @@ impl View {
     /// There are other replicas, which may have what this view lacks.
     pub fn know(&self, others: Arc<dyn Others>) {
         *self.0.others.lock() = Some(others);
+    }
+
+    /// Tells the view how to read the cluster's feature level; the default is the latest. At level 1 its databases stay
+    /// usable by earlier releases.
+    pub fn follow_feature_level(&self, level: impl Fn() -> FeatureLevel + Send + 'static) {
+        *self.0.feature_level.lock() = Box::new(level);
+    }
+
+    pub(crate) fn feature_level(&self) -> FeatureLevel {
+        self.0.feature_level.lock()()
     }
 
     pub(crate) fn others(&self) -> Option<Arc<dyn Others>> {

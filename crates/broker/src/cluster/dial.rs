@@ -113,6 +113,9 @@ async fn attempt(
     if cluster.is_cut(name) {
         return Err(cut());
     }
+    // It is the other node that has to stop.
+    let refused = |refusal| HandshakeError::Refused(Refusal { fatal: false, ..refusal });
+    cluster.admit_level(&theirs).map_err(refused)?;
     if purpose == Purpose::Introduction || cluster.link(name).is_some() {
         return Ok(theirs);
     }
@@ -215,9 +218,14 @@ async fn introduce_to(cluster: &Arc<Cluster>, id: u32) -> Option<Refusal> {
     let mut connection = cluster.parts.network.connect(&address).await.ok()?;
     let mine = cluster.hello(Purpose::Introduction);
     let result = introduce(&mut connection, &mine).await;
-    match result.and_then(|theirs| check_expected(&theirs, Some(id), &address)) {
+    match result.and_then(|theirs| check_expected(&theirs, Some(id), &address).map(|()| theirs)) {
+        Ok(theirs) => {
+            // Learns the level before the replicas start. A node that is too old is reported when it is dialled.
+            let _ = cluster.admit_level(&theirs);
+            None
+        }
         Err(HandshakeError::Refused(refusal)) if refusal.fatal => Some(refusal),
-        _ => None,
+        Err(_) => None,
     }
 }
 

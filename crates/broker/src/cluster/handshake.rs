@@ -182,6 +182,7 @@ mod tests {
             partition_count: 3,
             replication_factor: 3,
             members: 7,
+            levels: crate::features::Levels::LEGACY,
         }
     }
 

@@ -53,7 +53,7 @@ async fn admit(cluster: Arc<Cluster>, mut connection: Connection, stranger: Owne
         return;
     }
     let mine = cluster.hello(theirs.purpose);
-    let refusal = match check(&mine, &theirs) {
+    let refusal = match check(&mine, &theirs).and_then(|()| cluster.admit_level(&theirs)) {
         Err(refusal) => Some(refusal),
         Ok(()) => taken_by_another(&cluster, &theirs).await,
     };

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use skep_env::net::Connection;
 
+use crate::cluster::features::status_frame;
 use crate::cluster::frame::{Frame, Hello};
 use crate::cluster::link::{self, Link, LinkFaults};
 use crate::cluster::metrics::BROKEN;
@@ -17,6 +18,8 @@ impl Cluster {
         let faults = self.parts.faults.clone().map(|points| LinkFaults::new(points, peer.name));
         let link = Link::new(peer, faults);
         self.add_link(&link);
+        // The level may have risen since the handshake.
+        self.drop_if_unsupported(&link);
         link
     }
 
@@ -47,7 +50,7 @@ impl Cluster {
             let _ = link.send(&config_frame(&config));
         }
         if self.parts.name.broker().is_some() {
-            let _ = link.send(&Frame::Status(self.status()));
+            let _ = link.send(&status_frame(link, &self.status()));
         }
         if link.name().broker().is_some() {
             self.tell_streams(link);

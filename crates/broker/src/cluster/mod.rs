@@ -7,6 +7,7 @@
 //! has them, and go back when the link breaks (`serve`).
 
 mod dial;
+mod features;
 pub(crate) mod frame;
 mod handshake;
 pub mod limits;

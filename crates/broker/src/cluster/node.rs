@@ -23,6 +23,7 @@ use crate::cluster::frame::{
 use crate::cluster::link::{Link, Reply, Unsent, name_of};
 use crate::cluster::view::View;
 use crate::cluster::{NoAnswer, ReplicaReceiver, metrics as names};
+use crate::features::Features;
 use crate::jobs::JobHub;
 use crate::metadata::{ClusterConfig, KnownConfig};
 use crate::node::Members;
@@ -39,6 +40,7 @@ pub(crate) struct ClusterParts {
     /// A link that is silent for this long is broken.
     pub(crate) link_silence: Duration,
     pub(crate) known: KnownConfig,
+    pub(crate) features: Arc<Features>,
     pub(crate) members: Arc<Members>,
     pub(crate) hub: Arc<JobHub>,
     /// Present when this node was started for chaos.
@@ -114,6 +116,7 @@ impl Cluster {
             partition_count,
             replication_factor,
             members,
+            levels: self.parts.features.levels(),
         }
     }
 
@@ -291,7 +294,8 @@ impl Cluster {
             replicas.push(ReplicaState { term, status, distributions });
         });
         let sequence = self.sequence.fetch_add(1, Ordering::AcqRel) + 1;
-        NodeStatus { incarnation: self.parts.incarnation, sequence, replicas }
+        let level = self.parts.features.current();
+        NodeStatus { incarnation: self.parts.incarnation, sequence, replicas, level }
     }
 
     /// Asks a node something about management.

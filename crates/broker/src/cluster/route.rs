@@ -116,6 +116,9 @@ impl Cluster {
                 format!("node {leader}, the leader of partition {partition}, is not connected");
             return not_taken(command, reason);
         };
+        if let Some(rejection) = self.reject_unsupported(&link, &command) {
+            return Attempt::Done(Ok(rejection));
+        }
         // It would drop the link at rights, and ignore tenants.
         if link.peer.protocol < PROTOCOL_VERSION_OF_RIGHTS && is_restricted(&command) {
             let reason = format!(

@@ -27,6 +27,7 @@ impl Cluster {
         match frame {
             Frame::Status(status) => {
                 if let Some(id) = link.name().broker() {
+                    self.learn_level(status.level);
                     self.view.heard(id, status);
                 }
             }

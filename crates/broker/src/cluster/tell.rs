@@ -5,6 +5,7 @@ use std::sync::{Arc, Weak};
 
 use tokio::time::{Instant, sleep_until};
 
+use crate::cluster::features::status_frame;
 use crate::cluster::frame::{Frame, PROTOCOL_VERSION_OF_LEASES, PROTOCOL_VERSION_OF_RIGHTS};
 use crate::cluster::limits::{REPEAT_INTERVAL, STATUS_INTERVAL};
 use crate::cluster::link::Link;
@@ -23,7 +24,9 @@ pub(super) async fn tell_status(cluster: Arc<Cluster>) {
         if let Some(id) = cluster.parts.name.broker() {
             cluster.view.heard(id, status.clone());
         }
-        cluster.send_to_all(&Frame::Status(status));
+        for link in cluster.links() {
+            let _ = link.send(&status_frame(&link, &status));
+        }
         if cluster.parts.name.broker().is_some()
             && let Some(config) = cluster.config()
         {

@@ -180,6 +180,7 @@ mod tests {
             partition_count: 1,
             replication_factor: 1,
             members: 7,
+            levels: crate::features::Levels::LEGACY,
         }
     }
 
@@ -189,6 +190,7 @@ mod tests {
         NodeStatus {
             incarnation,
             sequence,
+            level: None,
             replicas: vec![ReplicaState { term, status, distributions: Vec::new() }],
         }
     }

@@ -12,6 +12,7 @@ use skep_storage::{DataDir, Journal, JournalOptions, MemoryStore, StateStore, St
 
 use crate::config::{BrokerConfig, DataLocation, Environment};
 use crate::error::BrokerError;
+use crate::features::Features;
 use crate::limits;
 use crate::metadata::{Identity, METADATA_PARTITION, MetadataStore};
 use crate::node::keep_history_by_default;
@@ -30,6 +31,7 @@ pub(crate) struct Data {
     pub(crate) folder: PathBuf,
     pub(crate) dir: Arc<DataDir>,
     pub(crate) journal: Arc<Journal>,
+    pub(crate) features: Arc<Features>,
     slots: Slots,
 }
 
@@ -71,6 +73,8 @@ impl Data {
             DataLocation::Folder(folder) => (env.disk.clone(), folder.clone()),
         };
         let dir = DataDir::open(&*disk, &folder, &holder()).map_err(|error| failed(&error))?;
+        let dir = Arc::new(dir);
+        let features = Features::open(&disk, &dir, config.max_feature_level)?;
         identity.claim(&*disk, &folder).map_err(|error| failed(&error))?;
         if disk.free_bytes(&folder).is_ok_and(|free| free < limits::SMALL_DISK_BYTES) {
             options.segment_bytes = options.segment_bytes.min(limits::SMALL_SEGMENT_BYTES);
@@ -96,7 +100,7 @@ impl Data {
         }
         tracing::info!(folder = %folder.display(), journal_us, "opened the data folder");
         let slots = Slots::open(disk.clone(), folder.clone()).map_err(|error| failed(&error))?;
-        Ok(Self { disk, folder, dir: Arc::new(dir), journal: Arc::new(journal), slots })
+        Ok(Self { disk, folder, dir, journal: Arc::new(journal), features, slots })
     }
 
     /// The state of a partition.

@@ -22,6 +22,7 @@ mod space;
 mod start;
 mod state_check;
 mod time;
+mod upgrade;
 
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
@@ -42,6 +43,7 @@ use crate::cluster::{CLUSTER_ID_DEFAULT, Cluster, Patience};
 use crate::config::{BrokerConfig, Environment, GatewayConfig, NodeClock};
 use crate::divergence::Findings;
 use crate::error::BrokerError;
+use crate::features::Features;
 use crate::jobs::{
     ActivatedJobs, JobHub, JobStream, JobStreamSpec, JobStreamStatus, JobsAvailable,
 };
@@ -86,6 +88,7 @@ struct Inner {
     transport: Arc<dyn Transport>,
     /// The others, when this node is not alone.
     cluster: Option<Arc<Cluster>>,
+    features: Arc<Features>,
     /// What can be searched in.
     view: Option<View>,
     replicas: Mutex<Option<Replicas>>,
@@ -123,6 +126,7 @@ impl RunningNode {
         control::start(&broker.0);
         broker.start_backups(store, &env)?;
         if let Some(cluster) = &broker.0.cluster {
+            cluster.spawn(upgrade::run(Arc::downgrade(&broker.0)));
             if !check_interval.is_zero() {
                 cluster.spawn(state_check::run(Arc::downgrade(&broker.0), check_interval));
             }
@@ -135,6 +139,7 @@ impl RunningNode {
                 return Err(error);
             }
         }
+        broker.0.raise_level();
         broker.resume_purge().await;
         Ok(broker)
     }
@@ -380,6 +385,8 @@ impl RunningNode {
 
     /// Brings the figures of the journal up to date; call it before metrics are read.
     pub fn publish_metrics(&self) {
+        metrics::gauge!("skep_feature_level").set(self.0.features.effective().number());
+        metrics::gauge!("skep_feature_level_supported").set(crate::FeatureLevel::LATEST.number());
         let replicas = self.0.replicas.lock();
         let Some(journal) = replicas.as_ref().map(|replicas| &replicas.parts.data.journal) else {
             return;

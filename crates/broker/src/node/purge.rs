@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use skep_protocol::{Payload, PurgeIntent, PurgeRecord};
+use skep_protocol::{Feature, Payload, PurgeIntent, PurgeRecord};
 
 use crate::cluster::CLUSTER_ID_DEFAULT;
 use crate::limits::{PURGE_CONSENT_TIMEOUT, PURGE_TIMEOUT};
@@ -61,6 +61,9 @@ impl RunningNode {
     /// Purges a standalone node, or asks the coordinator if every broker that responds allows it.
     pub(super) async fn purge(&self, dry_run: bool) -> Managed {
         self.0.check_purge_allowed()?;
+        if let Some(reason) = Feature::PURGE.unavailable_at(self.0.features.effective()) {
+            return Err(Refusal::conflict(reason));
+        }
         if self.0.cluster.is_none() {
             return self.purge_alone(dry_run).await;
         }
@@ -150,7 +153,7 @@ impl RunningNode {
 
     /// At the start of a standalone node: loads its last purge, and completes one that a crash interrupted.
     pub(super) async fn resume_purge(&self) {
-        if !self.purges_alone() {
+        if !self.purges_alone() || self.0.features.effective() < Feature::PURGE.level {
             return;
         }
         let resumed = match self.submit_purge(PurgeIntent::Status, 0, PURGE_TIMEOUT).await {

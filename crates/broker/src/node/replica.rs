@@ -19,6 +19,7 @@ use crate::backup::PartSettings;
 use crate::cluster::{Cluster, LinkPeers, NoAnswer, ReplicaReceiver};
 use crate::config::BrokerConfig;
 use crate::error::BrokerError;
+use crate::features::Features;
 use crate::feed::{FeedParts, Feeds};
 use crate::jobs::JobHub;
 use crate::limits;
@@ -116,6 +117,8 @@ impl Replicas {
         let space = Space::new(data.disk.clone(), data.folder.clone(), data.journal.clone(), clock);
         if let Some(view) = &parts.config.view {
             space.share_with(view, &parts.config.readers);
+            let features = data.features.clone();
+            view.follow_feature_level(move || features.effective());
             if let Some(cluster) = &parts.cluster {
                 view.know(Arc::new(OtherViews(cluster.clone())));
             }
@@ -156,6 +159,7 @@ impl Replicas {
             journal: self.parts.data.journal.clone(),
             space: self.space.clone(),
             dir: self.parts.data.dir.clone(),
+            features: self.parts.data.features.clone(),
             writer: self.writer.clone(),
             dirty_bytes: self.parts.dirty_bytes,
             partitions: self.message_partitions(),
@@ -232,6 +236,7 @@ struct Seed {
     space: Arc<Space>,
     /// Locked until the last replica has ended.
     dir: Arc<DataDir>,
+    features: Arc<Features>,
     writer: mpsc::Sender<WriteJob>,
     dirty_bytes: usize,
     partitions: u32,
@@ -316,6 +321,7 @@ async fn run_partition(seed: Seed) -> Result<(), ReplicaFailure> {
         round_bytes_max: skep_env::knob!(limits::ROUND_BYTES_MAX)
             .min(seed.journal.entry_bytes_max() / 2),
         feeds,
+        feature_level: Box::new(move || seed.features.effective()),
         room: Box::new(move |pending| space.room(pending)),
     })?;
     partition.run().await;

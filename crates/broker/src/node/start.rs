@@ -15,6 +15,7 @@ use crate::cluster::{
 use crate::config::{BrokerConfig, Environment, GatewayConfig, NodeClock};
 use crate::divergence::Findings;
 use crate::error::BrokerError;
+use crate::features::Features;
 use crate::jobs::JobHub;
 use crate::metadata::{ClusterConfig, Identity, KnownConfig, replicas_of};
 use crate::node::control::ControlPlane;
@@ -64,6 +65,7 @@ fn idle(
     hub: Arc<JobHub>,
     transport: Arc<dyn Transport>,
     cluster: Option<Arc<Cluster>>,
+    features: Arc<Features>,
 ) -> Inner {
     Inner {
         shape,
@@ -72,6 +74,7 @@ fn idle(
         hub,
         transport,
         cluster,
+        features,
         view: None,
         replicas: Mutex::default(),
         bodies: Mutex::default(),
@@ -102,7 +105,7 @@ fn start_alone(
         client_address: config.client_address.clone(),
     };
     let transport: Arc<dyn Transport> = Arc::new(LocalTransport(members.clone()));
-    let inner = idle(shape, &env, members, hub, transport, None);
+    let inner = idle(shape, &env, members, hub, transport, None, data.features.clone());
     let beginnings = (1..=partitions).map(|id| (id, Beginning::alone(config.node_id)));
     start_replicas(&inner, config.clone(), &env, data, partitions, beginnings.collect())?;
     inner.remember_exporting().map_err(|error| {
@@ -140,6 +143,7 @@ async fn start_member(
         network: env.network.clone(),
         link_silence: config.timeouts.link_silence(),
         known,
+        features: data.features.clone(),
         members: members.clone(),
         hub: hub.clone(),
         faults: env.faults.clone(),
@@ -163,7 +167,7 @@ async fn start_member(
     let partitions = document.map_or(config.partitions, |document| document.partition_count);
     let shape =
         Shape { node_id: Some(node_id), partitions, client_address: config.client_address.clone() };
-    let inner = idle(shape, &env, members, hub, transport, Some(cluster));
+    let inner = idle(shape, &env, members, hub, transport, Some(cluster), data.features.clone());
     start_replicas(&inner, config, &env, data, partitions, mine)?;
     Ok(inner)
 }
@@ -292,6 +296,7 @@ pub(super) async fn start_gateway(
     let members = Members::new(env.clock.clock());
     let hub = hub(&members);
     let incarnation = env.random.next_u64();
+    let features = Features::of_gateway();
     let cluster = Cluster::new(ClusterParts {
         name: NodeName::Gateway(incarnation),
         cluster_id: config.cluster_id.clone(),
@@ -301,6 +306,7 @@ pub(super) async fn start_gateway(
         network: env.network.clone(),
         link_silence: skep_env::knob!(SILENCE_MAX),
         known: KnownConfig::new(None),
+        features: features.clone(),
         members: members.clone(),
         hub: hub.clone(),
         faults: env.faults.clone(),
@@ -309,5 +315,5 @@ pub(super) async fn start_gateway(
     let transport: Arc<dyn Transport> =
         Arc::new(ClusterTransport { members: members.clone(), cluster: Arc::downgrade(&cluster) });
     let shape = Shape { node_id: None, partitions: 0, client_address: config.client_address };
-    Ok(idle(shape, &env, members, hub, transport, Some(cluster)))
+    Ok(idle(shape, &env, members, hub, transport, Some(cluster), features))
 }

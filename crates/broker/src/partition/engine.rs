@@ -7,7 +7,7 @@ use skep_engine::{
     BackingError, Checkpoint, Effect, Engine, Outcome, PendingDistributions, ReplayError,
     RequestId, RowVisitor,
 };
-use skep_protocol::{Command, ErrorType, PartitionId, ReaderRecord, Record};
+use skep_protocol::{Command, ErrorType, FeatureLevel, PartitionId, ReaderRecord, Record};
 
 use crate::partition::Processed;
 
@@ -53,6 +53,7 @@ pub(crate) trait Processing {
     fn subject_of(&self, _: &Command) -> Option<String> {
         None
     }
+    fn set_feature_level(&mut self, _level: FeatureLevel) {}
     fn set_reachable(&mut self, _partition: PartitionId, _reachable: bool) {}
     fn pending_distributions(&self) -> Vec<PendingDistributions> {
         Vec::new()
@@ -130,6 +131,10 @@ impl Processing for Engine {
 
     fn subject_of(&self, command: &Command) -> Option<String> {
         Self::subject_of(self, command)
+    }
+
+    fn set_feature_level(&mut self, level: FeatureLevel) {
+        Self::set_feature_level(self, level);
     }
 
     fn set_reachable(&mut self, partition: PartitionId, reachable: bool) {

@@ -51,6 +51,8 @@ pub(crate) struct Parts<E, R> {
     pub(crate) round_bytes_max: usize,
     /// Who reads what is committed.
     pub(crate) feeds: Feeds,
+    /// The level that commands are processed at.
+    pub(crate) feature_level: Box<dyn Fn() -> skep_protocol::FeatureLevel + Send>,
     /// What the disk has room for.
     pub(crate) room: Box<dyn FnMut(Pending) -> Room + Send>,
 }

@@ -223,6 +223,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
                 self.parts.id
             );
         }
+        self.engine.set_feature_level((self.parts.feature_level)());
         self.engine.process(command, request, now_ms, outcome);
         round.commands += 1;
         self.take_time(outcome, round);

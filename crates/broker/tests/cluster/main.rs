@@ -6,6 +6,7 @@ mod backup;
 mod divergence;
 mod exporters;
 mod faults;
+mod features;
 mod history;
 mod jobs;
 #[path = "../support/noting.rs"]

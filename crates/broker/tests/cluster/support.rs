@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use skep_broker::{
-    BrokerConfig, BrokerError, ClusterSettings, DataLocation, Environment, GatewayConfig,
-    JobStreamSpec, Response, RunningNode, Topology,
+    BrokerConfig, BrokerError, ClusterSettings, DataLocation, Environment, FeatureLevel,
+    GatewayConfig, JobStreamSpec, Response, RunningNode, Topology,
 };
 use skep_feed::Readers;
 use skep_protocol::{
@@ -74,6 +74,8 @@ pub(crate) struct TestCluster {
     pub(crate) gateway: RunningNode,
     /// The readers of brokers that are started from now on.
     pub(crate) readers: Readers,
+    /// Their `--max-feature-level`.
+    pub(crate) max_feature_level: FeatureLevel,
 }
 
 impl TestCluster {
@@ -89,11 +91,32 @@ impl TestCluster {
 
     /// The same, with readers of the logs.
     pub(crate) async fn start_read_by(replication_factor: u32, readers: Readers) -> Self {
+        Self::start_at(FeatureLevel::LATEST, replication_factor, readers).await
+    }
+
+    /// Three replicas of each partition, on brokers that hold feature level 1.
+    pub(crate) async fn start_held() -> Self {
+        Self::start_at(FeatureLevel::V1, 3, Readers::new()).await
+    }
+
+    async fn start_at(
+        max_feature_level: FeatureLevel,
+        replication_factor: u32,
+        readers: Readers,
+    ) -> Self {
         let peers = free_addresses(3);
         let gateway = start_gateway(&peers[&1]).await;
         let folder = tempfile::tempdir().unwrap();
         let brokers = BTreeMap::new();
-        let mut cluster = Self { replication_factor, folder, peers, brokers, gateway, readers };
+        let mut cluster = Self {
+            replication_factor,
+            folder,
+            peers,
+            brokers,
+            gateway,
+            readers,
+            max_feature_level,
+        };
         for id in 0..3 {
             cluster.start_broker(id).await;
         }
@@ -105,6 +128,7 @@ impl TestCluster {
     pub(crate) async fn start_broker(&mut self, id: u32) {
         let mut config = config(id, &self.peers, self.replication_factor);
         config.readers = self.readers.clone();
+        config.max_feature_level = self.max_feature_level;
         if self.replication_factor > 1 {
             config.data = DataLocation::Folder(self.folder.path().join(id.to_string()));
             config.journal_segment_bytes = 4 * 1024 * 1024;

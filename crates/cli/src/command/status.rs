@@ -24,8 +24,8 @@ const SESSION_TIMEOUT: Duration = Duration::from_secs(1);
     after_help = "Example:\n  skep status\n  skep status --address cluster.local:26500 --management cluster.local:9600"
 )]
 pub(crate) struct StatusArgs {
-    /// Management address of any node, to also show pending deployment distributions and the lag of that
-    /// node's view
+    /// Management address of any node, to also show the feature level, pending deployment distributions and
+    /// the lag of that node's view
     #[arg(long, env = "SKEP_MANAGEMENT", value_name = "ADDRESS")]
     management: Option<String>,
 
@@ -59,6 +59,10 @@ impl StatusArgs {
         if let Some(view) = &view {
             json["view"] = view.clone();
         }
+        let upgrade = self.actuator(connection, "upgrade")?;
+        if let Some(upgrade) = &upgrade {
+            json["upgrade"] = upgrade.clone();
+        }
         if format == Format::Json {
             return format.record(&json);
         }
@@ -72,6 +76,9 @@ impl StatusArgs {
         let rows: Vec<Value> = topology.brokers.iter().flat_map(partition_rows).collect();
         let columns = ["node", "address", "version", "partition", "role", "health"];
         print_line(&rows_as_table(&columns, &rows))?;
+        if let Some(upgrade) = &upgrade {
+            print_line(&upgrade_text(upgrade))?;
+        }
         if let Some(view) = view.as_ref().and_then(Value::as_array).filter(|view| !view.is_empty())
         {
             let columns = [
@@ -112,6 +119,8 @@ impl StatusArgs {
                 note!("warning: {path} is left out: {}", failure.text());
                 Ok(None)
             }
+            // A node of an earlier release.
+            Err(Failure::Guided { code: 4, .. }) if name == "upgrade" => Ok(None),
             Err(failure) if failure.is_access_error() => Err(failure),
             Err(failure) => Err(Failure::Unreachable(format!(
                 "no response from the management port {address}: {}",
@@ -119,6 +128,24 @@ impl StatusArgs {
             ))),
         }
     }
+}
+
+/// The feature level; during an upgrade also the releases of the nodes, and what it waits for.
+fn upgrade_text(upgrade: &Value) -> String {
+    let (level, supported) = (&upgrade["featureLevel"], &upgrade["supportedFeatureLevel"]);
+    if level == supported {
+        return format!("\nfeature level {level}");
+    }
+    let list = |name: &str| upgrade[name].as_array().map_or(&[][..], Vec::as_slice);
+    let columns = ["node", "address", "version", "supportedFeatureLevel", "maxFeatureLevel"];
+    let mut lines = vec![
+        format!("\nfeature level {level} of {supported}; a rollback is possible"),
+        rows_as_table(&columns, list("nodes")),
+    ];
+    lines.extend(
+        list("waitingFor").iter().filter_map(Value::as_str).map(|it| format!("waiting: {it}")),
+    );
+    lines.join("\n")
 }
 
 fn topology_json(topology: &TopologyResponse) -> Value {

@@ -164,7 +164,7 @@ impl Context<'_> {
         }
     }
 
-    pub(super) fn message_subscriptions_of(
+    pub(crate) fn message_subscriptions_of(
         &self,
         element_instance_key: Key,
     ) -> Vec<ProcessMessageSubscription> {

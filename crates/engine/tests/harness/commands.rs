@@ -20,6 +20,7 @@
 //! | `hold-due`, `run-due` | timers, deadlines and queued slices wait, and go on |
 //! | `step-due` | one pass of what is held |
 //! | `limits [tokens=] [signals=] [depth=] [loop=]` | the limits on runaway models |
+//! | `features level=N` | the feature level of the cluster |
 //! | `partitions N`, `drop KIND INTENT`, `duplicate KIND INTENT`, `hold KIND INTENT`, `release`, `cut-off N`, `reconnect N` | the network |
 //! | `unreachable N`, `reachable N` | what brokers tell their engines |
 //! | `state`, `tables`, `distributions`, `variables SCOPE`, `notifications`, `repeat N COMMAND` | looking at things |
@@ -166,6 +167,9 @@ fn run_control(world: &mut World, arguments: &Arguments<'_>) -> bool {
             limits.signal_backlog = arguments.number("signals", limits.signal_backlog);
             limits.call_depth = arguments.number("depth", limits.call_depth);
             limits.loop_steps = arguments.number("loop", limits.loop_steps);
+        }
+        "features" => {
+            world.feature_level = FeatureLevel::from_number(arguments.number("level", 0)).unwrap();
         }
         "hold-due" => world.due_waits = true,
         "run-due" => {

@@ -73,7 +73,9 @@ pub(crate) fn runs_in_any_tenant(blocks: &[Block]) -> bool {
         .flat_map(|block| &block.input)
         .filter(|line| !line.starts_with('#'))
         .flat_map(|line| line.split(' '));
-    !words.any(|word| ["activate", "upgrade"].contains(&word) || word.starts_with("tenant="))
+    !words.any(|word| {
+        ["activate", "upgrade", "features"].contains(&word) || word.starts_with("tenant=")
+    })
 }
 
 /// Runs all blocks in one world and gives what came out of each.

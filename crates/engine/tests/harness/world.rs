@@ -7,7 +7,7 @@ use std::sync::Arc;
 use skep_engine::limits::RunawayLimits;
 use skep_engine::state::NoBacking;
 use skep_engine::{Effect, Engine, Outcome, RequestId, Settings};
-use skep_protocol::{Command, PartitionId, Payload, Record};
+use skep_protocol::{Command, FeatureLevel, PartitionId, Payload, Record};
 
 use super::print::{self, Line, Names};
 use super::released;
@@ -53,6 +53,7 @@ pub(crate) struct World {
     mode: Mode,
     pub(crate) now_ms: i64,
     pub(crate) limits: RunawayLimits,
+    pub(crate) feature_level: FeatureLevel,
     pub(crate) names: Names,
     /// Nothing after an upgrade: instances of released versions do not note their roots.
     roots: Option<Roots>,
@@ -92,6 +93,7 @@ impl World {
             mode,
             now_ms: START_MS,
             limits: RunawayLimits::default(),
+            feature_level: FeatureLevel::LATEST,
             names: Names::default(),
             roots: Some(Roots::default()),
             notifications: false,
@@ -194,6 +196,7 @@ impl World {
         let asked = request.map(|_| kind_of(&command.payload));
         let mut outcome = Outcome::default();
         node.engine.set_limits(self.limits);
+        node.engine.set_feature_level(self.feature_level);
         node.engine.process(command, request, self.now_ms, &mut outcome);
         assert_eq!(outcome.failure, None);
         let mut position = node.log.last().map_or(0, |record| record.position);

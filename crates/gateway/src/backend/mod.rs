@@ -13,7 +13,7 @@ use skep_broker::metadata::{ManageRequest, Managed, Refusal, RefusalKind};
 use skep_broker::read::{Finding, Question};
 use skep_broker::{
     ActivatedJob, DistributionStatus, Portrait, ReplicaControl, ReplicaReport, Response,
-    StateSummary, Topology,
+    StateSummary, Topology, UpgradeStatus,
 };
 use skep_env::fault::Targets;
 use skep_protocol::{Caller, Command, JobBatchRecord, PartitionId};
@@ -172,6 +172,11 @@ pub trait Backend: Send + Sync + 'static {
     /// Distributed commands that their target partitions have not acknowledged.
     fn distributions(&self) -> Vec<DistributionStatus> {
         Vec::new()
+    }
+
+    /// The feature level, and the progress of a rolling upgrade.
+    fn upgrade_status(&self) -> UpgradeStatus {
+        UpgradeStatus::default()
     }
 
     /// A failure of this node that requires a restart.

@@ -10,7 +10,7 @@ use skep_broker::metadata::{ManageRequest, Managed};
 use skep_broker::read::{Finding, Question};
 use skep_broker::{
     ActivatedJob, ActivatedJobs, BrokerError, DistributionStatus, JobStreamSpec, Portrait,
-    ReplicaControl, ReplicaReport, Response, RunningNode, StateSummary, Topology,
+    ReplicaControl, ReplicaReport, Response, RunningNode, StateSummary, Topology, UpgradeStatus,
 };
 use skep_protocol::{Caller, Command, JobBatchRecord, PartitionId};
 use skep_view::{Answer, Asked};
@@ -172,6 +172,10 @@ impl Backend for RunningNode {
 
     fn fault_targets(&self) -> skep_env::fault::Targets {
         Self::fault_targets(self)
+    }
+
+    fn upgrade_status(&self) -> UpgradeStatus {
+        Self::upgrade_status(self)
     }
 
     fn distributions(&self) -> Vec<DistributionStatus> {

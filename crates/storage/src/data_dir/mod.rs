@@ -1,8 +1,8 @@
 //! The data folder of a node: who may use it, which format it has, and where things are.
 //!
 //! # Layout, version 2
-//! - `skep.version`: one line, `skep data folder, format 2`. It is written last when a folder is
-//!   made, so a folder with it is complete.
+//! - `skep.version`: one line, `skep data folder, format 2`, followed by the [`FolderLevel`]. It is
+//!   written last when a folder is made, so a folder with it is complete.
 //! - `skep.lock`: says which process uses the folder. That process has locked the folder itself, so
 //!   removing this file frees nothing.
 //! - `journal/`: the log of all partitions (see [`crate::journal`]).
@@ -15,6 +15,7 @@
 //! `skep.journal`. A folder of it says version 2 before the first tables of this version are in it: an
 //! older release must not start on a part of it, and may go on when there was no room for them.
 
+mod level;
 #[cfg(test)]
 mod tests;
 mod unfinished;
@@ -26,6 +27,7 @@ use std::path::{Path, PathBuf};
 use parking_lot::Mutex;
 use skep_env::{Disk, FolderLock, OpenMode, replace_file};
 
+pub use level::FolderLevel;
 pub use unfinished::UnfinishedDataDir;
 
 use crate::state::{DiskStore, DiskStoreOptions, StateError};
@@ -43,7 +45,7 @@ const JOURNAL_MARK_NAME: &str = "skep.journal";
 const PARTITION_START: &str = "partition-";
 const UNFINISHED_NAME: &str = "skep.unfinished";
 const VERSION_START: &str = "skep data folder, format ";
-/// Longest version or lock file that is looked at, in bytes; ours have less than 50.
+/// Longest version or lock file that is looked at, in bytes; ours have less than 60.
 const TEXT_BYTES_MAX: usize = 256;
 /// What a file system puts into the root of a new disk; a folder with nothing else is empty.
 const LOST_AND_FOUND: &str = "lost+found";
@@ -146,8 +148,8 @@ pub enum DataDirError {
 pub struct DataDir {
     path: PathBuf,
     is_new: bool,
-    /// It does not say this version yet.
-    is_older: Mutex<bool>,
+    /// The format and the level that `skep.version` says.
+    version: Mutex<(u32, FolderLevel)>,
     _lock: Box<dyn FolderLock>,
 }
 
@@ -175,13 +177,14 @@ impl DataDir {
         let lock = take_lock(disk, path, holder)?;
         // Again, under the lock: another process may have made the folder in between.
         let is_new = !has_version(&disk.list(path).map_err(fail("list"))?);
-        let is_older = if is_new {
-            write_version(disk, path).map_err(fail("write the version of"))?;
-            false
+        let version = if is_new {
+            write_version(disk, path, FolderLevel::Pending)
+                .map_err(fail("write the version of"))?;
+            (FORMAT_VERSION, FolderLevel::Pending)
         } else {
-            check_version(disk, path)? < FORMAT_VERSION
+            check_version(disk, path)?
         };
-        Ok(Self { path: path.to_owned(), is_new, is_older: Mutex::new(is_older), _lock: lock })
+        Ok(Self { path: path.to_owned(), is_new, version: Mutex::new(version), _lock: lock })
     }
 
     /// The folder.
@@ -192,6 +195,24 @@ impl DataDir {
     /// Whether the folder was made by this start.
     pub fn is_new(&self) -> bool {
         self.is_new
+    }
+
+    /// The feature level of its data.
+    pub fn level(&self) -> FolderLevel {
+        self.version.lock().1
+    }
+
+    /// Durably sets the feature level, unless the folder has it.
+    ///
+    /// # Errors
+    /// When the disk fails.
+    pub fn set_level(&self, disk: &dyn Disk, level: u8) -> io::Result<()> {
+        let (mut version, level) = (self.version.lock(), FolderLevel::Level(level));
+        if version.1 != level {
+            write_version(disk, &self.path, level)?;
+            *version = (FORMAT_VERSION, level);
+        }
+        Ok(())
     }
 
     /// Where the journal is.
@@ -237,10 +258,10 @@ impl DataDir {
 
     /// From here on the folder is of this version.
     fn keep_version(&self, disk: &dyn Disk) -> io::Result<()> {
-        let mut is_older = self.is_older.lock();
-        if *is_older {
-            write_version(disk, &self.path)?;
-            *is_older = false;
+        let mut version = self.version.lock();
+        if version.0 < FORMAT_VERSION {
+            write_version(disk, &self.path, version.1)?;
+            version.0 = FORMAT_VERSION;
         }
         Ok(())
     }
@@ -302,13 +323,14 @@ fn read_text(disk: &dyn Disk, path: &Path) -> io::Result<String> {
     Ok(String::from_utf8_lossy(&bytes).trim().to_owned())
 }
 
-/// The format of a folder, if this release can use it.
-fn check_version(disk: &dyn Disk, path: &Path) -> Result<u32, DataDirError> {
+/// The format and the level of a folder, if this release can use it.
+fn check_version(disk: &dyn Disk, path: &Path) -> Result<(u32, FolderLevel), DataDirError> {
     let text = read_text(disk, &path.join(VERSION_NAME))
         .map_err(|error| from_io(path, "read the version of", error))?;
     let found = text.strip_prefix(VERSION_START).unwrap_or(&text);
-    let version = found.parse().ok().filter(|_| text.starts_with(VERSION_START));
-    let known = version.filter(|version| (OLDEST_VERSION..=FORMAT_VERSION).contains(version));
+    let parts = FolderLevel::split(found).filter(|_| text.starts_with(VERSION_START));
+    let version = parts.and_then(|(format, level)| Some((format.parse::<u32>().ok()?, level)));
+    let known = version.filter(|(format, _)| (OLDEST_VERSION..=FORMAT_VERSION).contains(format));
     known.ok_or_else(|| DataDirError::UnsupportedVersion {
         path: path.to_owned(),
         found: found.to_owned(),
@@ -316,7 +338,7 @@ fn check_version(disk: &dyn Disk, path: &Path) -> Result<u32, DataDirError> {
     })
 }
 
-fn write_version(disk: &dyn Disk, path: &Path) -> io::Result<()> {
-    let text = format!("{VERSION_START}{FORMAT_VERSION}\n");
+fn write_version(disk: &dyn Disk, path: &Path, level: FolderLevel) -> io::Result<()> {
+    let text = format!("{VERSION_START}{FORMAT_VERSION}{}\n", level.suffix());
     replace_file(disk, path, VERSION_NAME, text.as_bytes())
 }

@@ -95,6 +95,20 @@ fn a_folder_of_format_1_says_2_when_the_first_tables_of_it_are_there() {
 }
 
 #[test]
+fn only_a_folder_at_level_1_has_the_line_that_earlier_releases_accept() {
+    let disk = MemoryDisk::new();
+    let version = || read_text(&disk, &path().join(VERSION_NAME)).expect("read");
+    drop(open(&disk).expect("new"));
+    assert_eq!(version(), "skep data folder, format 2, feature level pending");
+    assert_eq!(open(&disk).expect("again").level(), FolderLevel::Pending);
+    for (level, suffix) in [(1, ""), (2, ", feature level 2")] {
+        open(&disk).expect("again").set_level(&disk, level).expect("set");
+        assert_eq!(version(), format!("skep data folder, format 2{suffix}"));
+        assert_eq!(open(&disk).expect("again").level(), FolderLevel::Level(level));
+    }
+}
+
+#[test]
 fn removing_the_lock_file_frees_nothing() {
     let root = tempfile::tempdir().expect("folder");
     let first = DataDir::open(&OsDisk, root.path(), "process 4711").expect("first");

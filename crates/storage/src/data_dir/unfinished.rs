@@ -75,7 +75,7 @@ impl UnfinishedDataDir {
     /// # Errors
     /// When the disk fails; then the folder may be finished or not, but nothing in between.
     pub fn finish(self, disk: &dyn Disk) -> Result<(), DataDirError> {
-        write_version(disk, &self.path)
+        write_version(disk, &self.path, super::FolderLevel::Pending)
             .and_then(|()| disk.remove(&self.path.join(UNFINISHED_NAME)))
             .and_then(|()| disk.sync_dir(&self.path))
             .map_err(|error| from_io(&self.path, "finish", error))

@@ -5,6 +5,7 @@ mod analytics;
 mod log;
 mod purge;
 mod replicas;
+mod rollback;
 mod schema;
 
 use std::path::Path;

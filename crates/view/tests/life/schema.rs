@@ -136,7 +136,7 @@ fn has_last_index(database: &Path) -> bool {
 }
 
 /// Its pages have reserved bytes.
-fn has_checksums(database: &Path) -> bool {
+pub(super) fn has_checksums(database: &Path) -> bool {
     std::fs::read(database).unwrap()[20] != 0
 }
 

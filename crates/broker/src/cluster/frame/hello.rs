@@ -3,17 +3,22 @@
 use std::fmt;
 
 use bytes::{BufMut, BytesMut};
+use skep_protocol::FeatureLevel;
 
 use super::wire::{FrameError, Reader, put_text};
+use crate::features::Levels;
 
 /// Version of the frames that this code speaks.
-pub(crate) const PROTOCOL_VERSION: u16 = 3;
+pub(crate) const PROTOCOL_VERSION: u16 = 4;
 
 /// First version of the frames in which a stream can ask for leases.
 pub(crate) const PROTOCOL_VERSION_OF_LEASES: u16 = 2;
 
 /// First version of the frames in which commands and streams can be restricted by rights and tenants.
 pub(crate) const PROTOCOL_VERSION_OF_RIGHTS: u16 = 3;
+
+/// First version of the frames in which a hello has feature levels.
+const PROTOCOL_VERSION_OF_LEVELS: u16 = 4;
 
 /// Oldest version of the frames that this code still understands.
 pub(crate) const PROTOCOL_VERSION_MIN: u16 = 1;
@@ -78,6 +83,7 @@ pub(crate) struct Hello {
     pub(crate) replication_factor: u32,
     /// Tells sets of brokers apart.
     pub(crate) members: u64,
+    pub(crate) levels: Levels,
 }
 
 impl Hello {
@@ -104,6 +110,12 @@ impl Hello {
         out.put_u32_le(self.partition_count);
         out.put_u32_le(self.replication_factor);
         out.put_u64_le(self.members);
+        let Levels { supported, allowed, current } = self.levels;
+        out.put_slice(&[
+            supported.number(),
+            allowed.number(),
+            current.map_or(0, FeatureLevel::number),
+        ]);
     }
 
     /// Fields that a later version appends are for that version.
@@ -136,10 +148,26 @@ impl Hello {
             partition_count: reader.u32()?,
             replication_factor: reader.u32()?,
             members: reader.u64()?,
+            levels: if protocol < PROTOCOL_VERSION_OF_LEVELS {
+                Levels::LEGACY
+            } else {
+                levels(reader)?
+            },
         };
         reader.rest();
         Ok(hello)
     }
+}
+
+fn levels(reader: &mut Reader) -> Result<Levels, FrameError> {
+    let level = |number| {
+        FeatureLevel::from_number(number).ok_or(FrameError::Malformed("a feature level is 0"))
+    };
+    Ok(Levels {
+        supported: level(reader.u8()?)?,
+        allowed: level(reader.u8()?)?,
+        current: FeatureLevel::from_number(reader.u8()?),
+    })
 }
 
 /// Why a node is not let in.

@@ -1,7 +1,7 @@
 //! What a node does for its partitions, as it tells the others.
 
 use bytes::{BufMut, BytesMut};
-use skep_protocol::PartitionId;
+use skep_protocol::{FeatureLevel, PartitionId};
 
 use super::wire::{FrameError, Reader, put_len, put_text};
 use crate::topology::{DistributionStatus, PartitionHealth, PartitionRole, PartitionStatus};
@@ -15,6 +15,8 @@ pub(crate) struct NodeStatus {
     pub(crate) sequence: u64,
     /// Its replicas, by partition.
     pub(crate) replicas: Vec<ReplicaState>,
+    /// The feature level of the cluster, if the node knows it.
+    pub(crate) level: Option<FeatureLevel>,
 }
 
 /// One replica.
@@ -59,6 +61,9 @@ impl NodeStatus {
                 encode_distribution(distribution, out);
             }
         }
+        if let Some(level) = self.level {
+            out.put_u8(level.number());
+        }
     }
 
     pub(super) fn decode(reader: &mut Reader) -> Result<Self, FrameError> {
@@ -69,7 +74,8 @@ impl NodeStatus {
         for _ in 0..count {
             replicas.push(replica(reader)?);
         }
-        Ok(Self { incarnation, sequence, replicas })
+        let level = if reader.is_at_end() { None } else { FeatureLevel::from_number(reader.u8()?) };
+        Ok(Self { incarnation, sequence, replicas, level })
     }
 }
 

@@ -1,10 +1,11 @@
 use skep_engine::{ActivatedJob, Response};
 use skep_protocol::{
-    JobBatchIntent, JobBatchRecord, JobIntent, JobKind, JobRecord, NO_KEY, Payload, Rejection,
-    RejectionType, UserTaskRecord,
+    FeatureLevel, JobBatchIntent, JobBatchRecord, JobIntent, JobKind, JobRecord, NO_KEY, Payload,
+    Rejection, RejectionType, UserTaskRecord,
 };
 
 use super::*;
+use crate::features::Levels;
 use crate::topology::{DistributionStatus, PartitionHealth, PartitionRole, PartitionStatus};
 
 fn hello(name: NodeName, purpose: Purpose) -> Hello {
@@ -22,6 +23,7 @@ fn hello(name: NodeName, purpose: Purpose) -> Hello {
         partition_count: 3,
         replication_factor: 2,
         members: 7,
+        levels: Levels { supported: FeatureLevel::V2, allowed: FeatureLevel::V1, current: None },
     }
 }
 
@@ -61,6 +63,7 @@ fn status() -> NodeStatus {
     NodeStatus {
         incarnation: 1,
         sequence: 2,
+        level: Some(FeatureLevel::V2),
         replicas: vec![
             replica(1, PartitionRole::Leader, PartitionHealth::Healthy),
             replica(2, PartitionRole::Follower, PartitionHealth::Unhealthy { reason: reason() }),
@@ -157,6 +160,7 @@ fn every_cut_is_an_error_or_a_shorter_message() {
                         | Frame::Submit { .. }
                         | Frame::Command { .. }
                         | Frame::StreamOpen { .. }
+                        | Frame::Status(NodeStatus { level: None, .. })
                 );
                 assert!(open_end, "{frame:?} cut at {length}");
             }
@@ -191,6 +195,14 @@ fn what_is_unknown_or_left_over_is_an_error() {
     // A list of four billion jobs in a frame of a few bytes reserves nothing.
     let endless = Bytes::from_static(b"\x0c\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\xff\xff\xff\xff");
     assert!(matches!(Frame::decode(endless), Err(FrameError::Malformed(_))));
+}
+
+#[test]
+fn the_hello_of_a_release_without_feature_levels_is_at_level_1() {
+    let hello = Hello { protocol: 2, ..hello(NodeName::Broker(2), Purpose::Link) };
+    let bytes = Frame::Hello(hello.clone()).encode();
+    let read = Frame::decode(bytes.slice(..bytes.len() - 3));
+    assert_eq!(read, Ok(Frame::Hello(Hello { levels: Levels::LEGACY, ..hello })));
 }
 
 #[test]

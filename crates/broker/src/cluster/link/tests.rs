@@ -50,6 +50,7 @@ fn peer() -> Hello {
         config_version: 1,
         partition_count: 1,
         replication_factor: 1,
+        levels: crate::features::Levels::LEGACY,
         members: 1,
     }
 }

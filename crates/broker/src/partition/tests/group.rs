@@ -430,6 +430,7 @@ async fn start_node(start: Start) -> Node {
         backup: None,
         round_bytes_max: 10_000,
         feeds: Feeds::none(),
+        feature_level: Box::new(|| crate::FeatureLevel::LATEST),
         room: Box::new(|_| Room::default()),
     };
     let partition = Partition::new(parts).unwrap();

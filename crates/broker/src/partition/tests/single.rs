@@ -94,6 +94,7 @@ impl Bench {
             backup: None,
             round_bytes_max: 10_000,
             feeds: Feeds::none(),
+            feature_level: Box::new(|| crate::FeatureLevel::LATEST),
             room: Box::new(|_| Room::default()),
         };
         let running = tokio::task::spawn_local(Partition::new(parts).unwrap().run());

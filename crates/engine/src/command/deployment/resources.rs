@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use skep_bpmn::{Process, Violation};
 use skep_feel::Value;
 use skep_protocol::limits::NAME_BYTES_MAX;
-use skep_protocol::{NO_KEY, ResourceRecord};
+use skep_protocol::{Feature, NO_KEY, ResourceRecord};
 
 use super::graphs::{self, Graph};
 use super::refusal::{Reason, Refusal};
@@ -220,12 +220,18 @@ fn read_processes<'a>(
 ) -> Result<Vec<Process>, Reason<'a>> {
     let processes = skep_bpmn::parse(&text_of(&resource.content)?)?;
     for process in &processes {
+        let at = |id: &str, text| Reason::Element {
+            id: id.to_owned(),
+            name: process.find(id).map_or("", |(_, element)| &*element.name).to_owned(),
+            text,
+        };
         for (element, timer) in start_timers(process) {
-            context.first_firing(timer, NO_KEY).map_err(|problem| Reason::Element {
-                id: element.to_owned(),
-                name: process.find(element).map_or("", |(_, element)| &*element.name).to_owned(),
-                text: problem.message,
-            })?;
+            context.first_firing(timer, NO_KEY).map_err(|problem| at(element, problem.message))?;
+        }
+        if let Some(construct) = &process.newer_construct
+            && let Some(text) = Feature::v2(construct.name).unavailable_at(context.feature_level)
+        {
+            return Err(at(&construct.element_id, text));
         }
     }
     Ok(processes)

@@ -4,6 +4,7 @@
 mod compensation;
 mod held;
 mod joins;
+mod messages;
 mod plan;
 mod starts;
 mod user_tasks;

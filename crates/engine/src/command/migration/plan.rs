@@ -78,6 +78,7 @@ pub(super) fn plan(
         }
     }
     planner.check_queued(root_key, &moved);
+    planner.check_messages(root_key, &moved);
     if planner.blockers.is_empty() {
         let compensation = planner.place_compensation(&root, &moved);
         planner.check_held(root_key, &moved);

@@ -9,6 +9,7 @@ use skep_broker::read::{Finding as StateResult, Question as StateQuery};
 use skep_broker::read::{IdentityPage, IdentityQuery};
 use skep_broker::{
     DistributionStatus, Portrait, ReplicaControl, ReplicaReport, Response, StateSummary, Topology,
+    UpgradeStatus,
 };
 use skep_env::fault::Targets;
 use skep_protocol::{
@@ -53,6 +54,7 @@ impl Node {
         fn jobs_available(job_type: &str) -> BoxFuture<'static, ()>;
         fn job_streams() -> Vec<OpenStream>;
         fn distributions() -> Vec<DistributionStatus>;
+        fn upgrade_status() -> UpgradeStatus;
         fn fatal_error() -> Option<String>;
         fn views() -> Vec<skep_view::Report>;
         fn fault_targets() -> Targets;

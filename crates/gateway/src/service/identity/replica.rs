@@ -41,6 +41,8 @@ pub(crate) struct IdentityReplica {
     pub(super) options: OnceLock<IdentityOptions>,
     /// This node has not applied its configured data yet, so a login might fail wrongly.
     pub(super) is_initializing: AtomicBool,
+    /// Why initialization cannot finish at the cluster's feature level.
+    pub(super) level_too_low: Mutex<Option<String>>,
     /// The last result of `check` that subscribers know of.
     pub(super) was_usable: AtomicBool,
     directory: RwLock<Directory>,
@@ -81,6 +83,7 @@ impl IdentityReplica {
             policy,
             options: OnceLock::new(),
             is_initializing: AtomicBool::new(false),
+            level_too_low: Mutex::default(),
             was_usable: AtomicBool::new(false),
             directory: RwLock::new(Directory::new()),
             cache: Mutex::new(RightsCache::new()),
@@ -104,6 +107,9 @@ impl IdentityReplica {
         let Some(IdentityOptions { max_age, .. }) = self.options.get() else { return Ok(()) };
         let confirmed_us = self.confirmed_us.load(Ordering::Acquire);
         if confirmed_us == NEVER || self.is_initializing.load(Ordering::Acquire) {
+            if let Some(reason) = &*self.level_too_low.lock() {
+                return Err(unavailable(format!("This gateway cannot check access: {reason}")));
+            }
             return Err(unavailable(
                 "This gateway has not loaded the users and authorizations yet; retry with backoff",
             ));

@@ -8,7 +8,8 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use ring::rand::{SecureRandom, SystemRandom};
 use skep_broker::Response;
 use skep_protocol::{
-    EntityType, IdentityRecord, IdentitySetupIntent, IdentitySetupRecord, PasswordHash, Payload,
+    EntityType, Feature, FeatureLevel, IdentityRecord, IdentitySetupIntent, IdentitySetupRecord,
+    PasswordHash, Payload,
 };
 
 use super::directory::Directory;
@@ -106,7 +107,11 @@ impl Gateway {
     ) -> Result<T, GatewayError> {
         let (replica, mut attempts) = (self.identity_replica(), 0_u32);
         loop {
-            let error = match request().await {
+            let result = request().await;
+            let level = FeatureLevel::from_number(self.node().upgrade_status().feature_level);
+            *replica.level_too_low.lock() =
+                level.and_then(|level| Feature::ACCESS_CONTROL.unavailable_at(level));
+            let error = match result {
                 Ok(result) => return Ok(result),
                 Err(error) => error,
             };

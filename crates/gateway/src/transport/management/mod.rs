@@ -17,6 +17,7 @@ mod records;
 mod recovery;
 mod replicas;
 pub(crate) mod route;
+mod upgrade;
 mod view;
 
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -138,6 +139,7 @@ pub(crate) fn routes() -> Vec<Route> {
         route("POST /actuator/clock/pin", change_clock, clock::pin),
         route("POST /actuator/clock/add", change_clock, clock::add),
         route("GET /actuator/distributions", READ, distributions::pending),
+        route("GET /actuator/upgrade", READ, upgrade::status),
         route("GET /actuator/view", READ, view::all),
         route("GET /actuator/jobstreams", READ, job_streams::all),
         route("GET /actuator/jobstreams/client", READ, job_streams::of_clients),

@@ -1,0 +1,113 @@
+//! The progress of a rolling upgrade, and the rule for raising the feature level.
+
+use serde::Serialize;
+use skep_protocol::FeatureLevel;
+
+use super::Levels;
+use crate::cluster::NodeName;
+
+/// A rolling upgrade, as one node sees it.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct UpgradeStatus {
+    /// The level that this node works at.
+    pub feature_level: u8,
+    /// The highest level that this node's release supports.
+    pub supported_feature_level: u8,
+    /// Why the level does not rise; empty at the supported level.
+    pub waiting_for: Vec<String>,
+    /// All brokers, and the gateways that are connected to this node.
+    pub nodes: Vec<NodeVersion>,
+}
+
+/// The release of a node. The optional fields are unknown while it is not connected.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct NodeVersion {
+    /// `node 2` or `gateway 1f…`.
+    pub node: String,
+    /// Where clients reach it.
+    pub address: Option<String>,
+    /// Its version.
+    pub version: Option<String>,
+    /// The highest level that its release supports.
+    pub supported_feature_level: Option<u8>,
+    /// Its `--max-feature-level`.
+    pub max_feature_level: Option<u8>,
+}
+
+/// A connected node.
+#[derive(Clone, Debug)]
+pub(crate) struct Observed {
+    pub(crate) address: String,
+    pub(crate) version: String,
+    pub(crate) levels: Levels,
+    /// All replicas that are assigned to it run and are healthy.
+    pub(crate) is_healthy: bool,
+}
+
+impl UpgradeStatus {
+    /// The status of a cluster at this level, with these nodes; `None` for one that is not connected.
+    pub(crate) fn new(level: FeatureLevel, nodes: &[(NodeName, Option<Observed>)]) -> Self {
+        let obstacles = |next| {
+            nodes.iter().filter_map(move |(name, node)| obstacle(next, *name, node.as_ref()))
+        };
+        let version = |(name, node): &(NodeName, Option<Observed>)| NodeVersion {
+            node: name.to_string(),
+            address: node.as_ref().map(|it| it.address.clone()),
+            version: node.as_ref().map(|it| it.version.clone()),
+            supported_feature_level: node.as_ref().map(|it| it.levels.supported.number()),
+            max_feature_level: node.as_ref().map(|it| it.levels.allowed.number()),
+        };
+        Self {
+            feature_level: level.number(),
+            supported_feature_level: FeatureLevel::LATEST.number(),
+            waiting_for: level.next().into_iter().flat_map(obstacles).collect(),
+            nodes: nodes.iter().map(version).collect(),
+        }
+    }
+}
+
+fn obstacle(next: FeatureLevel, name: NodeName, node: Option<&Observed>) -> Option<String> {
+    let Some(Observed { address, levels, is_healthy, .. }) = node else {
+        return Some(format!("{name} is not connected; start it, or remove it from the cluster"));
+    };
+    if levels.supported < next {
+        Some(format!("{name} at {address} runs a release without feature level {next}; upgrade it"))
+    } else if levels.allowed < next {
+        Some(format!("{name} has --max-feature-level {}; restart it without", levels.allowed))
+    } else {
+        // The operator may still want to roll it back.
+        (!is_healthy).then(|| format!("{name} has replicas that are not healthy; see its /health"))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn waiting_for(level: FeatureLevel, name: NodeName, node: Option<(Levels, bool)>) -> String {
+        let node = node.map(|(levels, is_healthy)| Observed {
+            address: "host:1".to_owned(),
+            version: "1".to_owned(),
+            levels,
+            is_healthy,
+        });
+        UpgradeStatus::new(level, &[(name, node)]).waiting_for.concat()
+    }
+
+    #[test]
+    fn the_level_waits_for_every_node_that_is_down_old_held_or_unhealthy() {
+        let (v1, v2, broker) = (FeatureLevel::V1, FeatureLevel::V2, NodeName::Broker(2));
+        let upgraded = Levels { supported: v2, allowed: v2, current: Some(v1) };
+        let held = Levels { allowed: v1, ..upgraded };
+        assert_eq!(waiting_for(v1, broker, Some((upgraded, true))), "");
+        assert!(waiting_for(v1, broker, None).contains("node 2 is not connected"));
+        assert!(waiting_for(v1, broker, Some((held, true))).contains("--max-feature-level 1"));
+        assert!(waiting_for(v1, broker, Some((upgraded, false))).contains("not healthy"));
+        for name in [broker, NodeName::Gateway(7)] {
+            assert!(waiting_for(v1, name, Some((Levels::LEGACY, true))).contains("upgrade it"));
+        }
+        assert_eq!(waiting_for(FeatureLevel::LATEST, broker, None), "");
+    }
+}

@@ -1,0 +1,163 @@
+//! Feature levels: which records and fields a cluster may use (`docs/adr/0032-feature-levels.md`).
+//!
+//! A cluster writes nothing above its level, so every release that supports the level can read its log.
+
+use std::fmt;
+
+use crate::{
+    Command, DEFAULT_TENANT, MessageStartEventSubscriptionIntent, MessageSubscriptionIntent,
+    Payload, ProcessMessageSubscriptionIntent, Rejection, RejectionType, identity_payload,
+    tenant_or_default,
+};
+
+/// A set of record types and features. Each level includes the ones below it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct FeatureLevel(u8);
+
+impl FeatureLevel {
+    /// The releases that have no feature levels, up to commit 11899db.
+    pub const V1: Self = Self(1);
+    /// Access control, tenants, the audit log, purges, and the migration of message subscriptions.
+    pub const V2: Self = Self(2);
+    /// The highest level that this release supports.
+    pub const LATEST: Self = Self::V2;
+
+    /// The level with this number, which may be that of a newer release; `None` for 0.
+    #[must_use]
+    pub fn from_number(number: u8) -> Option<Self> {
+        (number != 0).then_some(Self(number))
+    }
+
+    /// Its number, from 1.
+    #[must_use]
+    pub fn number(self) -> u8 {
+        self.0
+    }
+
+    /// The next level, if this release supports it.
+    #[must_use]
+    pub fn next(self) -> Option<Self> {
+        (self < Self::LATEST).then(|| Self(self.0 + 1))
+    }
+}
+
+impl fmt::Display for FeatureLevel {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.fmt(f)
+    }
+}
+
+/// Something that only some feature levels have.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Feature {
+    /// Its name in error messages.
+    pub name: &'static str,
+    /// The first level that has it.
+    pub level: FeatureLevel,
+}
+
+impl Feature {
+    /// Identity data, and commands with rights. A broker at level 1 cannot check rights.
+    pub const ACCESS_CONTROL: Self = Self::v2("access control");
+    /// A broker at level 1 would mix the tenant's data with that of the default tenant.
+    pub const TENANTS: Self = Self::v2("multi-tenancy");
+    /// AUDIT_LOG records.
+    pub const AUDIT_LOG: Self = Self::v2("the audit log");
+    /// PURGE records, and the purge's number in commands.
+    pub const PURGE: Self = Self::v2("a purge");
+    /// Moving message subscriptions and start correlation keys to another process id.
+    pub const MESSAGE_MIGRATION: Self = Self::v2("migrating messages to another process id");
+    /// A leader at level 1 would resolve the incident without setting them.
+    pub const RESOLUTION_VARIABLES: Self = Self::v2("resolving an incident with variables");
+    /// A leader at level 1 would skip the check.
+    pub const EXPECTED_ASSIGNEE: Self = Self::v2("expectedAssignee");
+
+    /// A feature of level 2.
+    #[must_use]
+    pub const fn v2(name: &'static str) -> Self {
+        Self { name, level: FeatureLevel::V2 }
+    }
+
+    /// Why a cluster at this level cannot use it, and the remedy; `None` if it can.
+    #[must_use]
+    pub fn unavailable_at(self, current: FeatureLevel) -> Option<String> {
+        let Self { name, level } = self;
+        (current < level).then(|| {
+            format!(
+                "{name} needs feature level {level}; the cluster is at level {current}. Finish the rolling \
+                 upgrade; `skep status --management ADDRESS` shows what it waits for"
+            )
+        })
+    }
+
+    /// The rejection of a command that uses it at this level; `None` if the level has it.
+    #[must_use]
+    pub fn rejection_at(self, current: FeatureLevel) -> Option<Rejection> {
+        let reason = format!("Expected an enabled feature: {}", self.unavailable_at(current)?);
+        Some(Rejection::new(RejectionType::InvalidState, reason))
+    }
+}
+
+impl Payload {
+    /// The feature that introduced this value type and intent; `None` if level 1 has them.
+    #[must_use]
+    pub fn feature(&self) -> Option<Feature> {
+        use ProcessMessageSubscriptionIntent::{ConfirmMigration, MigrationConfirmed};
+        match self {
+            identity_payload!() | Self::IdentitySetup(..) => Some(Feature::ACCESS_CONTROL),
+            Self::Audit(..) => Some(Feature::AUDIT_LOG),
+            Self::Purge(..) => Some(Feature::PURGE),
+            Self::MessageSubscription(
+                MessageSubscriptionIntent::Migrate | MessageSubscriptionIntent::Migrated,
+                _,
+            )
+            | Self::ProcessMessageSubscription(ConfirmMigration | MigrationConfirmed, _)
+            | Self::MessageStartEventSubscription(
+                MessageStartEventSubscriptionIntent::Migrated,
+                _,
+            ) => Some(Feature::MESSAGE_MIGRATION),
+            _ => None,
+        }
+    }
+}
+
+impl Command {
+    /// The feature that this command needs in order to be logged, whoever sends it.
+    #[must_use]
+    pub fn feature(&self) -> Option<Feature> {
+        self.payload.feature().or((self.purge_id != 0).then_some(Feature::PURGE))
+    }
+
+    /// The features that a client's request uses. Earlier releases ignore fields that they do not know, so a field that
+    /// changes the meaning of a request is listed here.
+    pub fn requested_features(&self) -> impl Iterator<Item = Feature> + use<> {
+        let is_foreign = |tenant_id: &str| tenant_or_default(tenant_id) != DEFAULT_TENANT;
+        let of_fields = match &self.payload {
+            Payload::JobBatch(_, it) if it.tenant_ids.iter().any(|id| is_foreign(id)) => {
+                Some(Feature::TENANTS)
+            }
+            Payload::Incident(_, it) if !it.variables.is_empty() => {
+                Some(Feature::RESOLUTION_VARIABLES)
+            }
+            Payload::BatchOperationCreation(_, it) if !it.variables.is_empty() => {
+                Some(Feature::RESOLUTION_VARIABLES)
+            }
+            _ => None,
+        };
+        let of_caller = self.caller.rights().map(|_| Feature::ACCESS_CONTROL);
+        let of_tenant =
+            self.payload.tenant_id().is_some_and(is_foreign).then_some(Feature::TENANTS);
+        [self.feature(), of_caller, of_tenant, of_fields].into_iter().flatten()
+    }
+
+    /// The feature that the leader has to support. It leaves no trace in the state, so the cluster's level does not
+    /// matter.
+    #[must_use]
+    pub fn leader_feature(&self) -> Option<Feature> {
+        matches!(&self.payload, Payload::UserTask(_, it) if it.expected_assignee.is_some())
+            .then_some(Feature::EXPECTED_ASSIGNEE)
+    }
+}
+
+#[cfg(test)]
+mod tests;
