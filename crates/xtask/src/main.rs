@@ -29,6 +29,7 @@ mod shell;
 mod sim;
 mod suite;
 mod tidy;
+mod upgrade_test;
 mod verify;
 mod workspace;
 
@@ -110,6 +111,8 @@ enum Task {
     },
     /// Inject faults into a cluster of real processes under load, and check that no acknowledged command is lost
     ClusterTest(cluster_test::TestOptions),
+    /// Upgrade a cluster from the previous release under load, node by node and with rollbacks
+    UpgradeTest(upgrade_test::Options),
     /// Run the cluster benchmarks of docs/benchmarks.md
     ClusterBench(cluster_test::BenchOptions),
     /// Check that the experiment for zeebe#9877 fails on a build with that bug
@@ -147,6 +150,7 @@ fn main() -> ExitCode {
         Task::InstallTest => install::run(),
         Task::CrashTest { rounds, seed, debug } => crash::run(rounds, seed, debug),
         Task::ClusterTest(options) => cluster_test::test(&options),
+        Task::UpgradeTest(options) => upgrade_test::run(&options),
         Task::ClusterBench(options) => cluster_test::bench(&options),
         Task::ChaosBroken => broken::run(),
         Task::Sim { arguments } => sim::run(&arguments),

@@ -82,7 +82,8 @@ pub(super) fn spawn(cluster: &ClusterState, node: &Node) -> Result<Process, Fail
         fs::create_dir_all(folder).map_err(|error| Failure::file("make", folder, error))?;
     }
     let arguments = arguments(cluster, node);
-    let command = in_namespace(node.namespace.as_deref(), &cluster.binary, &arguments);
+    let binary = node.binary.as_ref().unwrap_or(&cluster.binary);
+    let command = in_namespace(node.namespace.as_deref(), binary, &arguments);
     detached(command, &node.log_file)
 }
 

@@ -94,6 +94,9 @@ pub struct Node {
     /// It came when the cluster was there: it is a part of it once the cluster says so.
     #[serde(default)]
     pub joins: bool,
+    /// The binary that it runs instead of the cluster's.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub binary: Option<PathBuf>,
     /// Where it listens.
     #[serde(flatten)]
     pub addresses: Addresses,
@@ -165,6 +168,7 @@ impl Node {
             process: None,
             starting: false,
             joins: false,
+            binary: None,
             addresses,
             namespace: network.map(|place| place.namespace(seat)),
             data_dir: (seat.kind == NodeKind::Broker).then(|| folder.join(&name)),

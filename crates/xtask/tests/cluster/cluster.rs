@@ -61,8 +61,33 @@ impl Cluster {
         Ok(cluster)
     }
 
+    /// Starts `production-s` on loopback with another binary, and with more options of `skep cluster start`.
+    pub(crate) fn start_from(
+        binary: &Path,
+        settings: &Settings,
+        folder: &Path,
+        options: &[String],
+    ) -> Result<Self, String> {
+        let (binary, folder) = (binary.to_owned(), folder.to_owned());
+        let mut cluster = Self { binary, folder, state: Value::Null, start_ms: 0 };
+        let start = ["start", "--plan", "production-s", "--wait=120"].into_iter();
+        let arguments: Vec<_> = start.chain(options.iter().map(String::as_str)).collect();
+        cluster.state = cluster.run(&arguments)?["cluster"].take();
+        cluster.binary.clone_from(&settings.binary);
+        Ok(cluster)
+    }
+
     /// Runs a command of `skep cluster` and answers its JSON.
     pub(crate) fn run(&self, arguments: &[&str]) -> Result<Value, String> {
+        self.run_with(arguments, &[])
+    }
+
+    /// The same with more environment variables, which the nodes that it starts inherit.
+    pub(crate) fn run_with(
+        &self,
+        arguments: &[&str],
+        variables: &[(&str, &str)],
+    ) -> Result<Value, String> {
         let mut command = Command::new(&self.binary);
         for (name, _) in std::env::vars_os() {
             // The settings of this test are none of the server's.
@@ -74,6 +99,7 @@ impl Cluster {
             .args(["--output", "json", "cluster"])
             .args(arguments)
             .env("SKEP_CLUSTER_DIR", &self.folder)
+            .envs(variables.iter().copied())
             .stdin(Stdio::null())
             .output()
             .map_err(|error| format!("cannot start {}: {error}", self.binary.display()))?;
@@ -147,6 +173,14 @@ impl Cluster {
             .filter(|node| node["kind"] == kind)
             .filter_map(|node| node[field].as_str().map(ToOwned::to_owned))
             .collect()
+    }
+
+    /// A field of one node.
+    pub(crate) fn field(&self, name: &str, field: &str) -> Result<String, String> {
+        let node =
+            self.state["nodes"].as_array().into_iter().flatten().find(|it| it["name"] == name);
+        let value = node.and_then(|node| node[field].as_str());
+        value.map(ToOwned::to_owned).ok_or_else(|| format!("{name} has no {field}"))
     }
 
     /// Names of the brokers.

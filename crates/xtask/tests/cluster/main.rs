@@ -23,6 +23,7 @@ mod report;
 mod scaling;
 mod scenario;
 mod settings;
+mod upgrade;
 mod versions;
 mod work;
 
@@ -69,6 +70,13 @@ fn cluster_bench() {
     figures::run(&Settings::read());
 }
 
+/// It needs the binary of the previous release, so only on request.
+#[test]
+#[ignore = "cargo xtask upgrade-test"]
+fn rolling_upgrade() {
+    upgrade::run(&Settings::read()).unwrap_or_else(|problem| panic!("{problem}"));
+}
+
 /// Loads one cluster, lets the scenarios happen to it one after the other, and judges.
 fn run(settings: &Settings, scenarios: &[&Scenario], small_disk: bool, report: &mut Report) {
     let disk = if small_disk {
@@ -104,7 +112,7 @@ fn run(settings: &Settings, scenarios: &[&Scenario], small_disk: bool, report: &
         for problem in [outcome, healed].into_iter().filter_map(Result::err) {
             report.violations.push(format!("{}: {problem}", scenario.name));
         }
-        report.fault(scenario, &load, before, &window, cluster.partitions());
+        report.fault(scenario.name, &load, before, &window, cluster.partitions());
         println!("  {}", load.summary());
     }
     std::thread::sleep(CALM);
@@ -113,13 +121,13 @@ fn run(settings: &Settings, scenarios: &[&Scenario], small_disk: bool, report: &
     drop(disk);
 }
 
-/// Ends the load, waits until everything is finished, and asks the checkers.
+/// Ends the load, waits until everything is finished, and asks the checkers. Returns the instances that have finished.
 fn finish(
     cluster: &Cluster,
     mut load: Load,
     runtime: &tokio::runtime::Runtime,
     report: &mut Report,
-) {
+) -> Vec<i64> {
     runtime.block_on(load.stop_creating());
     let doubts_end = Instant::now() + load::JOB_TIMEOUT * 2;
     // What is open when the time is over is a finding of the ledger.
@@ -134,9 +142,11 @@ fn finish(
     runtime.block_on(load.look_for_leftovers());
     let versions = runtime.block_on(load.versions.settle(&load.clients, cluster.partitions()));
     report.totals(&load);
+    let finished = load.ledger.lock().finished_instances();
     let findings = load.ledger.lock().take().findings;
     report.violations.extend(findings.iter().map(|it| format!("{}: {}", it.checker, it.what)));
     report.violations.extend(versions);
+    finished
 }
 
 /// Smoke tests run while other tests do, so they take what they need to and no more.

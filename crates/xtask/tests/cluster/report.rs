@@ -46,7 +46,7 @@ impl Report {
     /// What a scenario did to creations, and for how long to which partition.
     pub(crate) fn fault(
         &mut self,
-        scenario: &Scenario,
+        name: &str,
         load: &Load,
         before: Counts,
         window: &Range<u64>,
@@ -57,13 +57,19 @@ impl Report {
             .map(|partition| load.availability.longest_gap_us(partition, window) / 1_000)
             .collect();
         self.faults.push(json!({
-            "fault": scenario.name,
+            "fault": name,
             "seconds": (window.end - window.start) / 1_000_000,
             "acknowledged": after.acknowledged - before.acknowledged,
             "refused": after.refused - before.refused,
             "unknown": after.in_doubt - before.in_doubt,
             "longestUnavailabilityMs": gaps,
         }));
+    }
+
+    /// The longest unavailability of any partition in any scenario.
+    pub(crate) fn longest_gap_ms(&self) -> u64 {
+        let gaps = self.faults.iter().filter_map(|it| it["longestUnavailabilityMs"].as_array());
+        gaps.flatten().filter_map(Value::as_u64).max().unwrap_or_default()
     }
 
     pub(crate) fn totals(&mut self, load: &Load) {

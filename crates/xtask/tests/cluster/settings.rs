@@ -77,11 +77,11 @@ impl Settings {
     }
 }
 
-fn text(name: &str) -> Option<String> {
+pub(crate) fn text(name: &str) -> Option<String> {
     std::env::var(format!("SKEP_CLUSTER_TEST_{name}")).ok()
 }
 
-fn number(name: &str) -> Option<u64> {
+pub(crate) fn number(name: &str) -> Option<u64> {
     let text = text(name)?;
     let wrong = |_| panic!("SKEP_CLUSTER_TEST_{name}={text} is not a number");
     Some(text.parse().unwrap_or_else(wrong))

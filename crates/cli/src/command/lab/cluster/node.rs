@@ -77,6 +77,10 @@ pub(crate) struct RestartArgs {
     #[arg(long, conflicts_with = "grace")]
     kill: bool,
 
+    /// Run the node with this executable from now on, to rehearse an upgrade or a rollback
+    #[arg(long, value_name = "FILE")]
+    binary: Option<std::path::PathBuf>,
+
     #[command(flatten)]
     wait: WaitArgs,
 }
@@ -84,6 +88,10 @@ pub(crate) struct RestartArgs {
 impl RestartArgs {
     pub(crate) fn run(self, format: Format) -> Result<(), Failure> {
         let mut admin = self.node.open()?;
+        if let Some(binary) = &self.binary {
+            let binary = binary.canonicalize().map_err(|it| Failure::file("find", binary, it))?;
+            admin.state.node_mut(&self.node.node)?.binary = Some(binary);
+        }
         let grace = if self.kill { Duration::ZERO } else { self.grace };
         let killed = admin.stop_nodes(std::slice::from_ref(&self.node.node), grace)?;
         admin.start_node(&self.node.node)?;
