@@ -319,6 +319,10 @@ pub(crate) const ZONE_NAME_BYTES_MAX: usize = 63;
 /// How often a broker of a new cluster with zones looks whether it can spread the replicas: less than an election takes.
 pub(crate) const ZONE_BOOTSTRAP_POLL: std::time::Duration = std::time::Duration::from_millis(200);
 
+/// Interval at which the coordinator checks whether the feature level can rise, until it is the latest. It adds to the
+/// time in which new features are still rejected after the last upgrade.
+pub const FEATURE_LEVEL_POLL_INTERVAL: std::time::Duration = std::time::Duration::from_millis(250);
+
 /// Longest cluster configuration that is read, in bytes. One with 64 brokers and 8191 partitions of
 /// three replicas takes less than 2 MB.
 pub const CLUSTER_CONFIG_BYTES_MAX: u64 = 8 * 1024 * 1024;

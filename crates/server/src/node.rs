@@ -305,6 +305,7 @@ fn broker_config(
         memory_bytes: config.memory_bytes,
         runaway: config.runaway,
         state_check_interval: config.state_check_interval,
+        max_feature_level: config.max_feature_level,
         timeouts: config.timeouts,
         backup_dir,
         backups,

@@ -33,6 +33,7 @@ mod shell;
 mod sim;
 mod suite;
 mod tidy;
+mod upgrade_test;
 mod verify;
 mod workspace;
 
@@ -120,6 +121,8 @@ enum Task {
     ClusterTest(cluster_test::TestOptions),
     /// Back a cluster up to a real S3 server and restore it; needs SeaweedFS (`weed`) on PATH
     BackupTest(backup_test::Options),
+    /// Upgrade a cluster from the previous release under load, node by node and with rollbacks
+    UpgradeTest(upgrade_test::Options),
     /// Run the cluster benchmarks of docs/benchmarks.md
     ClusterBench(cluster_test::BenchOptions),
     /// Check that the experiment for zeebe#9877 fails on a build with that bug
@@ -160,6 +163,7 @@ fn main() -> ExitCode {
         Task::CrashTest { rounds, seed, debug } => crash::run(rounds, seed, debug),
         Task::ClusterTest(options) => cluster_test::test(&options),
         Task::BackupTest(options) => backup_test::run(&options),
+        Task::UpgradeTest(options) => upgrade_test::run(&options),
         Task::ClusterBench(options) => cluster_test::bench(&options),
         Task::ChaosBroken => broken::run(),
         Task::Sim { arguments } => sim::run(&arguments),

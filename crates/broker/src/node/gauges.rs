@@ -15,6 +15,8 @@ impl RunningNode {
     pub fn publish_metrics(&self) {
         let topology = self.topology();
         publish_cluster(&topology);
+        metrics::gauge!("skep_feature_level").set(self.0.features.effective().number());
+        metrics::gauge!("skep_feature_level_supported").set(crate::FeatureLevel::LATEST.number());
         if topology.node_id.is_some() {
             self.publish_replicas();
             self.publish_storage();

@@ -23,6 +23,7 @@ mod space;
 mod start;
 mod state_check;
 mod time;
+mod upgrade;
 
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
@@ -43,6 +44,7 @@ use crate::cluster::{CLUSTER_ID_DEFAULT, Cluster, Patience};
 use crate::config::{BrokerConfig, Environment, GatewayConfig, NodeClock};
 use crate::divergence::Findings;
 use crate::error::BrokerError;
+use crate::features::Features;
 use crate::jobs::{
     ActivatedJobs, JobHub, JobStream, JobStreamSpec, JobStreamStatus, JobsAvailable,
 };
@@ -86,6 +88,7 @@ struct Inner {
     transport: Arc<dyn Transport>,
     /// The others, when this node is not alone.
     cluster: Option<Arc<Cluster>>,
+    features: Arc<Features>,
     /// What can be searched in.
     view: Option<View>,
     replicas: Mutex<Option<Replicas>>,
@@ -124,6 +127,7 @@ impl RunningNode {
         control::start(&broker.0);
         broker.start_backups(store, backup_settings, &env)?;
         if let Some(cluster) = &broker.0.cluster {
+            cluster.spawn(upgrade::run(Arc::downgrade(&broker.0)));
             if !check_interval.is_zero() {
                 cluster.spawn(state_check::run(Arc::downgrade(&broker.0), check_interval));
             }
@@ -136,6 +140,7 @@ impl RunningNode {
                 return Err(error);
             }
         }
+        broker.0.raise_level();
         broker.resume_purge().await;
         Ok(broker)
     }

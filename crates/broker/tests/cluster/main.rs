@@ -7,6 +7,7 @@ mod backup_store;
 mod divergence;
 mod exporters;
 mod faults;
+mod features;
 mod history;
 mod jobs;
 #[path = "../support/noting.rs"]
