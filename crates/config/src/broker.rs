@@ -15,6 +15,7 @@ use crate::declaration::{Declaration, Role};
 use crate::exporters::{self, ExporterSettings};
 use crate::flags::ServerOptions;
 use crate::limits::{MEMORY_BYTES_MIN, PARTITIONS_MAX};
+use crate::node_id;
 use crate::report::Source;
 use crate::resolver::Resolver;
 use crate::settings::*;
@@ -94,7 +95,7 @@ impl ServerConfig {
             admin_password: crate::identity::admin_password(resolver),
             memory_bytes: resolver.get(&MEMORY).0,
             partitions: resolver.get(&PARTITIONS),
-            node_id: resolver.get(&NODE_ID),
+            node_id: node_id::read(resolver),
             cluster: cluster(resolver),
             backup_dir: resolver.get(&BACKUP_DIR),
             virtual_time: resolver.get(&VIRTUAL_TIME),
@@ -160,7 +161,7 @@ fn read_data_folder(resolver: &mut Resolver) {
         let peers: Vec<_> = stored.brokers.iter().map(|(id, at)| format!("{id}={at}")).collect();
         resolver.fall_back(&PEERS, Source::DataFolder, peers.join(","));
         // The cluster has not added this broker yet, or has removed it.
-        let is_outside = !stored.brokers.contains_key(&resolver.get(&NODE_ID));
+        let is_outside = !stored.brokers.contains_key(&node_id::read(resolver));
         resolver.fall_back(&JOIN, Source::DataFolder, is_outside);
     }
 }
@@ -179,7 +180,7 @@ fn cluster(resolver: &mut Resolver) -> Option<ClusterSettings> {
     }
     // `check` stops at the first error, so independent parts are checked one by one.
     let ClusterSettings { cluster_id, peers, bind, advertise, join, .. } = cluster.clone();
-    let (node_id, valid) = (resolver.get(&NODE_ID), ClusterSettings::default);
+    let (node_id, valid) = (node_id::read(resolver), ClusterSettings::default);
     let mut check = |settings: &[&Declaration], part: ClusterSettings| {
         reject(resolver, settings, part.check(node_id));
     };

@@ -12,6 +12,7 @@
 //! | `flags`, `properties`, `file`, `spring` | the sources: command line, environment, YAML, Spring Boot files |
 //! | `resolver` | merges the sources by precedence and collects every problem |
 //! | `broker`, `gateway`, `common`, `exporters`, `identity` | the typed configuration and its validation |
+//! | `node_id` | the node ID, also from the host name of a StatefulSet pod |
 //! | `access` | authentication and the access policy, also from Camunda's properties |
 //! | `protection`, `contact_points` | Zeebe settings that would be dangerous to ignore |
 //! | `tls` | the TLS of each port and between nodes, and the TLS settings that Skep lacks |
@@ -32,6 +33,7 @@ mod flags;
 mod gateway;
 mod identity;
 mod limits;
+mod node_id;
 mod preflight;
 mod properties;
 mod protection;
@@ -55,6 +57,7 @@ pub use exporters::ExporterSettings;
 pub use flags::{AnyOptions, GatewayOptions, Options, ServerOptions};
 pub use gateway::GatewaySettings;
 pub use identity::IdentityConfig;
+pub use node_id::{HOST_NAME_VARIABLE, NodeId};
 pub use preflight::inspect;
 pub use report::{EffectiveValue, Origin, Problem, Report, Source};
 pub use tls::{ClientAuthMode, ClusterTlsMode, PemFile, TlsConfig};

@@ -56,6 +56,8 @@ pub(crate) struct Resolver {
     invalid: BTreeSet<&'static str>,
     /// The environment over the Spring Boot properties, declared or not.
     pub(crate) properties: Properties,
+    /// The host name that the environment gives.
+    pub(crate) host_name: Option<String>,
     pub(crate) report: Report,
 }
 
@@ -68,7 +70,8 @@ impl Resolver {
         file: Option<&Path>,
     ) -> Self {
         let (values, invalid, properties, report) = Default::default();
-        let mut this = Self { role, values, invalid, properties, report };
+        let host_name = environment.get(crate::HOST_NAME_VARIABLE).cloned();
+        let mut this = Self { role, values, invalid, properties, host_name, report };
         this.read_flags(flags);
         let variables = Properties::of_environment(environment);
         this.read_properties(&variables);
@@ -182,6 +185,21 @@ impl Resolver {
     /// Takes the value of a property that is not a plain alias, unless another source has set one.
     pub(crate) fn adopt(&mut self, setting: &Declaration, text: &str, origin: Origin) {
         self.offer(setting, text.as_ref(), origin);
+    }
+
+    /// Replaces a value that was set by the one that it stands for, or reports why there is none.
+    pub(crate) fn settle(&mut self, setting: &Declaration, value: Result<impl Display, String>) {
+        match value {
+            Ok(value) => {
+                if let Some((text, _)) = self.values.get_mut(setting.key) {
+                    *text = value.to_string().into();
+                }
+            }
+            Err(error) => {
+                self.reject(&[setting], error);
+                self.invalid.insert(setting.key);
+            }
+        }
     }
 
     fn text(&self, setting: &Declaration) -> Option<&OsStr> {

@@ -14,6 +14,7 @@ use skep_view::History;
 
 use crate::access::{Auth, ClientAuthentication, ClockSkew};
 use crate::declaration::{both, broker, declare, gateway};
+use crate::node_id::NodeId;
 use crate::tls::{ClientAuthMode, ClusterTlsMode, PemFile};
 use crate::values::{ByteSize, HostPort, LogFormat, Peers, Secret, WhenFull};
 
@@ -366,8 +367,9 @@ declare! {
                 "ZEEBE_GATEWAY_CLUSTER_CLUSTERNAME",
             ]);
 
-        /// ID of this broker in its cluster, from 0; fixed when the data folder is created
-        NODE_ID: u32 = broker("node-id", "NUMBER")
+        /// ID of this broker in its cluster, from 0, or `hostname` for the ordinal of a StatefulSet pod (skep-2 is
+        /// node 2); fixed when the data folder is created
+        NODE_ID: NodeId = broker("node-id", "NUMBER")
             .default("0")
             .default_help("from the data folder, else 0")
             .aliases(&["CAMUNDA_CLUSTER_NODEID", "ZEEBE_BROKER_CLUSTER_NODEID"]);

@@ -13,7 +13,7 @@ use skep_env::OsDisk;
 
 use crate::failure::Failure;
 use crate::output::Format;
-use skep_config::Peers;
+use skep_config::{HOST_NAME_VARIABLE, NodeId, Peers};
 use skep_server as server;
 
 #[derive(Debug, Args)]
@@ -31,9 +31,9 @@ pub(crate) struct RestoreArgs {
     #[arg(long, env = "SKEP_DATA_DIR", value_name = "FOLDER", required_unless_present = "check")]
     data_dir: Option<PathBuf>,
 
-    /// Node ID of the broker to restore
-    #[arg(long, env = "SKEP_NODE_ID", value_name = "NUMBER", default_value_t = 0)]
-    node_id: u32,
+    /// Node ID of the broker to restore, or `hostname` for the ordinal of a StatefulSet pod
+    #[arg(long, env = "SKEP_NODE_ID", value_name = "NUMBER", default_value = "0")]
+    node_id: NodeId,
 
     /// All brokers of the new cluster, as they will be started: 0=HOST:PORT,1=HOST:PORT,...
     #[arg(long, env = "SKEP_PEERS", value_name = "BROKERS")]
@@ -91,10 +91,12 @@ impl RestoreArgs {
             );
             return format.done(&sentence, &json);
         };
+        let host_name = super::serve::environment().remove(HOST_NAME_VARIABLE);
+        let node_id = self.node_id.resolve(host_name.as_deref()).map_err(Failure::Usage)?;
         let settings = RestoreSettings {
             backup_id: self.backup_id,
             data_dir: data_dir.clone(),
-            node_id: self.node_id,
+            node_id,
             brokers: self.peers.unwrap_or_default().0,
             replication_factor: self.replication_factor,
             partitions: self.partitions,
@@ -113,10 +115,10 @@ impl RestoreArgs {
             self.backup_id,
             data_dir.display(),
             partitions.join(", "),
-            self.node_id,
+            node_id,
             restored.replication_factor
         );
-        format.done(&sentence, &outcome(&restored, self.node_id))
+        format.done(&sentence, &outcome(&restored, node_id))
     }
 }
 
