@@ -167,13 +167,15 @@ fn read_data_folder(resolver: &mut Resolver) {
 }
 
 fn cluster(resolver: &mut Resolver) -> Option<ClusterSettings> {
+    let peers = resolver.get(&PEERS).unwrap_or_default().0;
+    let is_unlisted = !peers.is_empty() && !peers.contains_key(&node_id::read(resolver));
     let cluster = ClusterSettings {
         cluster_id: resolver.get(&CLUSTER_ID),
-        peers: resolver.get(&PEERS).unwrap_or_default().0,
+        peers,
         replication_factor: resolver.get(&REPLICATION_FACTOR),
         bind: resolver.get(&CLUSTER_BIND).map(|address| address.0),
         advertise: resolver.get(&CLUSTER_ADVERTISE).map(|address| address.0),
-        join: resolver.get(&JOIN),
+        join: resolver.get(&JOIN) || (is_unlisted && resolver.get(&AUTO_JOIN)),
     };
     if cluster.peers.is_empty() && resolver.are_valid(&[&PEERS]) {
         resolver.report.errors.extend(contact_points::check(&resolver.properties));

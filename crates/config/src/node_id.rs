@@ -100,6 +100,18 @@ mod tests {
     }
 
     #[test]
+    fn auto_join_joins_only_a_broker_that_is_not_among_the_peers() {
+        let joins = |id: &str| {
+            let environment =
+                [("SKEP_NODE_ID", id), ("SKEP_PEERS", "0=a:1,1=b:1"), ("SKEP_AUTO_JOIN", "true")];
+            let environment = environment.map(|(name, value)| (name.into(), value.into())).into();
+            let config = ServerConfig::resolve(&ServerOptions::default(), &environment, None);
+            config.unwrap().cluster.unwrap().join
+        };
+        assert_eq!((joins("1"), joins("2")), (false, true));
+    }
+
+    #[test]
     fn the_derived_id_is_checked_and_shown_like_a_number() {
         let environment = |host: &str| {
             [("SKEP_NODE_ID", "hostname"), ("SKEP_PEERS", "0=a:1,2=b:1"), ("HOSTNAME", host)]

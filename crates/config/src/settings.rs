@@ -402,6 +402,9 @@ declare! {
         JOIN: bool = broker("join", "BOOL")
             .default("false")
             .default_help("false, unless the data folder's cluster lacks this broker");
+
+        /// Imply --join on a broker that --peers lacks, so that all brokers of a StatefulSet can share their settings
+        AUTO_JOIN: bool = broker("auto-join", "BOOL").default("false");
     }
 
     "Replication" {
