@@ -79,8 +79,12 @@ pub(crate) struct ScaleArgs {
     target: TargetArgs,
 
     /// Number of brokers; start new ones with --join first
-    #[arg(long, value_name = "N", required_unless_present_any = ["partitions", "replication_factor"])]
+    #[arg(long, value_name = "N", required_unless_present_any = ["partitions", "replication_factor", "remove_from"])]
     brokers: Option<u32>,
+
+    /// Remove the brokers with this ID or a higher one, as before a StatefulSet shrinks; without any, change nothing
+    #[arg(long, value_name = "ID", conflicts_with_all = ["brokers", "partitions"])]
+    remove_from: Option<u64>,
 
     /// Number of partitions; it can only increase
     #[arg(long, value_name = "N")]
@@ -105,7 +109,17 @@ pub(crate) struct ScaleArgs {
 
 impl ScaleArgs {
     pub(crate) fn run(self, format: Format) -> Result<(), Failure> {
-        let planned = self.target.ask("PATCH", &self.path(), Some(&self.body()))?;
+        let mut body = self.body();
+        if let Some(first) = self.remove_from {
+            let cluster = self.target.cluster()?;
+            let surplus = brokers_from(&cluster, first)?;
+            if surplus.is_empty() {
+                let sentence = format!("Nothing to do: no broker has the ID {first} or higher.");
+                return format.done(&sentence, &cluster);
+            }
+            body["brokers"] = json!({ "remove": surplus });
+        }
+        let planned = self.target.ask("PATCH", &self.path(), Some(&body))?;
         if self.dry_run || self.no_wait {
             return show_plan(format, &planned);
         }
@@ -114,6 +128,12 @@ impl ScaleArgs {
         let ended = wait_for(&self.target, id, self.timeout)?;
         let status = ended["status"].as_str().unwrap_or("").to_lowercase();
         let sentence = format!("Change {id} is {status}: {steps} operations.");
+        // The caller may stop brokers next, so only a completed change is a success.
+        if status == "cancelled" || (status == "outdated" && self.remove_from.is_some()) {
+            let cause = format!("change {id} is {status}, and may be incomplete");
+            let remedy = "Stop no broker yet. See `skep cluster changes`, and scale again.";
+            return Err(Failure::guided(5, cause, remedy));
+        }
         format.done(&sentence, &ended)
     }
 
@@ -134,6 +154,20 @@ impl ScaleArgs {
         }
         body
     }
+}
+
+/// The members with this ID or a higher one. A pending change may still add some, so it is a conflict.
+fn brokers_from(cluster: &Value, first: u64) -> Result<Vec<u64>, Failure> {
+    if let Some(id) = cluster["pendingChange"]["id"].as_u64() {
+        let remedy = "Wait for it, or cancel it with `skep cluster changes --cancel`.";
+        return Err(Failure::guided(5, format!("cluster change {id} is in progress"), remedy));
+    }
+    let members = cluster["brokers"].as_array().into_iter().flatten();
+    let ids: Vec<u64> = members.filter_map(|broker| broker["id"].as_u64()).collect();
+    if ids.is_empty() {
+        return Err(Failure::guided(7, "the node knows no broker yet".to_owned(), advice(503)));
+    }
+    Ok(ids.into_iter().filter(|id| *id >= first).collect())
 }
 
 /// Waits for the end of a change, and says now and then what it waits for.
@@ -289,6 +323,16 @@ impl ChangesArgs {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn brokers_are_removed_by_id_and_only_from_a_settled_cluster() {
+        let mut cluster = json!({"brokers": [{"id": 0}, {"id": 2}, {"id": 4}]});
+        assert_eq!(brokers_from(&cluster, 2).ok(), Some(vec![2, 4]));
+        assert_eq!(brokers_from(&cluster, 5).ok(), Some(vec![]));
+        cluster["pendingChange"] = json!({"id": 7});
+        assert!(brokers_from(&cluster, 5).is_err());
+        assert!(brokers_from(&json!({}), 5).is_err());
+    }
 
     #[test]
     fn operations_and_progress_are_lines() {
