@@ -41,6 +41,12 @@ spec:
           env:
             - {name: SKEP_CLUSTER_ID, value: {{ replace "$" "$$" $.Values.cluster.name | quote }}}
             {{- include "skep.storageEnv" $ | nindent 12 }}
+            {{- /* The brokers' file would need all their Secrets. */}}
+            {{- range $key, $value := merge (dict) $own.config $.Values.config }}
+            {{- if hasPrefix "backup-" $key }}
+            - {name: SKEP_{{ upper $key | replace "-" "_" }}, value: {{ toString $value | replace "$" "$$" | quote }}}
+            {{- end }}
+            {{- end }}
             {{- with $own.env }}
             {{- toYaml . | nindent 12 }}
             {{- end }}

@@ -20,8 +20,6 @@ metadata:
     {{- toYaml . | nindent 4 }}
     {{- end }}
 spec:
-  # job="skep"
-  jobLabel: app.kubernetes.io/name
   podTargetLabels: [app.kubernetes.io/instance, app.kubernetes.io/component]
   selector:
     matchLabels:
