@@ -20,6 +20,7 @@ mod dist;
 mod http;
 mod install;
 mod keycloak;
+mod kube_test;
 mod licence;
 mod lint;
 mod notices;
@@ -112,6 +113,8 @@ enum Task {
     ClusterTest(cluster_test::TestOptions),
     /// Run the cluster benchmarks of docs/benchmarks.md
     ClusterBench(cluster_test::BenchOptions),
+    /// Install the Helm chart on a real Kubernetes control plane, then restart, scale and restore it
+    KubeTest(kube_test::Options),
     /// Check that the experiment for zeebe#9877 fails on a build with that bug
     ChaosBroken,
     /// Run whole clusters in simulation, each under a seed: --seeds N, --minutes M, --seed S,
@@ -148,6 +151,7 @@ fn main() -> ExitCode {
         Task::CrashTest { rounds, seed, debug } => crash::run(rounds, seed, debug),
         Task::ClusterTest(options) => cluster_test::test(&options),
         Task::ClusterBench(options) => cluster_test::bench(&options),
+        Task::KubeTest(options) => kube_test::run(&options),
         Task::ChaosBroken => broken::run(),
         Task::Sim { arguments } => sim::run(&arguments),
         Task::Bench(options) => bench::run(options),

@@ -1,0 +1,55 @@
+//! `cargo xtask kube-test`: the Helm chart on the Kubernetes control plane of `tests/kube`.
+
+use crate::compat;
+use crate::shell::{self, Outcome};
+use crate::workspace;
+use std::path::{Path, PathBuf};
+
+/// Arguments of `kube-test`.
+#[derive(clap::Args)]
+pub(crate) struct Options {
+    /// Use this binary instead of building an optimised one
+    #[arg(long, value_name = "FILE")]
+    binary: Option<PathBuf>,
+    /// Only the scenarios whose name contains this; several with commas between them
+    #[arg(long, value_name = "NAME")]
+    only: Option<String>,
+    /// Run no scenario: install Production-S, print its kubeconfig, and keep it up until Ctrl-C
+    #[arg(long, conflicts_with = "only")]
+    keep: bool,
+    /// Where logs, volumes and credentials go [default: target/tmp]
+    #[arg(long, value_name = "FOLDER")]
+    folder: Option<PathBuf>,
+    /// First of five ports to listen on [default: free ones]
+    #[arg(long, value_parser = clap::value_parser!(u16).range(1..=65530))]
+    port: Option<u16>,
+}
+
+/// Runs the test.
+pub(crate) fn run(options: &Options) -> Outcome {
+    if !cfg!(target_os = "linux") {
+        return Err("kube-test needs Linux, for its namespaces".to_owned());
+    }
+    let root = workspace::root();
+    let absolute = |path: &Path| {
+        std::path::absolute(path)
+            .map_err(|error| format!("cannot find {}: {error}", path.display()))
+    };
+    let binary = match &options.binary {
+        Some(binary) if !binary.is_file() => {
+            return Err(format!("{} is no file", binary.display()));
+        }
+        Some(binary) => absolute(binary)?,
+        None => compat::build(&root, &workspace::metadata(false)?.target_directory, true)?,
+    };
+    let test = if options.keep { "keep_a_cluster" } else { "the_chart_runs_a_cluster" };
+    let mut command = shell::cargo(&root);
+    command.args(["test", "--locked", "--package", "skep-xtask", "--test", "kube"]);
+    command.args(["--", "--nocapture", "--ignored", test]).env("SKEP_KUBE_TEST_BINARY", binary);
+    command.envs(options.only.iter().map(|only| ("SKEP_KUBE_TEST_ONLY", only)));
+    command.envs(options.port.map(|port| ("SKEP_KUBE_TEST_PORT", port.to_string())));
+    if let Some(folder) = &options.folder {
+        command.env("SKEP_KUBE_TEST_FOLDER", absolute(folder)?);
+    }
+    shell::run(&mut command)
+}

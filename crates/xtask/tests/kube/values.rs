@@ -1,0 +1,56 @@
+//! What the chart accepts as values. These tests need only Helm.
+
+use crate::{Outcome, cluster, program};
+use std::process::Command;
+
+/// Values that the chart must reject, and a part of its message.
+const REJECTED: [(&str, &str); 10] = [
+    ("broker.replica=5", "replica"),
+    ("auth.oidc.scalingClient.clientID=a", "clientID"),
+    ("broker.resources.limit.memory=1Gi", "limit"),
+    ("broker.replicas=2", "each replica needs a broker"),
+    ("auth.method=oidc", "auth.oidc.issuerUri"),
+    ("auth.oidc.issuerUri=https://id.example", "set auth.method=oidc"),
+    ("config.auth=none", "the chart sets auth itself"),
+    ("backup.schedule=1h", "backup.url"),
+    ("scaling.drainedTo=2", "remove scaling.drainedTo"),
+    ("tls.clientCaSecret=clients", "needs tls.existingSecret"),
+];
+
+fn render(values: &str) -> Outcome<String> {
+    let mut helm = Command::new(program::find("helm")?);
+    helm.args(["template", "skep"]).arg(cluster::chart());
+    // Generating RSA keys would take most of the time.
+    program::output(helm.args(["--set", "clusterTls.existingSecret=nodes", "--set", values]))
+}
+
+fn has_helm() -> bool {
+    program::find("helm").inspect_err(|_| skep_testing::skip_missing("helm")).is_ok()
+}
+
+#[test]
+fn misspelt_and_contradictory_values_are_rejected() -> Outcome {
+    if has_helm() {
+        for (values, message) in REJECTED {
+            program::rejected(render(values), message)?;
+        }
+    }
+    Ok(())
+}
+
+#[test]
+fn the_defaults_are_secure_and_run_this_version() -> Outcome {
+    if has_helm() {
+        let rendered = render("gateway.replicas=2")?;
+        let image = format!("skep:{}\"", env!("CARGO_PKG_VERSION"));
+        for setting in
+            ["auth: basic", "cluster-tls: require", "readOnlyRootFilesystem: true", &image]
+        {
+            assert_eq!(rendered.matches(setting).count(), 2, "brokers and gateways need {setting}");
+        }
+        assert!(!rendered.contains("chaos"));
+        // Nothing drains brokers without access to the cluster, so the guard must not be told otherwise.
+        assert!(!rendered.contains("skep/drained-to:"));
+    }
+    Ok(())
+}
