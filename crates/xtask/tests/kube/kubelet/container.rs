@@ -13,10 +13,10 @@ const ENTRYPOINT: &str = "/usr/local/bin/skep";
 /// The image's user and group.
 const IMAGE_USER: u64 = 10001;
 
-const SANDBOX: &str = "--die-with-parent --unshare-uts --unshare-ipc --unshare-pid --as-pid-1 --new-session \
+const SANDBOX: &str = "--unshare-uts --unshare-ipc --unshare-pid --as-pid-1 --new-session \
                        --proc /proc --dev /dev --chdir / --cap-add ALL";
 
-/// The process of bubblewrap, whose only child is the container's.
+/// The process of `unshare`. Its child is bubblewrap, whose child is the container's process.
 pub(super) struct Container(Daemon);
 
 impl Container {
@@ -27,7 +27,11 @@ impl Container {
             return Err("the stand-in kubelet runs one container in a pod".into());
         };
         let name = text(&pod["metadata"]["name"]);
-        let mut command = net.command("bwrap")?;
+        // bubblewrap gives up the right to kill another user's process. As PID 1 of an outer namespace it still
+        // takes the container with it.
+        let mut command = net.command("setpriv")?;
+        command.arg("--pdeathsig=KILL").arg(program::find("unshare")?);
+        command.args(["--pid", "--kill-child", "--mount-proc"]).arg(program::find("bwrap")?);
         command.args(SANDBOX.split(' ')).args(["--hostname", name]);
         // bubblewrap would create missing parents with mode 0700.
         command.args(["--dir", "/usr/local/bin", "--dir", "/run", "--dir", "/etc"]);
@@ -66,10 +70,8 @@ impl Container {
 
     /// Sends a signal, such as `TERM`. A container that has ended ignores it.
     pub(super) fn signal(&self, signal: &str) {
-        let pid = self.0.0.id();
-        let child = std::fs::read_to_string(format!("/proc/{pid}/task/{pid}/children"));
-        if let Some(child) = child.unwrap_or_default().split_whitespace().next() {
-            let _ = Command::new("kill").args(["-s", signal, child]).output();
+        if let Some(pid) = child_of(self.0.0.id()).and_then(child_of) {
+            let _ = Command::new("kill").args(["-s", signal, &pid.to_string()]).output();
         }
     }
 
@@ -79,9 +81,14 @@ impl Container {
     }
 }
 
+fn child_of(pid: u32) -> Option<u32> {
+    let children = std::fs::read_to_string(format!("/proc/{pid}/task/{pid}/children")).ok()?;
+    children.split_whitespace().next()?.parse().ok()
+}
+
 fn drop_privileges(command: &mut Command, context: &Value) {
     let id = |field: &str| context[field].as_u64().unwrap_or(IMAGE_USER);
-    command.args(["/run/setpriv", "--no-new-privs", "--pdeathsig=KILL"]);
+    command.args(["/run/setpriv", "--no-new-privs"]);
     command.args(["--inh-caps=-all", "--bounding-set=-all"]);
     command.arg(format!("--reuid={}", id("runAsUser")));
     command.arg(format!("--regid={}", id("runAsGroup")));
