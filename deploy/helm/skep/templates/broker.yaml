@@ -39,9 +39,7 @@ spec:
             - name: POD_NAME
               valueFrom:
                 fieldRef: {fieldPath: metadata.name}
-            - name: SKEP_NODE_ID
-              valueFrom:
-                fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}
+            - {name: SKEP_NODE_ID, value: hostname}
             - {name: SKEP_AUTO_JOIN, value: "true"}
             - {name: SKEP_CLUSTER_ADVERTISE, value: "$(POD_NAME).{{ include "skep.brokerDomain" . }}:26502"}
             {{- include "skep.storageEnv" . | nindent 12 }}
