@@ -19,6 +19,7 @@ use crate::declaration::{Declaration, Role};
 use crate::exporters::{self, ExporterSettings};
 use crate::flags::ServerOptions;
 use crate::limits::{MEMORY_BYTES_MIN, PARTITIONS_MAX};
+use crate::node_id;
 use crate::report::Source;
 use crate::resolver::Resolver;
 use crate::settings::*;
@@ -102,7 +103,7 @@ impl ServerConfig {
             admin_password: crate::identity::admin_password(resolver),
             memory_bytes: resolver.get(&MEMORY).0,
             partitions: resolver.get(&PARTITIONS),
-            node_id: resolver.get(&NODE_ID),
+            node_id: node_id::read(resolver),
             cluster: cluster(resolver),
             zone: resolver.get(&ZONE),
             backup: BackupConfig::read(resolver),
@@ -170,26 +171,28 @@ fn read_data_folder(resolver: &mut Resolver) {
         let peers: Vec<_> = stored.brokers.iter().map(|(id, at)| format!("{id}={at}")).collect();
         resolver.fall_back(&PEERS, Source::DataFolder, peers.join(","));
         // The cluster has not added this broker yet, or has removed it.
-        let is_outside = !stored.brokers.contains_key(&resolver.get(&NODE_ID));
+        let is_outside = !stored.brokers.contains_key(&node_id::read(resolver));
         resolver.fall_back(&JOIN, Source::DataFolder, is_outside);
     }
 }
 
 fn cluster(resolver: &mut Resolver) -> Option<ClusterSettings> {
+    let peers = resolver.get(&PEERS).unwrap_or_default().0;
+    let is_unlisted = !peers.is_empty() && !peers.contains_key(&node_id::read(resolver));
     let cluster = ClusterSettings {
         cluster_id: resolver.get(&CLUSTER_ID),
-        peers: resolver.get(&PEERS).unwrap_or_default().0,
+        peers,
         replication_factor: resolver.get(&REPLICATION_FACTOR),
         bind: resolver.get(&CLUSTER_BIND).map(|address| address.0),
         advertise: resolver.get(&CLUSTER_ADVERTISE).map(|address| address.0),
-        join: resolver.get(&JOIN),
+        join: resolver.get(&JOIN) || (is_unlisted && resolver.get(&AUTO_JOIN)),
     };
     if cluster.peers.is_empty() && resolver.are_valid(&[&PEERS]) {
         resolver.report.errors.extend(contact_points::check(&resolver.properties));
     }
     // `check` stops at the first error, so independent parts are checked one by one.
     let ClusterSettings { cluster_id, peers, bind, advertise, join, .. } = cluster.clone();
-    let (node_id, valid) = (resolver.get(&NODE_ID), ClusterSettings::default);
+    let (node_id, valid) = (node_id::read(resolver), ClusterSettings::default);
     let mut check = |settings: &[&Declaration], part: ClusterSettings| {
         reject(resolver, settings, part.check(node_id));
     };

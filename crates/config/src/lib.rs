@@ -12,6 +12,7 @@
 //! | `flags`, `properties`, `file`, `spring` | the sources: command line, environment, YAML, Spring Boot files |
 //! | `resolver` | merges the sources by precedence and collects every problem |
 //! | `broker`, `gateway`, `common`, `exporters`, `identity` | the typed configuration and its validation |
+//! | `node_id` | the node ID, also from the host name of a StatefulSet pod |
 //! | `access` | authentication and the access policy, also from Camunda's properties |
 //! | `backup` | the backup store, schedule and retention, also from Zeebe's properties |
 //! | `protection`, `contact_points` | Zeebe settings that would be dangerous to ignore |
@@ -37,6 +38,7 @@ mod gateway;
 mod identity;
 mod limits;
 mod management;
+mod node_id;
 mod preflight;
 mod properties;
 mod protection;
@@ -63,6 +65,7 @@ pub use flags::{AnyOptions, GatewayOptions, Options, ServerOptions, StoreOptions
 pub use gateway::GatewaySettings;
 pub use identity::IdentityConfig;
 pub use management::ManagementPort;
+pub use node_id::{HOST_NAME_VARIABLE, NodeId};
 pub use preflight::inspect;
 pub use report::{EffectiveValue, Origin, Problem, Report, Source};
 pub use tls::{ClientAuthMode, ClusterTlsMode, PemFile, TlsConfig};

@@ -62,6 +62,8 @@ pub(crate) struct Resolver {
     pub(crate) properties: Properties,
     /// The variables of object storage providers.
     pub(crate) provider_variables: Variables,
+    /// The host name that the environment gives.
+    pub(crate) host_name: Option<String>,
     pub(crate) report: Report,
 }
 
@@ -75,7 +77,8 @@ impl Resolver {
     ) -> Self {
         let (values, invalid, properties, report) = Default::default();
         let provider_variables = Variables::of(environment);
-        let mut this = Self { role, values, invalid, properties, provider_variables, report };
+        let host_name = environment.get(crate::HOST_NAME_VARIABLE).cloned();
+        let mut this = Self { role, values, invalid, properties, provider_variables, host_name, report };
         this.read_flags(flags);
         let variables = Properties::of_environment(environment);
         this.read_properties(&variables);
@@ -189,6 +192,21 @@ impl Resolver {
     /// Takes the value of a property that is not a plain alias, unless another source has set one.
     pub(crate) fn adopt(&mut self, setting: &Declaration, text: &str, origin: Origin) {
         self.offer(setting, text.as_ref(), origin);
+    }
+
+    /// Replaces a value that was set by the one that it stands for, or reports why there is none.
+    pub(crate) fn settle(&mut self, setting: &Declaration, value: Result<impl Display, String>) {
+        match value {
+            Ok(value) => {
+                if let Some((text, _)) = self.values.get_mut(setting.key) {
+                    *text = value.to_string().into();
+                }
+            }
+            Err(error) => {
+                self.reject(&[setting], error);
+                self.invalid.insert(setting.key);
+            }
+        }
     }
 
     fn text(&self, setting: &Declaration) -> Option<&OsStr> {

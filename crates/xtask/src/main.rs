@@ -21,6 +21,7 @@ mod dist;
 mod http;
 mod install;
 mod keycloak;
+mod kube_test;
 mod licence;
 mod lint;
 mod monitoring;
@@ -125,6 +126,8 @@ enum Task {
     UpgradeTest(upgrade_test::Options),
     /// Run the cluster benchmarks of docs/benchmarks.md
     ClusterBench(cluster_test::BenchOptions),
+    /// Install the Helm chart on a real Kubernetes control plane, then restart, scale and restore it
+    KubeTest(kube_test::Options),
     /// Check that the experiment for zeebe#9877 fails on a build with that bug
     ChaosBroken,
     /// Run whole clusters in simulation, each under a seed: --seeds N, --minutes M, --seed S,
@@ -165,6 +168,7 @@ fn main() -> ExitCode {
         Task::BackupTest(options) => backup_test::run(&options),
         Task::UpgradeTest(options) => upgrade_test::run(&options),
         Task::ClusterBench(options) => cluster_test::bench(&options),
+        Task::KubeTest(options) => kube_test::run(&options),
         Task::ChaosBroken => broken::run(),
         Task::Sim { arguments } => sim::run(&arguments),
         Task::Bench(options) => bench::run(options),
