@@ -4,6 +4,7 @@
 //! | module | contents |
 //! |---|---|
 //! | [`cluster`] | starts the nodes of a local cluster, one process each; injects and heals faults |
+//! | [`kubernetes`] | finds, reaches and replaces the pods of a Helm release |
 //! | [`zbchaos`] | zbchaos-compatible commands and arguments |
 //! | [`suite`], [`soak`] | run the experiments of a plan, or random ones, against a cluster |
 //! | `witness` | a client beside each experiment, which tracks every acknowledged request |
@@ -22,6 +23,7 @@ mod automation;
 pub mod cluster;
 pub mod evidence;
 mod experiments;
+pub mod kubernetes;
 pub mod lock_file;
 mod quiet;
 pub mod soak;

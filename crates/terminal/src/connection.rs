@@ -74,6 +74,10 @@ pub struct ConnectionArgs {
     #[arg(skip = Variables::of_process())]
     variables: Variables,
 
+    /// The name in the server's certificate if no option gives one. It does not imply TLS.
+    #[arg(skip)]
+    default_server_name: Option<String>,
+
     /// Without and with the official variables. Clones share them, and so share one token.
     #[arg(skip)]
     credentials: Arc<[OnceLock<Credentials>; 2]>,
@@ -111,6 +115,7 @@ impl ConnectionArgs {
             request_timeout: Options::default().request_timeout,
             security: SecurityFlags::default(),
             variables: Variables::default(),
+            default_server_name: None,
             credentials: Arc::default(),
         }
     }
@@ -144,6 +149,11 @@ impl ConnectionArgs {
     /// The same connection settings, to this address.
     pub fn to(&self, address: &str) -> Self {
         Self { address: Some(address.to_owned()), ..self.clone() }
+    }
+
+    /// The same settings for a tunnel, whose address is not the name in the server's certificate.
+    pub fn with_default_server_name(&self, name: Option<String>) -> Self {
+        Self { default_server_name: name, ..self.clone() }
     }
 
     /// These settings, with the address flags and the security flags of `other` instead where it has any.
@@ -247,7 +257,10 @@ impl ConnectionArgs {
         if !is_tls && !credentials.is_none() {
             warn_of_plaintext(&address);
         }
-        let tls = is_tls.then(|| settings.tls()).transpose()?;
+        let mut tls = is_tls.then(|| settings.tls()).transpose()?;
+        if let Some(tls) = tls.as_mut().filter(|tls| tls.server_name.is_none()) {
+            tls.server_name.clone_from(&self.default_server_name);
+        }
         let tenant = settings.get(Key::Tenant).map(str::to_owned);
         Ok(Server { address, ip: None, tls, credentials, tenant })
     }

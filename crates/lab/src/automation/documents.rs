@@ -13,6 +13,9 @@ pub(crate) const SETTLE_SECONDS: u64 = 1;
 /// What the processes call the job of each step.
 pub(crate) const STEP_JOB: &str = "zbchaos";
 
+/// The process variable that names the release under test, as `NAMESPACE/RELEASE`.
+pub(crate) const RELEASE_VARIABLE: &str = "kubernetesRelease";
+
 /// What is wanted of a plan.
 pub(crate) struct Wanted<'a> {
     pub(crate) plan: &'a str,

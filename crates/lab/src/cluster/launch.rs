@@ -96,7 +96,8 @@ pub fn own_binary() -> Result<PathBuf, Failure> {
 /// This program, for a cluster that the caller names: what this process was told of another one is not passed on.
 pub fn own_command() -> Result<Command, Failure> {
     let mut command = Command::new(own_binary()?);
-    for variable in ["SKEP_ADDRESS", "ZEEBE_ADDRESS", "SKEP_MANAGEMENT"] {
+    let targets = ["SKEP_ADDRESS", "ZEEBE_ADDRESS", "SKEP_MANAGEMENT", "SKEP_CLUSTER_DIR"];
+    for variable in targets.into_iter().chain(crate::kubernetes::VARIABLES) {
         command.env_remove(variable);
     }
     Ok(command)

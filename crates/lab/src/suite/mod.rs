@@ -4,7 +4,7 @@
 //! Each experiment is a process of its own (`skep chaos run`) under a name of its own, so that no
 //! version, message or job of one is seen by another. A client beside it watches what the cluster
 //! promises (`witness`). After each the cluster has to be ready again; if it is not, the next gets a
-//! new one.
+//! new one. A release on Kubernetes is neither started nor replaced: the suite ends if it does not recover.
 
 mod figure;
 mod glob;
@@ -27,11 +27,12 @@ use crate::cluster::launch;
 use crate::cluster::plan::PlanName;
 use crate::cluster::state::ClusterState;
 use crate::experiments::{self, Entry};
+use crate::kubernetes::Release;
 use crate::witness::{self, Scene, Witness};
 pub(crate) use figure::{Bar, svg};
 use journal::Journal;
 pub use report::Report;
-use report::Verdict;
+use report::{Skipped, Verdict};
 use step::{Stop, run};
 
 /// Whether the path of an experiment is like a pattern, in which `*` is anything.
@@ -44,6 +45,9 @@ const START_SECONDS: u64 = 120;
 
 /// How long it may take to be ready again after an experiment.
 const HEAL_MAX: Duration = Duration::from_secs(330);
+
+/// The command that waits for the cluster.
+const READINESS: [&str; 5] = ["zbchaos", "verify", "readiness", "--timeoutInSec", "300"];
 
 /// How long the nodes may take to end.
 const GRACE: Duration = Duration::from_secs(10);
@@ -67,6 +71,8 @@ pub struct Settings {
     pub has_witness: bool,
     /// Seconds of the long pauses of the field's experiments.
     pub settle: u64,
+    /// Test this release instead of a temporary cluster.
+    pub release: Option<Release>,
 }
 
 impl Settings {
@@ -76,7 +82,7 @@ impl Settings {
     /// When the cluster cannot be started or ended, or the report not be written. Experiments that fail are in the
     /// report.
     pub fn run(self) -> Result<Report, Failure> {
-        let chosen = self.chosen()?;
+        let (chosen, skipped) = self.runnable()?;
         let folder = self.report.clone();
         std::fs::create_dir_all(&folder).map_err(|error| Failure::file("make", &folder, error))?;
         let folder = admin::full_path(&folder)?;
@@ -91,8 +97,10 @@ impl Settings {
             settings: self,
             stop,
         };
+        suite.report.skipped = skipped;
         let outcome = suite.run_all(&chosen);
         let ended = suite.end();
+        suite.report.interrupted |= outcome.is_err() && suite.settings.release.is_some();
         suite.report.write()?;
         outcome.and(ended)?;
         Ok(suite.report)
@@ -103,7 +111,38 @@ impl Settings {
     /// # Errors
     /// When there are none.
     pub fn paths(&self) -> Result<Vec<String>, Failure> {
-        Ok(self.chosen()?.into_iter().map(|entry| entry.path).collect())
+        Ok(self.runnable()?.0.into_iter().map(|entry| entry.path).collect())
+    }
+
+    /// The chosen experiments that can run on the target, and the others.
+    fn runnable(&self) -> Result<(Vec<Entry>, Vec<Skipped>), Failure> {
+        let (mut runnable, mut skipped) = (Vec::new(), Vec::new());
+        for entry in self.chosen()? {
+            match self.release.as_ref().and_then(|_| self.kubernetes_obstacle(&entry)) {
+                Some(reason) => {
+                    note!("skipped {}: {reason}", entry.path);
+                    skipped.push(Skipped { path: entry.path, reason });
+                }
+                None => runnable.push(entry),
+            }
+        }
+        if runnable.is_empty() {
+            return Err(Failure::Usage(
+                "none of these experiments can run on Kubernetes".to_owned(),
+            ));
+        }
+        Ok((runnable, skipped))
+    }
+
+    /// An experiment that cannot be read has none: it fails when it runs.
+    fn kubernetes_obstacle(&self, entry: &Entry) -> Option<String> {
+        let text = match &self.experiments {
+            Some(own) => {
+                variables::read_text(&own.join(&entry.path).join("experiment.json")).ok()?
+            }
+            None => experiments::text(&entry.path)?.to_owned(),
+        };
+        crate::zbchaos::kubernetes_obstacle(&serde_json::from_str(&text).ok()?)
     }
 
     /// The experiments that are to be run.
@@ -163,7 +202,11 @@ impl Suite {
                 self.report.interrupted = true;
                 return Ok(());
             }
-            self.start_cluster()?;
+            match &self.settings.release {
+                None => self.start_cluster()?,
+                Some(release) if number == 0 => self.await_release(release)?,
+                Some(_) => {}
+            }
             note!("[{}/{}] {}", number + 1, chosen.len(), entry.path);
             let verdict = self.run_one(number, entry)?;
             note!("  {}", verdict.line());
@@ -172,7 +215,10 @@ impl Suite {
                 self.report.interrupted = true;
                 return Ok(());
             }
-            if !self.heal()? {
+            if let Some(release) = &self.settings.release {
+                release.clear_faults()?;
+                self.await_readiness(release)?;
+            } else if !self.heal()? {
                 note!("  the cluster is no longer ready: the next experiment gets a new one");
                 self.remove_cluster()?;
             }
@@ -203,9 +249,47 @@ impl Suite {
                 "Without root use --no-netns.",
             ));
         }
+        self.deploy_witness()
+    }
+
+    fn await_release(&self, release: &Release) -> Result<(), Failure> {
+        note!("testing the release {release}");
+        self.await_readiness(release)?;
+        self.deploy_witness()
+    }
+
+    fn await_readiness(&self, release: &Release) -> Result<(), Failure> {
+        let log = self.folder.join("heal.log");
+        let done = run(&mut self.skep(&READINESS)?, &log, Some(HEAL_MAX), &self.stop)?;
+        if done.code == Some(0) {
+            return Ok(());
+        }
+        if self.stop.is_set() {
+            return Err(Failure::guided(
+                13,
+                "the suite was interrupted".to_owned(),
+                "The report has what was run.",
+            ));
+        }
+        let cause = std::fs::read_to_string(&log).unwrap_or_default();
+        Err(Failure::guided(
+            7,
+            format!("{release} is not ready: {}", cause.trim()),
+            "The remaining experiments were not run.",
+        ))
+    }
+
+    fn deploy_witness(&self) -> Result<(), Failure> {
         match &self.witness {
-            Some(witness) => witness.settle_in(&Scene::of(&self.cluster)?),
+            Some(witness) => witness.settle_in(&self.scene()?),
             None => Ok(()),
+        }
+    }
+
+    fn scene(&self) -> Result<Scene, Failure> {
+        match &self.settings.release {
+            Some(release) => witness::runtime()?.block_on(Scene::of_release(release)),
+            None => Scene::of(&self.cluster),
         }
     }
 
@@ -219,12 +303,13 @@ impl Suite {
         let mut command =
             self.skep(&["chaos", "run", "--journal-path", &journal_text, &file_text])?;
         command
+            .args(self.settings.release.iter().flat_map(Release::flags))
             .env(crate::zbchaos::RUN_VARIABLE, format!("s{}n{number}", self.began_ms))
             .env("SKEP_CHAOS_SETTLE", self.settings.settle.to_string());
         let watch = match &self.witness {
             Some(witness) => {
                 command.env(crate::quiet::QUIET_VARIABLE, witness.quiet_variable());
-                Some(witness.begin(&Scene::of(&self.cluster)?)?)
+                Some(witness.begin(&self.scene()?)?)
             }
             None => None,
         };
@@ -239,10 +324,7 @@ impl Suite {
     /// Ends what an experiment may have left, and waits until the cluster is ready.
     fn heal(&self) -> Result<bool, Failure> {
         let log = self.folder.join("heal.log");
-        for words in [
-            &["chaos", "faults", "clear", "--all"][..],
-            &["zbchaos", "verify", "readiness", "--timeoutInSec", "300"],
-        ] {
+        for words in [&["chaos", "faults", "clear", "--all"][..], &READINESS] {
             let done = run(&mut self.skep(words)?, &log, Some(HEAL_MAX), &self.stop)?;
             if done.code != Some(0) {
                 return Ok(false);
@@ -259,7 +341,11 @@ impl Suite {
     /// This program again, on the suite's cluster.
     fn skep(&self, words: &[&str]) -> Result<Command, Failure> {
         let mut command = launch::own_command()?;
-        command.args(words).env("SKEP_CLUSTER_DIR", &self.cluster);
+        command.args(words);
+        match &self.settings.release {
+            Some(release) => command.envs(release.environment()),
+            None => command.env("SKEP_CLUSTER_DIR", &self.cluster),
+        };
         Ok(command)
     }
 
@@ -268,6 +354,9 @@ impl Suite {
     }
 
     fn end(&self) -> Result<(), Failure> {
+        if let Some(release) = &self.settings.release {
+            return release.clear_faults();
+        }
         if self.settings.keep {
             note!("the cluster keeps running in {}", self.cluster.display());
             return Ok(());

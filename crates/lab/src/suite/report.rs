@@ -143,18 +143,32 @@ impl Verdict {
     }
 }
 
+/// An experiment that cannot run on the target.
+#[derive(Debug, serde::Serialize)]
+pub(super) struct Skipped {
+    pub(super) path: String,
+    pub(super) reason: String,
+}
+
 /// What came of all of them.
 pub struct Report {
     plan: &'static str,
     /// Where it is written to.
     folder: PathBuf,
     pub(super) verdicts: Vec<Verdict>,
+    pub(super) skipped: Vec<Skipped>,
     pub(super) interrupted: bool,
 }
 
 impl Report {
     pub(super) fn new(plan: &'static str, folder: &Path) -> Self {
-        Self { plan, folder: folder.to_owned(), verdicts: Vec::new(), interrupted: false }
+        Self {
+            plan,
+            folder: folder.to_owned(),
+            verdicts: Vec::new(),
+            skipped: Vec::new(),
+            interrupted: false,
+        }
     }
 
     fn passed(&self) -> usize {
@@ -169,6 +183,7 @@ impl Report {
             "experiments": all,
             "passed": self.passed(),
             "failed": self.verdicts.len() - self.passed(),
+            "skipped": self.skipped,
             "interrupted": self.interrupted,
         })
     }
@@ -191,6 +206,9 @@ impl Report {
         for one in self.verdicts.iter().filter(|one| !one.passed()) {
             let causes = one.causes.join("\n  ");
             table.push_str(&format!("\n\n{} ({}):\n  {causes}", one.path, one.word()));
+        }
+        if !self.skipped.is_empty() {
+            table.push_str(&format!("\n\n{} experiments were skipped.", self.skipped.len()));
         }
         format!(
             "{table}\n\n{} of {} experiments passed{}. Report: {}",
@@ -256,6 +274,12 @@ impl Report {
             }
             text.push_str(&format!("\n```\n{}\n```\n", one.log));
         }
+        if !self.skipped.is_empty() {
+            text.push_str("\n## Skipped\n\n");
+        }
+        for Skipped { path, reason } in &self.skipped {
+            text.push_str(&format!("- {path}: {reason}\n"));
+        }
         text
     }
 
@@ -263,7 +287,7 @@ impl Report {
         let mut text = format!(
             "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuite name=\"chaos-{}\" tests=\"{}\" failures=\"{}\">\n",
             self.plan,
-            self.verdicts.len(),
+            self.verdicts.len() + self.skipped.len(),
             self.verdicts.len() - self.passed()
         );
         for one in &self.verdicts {
@@ -283,6 +307,14 @@ impl Report {
                     escaped(&one.why())
                 ));
             }
+        }
+        for Skipped { path, reason } in &self.skipped {
+            text.push_str(&format!(
+                "  <testcase classname=\"{}\" name=\"{}\">\n    <skipped message=\"{}\" />\n  </testcase>\n",
+                self.plan,
+                escaped(path),
+                escaped(reason)
+            ));
         }
         text.push_str("</testsuite>\n");
         text

@@ -12,7 +12,9 @@ use skep_terminal::failure::Failure;
 
 use super::course::Course;
 use super::{Existing, Settings};
+use crate::automation::documents::RELEASE_VARIABLE;
 use crate::automation::ledger::Ledger;
+use crate::kubernetes::Release;
 
 /// See the module.
 pub(super) struct Bench {
@@ -43,6 +45,21 @@ impl Bench {
             return self.settings.connection.clone();
         }
         ConnectionArgs::anonymous()
+    }
+
+    /// The release that a job names. It must be that of this command line: anybody who starts a test can name one.
+    pub(super) fn release(&self, given: &Given) -> Result<Option<&Release>, String> {
+        if given.value(RELEASE_VARIABLE).is_null() {
+            return Ok(None);
+        }
+        let named = given.text(RELEASE_VARIABLE)?;
+        match &self.settings.release {
+            Some(release) if release.to_string() == named => Ok(Some(release)),
+            _ => Err(format!(
+                "the test is for the release '{named}', which this worker was not started for: use \
+                 `skep testbench start` with its --namespace"
+            )),
+        }
     }
 
     /// The folder of a cluster.

@@ -131,7 +131,9 @@ pub(super) async fn leave(bench: &Bench, cluster: &str, subject: &Subject) -> Re
     let course = bench.courses.lock().remove(cluster);
     let Some(mut course) = course else { return Ok(()) };
     let (ended, course) = blocking(move || (course.end(), course)).await?;
-    if let (Subject::Existing(..), Some(last)) = (subject, course.begun_last()) {
+    if let (Subject::Existing(..) | Subject::Kubernetes(_), Some(last)) =
+        (subject, course.begun_last())
+    {
         order::make(subject, course.environment(&last), &last.rollbacks).await;
     }
     ended

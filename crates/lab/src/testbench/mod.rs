@@ -24,6 +24,8 @@ use std::time::Duration;
 use serde_json::{Value, json};
 use skep_terminal::connection::ConnectionArgs;
 
+use crate::automation::documents::RELEASE_VARIABLE;
+use crate::kubernetes::Release;
 pub use history::{Run, runs, under_way};
 pub use run::Tested;
 pub use subject::Existing;
@@ -39,6 +41,8 @@ pub struct Settings {
     pub image: PathBuf,
     /// A cluster that is tested in place of those that are made of the binary.
     pub existing: Option<Existing>,
+    /// A release on Kubernetes that is tested in their place. It has its own TLS settings and credentials.
+    pub release: Option<Release>,
     /// TLS and credentials for `existing`, or without it for `on`.
     pub connection: ConnectionArgs,
     /// Cluster plans, one after the other.
@@ -63,6 +67,7 @@ impl Settings {
         json!({
             "image": self.image,
             "existingCluster": self.existing,
+            RELEASE_VARIABLE: self.release.as_ref().map(Release::to_string),
             "clusterPlans": self.plans,
             "only": self.only,
             "hasNamespaces": self.has_namespaces,

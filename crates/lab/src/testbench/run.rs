@@ -63,7 +63,7 @@ impl Stage {
             .map_or_else(|| settings.on.clone().unwrap_or_default(), |own| own.address.clone());
         // Credentials are for one cluster: that under test if one is named, else the orchestrator.
         let connection = match (&settings.on, &settings.existing) {
-            (Some(_), None) => settings.connection.clone(),
+            (Some(_), None) if settings.release.is_none() => settings.connection.clone(),
             _ => ConnectionArgs::anonymous(),
         };
         let client = connect(&connection.to(&address)).await?;

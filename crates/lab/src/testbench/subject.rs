@@ -1,5 +1,5 @@
 //! The cluster under test: one that is made for the test in a folder of the bench, or one that somebody runs anyway and
-//! that is known by its addresses.
+//! that is known by its addresses or its Kubernetes namespace.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -14,6 +14,7 @@ use super::cluster;
 use super::course::Environment;
 use crate::cluster::faults::remote::Remote;
 use crate::cluster::faults::{self, Which, token};
+use crate::kubernetes::Release;
 use crate::witness::Scene;
 
 /// The variable of the processes that has an [`Existing`].
@@ -39,11 +40,15 @@ pub struct Existing {
 pub(super) enum Subject {
     Made(PathBuf),
     Existing(Existing, Box<ConnectionArgs>),
+    Kubernetes(Box<Release>),
 }
 
 impl Subject {
     /// That of a job, by the id of its cluster.
     pub(super) fn of(bench: &Bench, given: &Given) -> Result<Self, String> {
+        if let Some(release) = bench.release(given)? {
+            return Ok(Self::Kubernetes(Box::new(release.clone())));
+        }
         match existing(given)? {
             Some(existing) => {
                 let connection = Box::new(bench.connection(&existing));
@@ -57,6 +62,7 @@ impl Subject {
     pub(super) fn environment(&self) -> Environment {
         match self {
             Self::Made(folder) => vec![("SKEP_CLUSTER_DIR", folder.into())],
+            Self::Kubernetes(release) => release.environment(),
             Self::Existing(Existing { addresses, management, token_file }, connection) => {
                 let address = addresses.first().map_or("", String::as_str);
                 let mut environment = connection.to(address).environment();
@@ -73,12 +79,14 @@ impl Subject {
     pub(super) async fn scene(&self) -> Result<Scene, Failure> {
         match self {
             Self::Made(folder) => Scene::of(folder),
+            Self::Kubernetes(release) => Scene::of_release(release).await,
             Self::Existing(existing, connection) => {
                 let partitions = existing.topology(connection).await?.partitions_count;
                 Ok(Scene {
                     addresses: existing.addresses.clone(),
                     partitions: u32::try_from(partitions).unwrap_or(0),
                     connection: ConnectionArgs::clone(connection),
+                    is_tunnelled: false,
                 })
             }
         }
@@ -88,6 +96,7 @@ impl Subject {
     pub(super) fn trouble(&self) -> Result<Option<String>, Failure> {
         let ports = match self {
             Self::Made(folder) => return cluster::trouble(folder),
+            Self::Kubernetes(release) => return release.unready(),
             Self::Existing(existing, connection) => existing.ports(connection)?,
         };
         let mut unwell = Vec::new();
@@ -103,6 +112,7 @@ impl Subject {
     pub(super) fn clear_faults(&self) -> Result<(), Failure> {
         match self {
             Self::Made(folder) => faults::clear(folder, &Which::All).map(drop),
+            Self::Kubernetes(release) => release.clear_faults(),
             Self::Existing(Existing { token_file: None, .. }, _) => Ok(()),
             Self::Existing(existing @ Existing { token_file: Some(file), .. }, connection) => {
                 Remote::find(&existing.ports(connection)?, &token::read(file)?)?

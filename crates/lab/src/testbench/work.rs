@@ -124,13 +124,22 @@ fn outcome(job: &ActivatedJob, done: Result<Value, Trouble>) -> JobOutcome {
     }
 }
 
+/// The name of the cluster under test, unless the test starts its own.
+fn existing_name(bench: &Bench, given: &Given) -> Result<Option<String>, Trouble> {
+    if let Some(release) = bench.release(given).map_err(Trouble::Stuck)? {
+        return Ok(Some(release.to_string()));
+    }
+    let existing = subject::existing(given).map_err(Trouble::Stuck)?;
+    Ok(existing.map(|existing| existing.addresses.join(", ")))
+}
+
 /// A run is known by the key of its instance: a job that is done twice has the same.
 async fn begin(bench: &Bench, job: &ActivatedJob, given: &Given) -> Result<Value, Trouble> {
     let run = job.process_instance_key.to_string();
-    if let Some(existing) = subject::existing(given).map_err(Trouble::Stuck)? {
-        let version = existing.topology(&bench.connection(&existing)).await?.gateway_version;
-        let build = builds::Build { binary: PathBuf::new(), version };
-        report::begin(&bench.run(&run), &build, &existing.addresses.join(", "))?;
+    if let Some(name) = existing_name(bench, given)? {
+        let scene = Subject::of(bench, given).map_err(Trouble::Stuck)?.scene().await?;
+        let build = builds::Build { binary: PathBuf::new(), version: scene.version().await? };
+        report::begin(&bench.run(&run), &build, &name)?;
         return Ok(json!({ "run": run, "zeebeImage": build.version }));
     }
     let image = given.text("image").map_err(Trouble::Stuck)?;
@@ -151,11 +160,11 @@ async fn create_cluster(
         ))
     })?;
     let id = format!("{}-{}", known.text(), job.process_instance_key);
-    if let Some(existing) = subject::existing(given).map_err(Trouble::Stuck)? {
+    if let Some(name) = existing_name(bench, given)? {
         // What is remembered of the test goes there.
         let folder = bench.cluster(&id);
         std::fs::create_dir_all(&folder).map_err(|error| Failure::file("make", &folder, error))?;
-        return Ok(json!({ "clusterId": id, "clusterName": existing.addresses.join(", ") }));
+        return Ok(json!({ "clusterId": id, "clusterName": name }));
     }
     let binary = given.text("binary").map_err(Trouble::Stuck)?;
     cluster::create(binary.as_ref(), &bench.cluster(&id), known.text(), given.is("hasNamespaces"))
@@ -234,8 +243,8 @@ async fn keep_cluster(
     let id = given.id("clusterId").map_err(Trouble::Stuck)?;
     let subject = Subject::of(bench, given).map_err(Trouble::Stuck)?;
     course::leave(bench, id, &subject).await?;
-    if let Subject::Existing(existing, _) = subject {
-        note!("{} is as the test left it, without faults", existing.addresses.join(", "));
+    if let Some(name) = existing_name(bench, given)? {
+        note!("{name} is as the test left it, without faults");
         cluster::destroy(&bench.cluster(id)).await?;
         return Ok(json!({ "clusterId": null }));
     }

@@ -24,6 +24,7 @@ use skep_terminal::connection::ConnectionArgs;
 use skep_terminal::failure::Failure;
 
 use crate::cluster::admin;
+use crate::kubernetes::Release;
 use crate::quiet::Noise;
 pub(crate) use seen::Seen;
 
@@ -47,6 +48,8 @@ pub(crate) struct Scene {
     pub(crate) partitions: u32,
     /// TLS and credentials for those addresses.
     pub(crate) connection: ConnectionArgs,
+    /// Whether the addresses are tunnels to pods, which take longer to connect.
+    pub(crate) is_tunnelled: bool,
 }
 
 impl Scene {
@@ -58,7 +61,20 @@ impl Scene {
             addresses: addresses.collect(),
             partitions: cluster.partitions,
             connection: ConnectionArgs::anonymous(),
+            is_tunnelled: false,
         })
+    }
+
+    /// A release on Kubernetes.
+    pub(crate) async fn of_release(release: &Release) -> Result<Self, Failure> {
+        let (addresses, connection) = (release.gateways()?, release.connection().clone());
+        let Some(address) = addresses.first() else {
+            return Err(Failure::Unreachable(format!("no gateway of {release} is running")));
+        };
+        let topology = async { Ok(connection.to(address).connect().await?.topology().await?) };
+        let topology = topology.await.map_err(|failure| release.explain(failure))?;
+        let partitions = u32::try_from(topology.partitions_count).unwrap_or(0);
+        Ok(Self { addresses, partitions, connection, is_tunnelled: true })
     }
 
     /// The version of Zeebe that its gateways say to follow.
@@ -163,7 +179,7 @@ impl Witness {
     pub(crate) fn begin(&self, scene: &Scene) -> Result<Watch, Failure> {
         let options = Options {
             request_timeout: CALL_MAX,
-            connect_timeout: CONNECT_MAX,
+            connect_timeout: if scene.is_tunnelled { CALL_MAX } else { CONNECT_MAX },
             retries_max: 0,
             ..Options::default()
         };
@@ -196,7 +212,8 @@ impl Watch {
     }
 }
 
-fn runtime() -> Result<tokio::runtime::Runtime, Failure> {
+/// A runtime for the calls of a witness.
+pub(crate) fn runtime() -> Result<tokio::runtime::Runtime, Failure> {
     tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()

@@ -70,6 +70,10 @@ fn counters(context: &Context) -> Result<Vec<(u32, Server)>, Failure> {
     if let Target::Addresses(..) = context.target {
         return Ok((0..).zip(context.target.brokers()?).collect());
     }
+    if let Target::Kubernetes(release) = &context.target {
+        let brokers = release.management(NodeKind::Broker)?.into_iter();
+        return Ok(brokers.filter_map(|(pod, port)| Some((pod.node_id()?, port))).collect());
+    }
     let cluster = context.target.cluster()?;
     let brokers = cluster.of_kind(NodeKind::Broker);
     let running = brokers.filter(|node| node.state() == NodeState::Running);

@@ -63,7 +63,7 @@ pub(super) struct WaitArgs {
 pub(super) struct ScaleArgs {
     /// Number of brokers; 0 keeps the current number
     #[arg(long, value_name = "N", default_value_t = 0)]
-    brokers: u32,
+    pub(super) brokers: u32,
 
     /// Replication factor
     #[arg(long = "replicationFactor", value_name = "N", default_value_t = -1, allow_negative_numbers = true)]

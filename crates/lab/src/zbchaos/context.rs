@@ -12,8 +12,8 @@ use super::run::Run;
 use super::say::Say;
 use super::select::Topology;
 use super::target::Target;
-use crate::cluster::admin;
 use crate::cluster::state::{ClusterState, NodeState};
+use crate::kubernetes::limits::CONNECT_TIMEOUT;
 
 /// How long opening a connection may take: there may be another entrance.
 const CONNECT_MAX: Duration = Duration::from_secs(2);
@@ -34,14 +34,9 @@ pub(super) struct Context {
 }
 
 impl Context {
-    pub(super) fn new(globals: Globals, connection: ConnectionArgs) -> Result<Self, Failure> {
-        let target = if globals.management.is_empty() {
-            Target::Folder(admin::full_path(&globals.dir)?)
-        } else {
-            Target::Addresses(globals.management.clone(), Box::new(connection.clone()))
-        };
+    pub(super) fn new(globals: Globals, connection: ConnectionArgs, target: Target) -> Self {
         let say = Say { verbose: globals.verbose, json: globals.json_logging };
-        Ok(Self { globals, connection, target, say, run: Run::of_environment() })
+        Self { globals, connection, target, say, run: Run::of_environment() }
     }
 
     fn has_address(&self) -> bool {
@@ -50,7 +45,9 @@ impl Context {
 
     /// The settings for the target's gateways. A local cluster gets no credentials: those are for another one.
     pub(super) fn gateway(&self) -> ConnectionArgs {
-        if self.has_address() {
+        if let Target::Kubernetes(release) = &self.target {
+            release.connection().clone()
+        } else if self.has_address() {
             self.connection.clone()
         } else {
             self.connection.without_security()
@@ -59,6 +56,9 @@ impl Context {
 
     /// The gRPC addresses that clients may use, those of running nodes.
     pub(super) fn entrances(&self) -> Result<Vec<String>, Failure> {
+        if let Target::Kubernetes(release) = &self.target {
+            return release.gateways();
+        }
         if self.has_address() {
             return Ok(vec![self.connection.address()]);
         }
@@ -70,8 +70,9 @@ impl Context {
 
     /// A connection to whichever gateway answers.
     pub(super) async fn client(&self) -> Result<Client, Failure> {
+        let is_tunnelled = matches!(self.target, Target::Kubernetes(_));
         let options = Options {
-            connect_timeout: CONNECT_MAX,
+            connect_timeout: if is_tunnelled { CONNECT_TIMEOUT } else { CONNECT_MAX },
             request_timeout: CALL_MAX,
             ..self.connection.options()
         };
@@ -125,9 +126,15 @@ impl Context {
 
     /// The options of this command for another that it stands for.
     pub(super) fn own_globals(&self) -> Vec<std::ffi::OsString> {
-        let mut words = vec!["--dir".into(), self.globals.dir.clone().into()];
-        if !self.globals.management.is_empty() {
-            words.extend(["--management".into(), self.globals.management.join(",").into()]);
+        let mut words = match &self.target {
+            Target::Folder(folder) => vec!["--dir".into(), folder.into()],
+            Target::Addresses(addresses, _) => {
+                vec!["--management".into(), addresses.join(",").into()]
+            }
+            Target::Kubernetes(release) => release.flags(),
+        };
+        if let Some(file) = &self.globals.chaos_token_file {
+            words.extend(["--chaos-token-file".into(), file.into()]);
         }
         words.extend(self.globals.verbose.then(|| "--verbose".into()));
         words.extend(self.globals.json_logging.then(|| "--jsonLogging".into()));

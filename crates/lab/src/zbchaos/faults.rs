@@ -27,6 +27,9 @@ impl<'a> Faults<'a> {
             return Ok(Self::Folder(&context.target));
         }
         let globals = &context.globals;
+        if let Target::Kubernetes(release) = &context.target {
+            return release.fault_points(globals.chaos_token.as_deref()).map(Self::Remote);
+        }
         let token = match (&globals.chaos_token, &globals.chaos_token_file) {
             (_, Some(file)) => token::read(file)?,
             (Some(token), None) => token.clone(),

@@ -9,8 +9,10 @@ use skep_terminal::failure::Failure;
 use super::context::Context;
 use super::job_worker;
 use super::select::BrokerChoice;
+use super::target::Target;
 use super::verify::readiness;
 use crate::cluster::layout::NodeKind;
+use crate::kubernetes::{Pod, Release};
 
 /// How long a node may take to finish what is under way.
 const GRACE: Duration = Duration::from_secs(30);
@@ -107,6 +109,14 @@ impl TerminateCommand {
 
 impl BrokerArgs {
     async fn run(self, context: &Context, how: How) -> Result<(), Failure> {
+        if let Target::Kubernetes(release) = &context.target {
+            let (pods, said) = if self.all {
+                (release.pods(NodeKind::Broker)?, how.verb())
+            } else {
+                (vec![release.broker(self.broker.id(context).await?)?], how.past())
+            };
+            return replace_pods(context, release, how, &pods, said);
+        }
         let names = if self.all {
             context.target.admin()?.names(NodeKind::Broker)
         } else {
@@ -117,6 +127,14 @@ impl BrokerArgs {
 }
 
 fn gateways(context: &Context, how: How, all: bool) -> Result<(), Failure> {
+    if let Target::Kubernetes(release) = &context.target {
+        let mut pods = release.gateway_pods()?;
+        if !all {
+            pods.truncate(1);
+        }
+        let said = if all { how.verb() } else { How::Restart.past() };
+        return replace_pods(context, release, how, &pods, said);
+    }
     let admin = context.target.admin()?;
     let mut names = admin.names(NodeKind::Gateway);
     drop(admin);
@@ -129,6 +147,22 @@ fn gateways(context: &Context, how: How, all: bool) -> Result<(), Failure> {
     }
     // The original says so of one gateway in both cases.
     again(context, how, &names, all, How::Restart.past())
+}
+
+/// Deletes the pods, and waits until their successors are running.
+fn replace_pods(
+    context: &Context,
+    release: &Release,
+    how: How,
+    pods: &[Pod],
+    said: &str,
+) -> Result<(), Failure> {
+    if pods.is_empty() {
+        let message = format!("{release} has no such pod to {}", how.verb());
+        return Err(Failure::guided(4, message, "See `kubectl get pods`."));
+    }
+    release.replace(pods, how == How::Restart)?;
+    pods.iter().try_for_each(|pod| context.say.line(&format!("{said} {}", pod.name)))
 }
 
 /// Restarts the brokers one after the other, so that the cluster serves meanwhile.

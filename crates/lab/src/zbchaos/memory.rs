@@ -102,14 +102,15 @@ pub(super) struct Memory {
 
 impl Memory {
     pub(super) fn load(target: &Target, run: &Run) -> Result<Self, Failure> {
+        let temporary = |name: String| {
+            let plain = |c: char| if c.is_ascii_alphanumeric() { c } else { '-' };
+            let name: String = name.chars().map(plain).collect();
+            std::env::temp_dir().join(format!("skep-zbchaos-{name}.json"))
+        };
         let path = match target {
             Target::Folder(folder) => folder.join(MEMORY),
-            Target::Addresses(addresses, _) => {
-                let name: String = addresses.join("-");
-                let plain = |c: char| if c.is_ascii_alphanumeric() { c } else { '-' };
-                let name: String = name.chars().map(plain).collect();
-                std::env::temp_dir().join(format!("skep-zbchaos-{name}.json"))
-            }
+            Target::Addresses(addresses, _) => temporary(addresses.join("-")),
+            Target::Kubernetes(release) => temporary(release.id()),
         };
         let file = File::read(&path)?;
         Ok(Self { path, run: run.0.clone(), file })

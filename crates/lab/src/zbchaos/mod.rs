@@ -31,6 +31,7 @@ mod say;
 mod script;
 mod select;
 mod stress;
+mod support;
 mod target;
 mod topology;
 mod verify;
@@ -45,11 +46,14 @@ use std::path::PathBuf;
 use clap::{Args, Subcommand};
 
 use crate::automation::ledger;
+use crate::kubernetes::KubernetesArgs;
 use context::Context;
+use target::Target;
 
 pub(crate) use publish::partition_of;
 pub(crate) use run::RUN_VARIABLE;
 pub use script::NAMES as SCRIPTS;
+pub(crate) use support::kubernetes_obstacle;
 pub(crate) use target::states_of;
 pub(crate) use worker::read as read_experiments;
 
@@ -64,33 +68,30 @@ pub struct ZbchaosArgs {
     verb: Verb,
 }
 
-const AFTER_HELP: &str = "The target is a local cluster created by `skep cluster start` (--dir), or any cluster given by --address and
---management. Commands that start or stop nodes need a local cluster. On other clusters, disconnect, connect and
-lose use the fault points of nodes started with --chaos: pass all their management ports and the token
-(--chaos-token-file, SKEP_CHAOS_TOKEN). SKEP_CHAOS_RUN=NAME isolates a run from others: the ids, job types,
+const AFTER_HELP: &str = "The target is a local cluster created by `skep cluster start` (--dir), a Helm release on Kubernetes (--namespace),
+or any cluster given by --address and --management. --management and --dir take precedence over --namespace, and so does
+a cluster in ./skep-cluster unless --release is given. The Kubernetes options have the variables SKEP_KUBE_NAMESPACE,
+SKEP_KUBE_RELEASE, SKEP_KUBE_CONFIG, SKEP_KUBE_CONTEXT and SKEP_KUBE_POD_ACCESS. --dockerImageTag is ignored.
+restart and terminate need a local cluster or Kubernetes; stress, dataloss and job workers need a local cluster. On other
+than local clusters, disconnect, connect and lose use the fault points of nodes started with --chaos: pass their token
+(--chaos-token-file, SKEP_CHAOS_TOKEN), and with --management all their ports. SKEP_CHAOS_RUN=NAME isolates a run from others: the ids, job types,
 decisions and messages of the built-in models get that suffix.
-TLS and credential options, including --authServer, --clientId and --clientSecret, apply only to a cluster given by
-address. The Kubernetes options --namespace, --kubeconfig and --dockerImageTag are accepted and ignored.
+TLS and credential options, including --authServer, --clientId and --clientSecret, do not apply to a local cluster.
 
 Examples:
   skep zbchaos topology
   skep zbchaos disconnect brokers --broker1PartitionId 1 --broker2PartitionId 3 --one-direction
   skep zbchaos connect brokers
-  skep zbchaos verify readiness";
+  skep zbchaos verify readiness
+  skep zbchaos --namespace staging restart broker --role LEADER --partitionId 1";
 
 /// Options of every subcommand.
 #[derive(Debug, Clone, Args)]
 #[command(next_help_heading = "Target and output")]
 struct Globals {
-    /// Folder of a local cluster
-    #[arg(
-        long,
-        global = true,
-        env = "SKEP_CLUSTER_DIR",
-        value_name = "FOLDER",
-        default_value = "skep-cluster"
-    )]
-    dir: PathBuf,
+    /// Folder of a local cluster [default: skep-cluster]
+    #[arg(long, global = true, env = "SKEP_CLUSTER_DIR", value_name = "FOLDER")]
+    dir: Option<PathBuf>,
 
     /// Management ports of a remote cluster (host:port, comma-separated)
     #[arg(
@@ -129,36 +130,12 @@ struct Globals {
     #[arg(long = "jsonLogging", global = true)]
     json_logging: bool,
 
-    #[command(flatten)]
-    foreign: Foreign,
-}
-
-/// Kubernetes options of zbchaos, accepted and ignored.
-#[derive(Debug, Clone, Args)]
-struct Foreign {
-    #[arg(long, global = true, hide = true)]
-    kubeconfig: Option<String>,
-
-    #[arg(short, long, global = true, hide = true)]
-    namespace: Option<String>,
-
+    /// Accepted for zbchaos compatibility: no image is deployed
     #[arg(long = "dockerImageTag", global = true, hide = true)]
     docker_image_tag: Option<String>,
-}
 
-impl Foreign {
-    /// The names of those that were given.
-    fn given(&self) -> Vec<&'static str> {
-        [
-            ("--kubeconfig", &self.kubeconfig),
-            ("--namespace", &self.namespace),
-            ("--dockerImageTag", &self.docker_image_tag),
-        ]
-        .into_iter()
-        .filter(|(_, value)| value.is_some())
-        .map(|(name, _)| name)
-        .collect()
-    }
+    #[command(flatten)]
+    kubernetes: KubernetesArgs,
 }
 
 /// The subcommands.
@@ -227,22 +204,34 @@ impl ZbchaosArgs {
     /// # Errors
     /// When it cannot be done, or has no effect, or the cluster is not as it should be.
     pub async fn run(self, connection: &ConnectionArgs) -> Result<(), Failure> {
-        let context = Context::new(self.globals, connection.clone())?;
-        let foreign = context.globals.foreign.given();
-        if !foreign.is_empty() {
-            context.say.verbose(&format!("Ignored Kubernetes options: {}.", foreign.join(", ")))?;
+        let target = Target::select(&self.globals, connection, &self.verb)?;
+        let context = Context::new(self.globals, connection.clone(), target);
+        let mut ignored = match context.target {
+            Target::Kubernetes(_) => Vec::new(),
+            _ => context.globals.kubernetes.given(),
+        };
+        ignored.extend(context.globals.docker_image_tag.as_ref().map(|_| "--dockerImageTag"));
+        if !ignored.is_empty() {
+            context.say.verbose(&format!("Ignored Kubernetes options: {}.", ignored.join(", ")))?;
         }
-        if !matches!(self.verb, Verb::Version(_) | Verb::Burn(_)) && context.has_folder() {
+        if self.verb.needs_cluster() && context.has_folder() {
             // Whatever waits for a cluster would wait in vain for one that is not there.
             context.target.cluster()?;
         }
-        let outcome = Box::pin(self.verb.run(&context)).await;
+        let mut outcome = Box::pin(self.verb.run(&context)).await;
+        if let Target::Kubernetes(release) = &context.target {
+            outcome = outcome.map_err(|failure| release.explain(failure));
+        }
         ledger::tell(&outcome);
         outcome
     }
 }
 
 impl Verb {
+    fn needs_cluster(&self) -> bool {
+        !matches!(self, Self::Version(_) | Self::Burn(_))
+    }
+
     async fn run(self, context: &Context) -> Result<(), Failure> {
         match self {
             Self::Brokers(args) => args.run(context).await,

@@ -59,7 +59,7 @@ impl PublishArgs {
 /// How many partitions messages are spread over.
 async fn partitions(context: &Context) -> Result<u32, Failure> {
     let routed = match context.target {
-        Target::Folder(_) => {
+        Target::Folder(_) | Target::Kubernetes(_) => {
             let cluster = context.target.ask("GET", "/actuator/cluster", None);
             cluster
                 .ok()

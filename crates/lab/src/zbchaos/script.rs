@@ -67,9 +67,9 @@ fn known(path: &str) -> Option<&'static str> {
 /// A command line of its own.
 #[derive(Debug, Parser)]
 #[command(name = "zbchaos", no_binary_name = true)]
-struct Line {
+pub(super) struct Line {
     #[command(flatten)]
-    args: ZbchaosArgs,
+    pub(super) args: ZbchaosArgs,
     #[command(flatten)]
     connection: ConnectionArgs,
 }
@@ -97,7 +97,7 @@ impl ScriptArgs {
 }
 
 /// The verbs that a script stands for, in order.
-fn translate(
+pub(super) fn translate(
     name: &str,
     arguments: &[String],
     partitions: u32,

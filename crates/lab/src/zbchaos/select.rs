@@ -161,6 +161,11 @@ pub(super) struct BrokerChoice {
 }
 
 impl BrokerChoice {
+    /// Its node id.
+    pub(super) async fn id(&self, context: &Context) -> Result<u32, Failure> {
+        Wanted::new(self.node, self.role, self.partition).find(context).await
+    }
+
     /// The name of its node in the folder of the cluster.
     pub(super) async fn node(&self, context: &Context) -> Result<String, Failure> {
         Wanted::new(self.node, self.role, self.partition).node(context).await
@@ -212,10 +217,13 @@ impl Wanted {
 
     /// The name of its node in the folder of the cluster.
     pub(super) async fn node(self, context: &Context) -> Result<String, Failure> {
-        let name = broker_name(self.find(context).await?);
-        // Behind addresses the node itself says whether there is one.
-        if let Target::Folder(_) = context.target {
-            context.target.cluster()?.node(&name)?;
+        let id = self.find(context).await?;
+        let name = broker_name(id);
+        match &context.target {
+            Target::Folder(_) => _ = context.target.cluster()?.node(&name)?,
+            Target::Kubernetes(release) => _ = release.broker(id)?,
+            // The node itself says whether there is one.
+            Target::Addresses(..) => {}
         }
         Ok(name)
     }

@@ -1,4 +1,4 @@
-//! The cluster that is troubled: one that this machine started, or any by its addresses.
+//! The cluster under test: a local one, a release on Kubernetes, or any by its addresses.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -6,12 +6,18 @@ use std::time::Duration;
 use serde_json::Value;
 use skep_terminal::connection::ConnectionArgs;
 use skep_terminal::failure::Failure;
+use skep_terminal::print::note;
 use skep_terminal::server::Server;
 use skep_terminal::{access, http};
 
+use super::{Globals, Verb, support};
 use crate::cluster::admin::{self, Admin};
 use crate::cluster::layout::NodeKind;
 use crate::cluster::state::{ClusterState, Node, NodeState};
+use crate::kubernetes::Release;
+
+/// The folder of the local cluster if none is named.
+const FOLDER_DEFAULT: &str = "skep-cluster";
 
 /// How long a node may take to answer: it may have to ask the coordinator first.
 const PATIENCE: Duration = Duration::from_secs(15);
@@ -23,14 +29,57 @@ pub(super) enum Target {
     Folder(PathBuf),
     /// Behind these management ports.
     Addresses(Vec<String>, Box<ConnectionArgs>),
+    /// In a namespace.
+    Kubernetes(Box<Release>),
 }
 
 impl Target {
+    /// The target that the options name. Releases accepted `--namespace` and `--kubeconfig` and ignored them, so these
+    /// alone select Kubernetes only where no other cluster would be reached.
+    pub(super) fn select(
+        globals: &Globals,
+        connection: &ConnectionArgs,
+        verb: &Verb,
+    ) -> Result<Self, Failure> {
+        let options = globals.kubernetes.or_variables(|name| std::env::var(name).ok())?;
+        let is_requested = verb.needs_cluster() && !options.given().is_empty();
+        if !globals.management.is_empty() {
+            if is_requested {
+                note!(
+                    "warning: the Kubernetes options are ignored: --management or SKEP_MANAGEMENT is set"
+                );
+            }
+            return Ok(Self::Addresses(globals.management.clone(), Box::new(connection.clone())));
+        }
+        let folder = admin::full_path(globals.dir.as_deref().unwrap_or(Path::new(FOLDER_DEFAULT)))?;
+        if !is_requested {
+            return Ok(Self::Folder(folder));
+        }
+        if globals.dir.is_some()
+            || (!options.has_release() && ClusterState::load(&folder)?.is_some())
+        {
+            note!(
+                "warning: the Kubernetes options are ignored for the local cluster in {}. To act on \
+                 Kubernetes, give --namespace and --release without --dir or SKEP_CLUSTER_DIR.",
+                folder.display()
+            );
+            return Ok(Self::Folder(folder));
+        }
+        if let Some(refusal) = support::refusal(verb) {
+            return Err(refusal);
+        }
+        options.check_against_variables()?;
+        let release = Release::find(&options, connection)?;
+        Ok(Self::Kubernetes(Box::new(
+            release.with_token_file(globals.chaos_token_file.as_deref())?,
+        )))
+    }
+
     /// The folder; an error for a cluster that is known by addresses only.
     pub(super) fn folder(&self) -> Result<&Path, Failure> {
         match self {
             Self::Folder(folder) => Ok(folder),
-            Self::Addresses(..) => Err(Failure::guided(
+            Self::Addresses(..) | Self::Kubernetes(_) => Err(Failure::guided(
                 2,
                 "this command needs a local cluster".to_owned(),
                 "Start one with `skep cluster start` and name its folder with --dir.",
@@ -57,6 +106,7 @@ impl Target {
                 .filter(|node| node.state() == NodeState::Running)
                 .map(|node| node.addresses.management.into())
                 .collect()),
+            Self::Kubernetes(release) => ports_of(release, NodeKind::Broker),
             Self::Addresses(addresses, connection) => resolve(addresses, connection),
         }
     }
@@ -70,6 +120,9 @@ impl Target {
                 let nodes = gateways.chain(cluster.of_kind(NodeKind::Broker));
                 let running = nodes.filter(|node| node.state() == NodeState::Running);
                 Ok(running.map(|node: &Node| node.addresses.management.into()).collect())
+            }
+            Self::Kubernetes(release) => {
+                Ok([ports_of(release, NodeKind::Gateway)?, self.brokers()?].concat())
             }
             Self::Addresses(addresses, connection) => resolve(addresses, connection),
         }
@@ -129,6 +182,10 @@ pub(crate) fn states_of(node: &Server) -> Result<Option<Vec<(u32, Value)>>, Fail
     Ok(Some(
         replicas.filter_map(|(id, replica)| Some((id.parse().ok()?, replica.clone()))).collect(),
     ))
+}
+
+fn ports_of(release: &Release, kind: NodeKind) -> Result<Vec<Server>, Failure> {
+    Ok(release.management(kind)?.into_iter().map(|(_, port)| port).collect())
 }
 
 fn resolve(addresses: &[String], connection: &ConnectionArgs) -> Result<Vec<Server>, Failure> {

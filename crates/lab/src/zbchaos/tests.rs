@@ -23,7 +23,7 @@ fn parse(line: &str) -> Result<ZbchaosArgs, String> {
 #[test]
 fn options_of_kubernetes_are_accepted_anywhere() {
     let args = parse("verify readiness --namespace n --kubeconfig k --clientId c").unwrap();
-    assert_eq!(args.globals.foreign.given(), ["--kubeconfig", "--namespace"]);
+    assert_eq!(args.globals.kubernetes.given(), ["--namespace", "--kubeconfig"]);
     assert!(matches!(args.verb, Verb::Verify(_)));
 }
 

@@ -19,6 +19,9 @@ impl BrokersArgs {
                 let cluster = context.target.cluster()?;
                 cluster.of_kind(NodeKind::Broker).map(|node| node.name.clone()).collect()
             }
+            Target::Kubernetes(release) => {
+                release.pods(NodeKind::Broker)?.into_iter().map(|pod| pod.name).collect()
+            }
             Target::Addresses(..) => {
                 context.topology().await?.brokers.keys().map(|id| broker_name(*id)).collect()
             }

@@ -11,10 +11,12 @@ use serde_json::{Value, json};
 use skep_client::proto::ActivatedJob;
 use skep_client::{JobOutcome, Worker};
 use skep_terminal::failure::Failure;
+use skep_terminal::print::note;
 use skep_terminal::signals::StopSignals;
 
 use super::context::Context;
-use crate::automation::documents::{self, SETTLE_SECONDS, STEP_JOB, Wanted};
+use super::kubernetes_obstacle;
+use crate::automation::documents::{self, RELEASE_VARIABLE, SETTLE_SECONDS, STEP_JOB, Wanted};
 use crate::automation::ledger::Ledger;
 use crate::automation::renewal::{JOB_TIMEOUT, renewed};
 use crate::automation::step::{self, Ground};
@@ -105,7 +107,13 @@ pub(crate) async fn read(job: &ActivatedJob, cluster: Result<Scene, Failure>) ->
         step_seconds_max,
         by_address,
     };
-    let found = documents::of_plan(&wanted);
+    let mut found = documents::of_plan(&wanted);
+    if !variables[RELEASE_VARIABLE].is_null() {
+        found.retain(|(path, document)| {
+            let obstacle = kubernetes_obstacle(document);
+            obstacle.inspect(|obstacle| note!("skipped {path}: {obstacle}")).is_none()
+        });
+    }
     if found.is_empty() {
         return JobOutcome::Fail {
             retries: Some(0),

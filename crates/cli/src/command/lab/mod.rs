@@ -2,6 +2,7 @@
 
 mod chaos;
 mod cluster;
+mod release;
 mod testbench;
 
 use clap::Subcommand;

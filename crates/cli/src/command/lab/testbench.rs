@@ -7,6 +7,7 @@ use clap::{Args, Subcommand};
 use serde_json::{Value, json};
 use skep_lab::testbench::{Existing, Run, Settings, runs, under_way};
 
+use super::release::ReleaseArgs;
 use crate::connection::ConnectionArgs;
 use crate::duration;
 use crate::failure::Failure;
@@ -36,7 +37,7 @@ struct FolderArgs {
 #[command(after_help = "\
 Tests are BPMN processes. For each plan they start a cluster of the build, run a smoke test and every
 experiment, and write a report. Without --on, an engine is started to run them; its console shows them.
-TLS and credential options apply to --cluster, or without it to --on.
+TLS and credential options apply to --cluster or --namespace, or without them to --on.
 
 Exit codes: 0 the build passed; 8 it failed; 13 interrupted; 1 internal error; 2 wrong usage.
 
@@ -44,19 +45,20 @@ Examples:
   skep testbench start --plan production-s --once
   skep testbench start --every 1d --plan production-s --image /srv/builds/skep --webhook https://chat.example/hook
   skep testbench start --once --only '*/leader-*' --on 127.0.0.1:26500
-  skep testbench start --once --cluster 10.0.0.1:26500 --cluster-management 10.0.0.1:9600,10.0.0.2:9600 --cluster-token-file chaos.token")]
+  skep testbench start --once --cluster 10.0.0.1:26500 --cluster-management 10.0.0.1:9600,10.0.0.2:9600 --cluster-token-file chaos.token
+  skep testbench start --every 1d --namespace staging --chaos-token-file chaos.token")]
 pub(crate) struct StartArgs {
     /// Cluster plan; repeatable
     #[arg(long = "plan", value_enum, value_name = "PLAN", default_value = "production-s")]
     plans: Vec<PlanName>,
 
     /// Binary under test, reloaded for each run [default: this binary]
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", conflicts_with = "namespace")]
     image: Option<PathBuf>,
 
     /// Comma-separated gRPC addresses of an existing cluster to test; experiments that stop or start nodes are
     /// skipped
-    #[arg(long, value_name = "HOST:PORT", value_delimiter = ',', conflicts_with_all = ["image", "netns"],
+    #[arg(long, value_name = "HOST:PORT", value_delimiter = ',', conflicts_with_all = ["image", "netns", "namespace"],
         requires = "cluster_management")]
     cluster: Vec<String>,
 
@@ -85,7 +87,7 @@ pub(crate) struct StartArgs {
     only: Vec<String>,
 
     /// Give each node a network namespace, for real network partitions; requires root
-    #[arg(long)]
+    #[arg(long, conflicts_with = "namespace")]
     netns: bool,
 
     /// Keep a failed cluster until its analysis user task is completed
@@ -106,6 +108,9 @@ pub(crate) struct StartArgs {
 
     #[command(flatten)]
     folder: FolderArgs,
+
+    #[command(flatten)]
+    release: ReleaseArgs,
 }
 
 #[derive(Debug, Args)]
@@ -161,6 +166,7 @@ pub(crate) fn settings(
         on,
         image,
         existing: None,
+        release: None,
         connection: connection.clone(),
         plans: Vec::new(),
         only: Vec::new(),
@@ -191,6 +197,7 @@ impl StartArgs {
                 token_file: token_file.transpose()?,
             });
         }
+        settings.release = self.release.find(connection)?;
         settings.plans = self.plans.iter().map(|plan| plan.text().to_owned()).collect();
         settings.only = self.only;
         settings.has_namespaces = self.netns;

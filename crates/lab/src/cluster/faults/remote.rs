@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use skep_env::fault::FaultSpec;
+use skep_env::fault::{FaultSpec, NODE_ANY};
 use skep_terminal::failure::Failure;
 use skep_terminal::server::Server;
 
@@ -16,6 +16,8 @@ const GATEWAY: &str = "gateway";
 #[derive(Debug)]
 pub struct Remote {
     nodes: Vec<NodePort>,
+    /// Whether the ports are those of all running pods of a release, instead of given by the user.
+    is_discovered: bool,
 }
 
 impl Remote {
@@ -30,7 +32,12 @@ impl Remote {
             let name = node::own_name(&port)?;
             Ok(NodePort { name, ..port })
         });
-        Ok(Self { nodes: named.collect::<Result<_, Failure>>()? })
+        Ok(Self { nodes: named.collect::<Result<_, Failure>>()?, is_discovered: false })
+    }
+
+    /// Marks the nodes as the running pods of a release.
+    pub(crate) fn discovered(self) -> Self {
+        Self { is_discovered: true, ..self }
     }
 
     /// The brokers that are known.
@@ -78,7 +85,11 @@ impl Remote {
     /// That node is not known, or refuses.
     pub fn add(&self, spec: &FaultSpec) -> Result<ClusterFault, Failure> {
         let is_gateway = spec.to.as_deref() == Some(GATEWAY);
-        let at = if is_gateway { &spec.to } else { &spec.from };
+        let at = if is_gateway || spec.from.as_deref() == Some(NODE_ANY) {
+            &spec.to
+        } else {
+            &spec.from
+        };
         self.add_at(at.as_deref().unwrap_or_default(), spec)
     }
 
@@ -88,6 +99,19 @@ impl Remote {
     /// The node is not known, or refuses.
     pub fn add_at(&self, node: &str, spec: &FaultSpec) -> Result<ClusterFault, Failure> {
         node::add(self.port(node)?, spec)
+    }
+
+    /// The active faults of all nodes.
+    ///
+    /// # Errors
+    /// A node does not respond.
+    pub fn list(&self) -> Result<Vec<ClusterFault>, Failure> {
+        at_each(&self.nodes, node::list)
+    }
+
+    /// The first node.
+    pub fn first(&self) -> Option<&NodePort> {
+        self.nodes.first()
     }
 
     /// Ends faults; answers those that were.
@@ -123,6 +147,13 @@ impl Remote {
         let found = self.nodes.iter().find(|node| node.name == name);
         found.ok_or_else(|| {
             let known: Vec<&str> = self.nodes.iter().map(|node| node.name.as_str()).collect();
+            if self.is_discovered {
+                return Failure::guided(
+                    4,
+                    format!("the fault must be armed on {name}, which has no running pod"),
+                    &format!("The running nodes are: {}.", known.join(", ")),
+                );
+            }
             Failure::guided(
                 2,
                 format!(

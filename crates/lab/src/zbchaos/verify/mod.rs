@@ -16,6 +16,7 @@ use clap::Subcommand;
 use skep_terminal::failure::Failure;
 
 use super::context::{Context, LOOK_PAUSE};
+use crate::kubernetes::is_denied;
 
 #[derive(Debug, Subcommand)]
 pub(super) enum VerifyCommand {
@@ -89,7 +90,9 @@ async fn until_right(
             Ok(None) => return Ok(()),
             Ok(Some(wrong)) => wrong,
             // What cannot be asked now may answer in a moment; what is asked wrongly never will.
-            Err(failure) if failure.exit_code() == 2 || failure.is_access_error() => {
+            Err(failure)
+                if failure.exit_code() == 2 || failure.is_access_error() || is_denied(&failure) =>
+            {
                 return Err(failure);
             }
             Err(failure) => failure.text(),

@@ -74,8 +74,11 @@ pub(crate) async fn wait(context: &Context, patience: Duration) -> Result<(), Fa
 
 /// The nodes that are not ready.
 fn nodes(context: &Context) -> Result<Option<String>, Failure> {
-    let Target::Folder(_) = context.target else { return Ok(None) };
-    let cluster = context.target.cluster()?;
+    let cluster = match &context.target {
+        Target::Folder(_) => context.target.cluster()?,
+        Target::Kubernetes(release) => return release.unready(),
+        Target::Addresses(..) => return Ok(None),
+    };
     let wrong = cluster.nodes.iter().find_map(|node| match node.state() {
         NodeState::Running => {
             let health = health(node);

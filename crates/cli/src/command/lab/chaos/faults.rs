@@ -8,10 +8,12 @@ use clap::{Args, Subcommand};
 use serde_json::{Value, json};
 use skep_terminal::connection::GlobalConnection;
 
+use crate::command::lab::release::ReleaseArgs;
 use crate::failure::Failure;
 use crate::output::Format;
 use skep_lab::cluster::admin;
 use skep_lab::cluster::faults::node::NodePort;
+use skep_lab::cluster::faults::remote::Remote;
 use skep_lab::cluster::faults::{self, ClusterFault, Which, node};
 use spec::SpecArgs;
 
@@ -39,16 +41,22 @@ impl FaultsCommand {
     }
 }
 
-/// Where the faults are: a cluster on this machine, or one node anywhere.
+/// Where the faults are: a cluster on this machine, a release on Kubernetes, or one node anywhere.
 #[derive(Debug, Args)]
 struct WhereArgs {
     /// Folder of the local cluster
-    #[arg(long, env = "SKEP_CLUSTER_DIR", value_name = "FOLDER", default_value = "skep-cluster")]
+    #[arg(
+        long,
+        env = "SKEP_CLUSTER_DIR",
+        value_name = "FOLDER",
+        default_value = "skep-cluster",
+        conflicts_with = "namespace"
+    )]
     dir: PathBuf,
 
     /// Management address of a node started with --chaos, instead of --dir; requires its token in
     /// SKEP_CHAOS_TOKEN
-    #[arg(long, value_name = "ADDRESS")]
+    #[arg(long, value_name = "ADDRESS", conflicts_with = "namespace")]
     management: Option<String>,
 
     #[arg(
@@ -62,9 +70,22 @@ struct WhereArgs {
 
     #[command(flatten)]
     connection: GlobalConnection,
+
+    #[command(flatten)]
+    release: ReleaseArgs,
 }
 
 impl WhereArgs {
+    /// Calls `act` with the fault points of the release, if one is named.
+    fn on_release<T>(
+        &self,
+        act: impl FnOnce(&Remote) -> Result<T, Failure>,
+    ) -> Result<Option<T>, Failure> {
+        let Some(release) = self.release.find(&self.connection)? else { return Ok(None) };
+        let points = release.fault_points(self.chaos_token.as_deref())?;
+        act(&points).map(Some).map_err(|failure| release.explain(failure))
+    }
+
     /// The one node that is meant, unless it is a folder.
     fn port(&self) -> Result<Option<NodePort>, Failure> {
         let Some(text) = &self.management else { return Ok(None) };
@@ -91,9 +112,10 @@ pub(crate) struct ListArgs {
 
 impl ListArgs {
     fn run(self, format: Format) -> Result<(), Failure> {
-        let faults = match self.place.port()? {
-            Some(port) => node::list(&port)?,
-            None => faults::list(&self.place.dir)?,
+        let faults = match (self.place.on_release(Remote::list)?, self.place.port()?) {
+            (Some(faults), _) => faults,
+            (None, Some(port)) => node::list(&port)?,
+            (None, None) => faults::list(&self.place.dir)?,
         };
         if faults.is_empty() && format == Format::Table {
             return format.done("No fault is active.", &Value::Null);
@@ -136,7 +158,27 @@ Examples:
   skep chaos faults add crash --node broker-0 --point journal.appended --skip 10";
 
 impl AddArgs {
+    fn add_to_release(&self, points: &Remote) -> Result<Vec<ClusterFault>, Failure> {
+        if self.spec.is_block() {
+            let (from, to) = self.spec.ends()?;
+            let ([from], [to]) = (from.as_slice(), to.as_slice()) else {
+                let message = "on Kubernetes, block takes one node in --from and one in --to";
+                return Err(Failure::Usage(message.to_owned()));
+            };
+            return points.block(from, to, self.spec.both, self.spec.ttl);
+        }
+        let spec = self.spec.read()?;
+        match &self.spec.node {
+            Some(node) => Ok(vec![points.add_at(node, &spec)?]),
+            None if spec.fault.is_of_messages() => Ok(vec![points.add(&spec)?]),
+            None => Err(Failure::Usage(format!("{} requires --node", spec.fault.name()))),
+        }
+    }
+
     fn run(self, format: Format) -> Result<(), Failure> {
+        if let Some(made) = self.place.on_release(|points| self.add_to_release(points))? {
+            return show(format, &made);
+        }
         let port = self.place.port()?;
         if self.spec.is_block() {
             if port.is_some() {
@@ -190,9 +232,10 @@ impl ClearArgs {
             (None, Some(from), Some(to)) => Which::Between(faults::names(from), faults::names(to)),
             _ => Which::All,
         };
-        let ended = match self.place.port()? {
-            Some(port) => clear_at(&port, &which)?,
-            None => faults::clear(&self.place.dir, &which)?,
+        let ended = match (self.place.on_release(|it| it.clear(&which))?, self.place.port()?) {
+            (Some(ended), _) => ended,
+            (None, Some(port)) => clear_at(&port, &which)?,
+            (None, None) => faults::clear(&self.place.dir, &which)?,
         };
         let json: Vec<Value> = ended.iter().map(|fault| json!(fault)).collect();
         let lines = ended.iter().map(|fault| match fault.hits {
@@ -224,22 +267,23 @@ pub(crate) struct PointsArgs {
 
 impl PointsArgs {
     fn run(self, format: Format) -> Result<(), Failure> {
-        let port = match self.place.port()? {
-            Some(port) => Some(port),
-            None => {
+        let of_release = self.place.on_release(|it| it.first().map(node::points).transpose())?;
+        let all = match (of_release, self.place.port()?) {
+            (Some(all), _) => all,
+            (None, Some(port)) => Some(node::points(&port)?),
+            (None, None) => {
                 let cluster = admin::existing(&admin::full_path(&self.place.dir)?)?;
                 // Brokers have all of them.
-                faults::ports(&cluster)?.into_iter().next()
+                faults::ports(&cluster)?.first().map(node::points).transpose()?
             }
         };
-        let Some(port) = port else {
+        let Some(all) = all else {
             return Err(Failure::guided(
                 5,
                 "no running node of this cluster has fault points".to_owned(),
                 "Run `skep cluster stop`, then `skep cluster start --chaos`; the data is kept.",
             ));
         };
-        let all = node::points(&port)?;
         if format == Format::Json {
             return format.done("", &all);
         }

@@ -24,6 +24,15 @@ impl BuiltIn {
         Self { program, env: env.into_iter().collect(), connection: None }
     }
 
+    /// Passes these variables too.
+    pub(crate) fn with_environment(
+        mut self,
+        variables: impl IntoIterator<Item = (&'static str, OsString)>,
+    ) -> Self {
+        self.env.extend(variables.into_iter().map(|(name, value)| (name.into(), value)));
+        self
+    }
+
     /// Passes these connection settings in the environment.
     pub(crate) fn with_connection(self, connection: &ConnectionArgs) -> Self {
         Self { connection: Some(connection.clone()), ..self }

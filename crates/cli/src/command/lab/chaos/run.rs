@@ -16,10 +16,12 @@ use super::programs::BuiltIn;
 use super::report::ReportFormat;
 use super::watch::Watch;
 use super::{lock, report};
+use crate::command::lab::release::ReleaseArgs;
 use crate::connection::GlobalConnection;
 use crate::failure::Failure;
 use crate::output::Format;
 use skep_lab::cluster::launch;
+use skep_lab::kubernetes::{self, Release};
 
 #[derive(Debug, Args)]
 #[command(after_help = AFTER_HELP)]
@@ -89,7 +91,7 @@ pub(crate) struct RunArgs {
     control_file: Vec<PathBuf>,
 
     /// Folder of the local cluster
-    #[arg(long, env = "SKEP_CLUSTER_DIR", value_name = "FOLDER", default_value = "skep-cluster")]
+    #[arg(long, env = "SKEP_CLUSTER_DIR", value_name = "FOLDER", default_value = DIR_DEFAULT, conflicts_with = "namespace")]
     dir: PathBuf,
 
     /// Change to this folder first
@@ -101,7 +103,12 @@ pub(crate) struct RunArgs {
 
     #[command(flatten)]
     connection: GlobalConnection,
+
+    #[command(flatten)]
+    release: ReleaseArgs,
 }
+
+const DIR_DEFAULT: &str = "skep-cluster";
 
 const HYPOTHESIS_STRATEGIES: [&str; 6] = [
     "default",
@@ -127,6 +134,7 @@ SIGINT, SIGTERM and SIGUSR1 stop the experiment. SIGUSR2 stops it and always ski
 Examples:
   skep chaos run experiment.json
   skep chaos run --watch experiment.json
+  skep chaos run --namespace staging --chaos-token-file chaos.token experiment.json
   skep chaos run --compat --journal-path out/journal.json experiment.yaml
   skep chaos run --report html --report junit --rollback-strategy always experiment.json
   skep chaos run --dry actions --var partition:int=3 experiment.json";
@@ -183,14 +191,14 @@ impl RunArgs {
                 return Err(Failure::Said(1));
             }
         };
-        let lock = lock::take(&self.dir)?;
-        let program = launch::own_binary()?;
-        let programs = BuiltIn::new(program, lock.as_ref().map(|(folder, _)| folder.as_path()))
-            .with_connection(&self.connection);
+        let release = self.release.find(&self.connection)?;
+        let folder = release.is_none().then_some(self.dir.as_path());
+        let lock = folder.map(lock::take).transpose()?.flatten();
+        let programs = self.programs(release, lock.as_ref().map(|(folder, _)| folder.as_path()))?;
         let (sender, signals) = Signals::channel();
         listen(&sender)
             .map_err(|error| Failure::Local(format!("cannot install signal handlers: {error}")))?;
-        let watch = self.watch.then(|| Watch::begin(log.clone(), &self.dir)).flatten();
+        let watch = self.watch.then(|| Watch::begin(log.clone(), folder)).flatten();
         let observer = watch.map_or(log as Arc<dyn Observer>, |watch| Arc::new(watch));
         match skep_chaos::run(document, options, Arc::new(programs), observer, signals).await {
             Ok(report) => Ok(report),
@@ -202,6 +210,23 @@ impl RunArgs {
                 "The experiment ended without a journal, as it does with the Chaos Toolkit. \
                  Without --compat, it gets a verdict and a journal.",
             )),
+        }
+    }
+
+    /// The built-in programs, with the environment that directs them to the cluster under test.
+    fn programs(&self, release: Option<Release>, local: Option<&Path>) -> Result<BuiltIn, Failure> {
+        let programs = BuiltIn::new(launch::own_binary()?, local);
+        match release {
+            Some(_) if std::env::var_os("SKEP_MANAGEMENT").is_some() => Err(Failure::Usage(
+                "--namespace and SKEP_MANAGEMENT both name a cluster; unset the variable"
+                    .to_owned(),
+            )),
+            Some(release) => Ok(programs.with_environment(release.environment())),
+            // If that folder is missing, the steps must not fall back to a namespace of the environment.
+            None if self.dir != Path::new(DIR_DEFAULT) => Ok(programs
+                .with_environment(kubernetes::VARIABLES.map(|name| (name, "".into())))
+                .with_connection(&self.connection)),
+            None => Ok(programs.with_connection(&self.connection)),
         }
     }
 

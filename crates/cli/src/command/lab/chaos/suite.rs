@@ -6,6 +6,7 @@ use clap::Args;
 use serde_json::json;
 use skep_lab::suite::Settings;
 
+use crate::command::lab::release::ReleaseArgs;
 use crate::command::lab::testbench;
 use crate::connection::GlobalConnection;
 use crate::failure::Failure;
@@ -21,6 +22,7 @@ Examples:
   skep chaos suite --plan production-s
   skep chaos suite --plan production-s --only '*/leader-*' --report ./chaos-report
   skep chaos suite --plan production-s --on 127.0.0.1:26500
+  skep chaos suite --plan production-s --namespace staging --chaos-token-file chaos.token
   skep chaos suite --list")]
 pub(crate) struct SuiteArgs {
     /// Cluster plan, which also selects the experiments
@@ -66,14 +68,19 @@ pub(crate) struct SuiteArgs {
 
     #[command(flatten)]
     connection: GlobalConnection,
+
+    #[command(flatten)]
+    release: ReleaseArgs,
 }
 
 impl SuiteArgs {
     pub(super) fn run(self, format: Format) -> Result<(), Failure> {
+        let release = self.release.find(&self.connection)?;
         if let (Some(on), false) = (&self.on, self.list) {
             let mut settings =
                 testbench::settings(&self.report, Some(on.clone()), &self.connection)?;
             settings.plans = vec![self.plan.text().to_owned()];
+            settings.release = release;
             settings.only = self.only;
             settings.has_namespaces = !self.no_netns;
             settings.keep_failed = self.keep;
@@ -89,6 +96,7 @@ impl SuiteArgs {
             has_namespaces: !self.no_netns,
             has_witness: !self.no_witness,
             settle: self.settle,
+            release,
         };
         if self.list {
             let paths = settings.paths()?;

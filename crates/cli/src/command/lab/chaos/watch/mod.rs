@@ -44,8 +44,8 @@ struct Screen {
 }
 
 impl Watch {
-    /// Begins to show; nothing when stderr is not a terminal, where a log is better.
-    pub(super) fn begin(log: Arc<Log>, folder: &Path) -> Option<Self> {
+    /// Begins to show; nothing when stderr is not a terminal, where a log is better. Only a local cluster is shown.
+    pub(super) fn begin(log: Arc<Log>, folder: Option<&Path>) -> Option<Self> {
         let terminal = Term::stderr();
         if !terminal.is_term() {
             return None;
@@ -54,8 +54,9 @@ impl Watch {
         let screen =
             Arc::new(Mutex::new(Screen { terminal, model, cluster: None, drawn: 0, ended: false }));
         let watch = Self { log, screen, stop: Arc::default() };
-        let (screen, folder): (_, PathBuf) = (watch.screen.clone(), folder.to_owned());
+        let screen = watch.screen.clone();
         watch.repeat("skep-watch", FRAME, move || screen.lock().redraw());
+        let Some(folder) = folder.map(PathBuf::from) else { return Some(watch) };
         let screen = watch.screen.clone();
         watch.repeat("skep-look", LOOK, move || {
             let view = ClusterView::look(&folder);

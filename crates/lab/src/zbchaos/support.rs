@@ -1,0 +1,82 @@
+//! The commands that cannot work on Kubernetes, and the experiments that use them.
+
+use clap::Parser;
+use serde_json::Value;
+use skep_terminal::failure::Failure;
+
+use super::Verb;
+use super::backup::BackupCommand;
+use super::cluster::ClusterCommand;
+use super::deploy::DeployCommand;
+use super::exporting::ExportingCommand;
+use super::lifecycle::{RestartCommand, TerminateCommand};
+use super::script::{Line, translate};
+
+/// The error of a command that cannot work on Kubernetes.
+pub(super) fn refusal(verb: &Verb) -> Option<Failure> {
+    const WORKERS: (&str, &str) =
+        ("job workers are local processes", "Run job workers in a Deployment of your own.");
+    let (command, (cause, remedy)) = match verb {
+        Verb::Stress(_) => (
+            "stress",
+            ("it would load this machine, not the pod", "Use `skep chaos faults add slow-fsync`."),
+        ),
+        Verb::Dataloss(_) => (
+            "dataloss",
+            (
+                "it has no access to the volumes",
+                "Delete the PersistentVolumeClaim and the pod with kubectl.",
+            ),
+        ),
+        Verb::Backup(BackupCommand::Setup(_)) => (
+            "backup setup",
+            ("Helm owns the brokers' settings", "Configure backups in the chart's values."),
+        ),
+        Verb::Backup(BackupCommand::Restore(_)) => (
+            "backup restore",
+            ("it has no access to the volumes", "Restore with the chart's restore.backupId."),
+        ),
+        Verb::Exporting(ExportingCommand::Setup(_) | ExportingCommand::Remove(_)) => (
+            "exporting setup|remove",
+            ("Helm owns the brokers' settings", "Configure exporters in the chart's values."),
+        ),
+        Verb::Cluster(ClusterCommand::Scale(scale)) if scale.brokers > 0 => (
+            "cluster scale --brokers",
+            ("Helm owns the number of pods", "Scale brokers with the chart."),
+        ),
+        Verb::Deploy(DeployCommand::Worker(_)) => ("deploy worker", WORKERS),
+        Verb::Restart(RestartCommand::Worker(_)) => ("restart worker", WORKERS),
+        Verb::Terminate(TerminateCommand::Worker(_)) => ("terminate worker", WORKERS),
+        Verb::Worker(_) => (
+            "worker",
+            (
+                "it keeps its state in the folder of a local cluster",
+                "Use `skep testbench start --namespace`.",
+            ),
+        ),
+        _ => return None,
+    };
+    let message = format!("`zbchaos {command}` is not available on Kubernetes: {cause}");
+    Some(Failure::guided(2, message, &format!("Nothing was changed. {remedy}")))
+}
+
+/// Why an experiment cannot run on Kubernetes. A step that cannot be parsed here fails when it runs.
+pub(crate) fn kubernetes_obstacle(experiment: &Value) -> Option<String> {
+    let steps = |place| experiment.pointer(place).and_then(Value::as_array).into_iter().flatten();
+    let places = ["/steady-state-hypothesis/probes", "/method", "/rollbacks"];
+    places.into_iter().flat_map(steps).find_map(|step| {
+        let path = step["provider"]["path"].as_str()?;
+        let arguments = step["provider"]["arguments"].as_array().into_iter().flatten();
+        let word = |value: &Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
+        let words: Vec<String> = arguments.map(word).collect();
+        let lines = match (path.rsplit('/').next(), words.as_slice()) {
+            (Some("zbchaos"), [verb, script, rest @ ..]) if verb == "script" => {
+                translate(script, rest, 0, false).ok()?
+            }
+            (Some("zbchaos"), _) => vec![words],
+            _ => translate(path, &words, 0, false).ok()?,
+        };
+        let refused = |words| refusal(&Line::try_parse_from(words).ok()?.args.verb);
+        lines.into_iter().find_map(refused).map(|failure| failure.text())
+    })
+}
