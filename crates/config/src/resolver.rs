@@ -27,6 +27,11 @@ const OTHER_VARIABLES: &[&str] = &[
     // The container image sets it, and also runs standalone gateways.
     "SKEP_DATA_DIR",
     "SKEP_MANAGEMENT",
+    "SKEP_KUBE_NAMESPACE",
+    "SKEP_KUBE_RELEASE",
+    "SKEP_KUBE_CONFIG",
+    "SKEP_KUBE_CONTEXT",
+    "SKEP_KUBE_POD_ACCESS",
     "SKEP_CHAOS_QUIET",
     "SKEP_CHAOS_RUN",
     "SKEP_CHAOS_SETTLE",
