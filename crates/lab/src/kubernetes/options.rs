@@ -1,6 +1,7 @@
 //! The options that name a release, and the variables that pass them to the steps of an experiment.
 
 use std::ffi::OsString;
+use std::path::absolute;
 
 use clap::{Args, ValueEnum};
 use skep_terminal::failure::Failure;
@@ -19,9 +20,7 @@ pub const VARIABLES: [&str; 5] = [NAMESPACE, RELEASE, CONFIG, CONTEXT, POD_ACCES
 /// How connections reach a pod.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(super) enum PodAccess {
-    /// Through the API server
     PortForward,
-    /// To the pod's IP address
     Direct,
 }
 
@@ -77,9 +76,12 @@ impl KubernetesArgs {
     pub(crate) fn check_against_variables(&self) -> Result<(), Failure> {
         for ((flag, value), name) in self.values().into_iter().zip(VARIABLES) {
             let other = std::env::var(name).ok().filter(|other| !other.is_empty());
-            if let Some((value, other)) = value.zip(other).filter(|(value, other)| value != other)
-                && name != POD_ACCESS
-            {
+            let differs = |(value, other): &(String, String)| match name {
+                CONFIG => absolute(value).ok() != absolute(other).ok(),
+                POD_ACCESS => false,
+                _ => value != other,
+            };
+            if let Some((value, other)) = value.zip(other).filter(differs) {
                 return Err(Failure::guided(
                     2,
                     format!("{flag} is {value:?}, but {name} is {other:?}"),

@@ -19,6 +19,10 @@ pub(super) struct ReleaseArgs {
 }
 
 impl ReleaseArgs {
+    pub(super) fn is_given(&self) -> bool {
+        !self.kubernetes.given().is_empty()
+    }
+
     /// The release; `None` without a Kubernetes option.
     pub(super) fn find(&self, connection: &ConnectionArgs) -> Result<Option<Release>, Failure> {
         let release = Release::named(&self.kubernetes, connection)?;

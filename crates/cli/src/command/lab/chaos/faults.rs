@@ -6,6 +6,7 @@ use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
 use serde_json::{Value, json};
+use skep_env::fault::FaultKind;
 use skep_terminal::connection::GlobalConnection;
 
 use crate::command::lab::release::ReleaseArgs;
@@ -176,6 +177,9 @@ impl AddArgs {
     }
 
     fn run(self, format: Format) -> Result<(), Failure> {
+        if self.place.release.is_given() && !self.spec.is_block() {
+            refuse_signal(self.spec.read()?.fault)?;
+        }
         if let Some(made) = self.place.on_release(|points| self.add_to_release(points))? {
             return show(format, &made);
         }
@@ -198,6 +202,21 @@ impl AddArgs {
         };
         show(format, &made)
     }
+}
+
+/// These faults signal the node's own process, and the kernel discards SIGSTOP and SIGKILL that PID 1 sends to itself.
+fn refuse_signal(fault: FaultKind) -> Result<(), Failure> {
+    if !matches!(fault, FaultKind::Pause | FaultKind::Crash) {
+        return Ok(());
+    }
+    Err(Failure::guided(
+        2,
+        format!(
+            "{} is not available on Kubernetes: the node is PID 1 of its container",
+            fault.name()
+        ),
+        "Nothing was armed. Use `skep zbchaos terminate` or `skep zbchaos disconnect`.",
+    ))
 }
 
 #[derive(Debug, Args)]
