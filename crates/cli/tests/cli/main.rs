@@ -11,6 +11,8 @@ mod exporters;
 mod health;
 mod identity;
 mod instances;
+#[cfg(all(feature = "lab", target_os = "linux"))]
+mod kubernetes;
 mod models;
 mod proxy;
 mod server;

@@ -43,7 +43,7 @@ impl Server {
         let grpc = banner("gRPC ");
         let rest = banner("REST ").trim_end_matches("/v2").to_owned();
         let management = banner("management ");
-        let management = management.trim_start_matches("http://").split('/').next().unwrap();
+        let management = management.split('/').nth(2).unwrap();
         Self { process, grpc, rest, management: management.parse().unwrap(), folder }
     }
 

@@ -11,6 +11,9 @@ mod options;
 mod pod;
 mod tunnel;
 
+#[cfg(test)]
+mod tests;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 use std::net::SocketAddr;

@@ -80,3 +80,30 @@ pub(crate) fn kubernetes_obstacle(experiment: &Value) -> Option<String> {
         lines.into_iter().find_map(refused).map(|failure| failure.text())
     })
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::experiments;
+
+    #[test]
+    fn experiments_are_skipped_for_their_commands_and_scripts() {
+        let documents = experiments::documents_of("production-s", "8.9.0");
+        let obstacle = |name: &str| {
+            let path = format!("production-s/{name}");
+            kubernetes_obstacle(&documents.iter().find(|(known, _)| *known == path).unwrap().1)
+        };
+        for name in ["deployment-distribution", "leader-restart", "process-continuation"] {
+            assert_eq!(obstacle(name), None, "{name}");
+        }
+        for (name, command) in [
+            ("stress-cpu-on-gateway", "stress"),
+            ("broker-dataloss", "dataloss"),
+            ("scaling/broker-scaling", "cluster scale --brokers"),
+            ("worker-restart", "deploy worker"),
+            ("exporter-outage", "exporting setup"),
+        ] {
+            assert!(obstacle(name).unwrap().contains(command), "{name}");
+        }
+    }
+}
