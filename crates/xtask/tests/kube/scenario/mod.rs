@@ -1,5 +1,6 @@
 //! The scenarios. Each has a namespace of its own.
 
+mod chaos;
 mod lifecycle;
 mod manifests;
 mod oidc;
@@ -16,6 +17,7 @@ pub(crate) const SCENARIOS: &[(&str, Scenario)] = &[
     ("manifests", manifests::run),
     ("install", lifecycle::install),
     ("restart", lifecycle::restart),
+    ("chaos", chaos::run),
     ("scale", scaling::up_and_down),
     ("production-l", scaling::below_the_initial_size),
     ("oidc", oidc::run),
