@@ -5,6 +5,7 @@
 //! and neither side knows which. A network may lose, repeat or reorder even on a living connection:
 //! simulation and chaos do, so whoever uses this numbers what it sends and gives up waiting in time.
 
+pub mod dns;
 pub mod tcp;
 
 pub use tcp::TcpNetwork;
@@ -21,7 +22,7 @@ pub trait Network: Send + Sync + fmt::Debug {
     /// Takes connections at this address (`host:port`; port 0 chooses a free one).
     ///
     /// # Errors
-    /// `AddrInUse`, `AddrNotAvailable`, `InvalidInput` and the like.
+    /// `NotFound` or `TimedOut` when the name does not resolve; `AddrInUse`, `AddrNotAvailable`, `InvalidInput` and the like.
     async fn listen(&self, address: &str) -> io::Result<Box<dyn Listener>>;
 
     /// Connects to who listens at this address.

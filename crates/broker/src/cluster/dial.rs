@@ -7,9 +7,10 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use skep_env::net::dns::host_name;
 use tokio::time::{sleep, timeout};
 
-use crate::cluster::frame::{Hello, NodeName, Purpose, Refusal};
+use crate::cluster::frame::{Destination, Hello, NodeName, Purpose, Refusal};
 use crate::cluster::handshake::{HandshakeError, confirm, introduce};
 use crate::cluster::limits::{
     BACKOFF_MAX, BACKOFF_MIN, INTRODUCTION_WAIT, INTRODUCTIONS_IGNORED_MAX,
@@ -106,7 +107,7 @@ async fn attempt(
         return Err(cut());
     }
     let mut connection = cluster.parts.network.connect(address).await.map_err(away)?;
-    let mine = cluster.hello(purpose);
+    let mine = hello_to(cluster, purpose, address, expected);
     let theirs = introduce(&mut connection, &mine).await?;
     check_expected(&theirs, expected, address)?;
     let name = theirs.name;
@@ -124,6 +125,11 @@ async fn attempt(
     }
     cluster.live(link, connection, Vec::new()).await;
     Ok(theirs)
+}
+
+fn hello_to(cluster: &Cluster, purpose: Purpose, address: &str, node: Option<u32>) -> Hello {
+    let destination = Some(Destination { address: address.to_owned(), node });
+    Hello { destination, ..cluster.hello(purpose) }
 }
 
 fn cut() -> HandshakeError {
@@ -151,10 +157,14 @@ fn check_expected(
 ) -> Result<(), HandshakeError> {
     match expected {
         Some(id) if theirs.name != NodeName::Broker(id) => {
-            Err(HandshakeError::Refused(Refusal::fatal(format!(
-                "found {} at {address}, but expected node {id}; correct --peers",
+            // A node of an earlier release does not notice that a stale name has led to it.
+            let fatal = host_name(address).is_none() || theirs.address == address;
+            let remedy = if fatal { "" } else { "the DNS record may be stale, or else " };
+            let reason = format!(
+                "found {} at {address}, but expected node {id}; {remedy}correct --peers",
                 theirs.name
-            ))))
+            );
+            Err(HandshakeError::Refused(Refusal { fatal, reason }))
         }
         _ => Ok(()),
     }
@@ -182,7 +192,11 @@ impl Attempts {
                 self.failures = u32::MAX;
                 if self.said != refusal.reason {
                     metrics::counter!(REFUSED).increment(1);
-                    tracing::error!(address, reason = refusal.reason, "refused");
+                    if refusal.fatal {
+                        tracing::error!(address, reason = refusal.reason, "refused");
+                    } else {
+                        tracing::warn!(address, reason = refusal.reason, "refused; retrying");
+                    }
                     self.said.clone_from(&refusal.reason);
                 }
                 if refusal.fatal {
@@ -213,7 +227,7 @@ pub(super) async fn introduce_to_all(cluster: &Arc<Cluster>) -> Result<(), Refus
 async fn introduce_to(cluster: &Arc<Cluster>, id: u32) -> Option<Refusal> {
     let address = cluster.address_of(id)?;
     let mut connection = cluster.parts.network.connect(&address).await.ok()?;
-    let mine = cluster.hello(Purpose::Introduction);
+    let mine = hello_to(cluster, Purpose::Introduction, &address, Some(id));
     let result = introduce(&mut connection, &mine).await;
     match result.and_then(|theirs| check_expected(&theirs, Some(id), &address)) {
         Err(HandshakeError::Refused(refusal)) if refusal.fatal => Some(refusal),

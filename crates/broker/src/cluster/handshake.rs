@@ -163,11 +163,11 @@ fn check_shape(mine: &Hello, theirs: &Hello) -> Result<(), Refusal> {
 }
 
 #[cfg(test)]
-mod tests {
+pub(super) mod tests {
     use super::*;
     use crate::cluster::frame::{PROTOCOL_VERSION, PROTOCOL_VERSION_MIN, Purpose};
 
-    fn hello(id: u32) -> Hello {
+    pub(crate) fn hello(id: u32) -> Hello {
         Hello {
             protocol: PROTOCOL_VERSION,
             protocol_min: PROTOCOL_VERSION_MIN,
@@ -182,6 +182,7 @@ mod tests {
             partition_count: 3,
             replication_factor: 3,
             members: 7,
+            destination: None,
         }
     }
 

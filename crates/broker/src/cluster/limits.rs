@@ -27,6 +27,9 @@ pub const BACKOFF_MIN: Duration = Duration::from_millis(20);
 /// the cluster after this at the latest.
 pub const BACKOFF_MAX: Duration = Duration::from_millis(250);
 
+/// Attempts to bind the broker's own name, [`BACKOFF_MAX`] apart, between two warnings: half a minute.
+pub const BIND_ATTEMPTS_PER_WARNING: u32 = 120;
+
 /// How long a starting node waits to hear whether the others refuse it: on a local network they
 /// answer within a millisecond, and a node that is away must not hold up the start.
 pub const INTRODUCTION_WAIT: Duration = Duration::from_millis(700);

@@ -15,6 +15,7 @@ use crate::cluster::limits::{BACKOFF_MIN, HEARTBEAT, SILENCE_MAX, STRANGERS_MAX}
 use crate::cluster::link::Link;
 use crate::cluster::metrics::REFUSED;
 use crate::cluster::node::Cluster;
+use crate::cluster::stale_address;
 
 /// How long frames of an earlier life may still be on their way: what is heard later is a living
 /// node.
@@ -53,6 +54,13 @@ async fn admit(cluster: Arc<Cluster>, mut connection: Connection, stranger: Owne
         return;
     }
     let mine = cluster.hello(theirs.purpose);
+    if let Some(refusal) = stale_address::check(&mine, &theirs, cluster.config().as_deref()) {
+        // The other node logs it, once; it retries several times a second.
+        tracing::debug!(peer, reason = refusal.reason, "rejected a misdirected peer connection");
+        metrics::counter!(REFUSED).increment(1);
+        let _ = send(&mut connection, &Frame::Refused(refusal)).await;
+        return;
+    }
     let refusal = match check(&mine, &theirs) {
         Err(refusal) => Some(refusal),
         Ok(()) => taken_by_another(&cluster, &theirs).await,

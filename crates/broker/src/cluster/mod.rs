@@ -20,6 +20,7 @@ mod peers;
 mod route;
 mod serve;
 mod settings;
+mod stale_address;
 mod start;
 mod tell;
 mod transport;

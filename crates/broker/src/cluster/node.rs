@@ -114,6 +114,7 @@ impl Cluster {
             partition_count,
             replication_factor,
             members,
+            destination: None,
         }
     }
 

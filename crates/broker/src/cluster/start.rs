@@ -1,27 +1,48 @@
 //! Begins to be one of the cluster.
 
+use std::io::ErrorKind;
 use std::sync::Arc;
 
 use skep_env::Network;
 use skep_env::net::Listener;
+use skep_env::net::dns::host_name;
 
 use crate::cluster::dial::{dial_all, introduce_to_all};
+use crate::cluster::limits::{BACKOFF_MAX, BIND_ATTEMPTS_PER_WARNING};
 use crate::cluster::listen::listen;
 use crate::cluster::node::Cluster;
 use crate::cluster::tell::{TellStreams, repeat, tell_config, tell_status, watch_leaders};
 use crate::error::BrokerError;
 
-/// Listens for other nodes.
+/// Listens for other nodes. The name of a new pod may be unknown, or have the address of its predecessor: then it waits.
 pub(crate) async fn bind(
     network: &dyn Network,
     address: &str,
 ) -> Result<Box<dyn Listener>, BrokerError> {
-    network.listen(address).await.map_err(|error| {
-        BrokerError::internal(format!(
-            "cannot listen for other nodes on {address}: {error}; stop the process that uses the \
-             address, or choose another with --cluster-bind"
-        ))
-    })
+    let may_pass = [ErrorKind::NotFound, ErrorKind::TimedOut, ErrorKind::AddrNotAvailable];
+    let mut attempts = 0_u32;
+    loop {
+        let error = match network.listen(address).await {
+            Ok(listener) => return Ok(listener),
+            Err(error) => error,
+        };
+        if host_name(address).is_none() || !may_pass.contains(&error.kind()) {
+            return Err(BrokerError::internal(format!(
+                "cannot listen for other nodes on {address}: {error}; stop the process that uses the \
+                 address, or choose another with --cluster-bind"
+            )));
+        }
+        if attempts.is_multiple_of(BIND_ATTEMPTS_PER_WARNING) {
+            tracing::warn!(
+                address,
+                %error,
+                "waiting for this broker's name to resolve to a local address; if it never will, correct --peers \
+                 or set --cluster-bind"
+            );
+        }
+        attempts = attempts.wrapping_add(1);
+        tokio::time::sleep(BACKOFF_MAX).await;
+    }
 }
 
 /// Lets the others in, hears whether they let this node in, and dials them from then on.

@@ -180,6 +180,7 @@ mod tests {
             partition_count: 1,
             replication_factor: 1,
             members: 7,
+            destination: None,
         }
     }
 

@@ -4,6 +4,7 @@
 
 mod backup;
 mod divergence;
+mod dns;
 mod exporters;
 mod faults;
 mod history;

@@ -5,6 +5,7 @@
 //! the connection.
 
 use std::io;
+use std::net::SocketAddr;
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -13,7 +14,7 @@ use socket2::{SockRef, TcpKeepalive};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 
-use super::{Connection, FRAME_BYTES_MAX, FrameReceiver, FrameSender, Listener, Network};
+use super::{Connection, FRAME_BYTES_MAX, FrameReceiver, FrameSender, Listener, Network, dns};
 use crate::{descriptors, platform};
 
 /// The machine's network.
@@ -44,7 +45,7 @@ const UNACKNOWLEDGED_MAX: Duration = Duration::from_secs(3);
 #[async_trait]
 impl Network for TcpNetwork {
     async fn listen(&self, address: &str) -> io::Result<Box<dyn Listener>> {
-        Ok(Box::new(Accepting(TcpListener::bind(address).await?)))
+        Ok(Box::new(Accepting(bind(address).await?)))
     }
 
     async fn connect(&self, address: &str) -> io::Result<Connection> {
@@ -52,11 +53,30 @@ impl Network for TcpNetwork {
     }
 }
 
-/// Opens a TCP connection to another node.
+/// Opens the port for other nodes.
 ///
 /// # Errors
-/// When the connection is refused or times out.
+/// When the name does not resolve, or the address cannot be bound.
+pub async fn bind(address: &str) -> io::Result<TcpListener> {
+    TcpListener::bind(dns::resolve(address).await?.as_slice()).await
+}
+
+/// Opens a TCP connection to another node, at the first of its addresses that accepts it.
+///
+/// # Errors
+/// When the name does not resolve, or the connection is refused or times out.
 pub async fn dial(address: &str) -> io::Result<TcpStream> {
+    let mut dialled = Err(io::ErrorKind::NotFound.into());
+    for address in dns::resolve(address).await? {
+        dialled = dial_resolved(address).await;
+        if dialled.is_ok() {
+            break;
+        }
+    }
+    dialled
+}
+
+async fn dial_resolved(address: SocketAddr) -> io::Result<TcpStream> {
     loop {
         let stream = tokio::time::timeout(CONNECT_TIMEOUT, TcpStream::connect(address)).await;
         match stream.map_err(|_| io::Error::from(io::ErrorKind::TimedOut))? {
@@ -268,6 +288,14 @@ mod tests {
         drop(here);
         let ended = there.receiver.receive(&mut received).await.unwrap_err();
         assert_eq!(ended.kind(), io::ErrorKind::UnexpectedEof);
+    }
+
+    #[tokio::test]
+    async fn a_name_is_resolved_to_listen_and_to_connect() {
+        let listener = bind("localhost:0").await.unwrap();
+        let address = listener.local_addr().unwrap();
+        let stream = dial(&format!("localhost:{}", address.port())).await.unwrap();
+        assert_eq!(stream.peer_addr().unwrap(), address);
     }
 
     #[tokio::test]

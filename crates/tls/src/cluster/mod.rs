@@ -123,7 +123,7 @@ impl fmt::Debug for TlsNetwork {
 #[async_trait]
 impl Network for TlsNetwork {
     async fn listen(&self, address: &str) -> io::Result<Box<dyn Listener>> {
-        let listener = TcpListener::bind(address).await?;
+        let listener = tcp::bind(address).await?;
         let (handshakes, pending) = Default::default();
         Ok(Box::new(TlsListener { network: self.clone(), listener, handshakes, pending }))
     }

@@ -78,6 +78,35 @@ pub(crate) struct Hello {
     pub(crate) replication_factor: u32,
     /// Tells sets of brokers apart.
     pub(crate) members: u64,
+    /// Whom the dialling side wants to reach. Earlier releases do not send it.
+    pub(crate) destination: Option<Destination>,
+}
+
+/// The address that a node has dialled, before name resolution.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Destination {
+    pub(crate) address: String,
+    /// The broker that it expects there; none for a contact point.
+    pub(crate) node: Option<u32>,
+}
+
+impl Destination {
+    /// Tells it from other optional fields at the end of a hello.
+    const TAG: u8 = b'D';
+
+    fn encode(&self, out: &mut BytesMut) {
+        out.put_u8(Self::TAG);
+        put_text(out, &self.address);
+        out.put_u64_le(self.node.map_or(u64::MAX, u64::from));
+    }
+
+    fn decode(reader: &mut Reader) -> Result<Option<Self>, FrameError> {
+        if reader.0.first() != Some(&Self::TAG) {
+            return Ok(None);
+        }
+        reader.u8()?;
+        Ok(Some(Self { address: reader.text()?, node: u32::try_from(reader.u64()?).ok() }))
+    }
 }
 
 impl Hello {
@@ -104,6 +133,9 @@ impl Hello {
         out.put_u32_le(self.partition_count);
         out.put_u32_le(self.replication_factor);
         out.put_u64_le(self.members);
+        if let Some(destination) = &self.destination {
+            destination.encode(out);
+        }
     }
 
     /// Fields that a later version appends are for that version.
@@ -136,6 +168,7 @@ impl Hello {
             partition_count: reader.u32()?,
             replication_factor: reader.u32()?,
             members: reader.u64()?,
+            destination: Destination::decode(reader)?,
         };
         reader.rest();
         Ok(hello)

@@ -18,7 +18,7 @@ use skep_protocol::{Command, JobBatchIntent, JobBatchRecord, NO_KEY, PartitionId
 pub(crate) use answer::{Answered, RemoteJobs};
 pub use hello::NodeName;
 pub(crate) use hello::{
-    Hello, PROTOCOL_VERSION, PROTOCOL_VERSION_MIN, PROTOCOL_VERSION_OF_LEASES,
+    Destination, Hello, PROTOCOL_VERSION, PROTOCOL_VERSION_MIN, PROTOCOL_VERSION_OF_LEASES,
     PROTOCOL_VERSION_OF_RIGHTS, Purpose, Refusal,
 };
 pub(crate) use status::{NodeStatus, ReplicaState};

@@ -22,6 +22,7 @@ fn hello(name: NodeName, purpose: Purpose) -> Hello {
         partition_count: 3,
         replication_factor: 2,
         members: 7,
+        destination: None,
     }
 }
 
@@ -191,6 +192,16 @@ fn what_is_unknown_or_left_over_is_an_error() {
     // A list of four billion jobs in a frame of a few bytes reserves nothing.
     let endless = Bytes::from_static(b"\x0c\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\xff\xff\xff\xff");
     assert!(matches!(Frame::decode(endless), Err(FrameError::Malformed(_))));
+}
+
+#[test]
+fn a_hello_may_name_its_destination() {
+    for node in [None, Some(0), Some(u32::MAX)] {
+        let destination = Some(Destination { address: "skep-1:1".to_owned(), node });
+        let frame =
+            Frame::Hello(Hello { destination, ..hello(NodeName::Broker(2), Purpose::Link) });
+        assert_eq!(Frame::decode(frame.encode()), Ok(frame));
+    }
 }
 
 #[test]

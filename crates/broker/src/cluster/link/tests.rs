@@ -51,6 +51,7 @@ fn peer() -> Hello {
         partition_count: 1,
         replication_factor: 1,
         members: 1,
+        destination: None,
     }
 }
 
