@@ -98,7 +98,7 @@ impl Database {
 
     /// One that ends with the process.
     pub(crate) fn in_memory() -> Result<Self, ViewError> {
-        let mut connection = Connection::open_in_memory()?;
+        let mut connection = open_in_memory()?;
         prepare(&mut connection, 0)?;
         Ok(Self::of(connection))
     }
@@ -111,7 +111,7 @@ impl Database {
         source.deserialize_read_exact("main", &*image, image.len(), true)?;
         drop(image);
         // A deserialized database could not grow beyond 1 GiB.
-        let mut connection = Connection::open_in_memory()?;
+        let mut connection = open_in_memory()?;
         Backup::new(&source, &mut connection)?.step(-1)?;
         let version = schema::version(&connection, "the copy")?;
         prepare(&mut connection, version)?;
@@ -266,6 +266,13 @@ impl Database {
         }
         found
     }
+}
+
+/// A server that keeps its data in memory may have no writable folder for temporary files.
+fn open_in_memory() -> Result<Connection, ViewError> {
+    let connection = Connection::open_in_memory()?;
+    connection.pragma_update(None, "temp_store", "MEMORY")?;
+    Ok(connection)
 }
 
 /// Checkpoints and empties the WAL, as far as readers allow. True when the database file has everything.

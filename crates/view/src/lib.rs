@@ -55,6 +55,7 @@ mod lifecycle;
 pub mod limits;
 mod others;
 mod partition;
+mod process;
 mod purge;
 mod question;
 mod reader;
@@ -85,6 +86,7 @@ pub use entity::Entity;
 pub use error::ViewError;
 pub use files::{VIEW_FOLDER, database_name};
 pub use others::Others;
+pub use process::{limit_cache_memory, use_temporary_folder};
 pub use question::{
     Answer, Asked, Changed, Copied, Copying, Counted, Filed, Found, Group, Placed, Problem,
     ProblemKind, Question, Restricted, Searched, Values,

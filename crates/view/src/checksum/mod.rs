@@ -6,7 +6,7 @@
 
 mod vfs;
 
-pub(crate) use vfs::{open, read_page, request_checksums};
+pub(crate) use vfs::{open, read_page, request_checksums, set_temporary_folder};
 
 /// Reserved bytes of a page. Two bits are set, so that one flipped bit in the header cannot turn verification off.
 const RESERVED_BYTES: u8 = 12;

@@ -24,6 +24,20 @@ pub(crate) fn open(path: &Path, flags: OpenFlags) -> rusqlite::Result<Connection
     Connection::open_with_flags_and_vfs(path, flags, NAME)
 }
 
+/// Makes `folder` the first choice for temporary files of all connections. Unlike the pragma, this takes a folder that
+/// does not exist yet.
+pub(crate) fn set_temporary_folder(folder: &CStr) {
+    // SAFETY: SQLite reads the variable under this static mutex, and requires a string from its own allocator.
+    unsafe {
+        let copy = ffi::sqlite3_mprintf(c"%s".as_ptr(), folder.as_ptr());
+        let mutex = ffi::sqlite3_mutex_alloc(ffi::SQLITE_MUTEX_STATIC_VFS1);
+        ffi::sqlite3_mutex_enter(mutex);
+        let old = ptr::replace(&raw mut ffi::sqlite3_temp_directory, copy);
+        ffi::sqlite3_mutex_leave(mutex);
+        ffi::sqlite3_free(old.cast());
+    }
+}
+
 /// Enables checksums for a database that is still empty, or for the output of the next `VACUUM INTO`.
 pub(crate) fn request_checksums(connection: &Connection) -> rusqlite::Result<()> {
     let mut bytes = c_int::from(RESERVED_BYTES);
