@@ -15,8 +15,16 @@ const pack: Plugin = {
   },
 };
 
-export default defineConfig({
-  base: "/console/",
+/** The page is served at every depth, so its URLs are absolute. The server puts `--base-path` before them. */
+const absolutePage: Plugin = {
+  name: "absolute-page",
+  apply: "build",
+  transformIndexHtml: { order: "post", handler: (html) => html.replaceAll('="./', '="/console/') },
+};
+
+export default defineConfig(({ command }) => ({
+  // Relative URLs between scripts and styles work under any base path.
+  base: command === "build" ? "./" : "/console/",
   build: {
     target: "es2024",
     // They know `light-dark()`; what is made for older ones gives diagrams the colours of the night.
@@ -24,10 +32,10 @@ export default defineConfig({
     modulePreload: { polyfill: false },
     chunkSizeWarningLimit: 1000,
   },
-  plugins: [licences(), pack],
+  plugins: [licences(), absolutePage, pack],
   server: {
     proxy: Object.fromEntries(
       ["/v2", "/console/api", "/login", "/logout", "/oauth2"].map((path) => [path, SERVER]),
     ),
   },
-});
+}));

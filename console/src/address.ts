@@ -3,8 +3,9 @@
  * somebody, bookmarked and loaded anew.
  */
 import { useEffect, useState } from "preact/hooks";
+import { PREFIX } from "./base-path.ts";
 
-export const BASE = "/console";
+export const BASE = `${PREFIX}/console`;
 
 export interface Place {
   /** Parts of the path below the console's own. */

@@ -7,7 +7,7 @@ import { useAccess } from "./access/context.ts";
 import { lacking } from "./access/denial.ts";
 import { canOpen, isPageId, missingFor } from "./access/pages.ts";
 import { CurrentUser, ExposedBanner } from "./access/user.tsx";
-import { address, go, type Place, usePlace } from "./address.ts";
+import { address, BASE, go, type Place, usePlace } from "./address.ts";
 import { LazyAdminPage } from "./admin/lazy.tsx";
 import { LazyAnalyticsPage } from "./analytics/lazy.tsx";
 import { reach } from "./api/client.ts";
@@ -124,7 +124,7 @@ export function App() {
             ))}
           </dl>
           <p>
-            <a href="/console/licences.txt">Third-party licences</a>
+            <a href={`${BASE}/licences.txt`}>Third-party licences</a>
           </p>
         </Dialog>
       )}
@@ -178,7 +178,7 @@ function Bar({ place, onKeys }: { place: Place; onKeys: () => void }) {
         href={address([])}
         aria-current={place.path.length === 0 ? "page" : undefined}
       >
-        <img src="/console/skep.svg" alt="" width="22" height="22" /> Skep
+        <img src={`${BASE}/skep.svg`} alt="" width="22" height="22" /> Skep
       </a>
       <nav aria-label="Main">
         {placesOf(access).map(({ path, title }) => (

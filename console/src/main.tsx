@@ -4,6 +4,7 @@ import { SessionProvider } from "./access/provider.tsx";
 import { followLinks } from "./address.ts";
 import { Refusal, Unreachable } from "./api/client.ts";
 import { App } from "./app.tsx";
+import { restorePrefix } from "./base-path.ts";
 import "./styles/colours.css";
 import "./styles/base.css";
 import "./styles/parts.css";
@@ -28,6 +29,7 @@ const queries = new QueryClient({
 
 const root = document.getElementById("app");
 if (root) {
+  restorePrefix();
   followLinks(document.body);
   render(
     <QueryClientProvider client={queries}>

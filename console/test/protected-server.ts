@@ -13,10 +13,13 @@ export class ProtectedServer {
     readonly stop: () => Promise<void>,
   ) {}
 
-  static async start(): Promise<ProtectedServer> {
-    const child = await ServerProcess.spawn(["--auth", "basic", "--multi-tenancy", "true"], {
-      env: { SKEP_ADMIN_PASSWORD: PASSWORD },
-    });
+  static async start(flags: readonly string[] = []): Promise<ProtectedServer> {
+    const child = await ServerProcess.spawn(
+      ["--auth", "basic", "--multi-tenancy", "true", ...flags],
+      {
+        env: { SKEP_ADMIN_PASSWORD: PASSWORD },
+      },
+    );
     const server = new ProtectedServer(child.url, () => child.kill());
     // Credentials are sent only once the server is healthy, because failed logins are slowed down.
     await child.ready(() => server.search("process-instances"));

@@ -1,7 +1,8 @@
 /** The login: a password form, or one button per OIDC provider. */
+
 import { useMutation, useQueryClient } from "@tanstack/preact-query";
 import { useEffect, useId, useRef, useState } from "preact/hooks";
-import { address } from "../address.ts";
+import { address, BASE } from "../address.ts";
 import { Failed } from "../parts/small.tsx";
 import type { Session } from "./access.ts";
 import { logIn, readSession, SESSION_QUERY } from "./session.ts";
@@ -15,7 +16,7 @@ export function LoginPage({ session }: { session: Session }) {
     <main class="login">
       <div class="sheet padded stack">
         <h1 class="row">
-          <img src="/console/skep.svg" alt="" width="28" height="28" /> Log in to Skep
+          <img src={`${BASE}/skep.svg`} alt="" width="28" height="28" /> Log in to Skep
         </h1>
         {session.authentication === "oidc" ? (
           <Providers session={session} next={location.pathname + location.search} />

@@ -1,4 +1,5 @@
 /** Requests to the server that the page came from. */
+import { PREFIX } from "../base-path.ts";
 
 /** The server said no, and why. */
 export class Refusal extends Error {
@@ -107,7 +108,7 @@ async function send(method: string, path: string, { body, signal }: Options): Pr
     request.body = body instanceof Raw ? body.text : JSON.stringify(body);
   }
   try {
-    const response = await fetch(path, request);
+    const response = await fetch(PREFIX + path, request);
     reach.heard(true);
     return response;
   } catch (error) {

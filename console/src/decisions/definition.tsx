@@ -1,7 +1,9 @@
 /** One version of a decision: its requirements graph and its logic. */
+
 import { useAccess } from "../access/context.ts";
 import { address, go } from "../address.ts";
 import type { DecisionDefinition } from "../api/types.ts";
+import { PREFIX } from "../base-path.ts";
 import { Failed, Key, Loading } from "../parts/small.tsx";
 import { Graph, hasGraph } from "./graph.tsx";
 import { Logic } from "./logic.tsx";
@@ -48,7 +50,11 @@ export function Definition({ definition }: { definition: DecisionDefinition }) {
                 ))}
               </nav>
             )}
-            <a class="button end" href={xmlPath(key)} download={`${id}-${definition.version}.dmn`}>
+            <a
+              class="button end"
+              href={PREFIX + xmlPath(key)}
+              download={`${id}-${definition.version}.dmn`}
+            >
               Download DMN
             </a>
           </header>

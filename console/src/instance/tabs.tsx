@@ -10,6 +10,7 @@ import type {
   MessageSubscription,
   ProcessInstance,
 } from "../api/types.ts";
+import { PREFIX } from "../base-path.ts";
 import { Empty } from "../cluster/health.tsx";
 import { words } from "../format.ts";
 import { nameOf } from "../model/elements.ts";
@@ -244,7 +245,7 @@ function ModelFacts({ page, model, selection: { element } }: Props) {
       )}
       <p>
         <a
-          href={file}
+          href={PREFIX + file}
           download={`${page.instance.processDefinitionId}-${page.instance.processDefinitionVersion}.bpmn`}
         >
           Download the BPMN file

@@ -259,6 +259,13 @@ pub const VARIABLE_CHARS_MAX: u32 = 8_191;
 /// The texts of 10 000 incidents can have hundreds of megabytes.
 pub const SEARCH_BYTES_MAX: usize = 8 * 1024 * 1024;
 
+/// Longest pause between two attempts of a node without authentication to look for users: only a warning depends on it.
+pub const IDENTITY_CHECK_PAUSE_MAX: Duration = Duration::from_secs(10);
+
+/// How long a management request other than a probe waits for a starting node before it gets 503: a usual start ends
+/// sooner, and a scraper's default timeout is twice this.
+pub const STARTUP_REQUEST_WAIT: Duration = Duration::from_secs(5);
+
 /// Pause between two polls of identity data. A change has to reach every gateway within a second.
 pub const IDENTITY_POLL_INTERVAL: Duration = Duration::from_millis(250);
 

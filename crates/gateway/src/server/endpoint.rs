@@ -21,7 +21,7 @@ use super::origin::OriginPolicy;
 use super::tls::{is_probe, scheme};
 use crate::error::{ErrorKind, GatewayError};
 use crate::service::access::Peer;
-use crate::transport::http::{Problem, problem};
+use crate::transport::http::{BasePath, Problem, problem};
 
 /// The response header that names the three ports to a client that has used the wrong one.
 const PORTS_HEADER: &str = "skep-ports";
@@ -51,6 +51,7 @@ pub(super) struct Endpoint {
     pub(super) tls: Option<ServerTls>,
     cors: Option<(CorsOrigins, CorsLayer)>,
     policy: OriginPolicy,
+    base_path: BasePath,
     router: Router,
     has_warned: AtomicBool,
 }
@@ -62,12 +63,16 @@ impl Endpoint {
         policy: OriginPolicy,
         router: Router,
     ) -> Self {
-        let has_warned = AtomicBool::new(false);
-        Self { purpose, addresses, tls: None, cors: None, policy, router, has_warned }
+        let (base_path, has_warned) = (BasePath::default(), AtomicBool::new(false));
+        Self { purpose, addresses, tls: None, cors: None, policy, base_path, router, has_warned }
     }
 
     pub(super) fn with_tls(self, tls: Option<ServerTls>) -> Self {
         Self { tls, ..self }
+    }
+
+    pub(super) fn under(self, base_path: BasePath) -> Self {
+        Self { base_path, ..self }
     }
 
     pub(super) fn with_cors(self, origins: Option<CorsOrigins>) -> Self {
@@ -115,7 +120,7 @@ impl Endpoint {
             }
             return response;
         }
-        let routed = self.router.clone().oneshot(request).await;
+        let routed = self.router.clone().oneshot(self.base_path.strip(request)).await;
         routed.unwrap_or_else(|never| match never {})
     }
 

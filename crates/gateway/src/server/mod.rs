@@ -3,6 +3,7 @@
 //! `accept` takes connections, `connections` limits them, and `client` serves each. A request
 //! passes through `drain` and `endpoint`, which applies the `origin` policy, and through
 //! `authenticate` before it reaches a transport. `tls` and `cors` have the settings of the same names.
+//! `startup` answers probes until the node runs.
 
 mod accept;
 mod authenticate;
@@ -14,6 +15,7 @@ mod endpoint;
 mod origin;
 mod rest_port;
 mod socket;
+mod startup;
 mod tls;
 
 use std::io;
@@ -40,6 +42,7 @@ use self::endpoint::{Endpoint, Purpose};
 use self::origin::OriginPolicy;
 pub use self::origin::TrustedHosts;
 pub use self::rest_port::openapi_document;
+use self::startup::ManagementPort;
 pub use self::tls::{PerPort, PortsTls, scheme};
 use crate::limits::{AUDIT_STOP_TIMEOUT, DRAIN_TIMEOUT, REQUEST_BYTES_MAX};
 use crate::proto::gateway_server::GatewayServer;
@@ -48,6 +51,7 @@ use crate::service::Gateway;
 use crate::service::authentication::AuthenticationSettings;
 use crate::transport::console::Console;
 use crate::transport::grpc::{GrpcService, Health, SearchService, require_login};
+pub use crate::transport::http::BasePath;
 use crate::transport::management::{self, Management};
 
 /// Where to listen. Port 0 takes a free one.
@@ -81,7 +85,8 @@ pub struct BindError {
 pub struct Listeners {
     grpc: TcpListener,
     rest: TcpListener,
-    management: TcpListener,
+    management: ManagementPort,
+    base_path: BasePath,
     addresses: BoundAddresses,
     tls: PortsTls,
     cors: Option<CorsOrigins>,
@@ -126,7 +131,19 @@ impl Listeners {
             has_tls: PerPort::default(),
         };
         let (tls, cors, trusted, console, authentication) = Default::default();
-        Ok(Self { grpc, rest, management, addresses, tls, cors, trusted, console, authentication })
+        let (management, base_path) = (ManagementPort::Bound(management), BasePath::default());
+        Ok(Self {
+            grpc,
+            rest,
+            management,
+            base_path,
+            addresses,
+            tls,
+            cors,
+            trusted,
+            console,
+            authentication,
+        })
     }
 
     /// Serves these ports with TLS.
@@ -159,6 +176,23 @@ impl Listeners {
         Self { console, ..self }
     }
 
+    /// Serves the REST port under this path prefix too, and uses it in links and redirects.
+    #[must_use]
+    pub fn under(self, base_path: BasePath) -> Self {
+        Self { base_path, ..self }
+    }
+
+    /// Answers probes on the management port until [`Self::serve`]: live, but not ready. The port keeps the TLS and the
+    /// trusted hosts that are set by now.
+    #[must_use]
+    pub fn answer_probes(self) -> Self {
+        let (addresses, trusted, tls) = (self.addresses, &self.trusted, &self.tls);
+        let probes = |router| new_endpoint(Purpose::Management, addresses, trusted, tls, router);
+        let connections = Connections::new(Shares::of(OpenFiles::now()).management);
+        let management = ManagementPort::Starting(self.management.open(probes, connections));
+        Self { management, ..self }
+    }
+
     /// The addresses, with the ports that the system chose.
     ///
     /// # Errors
@@ -171,38 +205,24 @@ impl Listeners {
     #[must_use]
     pub fn serve(self, gateway: &Gateway, management: Management) -> RunningServers {
         let shares = Shares::of(OpenFiles::now());
-        let (addresses, trusted) = (self.addresses, self.trusted);
+        let Self { addresses, trusted, tls, .. } = self;
         gateway.listen_on([addresses.rest, addresses.grpc, addresses.management].map(|it| it.ip()));
-        let tls = self.tls;
         let authentication = Authentication::start(gateway, self.authentication, &management);
+        let probes = |router| new_endpoint(Purpose::Management, addresses, &trusted, &tls, router);
+        let operators = self.management.open(probes, Connections::new(shares.management));
+        let operated =
+            authentication.around(Purpose::Management, management::router(management.clone()));
         let endpoint = move |purpose, router| {
             let router = authentication.around(purpose, router);
-            let (address, tls) = match purpose {
-                Purpose::Grpc => (addresses.grpc, &tls.grpc),
-                Purpose::Rest => (addresses.rest, &tls.rest),
-                Purpose::Management => (addresses.management, &tls.management),
-            };
-            // Beyond loopback, a server cannot know all its host names.
-            let checks_host = address.ip().is_loopback() || !trusted.is_empty();
-            // Browsers cannot call the gRPC port, and its clients use any authority.
-            let checks_host = checks_host && purpose != Purpose::Grpc;
-            let policy = OriginPolicy { trusted: trusted.clone(), checks_host };
-            Endpoint::new(purpose, addresses, policy, router).with_tls(tls.clone())
+            new_endpoint(purpose, addresses, &trusted, &tls, router)
         };
         let stop = CancellationToken::new();
-        // The management port stays open until the others are drained: probes watch a shutdown.
-        let stop_management = CancellationToken::new();
+        let rest = endpoint(Purpose::Rest, rest_port::router(gateway, self.console));
         let rest = tokio::spawn(accept::accept(
             self.rest,
-            endpoint(Purpose::Rest, rest_port::router(gateway, self.console)).with_cors(self.cors),
+            rest.with_cors(self.cors).under(self.base_path),
             Connections::new(shares.clients),
             stop.clone(),
-        ));
-        let operators = tokio::spawn(accept::accept(
-            self.management,
-            endpoint(Purpose::Management, management::router(management.clone())),
-            Connections::new(shares.management),
-            stop_management.clone(),
         ));
         let (listener, served, stopped) = (self.grpc, gateway.clone(), stop.clone());
         let grpc = tokio::spawn(async move {
@@ -210,8 +230,30 @@ impl Listeners {
             accept::accept(listener, endpoint, Connections::new(shares.clients), stopped).await;
         });
         management.set_started();
+        // The management port stays open until the others are drained: probes watch a shutdown.
+        let (stop_management, operators) = operators.serve(operated);
         RunningServers { gateway: gateway.clone(), stop, stop_management, grpc, rest, operators }
     }
+}
+
+fn new_endpoint(
+    purpose: Purpose,
+    addresses: BoundAddresses,
+    trusted: &TrustedHosts,
+    tls: &PortsTls,
+    router: Router,
+) -> Endpoint {
+    let (address, tls) = match purpose {
+        Purpose::Grpc => (addresses.grpc, &tls.grpc),
+        Purpose::Rest => (addresses.rest, &tls.rest),
+        Purpose::Management => (addresses.management, &tls.management),
+    };
+    // Beyond loopback, a server cannot know all its host names.
+    let checks_host = address.ip().is_loopback() || !trusted.is_empty();
+    // Browsers cannot call the gRPC port, and its clients use any authority.
+    let checks_host = checks_host && purpose != Purpose::Grpc;
+    let policy = OriginPolicy { trusted: trusted.clone(), checks_host };
+    Endpoint::new(purpose, addresses, policy, router).with_tls(tls.clone())
 }
 
 async fn open(

@@ -10,7 +10,7 @@ use crate::service::Gateway;
 use crate::transport::console::{self, Console};
 use crate::transport::http::openapi::{self, Schema};
 use crate::transport::http::route::{self, Route, route, tagged};
-use crate::transport::http::{json_response, login, problem};
+use crate::transport::http::{BasePath, json_response, login, problem};
 use crate::transport::{self, rest};
 
 pub(crate) fn router(gateway: &Gateway, console: Console) -> Router {
@@ -44,8 +44,11 @@ fn routes() -> Vec<Route> {
         .collect()
 }
 
-async fn serve() -> Response {
-    json_response(openapi_document())
+async fn serve(base: BasePath) -> Response {
+    match openapi_document().strip_prefix('{').filter(|_| !base.as_str().is_empty()) {
+        Some(fields) => json_response(format!(r#"{{"servers":[{{"url":"{base}"}}],{fields}"#)),
+        None => json_response(openapi_document()),
+    }
 }
 
 #[cfg(test)]

@@ -3,6 +3,8 @@ mod cors;
 mod decisions;
 mod jobs;
 mod limits;
+mod proxy;
+mod startup;
 mod stop;
 mod tls;
 mod wire;

@@ -174,6 +174,12 @@ impl HttpUrl {
         self.url.host_str().unwrap_or_default()
     }
 
+    /// The path, without a trailing slash.
+    #[must_use]
+    pub fn path(&self) -> &str {
+        self.url.path().trim_end_matches('/')
+    }
+
     pub(crate) fn url(&self) -> &Url {
         &self.url
     }

@@ -11,6 +11,7 @@
 //! | `manage` | changes by clients |
 //! | `explain` | why a principal has a permission, or lacks it |
 //! | `setup` | configured data and the first administrator |
+//! | `unprotected` | warns if the data has users, but authentication is off |
 
 mod directory;
 mod explain;
@@ -19,6 +20,7 @@ mod replica;
 mod resolve;
 mod rights_cache;
 mod setup;
+mod unprotected;
 
 pub use skep_protocol::access::{ADMIN_ROLE, default_roles};
 pub use skep_protocol::{EntityType, IdentityRecord};

@@ -7,7 +7,7 @@ use axum::Extension;
 use axum::body::Body;
 use axum::response::{IntoResponse, Response};
 use futures::stream;
-use http::header;
+use http::{HeaderName, header};
 use schemars::JsonSchema;
 use serde::Deserialize;
 use skep_protocol::Key;
@@ -55,8 +55,12 @@ pub(super) async fn changes(
         let event = subscription.next().await?;
         Some((Ok::<_, Infallible>(encode(event)), subscription))
     });
-    let headers =
-        [(header::CONTENT_TYPE, "text/event-stream"), (header::CACHE_CONTROL, "no-store")];
+    let headers = [
+        (header::CONTENT_TYPE, "text/event-stream"),
+        (header::CACHE_CONTROL, "no-store"),
+        // Otherwise nginx holds the events back until its buffer is full.
+        (HeaderName::from_static("x-accel-buffering"), "no"),
+    ];
     Ok((headers, Body::from_stream(events)).into_response())
 }
 

@@ -7,7 +7,7 @@ use http::{HeaderMap, HeaderValue, Uri, header};
 use super::Console;
 use super::pack::File;
 use crate::error::{ErrorKind, GatewayError};
-use crate::transport::http::{Problem, problem};
+use crate::transport::http::{BasePath, Problem, problem};
 
 /// The base path of the console.
 pub(super) const BASE_PATH: &str = "/console";
@@ -26,6 +26,7 @@ const NO_CONSOLE: &str = include_str!("no_console.html");
 /// Serves a file, or the index page for a client-side route.
 pub(super) async fn file(
     Extension(console): Extension<Console>,
+    base: BasePath,
     uri: Uri,
     headers: HeaderMap,
 ) -> Result<Response, Problem> {
@@ -35,18 +36,25 @@ pub(super) async fn file(
     }
     let path = uri.path().strip_prefix(BASE_PATH).unwrap_or_default().trim_start_matches('/');
     let Some(file) = console.pack.find(path) else { return Err(problem::not_found().await) };
-    answer(file, &headers)
+    answer(file, &headers, &base)
 }
 
-fn answer(file: &File, asked: &HeaderMap) -> Result<Response, Problem> {
-    let is_gzip = accepts_gzip(asked);
+fn answer(file: &File, asked: &HeaderMap, base: &BasePath) -> Result<Response, Problem> {
+    // Only the page has absolute URLs: scripts and styles refer to each other relatively.
+    let needs_prefix = !base.as_str().is_empty() && file.kind.as_bytes().starts_with(b"text/html");
+    let is_gzip = accepts_gzip(asked) && !needs_prefix;
     let mut response = if is_gzip {
         file.gzipped.clone().into_response()
     } else {
-        let unpacked = file.unpacked();
-        unpacked
-            .map_err(|error| GatewayError::new(ErrorKind::Internal, error.to_string()))?
-            .into_response()
+        let failed =
+            |error: std::io::Error| GatewayError::new(ErrorKind::Internal, error.to_string());
+        let bytes = file.unpacked().map_err(failed)?;
+        if needs_prefix {
+            let (from, to) = (format!("=\"{BASE_PATH}"), format!("=\"{base}{BASE_PATH}"));
+            String::from_utf8_lossy(&bytes).replace(&from, &to).into_response()
+        } else {
+            bytes.into_response()
+        }
     };
     let headers = response.headers_mut();
     headers.insert(header::CONTENT_TYPE, file.kind.clone());

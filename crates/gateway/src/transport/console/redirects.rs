@@ -4,24 +4,24 @@ use axum::response::{IntoResponse, Redirect, Response};
 use http::{HeaderMap, Uri, header};
 
 use super::files::BASE_PATH;
-use crate::transport::http::problem;
+use crate::transport::http::{BasePath, problem};
 
 /// Query parameters of Operate, and their names in the console.
 const NAMES: [(&str, &str); 3] =
     [("process", "process"), ("version", "version"), ("flowNodeId", "element")];
 
 /// Redirects browsers from `/` to the console. Other clients get 404.
-pub(super) async fn root(headers: HeaderMap) -> Response {
+pub(super) async fn root(base: BasePath, headers: HeaderMap) -> Response {
     let accepted = headers.get(header::ACCEPT).and_then(|accept| accept.to_str().ok());
     if accepted.is_some_and(|accepted| accepted.contains("text/html")) {
-        return Redirect::to(BASE_PATH).into_response();
+        return Redirect::to(&format!("{base}{BASE_PATH}")).into_response();
     }
     problem::not_found().await.into_response()
 }
 
 /// Redirects an Operate or Tasklist URL.
-pub(super) async fn follow(uri: Uri) -> Redirect {
-    Redirect::to(&target(&uri))
+pub(super) async fn follow(base: BasePath, uri: Uri) -> Redirect {
+    Redirect::to(&format!("{base}{}", target(&uri)))
 }
 
 /// The console URL. Values are copied in their encoded form; `form_urlencoded` would decode them,

@@ -22,7 +22,12 @@ fn port(console: Console) -> Router {
 
 fn packed() -> Console {
     let files = [
-        ("index.html", "text/html; charset=utf-8", false, "<!doctype html><title>Skep</title>"),
+        (
+            "index.html",
+            "text/html; charset=utf-8",
+            false,
+            r#"<!doctype html><script src="/console/a.js">"#,
+        ),
         ("assets/index-abc.js", "text/javascript", true, "console.log('skep')"),
     ];
     let (mut list, mut bodies) = (Vec::new(), Vec::new());
@@ -95,6 +100,19 @@ async fn every_address_has_the_page_and_every_file_its_own() {
         ("gzip", &[0x1f, 0x8b][..])
     );
     assert_eq!(gzipped.header("vary"), "accept-encoding");
+}
+
+#[tokio::test]
+async fn under_a_base_path_the_page_and_the_redirects_have_the_prefix() {
+    let base: crate::server::BasePath = "/a/b".parse().unwrap();
+    let port = port(packed()).layer(Extension(base));
+    let page = get(&port, "/console/instances/1", &[("accept-encoding", "gzip")]).await;
+    assert_eq!(page.body, r#"<!doctype html><script src="/a/b/console/a.js">"#);
+    assert_eq!(page.header("content-type"), "text/html; charset=utf-8");
+    assert_eq!(page.header("content-encoding"), "");
+    for (path, location) in [("/", "/a/b/console"), ("/tasklist/7", "/a/b/console/tasks/7")] {
+        assert_eq!(get(&port, path, &[("accept", "text/html")]).await.header("location"), location);
+    }
 }
 
 #[tokio::test]

@@ -1,5 +1,6 @@
 //! Shared code of the HTTP transports: routes, strict extractors, problem details and OpenAPI.
 
+mod base_path;
 mod extract;
 pub(crate) mod login;
 pub(crate) mod openapi;
@@ -14,6 +15,7 @@ use axum::response::{IntoResponse, Response};
 use http::request::Parts;
 use http::{HeaderValue, header};
 
+pub use self::base_path::BasePath;
 pub(crate) use self::extract::{
     BatchKey, Body, KeyText, Object, OnlyReference, OperationReference, OptionalBody, PathKey,
     Query, document, parse, too_large,

@@ -263,6 +263,7 @@ impl Extractor for BatchKey {}
 impl<T> Extractor for Path<T> {}
 impl<T> Extractor for State<T> {}
 impl<T> Extractor for Extension<T> {}
+impl Extractor for super::BasePath {}
 impl Extractor for Extensions {}
 impl Extractor for HeaderMap {}
 impl Extractor for MatchedPath {}

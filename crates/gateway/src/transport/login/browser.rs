@@ -9,6 +9,7 @@ use http::{HeaderMap, HeaderValue, header};
 use crate::error::{ErrorKind, GatewayError};
 use crate::service::access::Peer;
 use crate::service::authentication::{AuthenticationSettings, HttpUrl};
+use crate::transport::http::BasePath;
 
 /// The cookie with the session id.
 pub(crate) const SESSION_COOKIE: &str = "skep-session";
@@ -31,6 +32,7 @@ impl Browser<'_> {
     }
 
     pub(crate) fn cookie(&self, name: &str) -> Option<String> {
+        let name = self.cookie_name(name);
         let headers = self.request.headers.get_all(header::COOKIE).iter();
         // Another application's cookie on this host need not be ASCII.
         let texts = headers.map(|value| String::from_utf8_lossy(value.as_bytes()));
@@ -44,10 +46,13 @@ impl Browser<'_> {
 
     /// The `Set-Cookie` header for a cookie that lasts until the browser closes; an empty value removes it.
     pub(super) fn set_cookie(&self, name: &str, value: &str) -> (header::HeaderName, String) {
+        let (name, base) = (self.cookie_name(name), BasePath::of(self.request));
         let prefix = if self.is_https() { HOST_PREFIX } else { "" };
+        // The prefix requires `Path=/`. It keeps subdomains out, while a path is no boundary within an origin.
+        let path = if self.is_https() || base.is_empty() { "/" } else { base };
         // `Strict` would withhold the cookie from the provider's redirect, and from links in emails.
         let mut cookie = Cookie::build((format!("{prefix}{name}"), value))
-            .path("/")
+            .path(path)
             .http_only(true)
             .same_site(SameSite::Lax)
             .secure(self.is_https());
@@ -57,19 +62,26 @@ impl Browser<'_> {
         (header::SET_COOKIE, cookie.to_string())
     }
 
+    /// Servers under different paths of one host must not overwrite each other's cookies.
+    fn cookie_name(&self, name: &str) -> String {
+        format!("{name}{}", BasePath::of(self.request).replace('/', "."))
+    }
+
     /// The URL of the REST port as the browser sees it, without a trailing slash.
     pub(super) fn base_url(&self) -> Result<String, GatewayError> {
         if let Some(public) = &self.settings.public_url {
-            return Ok(public.as_str().trim_end_matches('/').to_owned());
+            let path = if public.path().is_empty() { self.base_path() } else { "" };
+            return Ok(format!("{}{path}", public.as_str().trim_end_matches('/')));
         }
         let host = self.host().ok_or_else(|| GatewayError::invalid("Expected a Host header"))?;
-        Ok(format!("{}://{host}", if self.is_https() { "https" } else { "http" }))
+        let scheme = if self.is_https() { "https" } else { "http" };
+        Ok(format!("{scheme}://{host}{}", self.base_path()))
     }
 
     /// The path under which a proxy serves this port; usually empty.
     pub(super) fn base_path(&self) -> &str {
-        let public = self.settings.public_url.as_ref();
-        public.map_or("", |public| public.url().path().trim_end_matches('/'))
+        let public = self.settings.public_url.as_ref().map(HttpUrl::path);
+        public.filter(|path| !path.is_empty()).unwrap_or_else(|| BasePath::of(self.request))
     }
 
     /// Rejects a request that a page of another origin has made, because browsers attach cookies and certificates

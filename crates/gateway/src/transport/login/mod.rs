@@ -21,11 +21,11 @@ use crate::limits::{ANONYMOUS_BODY_TIMEOUT, CREDENTIALS_BYTES_MAX, LOGIN_NEXT_BY
 use crate::service::Gateway;
 use crate::service::access::Principal;
 use crate::service::authentication::{Authenticator, CALLBACK_PATH, Callback};
-use crate::transport::http::json_response;
 use crate::transport::http::openapi::Schema::{
     self, Boolean, Choice, List, Nullable, Object, Text,
 };
 use crate::transport::http::route::{Route, route, tagged};
+use crate::transport::http::{BasePath, json_response};
 
 #[rustfmt::skip]
 pub(crate) fn routes() -> Vec<Route> {
@@ -205,5 +205,8 @@ async fn post_logout(request: Request) -> Redirect {
 
 fn console_path(request: &Parts) -> String {
     let browser = protected(request).ok().map(|(_, browser)| browser);
-    format!("{}/console", browser.as_ref().map_or("", Browser::base_path))
+    format!(
+        "{}/console",
+        browser.as_ref().map_or_else(|| BasePath::of(request), Browser::base_path)
+    )
 }

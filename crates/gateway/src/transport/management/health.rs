@@ -1,8 +1,9 @@
 //! Health probes.
 //!
-//! *Startup* is up once every port is open. *Liveness* is up unless a replica of this node is dead,
+//! *Startup* is up once the data is recovered and every port is served. *Liveness* is up unless a replica of this node is dead,
 //! the only case in which a restart helps. *Readiness* is up while all replicas assigned to this
-//! node are healthy, including those of new partitions, and their partitions have leaders. A
+//! node are healthy, including those of new partitions, and their partitions have leaders; after
+//! a start they also have to catch up once (`catch_up`), and a shutdown ends it. A
 //! standalone gateway is ready while any partition has a leader. With authentication, both also need
 //! current identity data. The overall status combines them
 //! and gives the reason for each replica. It is also down while replicas diverge without a
@@ -44,6 +45,15 @@ fn is_ready(topology: &Topology) -> bool {
         && topology.local().iter().all(|replica| works(topology, replica))
 }
 
+/// The response to a probe before the node has started. A restart would only repeat the recovery, so it is live.
+pub(crate) fn probe_while_starting(path: &str) -> Response {
+    answer(path == "/actuator/health/liveness", None)
+}
+
+fn is_serving(management: &Management) -> bool {
+    management.started() && !management.gateway().is_stopping()
+}
+
 pub(super) async fn startup(State(management): State<Management>) -> Response {
     answer(management.started(), None)
 }
@@ -57,23 +67,31 @@ pub(super) async fn liveness(State(management): State<Management>) -> Response {
 
 pub(super) async fn readiness(State(management): State<Management>) -> Response {
     let can_check_access = management.gateway().identity_replica().check().is_ok();
-    answer(management.started() && can_check_access && is_ready(&topology(&management)), None)
+    let topology = topology(&management);
+    let is_ready = is_ready(&topology) && management.inner.catch_up.lagging(&topology).is_empty();
+    answer(is_serving(&management) && can_check_access && is_ready, None)
 }
 
 pub(super) async fn overall(State(management): State<Management>, request: Extensions) -> Response {
     let topology = topology(&management);
-    let mut up = management.started() && is_ready(&topology);
+    let is_ready = is_ready(&topology);
+    let lagging = if is_ready { management.inner.catch_up.lagging(&topology) } else { Vec::new() };
+    let mut up = is_serving(&management) && is_ready && lagging.is_empty();
     let mut components = Json::object();
     for partition in topology.local() {
         let mut component = Json::object();
         let works = works(&topology, partition);
-        component.string("status", if works { "UP" } else { "DOWN" });
+        let lags = lagging.contains(&partition.id);
+        component.string("status", if works && !lags { "UP" } else { "DOWN" });
         match &partition.health {
             PartitionHealth::Unhealthy { reason } | PartitionHealth::Dead { reason } => {
                 component.string("reason", reason);
             }
             PartitionHealth::Healthy if !works => {
                 component.string("reason", "the partition has no known leader");
+            }
+            PartitionHealth::Healthy if lags => {
+                component.string("reason", "the replica is catching up with its leader");
             }
             PartitionHealth::Healthy => {}
         }

@@ -4,6 +4,7 @@
 //! listens on `--bind`, like the others.
 
 mod backups;
+mod catch_up;
 mod clock;
 mod cluster;
 mod distributions;
@@ -29,6 +30,7 @@ use crate::service::authentication::LogLimit;
 use crate::service::{Gateway, Operation};
 use crate::transport::http::problem;
 pub use faults::Chaos;
+pub(crate) use health::probe_while_starting;
 pub use loggers::{LogControl, LogLevel};
 pub use metrics::{MetricsHandle, install_metrics};
 pub use records::{PullRecords, Pulled};
@@ -44,6 +46,7 @@ struct Inner {
     metrics: MetricsHandle,
     logs: LogControl,
     started: AtomicBool,
+    catch_up: catch_up::CatchUp,
     chaos: OnceLock<Chaos>,
     records: OnceLock<Arc<dyn PullRecords>>,
     recovery_token: OnceLock<String>,
@@ -64,6 +67,7 @@ impl Management {
                 metrics,
                 logs,
                 started,
+                catch_up: catch_up::CatchUp::default(),
                 chaos,
                 records,
                 recovery_token,

@@ -106,6 +106,36 @@ async fn a_proxy_has_a_public_url_and_the_secret_can_be_posted() {
 }
 
 #[tokio::test]
+async fn a_base_path_is_in_every_url_and_scopes_the_cookies() {
+    let provider = MockProvider::start().await;
+    for (public, origin, cookie_name, cookie_path) in [
+        ("", "http://skep.example:8080", "skep-session.a.b=", "/a/b"),
+        ("https://public.example", "https://public.example", "__Host-skep-session.a.b=", "/"),
+    ] {
+        let (providers, public_url) = (vec![provider.settings()], public.parse().ok());
+        let mut server =
+            Server::start(AuthenticationSettings { providers, public_url, ..Default::default() });
+        let base: crate::server::BasePath = "/a/b".parse().unwrap();
+        server.rest = server.rest.clone().layer(Extension(base));
+        let session = server.send("GET /console/api/session", &[]).await.body;
+        assert_eq!(session["providers"][0]["loginUrl"], "/a/b/oauth2/authorization/test");
+        let started = start(&server, "").await;
+        assert_eq!(started.parameters["redirect_uri"], format!("{origin}/a/b/sso-callback"));
+        issue(&server, &provider, json!({"nonce": started.parameters["nonce"]}), json!([]));
+        let reply = finish(&server, &started, "code=abc").await;
+        let path = reply.header("set-cookie").split("; ").find_map(|it| it.strip_prefix("Path="));
+        assert_eq!(path, Some(cookie_path));
+        let cookie = reply.cookie();
+        assert!(cookie.starts_with(cookie_name), "{cookie}");
+        assert_eq!(server.probe("cookie", &cookie).await.status, 200);
+        let logout = server.send("POST /logout", &[("cookie", &cookie)]).await;
+        let back = &query(logout.body["url"].as_str().unwrap())["post_logout_redirect_uri"];
+        assert_eq!(*back, format!("{origin}/a/b/post-logout"));
+        assert_eq!(server.send("GET /post-logout", &[]).await.header("location"), "/a/b/console");
+    }
+}
+
+#[tokio::test]
 async fn a_callback_of_another_login_opens_no_session() {
     let provider = MockProvider::start().await;
     let server = serve([provider.settings()]);
