@@ -2,6 +2,10 @@
 
 use std::time::Duration;
 
+/// How long a server that is told to stop may still take to start. A usual start ends sooner, and is followed by a
+/// graceful shutdown; a long recovery must not use up an orchestrator's grace period.
+pub(crate) const START_FINISH_WAIT: Duration = Duration::from_secs(2);
+
 /// Most that is kept of what a job handler prints on stdout, bytes: a cluster refuses more than
 /// 4 MB in one request.
 pub(crate) const HANDLER_STDOUT_BYTES_MAX: u64 = 4 * 1024 * 1024;

@@ -14,9 +14,9 @@ use crate::contact_points;
 use crate::declaration::{Declaration, Role};
 use crate::exporters::{self, ExporterSettings};
 use crate::flags::ServerOptions;
-use crate::limits::{MEMORY_BYTES_MIN, PARTITIONS_MAX};
+use crate::limits::{MEMORY_BYTES_MIN, MEMORY_LIMIT_SHARE, PARTITIONS_MAX};
 use crate::node_id;
-use crate::report::Source;
+use crate::report::{Problem, Source};
 use crate::resolver::Resolver;
 use crate::settings::*;
 use crate::values::WhenFull;
@@ -88,6 +88,7 @@ impl ServerConfig {
 
     pub(crate) fn read(resolver: &mut Resolver) -> Self {
         read_data_folder(resolver);
+        fit_memory(resolver, skep_env::cgroup::memory_limit());
         resolver.fall_back(&ALLOW_PURGE, Source::Default, resolver.get(&VIRTUAL_TIME));
         let config = Self {
             common: CommonConfig::read(resolver),
@@ -140,6 +141,28 @@ impl ServerConfig {
                 "--virtual-time controls the clock of one process, so it needs a single broker";
             resolver.reject(&[&VIRTUAL_TIME, &PEERS], error);
         }
+    }
+}
+
+/// Lowers the default memory budget to fit a memory limit, and warns of a configured one that does not.
+pub(crate) fn fit_memory(resolver: &mut Resolver, limit_bytes: Option<u64>) {
+    let Some(limit) = limit_bytes else { return };
+    let budget = resolver.get(&MEMORY).0 as u64;
+    let fitting = (limit / MEMORY_LIMIT_SHARE).max(MEMORY_BYTES_MIN as u64);
+    match resolver.origin(&MEMORY) {
+        None if fitting < budget => {
+            resolver.fall_back(&MEMORY, Source::Default, format!("{}MB", fitting >> 20));
+        }
+        Some(origin) if budget > fitting.max(limit / 2) => {
+            let message = format!(
+                "is more than half of the cgroup's memory limit of {}MB, so the broker may be OOM-killed under \
+                 load; remove this setting, or raise the limit",
+                limit >> 20
+            );
+            let warning = Problem::at(origin, message);
+            resolver.report.warnings.push(warning);
+        }
+        _ => {}
     }
 }
 

@@ -4,7 +4,7 @@ use std::net::IpAddr;
 
 use skep_gateway::TenantRateLimits;
 use skep_gateway::management::LogLevel;
-use skep_gateway::server::{CorsOrigins, TrustedHosts};
+use skep_gateway::server::{BasePath, CorsOrigins, TrustedHosts};
 use skep_terminal::variables;
 
 use crate::access::AccessConfig;
@@ -35,6 +35,8 @@ pub struct CommonConfig {
     pub tls: TlsConfig,
     /// See [`CORS_ORIGINS`].
     pub cors_origins: Option<CorsOrigins>,
+    /// See [`BASE_PATH`].
+    pub base_path: BasePath,
     /// See [`RECOVERY_TOKEN_FILE`].
     pub recovery_token: Option<Secret>,
     /// See [`TENANT_RATE_LIMIT`].
@@ -72,6 +74,7 @@ impl CommonConfig {
             management_port: resolver.get(&MANAGEMENT_PORT),
             tls,
             cors_origins: resolver.get(&CORS_ORIGINS),
+            base_path: base_path(resolver),
             trusted_hosts: resolver.get(&TRUSTED_HOSTS).unwrap_or_default().and(public_host),
             identity: IdentityConfig::read(resolver),
             access,
@@ -87,6 +90,26 @@ impl CommonConfig {
             log_format: resolver.get(&LOG_FORMAT),
             log_level: resolver.get(&LOG_LEVEL),
             warnings: Vec::new(),
+        }
+    }
+}
+
+fn base_path(resolver: &mut Resolver) -> BasePath {
+    let public = resolver.get(&PUBLIC_URL);
+    let public = public.as_ref().map_or("", |url| url.path());
+    match (resolver.get(&BASE_PATH), public.parse::<BasePath>()) {
+        (Some(own), _) if !public.is_empty() && own.to_string() != public => {
+            let error = format!("--public-url has the path {public}; use the same path in both");
+            resolver.reject(&[&BASE_PATH, &PUBLIC_URL], error);
+            own
+        }
+        (Some(path), _) | (None, Ok(path)) => path,
+        // Such a URL still works for logins, as it did in releases without a base path.
+        (None, Err(error)) => {
+            let origin = resolver.origin(&PUBLIC_URL).cloned();
+            let message = format!("the console does not work under this path: {error}");
+            resolver.report.warnings.push(Problem { origin, message });
+            BasePath::default()
         }
     }
 }

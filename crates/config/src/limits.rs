@@ -9,6 +9,10 @@ pub(crate) const IDENTITY_MAX_AGE_MIN: std::time::Duration = std::time::Duration
 /// Minimum memory budget of a broker, bytes: below it every checkpoint would be forced.
 pub(crate) const MEMORY_BYTES_MIN: usize = 64 * 1024 * 1024;
 
+/// The default memory budget is at most the cgroup's limit divided by this: a checkpoint in progress holds the budget
+/// a second time, and the view, requests in flight and the page cache need the rest.
+pub(crate) const MEMORY_LIMIT_SHARE: u64 = 4;
+
 /// Maximum number of partitions at startup: each is a thread with its own log stream.
 pub(crate) const PARTITIONS_MAX: u32 = 256;
 

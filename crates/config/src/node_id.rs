@@ -101,7 +101,7 @@ mod tests {
 
     #[test]
     fn the_derived_id_is_checked_and_shown_like_a_number() {
-        let environment = |host: &str| {
+        let environment = |host: &str| -> std::collections::BTreeMap<String, String> {
             [("SKEP_NODE_ID", "hostname"), ("SKEP_PEERS", "0=a:1,2=b:1"), ("HOSTNAME", host)]
                 .map(|(name, value)| (name.to_owned(), value.to_owned()))
                 .into()

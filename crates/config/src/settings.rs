@@ -9,7 +9,7 @@ use skep_broker::CLUSTER_ID_DEFAULT;
 use skep_gateway::TenantRateLimits;
 use skep_gateway::authentication::{Claim, HttpUrl, RedirectUri, SignatureAlgorithm};
 use skep_gateway::management::LogLevel;
-use skep_gateway::server::{CorsOrigins, TrustedHosts};
+use skep_gateway::server::{BasePath, CorsOrigins, TrustedHosts};
 use skep_view::History;
 
 use crate::access::{Auth, ClientAuthentication, ClockSkew};
@@ -47,6 +47,11 @@ declare! {
         /// Port of the management API (health, metrics, log levels); 0 picks a free port
         MANAGEMENT_PORT: u16 =
             both("management-port", "PORT").default("9600").aliases(&["MANAGEMENT_SERVER_PORT"]);
+
+        /// Path prefix under which a proxy serves the REST port, such as /skep; requests may include it or not
+        BASE_PATH: Option<BasePath> = both("base-path", "PATH")
+            .default_help("the path of --public-url, else none")
+            .aliases(&["SERVER_SERVLET_CONTEXT_PATH"]);
 
         /// File with a token that allows repairs on the management port while the identity data is unavailable
         RECOVERY_TOKEN_FILE: Option<PathBuf> = both("recovery-token-file", "FILE");
@@ -322,7 +327,9 @@ declare! {
             .aliases(&["CAMUNDA_DATA_PRIMARYSTORAGE_DIRECTORY", "ZEEBE_BROKER_DATA_DIRECTORY"]);
 
         /// Memory budget for the state of all partitions, such as 512MB; at least 64MB
-        MEMORY: ByteSize = broker("memory", "SIZE").default("1GB");
+        MEMORY: ByteSize = broker("memory", "SIZE")
+            .default("1GB")
+            .default_help("1GB, or a quarter of the cgroup's memory limit if that is less");
 
         /// Backup folder; all brokers of a cluster need the same shared one
         BACKUP_DIR: Option<PathBuf> = broker("backup-dir", "FOLDER").default_help("no backups").aliases(&[

@@ -6,6 +6,8 @@ use skep_broker::{CLUSTER_ID_DEFAULT, Timeouts};
 use skep_engine::limits::RunawayLimits;
 use skep_gateway::management::LogLevel;
 
+use crate::broker::fit_memory;
+use crate::resolver::Resolver;
 use crate::settings::*;
 use crate::*;
 
@@ -36,11 +38,44 @@ fn the_defaults_are_the_documented_ones() {
         (8080, 26_500, 9600)
     );
     assert!(config.common.bind.is_loopback());
-    assert_eq!((config.partitions, config.memory_bytes), (1, 1 << 30));
+    assert_eq!(config.partitions, 1);
+    assert_eq!(config.memory_bytes, memory(&[], skep_env::cgroup::memory_limit()).0);
     assert!(!config.virtual_time && !config.in_memory && config.cluster.is_none());
     assert_eq!((config.timeouts, config.runaway), Default::default());
     assert_eq!((config.history, config.is_history_set), Default::default());
     assert_eq!(config.state_check_interval, skep_broker::limits::STATE_CHECK_INTERVAL);
+}
+
+/// The memory budget under a cgroup limit, and the number of warnings.
+fn memory(variables: &[(&str, &str)], limit_bytes: Option<u64>) -> (usize, usize) {
+    let (flags, variables) = (Default::default(), environment(variables));
+    let mut resolver = Resolver::load(Role::Broker, &flags, &variables, None);
+    fit_memory(&mut resolver, limit_bytes);
+    (resolver.get(&MEMORY).0, resolver.report.warnings.len())
+}
+
+#[test]
+fn the_default_memory_budget_fits_the_limit_of_the_cgroup() {
+    assert_eq!(memory(&[], None), (1 << 30, 0));
+    for (limit_mb, budget_mb) in [(16_384, 1_024), (1_024, 256), (100, 64)] {
+        assert_eq!(memory(&[], Some(limit_mb << 20)), (budget_mb << 20, 0));
+    }
+    assert_eq!(memory(&[("SKEP_MEMORY", "512MB")], Some(1 << 30)), (512 << 20, 0));
+    assert_eq!(memory(&[("SKEP_MEMORY", "2GB")], Some(1 << 30)), (2 << 30, 1));
+}
+
+#[test]
+fn the_base_path_is_set_or_follows_the_public_url() {
+    let resolve = |variables: &[(&str, &str)]| {
+        let config = ServerConfig::resolve(&Default::default(), &environment(variables), None);
+        config.map(|it| it.common.base_path.to_string()).map_err(|failure| failure.text())
+    };
+    let (context, public) = ("SERVER_SERVLET_CONTEXT_PATH", "SKEP_PUBLIC_URL");
+    assert_eq!(resolve(&[]).unwrap(), "");
+    assert_eq!(resolve(&[(context, "/a/"), (public, "https://x.example")]).unwrap(), "/a");
+    assert_eq!(resolve(&[(public, "https://x.example/a/b/")]).unwrap(), "/a/b");
+    let error = resolve(&[(context, "/a"), (public, "https://x.example/b")]).unwrap_err();
+    assert!(error.contains("--public-url has the path /b"), "{error}");
 }
 
 #[test]

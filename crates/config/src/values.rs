@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use skep_gateway::TenantRateLimits;
 use skep_gateway::management::LogLevel;
-use skep_gateway::server::{CorsOrigins, TrustedHosts};
+use skep_gateway::server::{BasePath, CorsOrigins, TrustedHosts};
 use skep_view::History;
 
 use crate::limits::HISTORY_PERIODS_MAX;
@@ -136,6 +136,12 @@ impl Value for Duration {
 }
 
 impl Value for TenantRateLimits {
+    fn parse(text: &str) -> Result<Self, String> {
+        text.parse()
+    }
+}
+
+impl Value for BasePath {
     fn parse(text: &str) -> Result<Self, String> {
         text.parse()
     }

@@ -13,6 +13,7 @@
 //!
 //! This crate never knows the domain: no records, process models or process instances.
 
+pub mod cgroup;
 mod clock;
 pub mod descriptors;
 mod disk;

@@ -52,7 +52,7 @@ impl Identity {
         Self { administrator: Some(administrator), ..Self::of_gateway(&config.common) }
     }
 
-    /// Starts the background tasks. A gateway that does not authenticate needs none, and writes no record.
+    /// Starts the background tasks. A gateway that does not authenticate writes no record.
     pub(crate) fn start(
         mut self,
         gateway: &Gateway,
@@ -70,7 +70,11 @@ impl Identity {
                 );
             }
             report.send_replace(Some(None));
-            return Ok((Vec::new(), initialized));
+            let gateway = gateway.clone();
+            let checking = tokio::spawn(async move {
+                gateway.warn_of_unused_identity().await;
+            });
+            return Ok((vec![checking], initialized));
         }
         if !self.config.problems.is_empty() {
             let problems: Vec<_> = self.config.problems.iter().map(ToString::to_string).collect();
@@ -245,6 +249,17 @@ mod tests {
         assert!(new != old && gateway.is_administrator_password(&new).await.unwrap());
         assert_eq!(start(&node, winner, &[]).await.1, None);
         assert_eq!((files(winner), files(loser)), (0, 1));
+    }
+
+    #[tokio::test]
+    async fn a_node_without_authentication_warns_of_stored_users() {
+        let (node, folder) = (cluster().await, tempfile::tempdir().unwrap());
+        let address = Address { host: "127.0.0.1".to_owned(), port: 0 };
+        let (backend, clock) = (Arc::new(node.clone()), Arc::new(skep_env::SystemClock));
+        let open = Gateway::with_policy(backend, clock, address, AccessPolicy::default());
+        assert!(!open.warn_of_unused_identity().await);
+        start(&node, folder.path(), &[]).await;
+        assert!(open.warn_of_unused_identity().await);
     }
 
     #[tokio::test]

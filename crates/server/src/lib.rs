@@ -5,6 +5,7 @@
 //! | `node` | opens the ports and the data, starts broker and gateway, and shuts them down |
 //! | `exporters` | builds the configured exporters and applies pause and resume to them |
 //! | `identity` | applies the configured identity data and creates the first administrator |
+//! | `resources` | applies and logs the CPU and memory limits, and finds a temporary folder |
 //! | `tls` | loads the certificates and starts their reloading |
 //! | `logging` | installs the log subscriber and changes log levels at run time |
 //! | `console` | the web console that `build.rs` embeds |
@@ -23,6 +24,8 @@ mod identity;
 mod limits;
 pub mod logging;
 mod node;
+mod resources;
 mod tls;
 
 pub use node::{NO_EVIDENCE, Server, reachable, runtime};
+pub use resources::provide_temporary_folder;

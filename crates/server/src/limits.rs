@@ -5,6 +5,10 @@ use std::time::Duration;
 /// Maximum worker threads of the server's runtime. They only serve connections: partitions have their own threads.
 pub(crate) const SERVER_THREADS_MAX: usize = 8;
 
+/// The view's caches together take at most the cgroup's memory limit divided by this: unbounded, they grow by 32 MB
+/// with every partition.
+pub(crate) const VIEW_CACHE_SHARE: u64 = 8;
+
 /// Pause before a failed initialization of identity data is repeated: its cause needs an operator.
 pub(crate) const IDENTITY_RETRY_PAUSE: Duration = Duration::from_secs(5);
 

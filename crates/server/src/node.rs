@@ -23,7 +23,8 @@ use tokio::task::JoinHandle;
 use crate::console;
 use crate::exporters::{Exporters, Pull};
 use crate::identity::{Identity, Initialized};
-use crate::limits::{DESCRIPTORS_FEW, IDENTITY_START_WAIT, SERVER_THREADS_MAX};
+use crate::limits::{DESCRIPTORS_FEW, IDENTITY_START_WAIT};
+use crate::resources;
 use crate::tls::Certificates;
 use skep_config::{CommonConfig, GatewaySettings, Secret, ServerConfig, WhenFull};
 use skep_terminal::failure::Failure;
@@ -62,7 +63,8 @@ impl Server {
             tracing::warn!("{warning}");
         }
         let exporters = Exporters::build(&config.exporters)?;
-        let opened = Opened::open(&config.common).await?;
+        let opened = Opened::open(&config.common, trusted_hosts(config)).await?;
+        resources::fit(Some(config));
         let environment =
             if config.virtual_time { Environment::virtual_time() } else { Environment::system() };
         let has_disk = !config.in_memory;
@@ -80,7 +82,7 @@ impl Server {
         let steering = tokio::spawn(exporters.follow(node.clone()));
         let extras =
             Extras { chaos, records: Some(records), identity: Identity::of_broker(config) };
-        let mut server = opened.serve(node, logs, extras, trusted_hosts(config))?;
+        let mut server = opened.serve(node, logs, extras)?;
         server.tasks.push(steering);
         if config.cluster.is_none() {
             let _ = tokio::time::timeout(IDENTITY_START_WAIT, server.admin_password_file()).await;
@@ -96,7 +98,8 @@ impl Server {
         settings: &GatewaySettings,
         logs: LogControl,
     ) -> Result<Self, Failure> {
-        let opened = Opened::open(&settings.common).await?;
+        let opened = Opened::open(&settings.common, settings.common.trusted_hosts.clone()).await?;
+        resources::fit(None);
         let config = GatewayConfig {
             cluster_id: settings.cluster_id.clone(),
             brokers: settings.brokers.clone(),
@@ -108,7 +111,7 @@ impl Server {
         let node = RunningNode::start_gateway(config, environment).await.map_err(start_failure)?;
         let extras =
             Extras { chaos, records: None, identity: Identity::of_gateway(&settings.common) };
-        opened.serve(node, logs, extras, settings.common.trusted_hosts.clone())
+        opened.serve(node, logs, extras)
     }
 
     /// Resolves once identity data is initialized: to the file with the administrator's generated password, if this
@@ -138,7 +141,7 @@ struct Extras {
     records: Option<Pull>,
 }
 
-/// Bound ports that are not served yet.
+/// Bound ports that serve only probes so far.
 struct Opened {
     listeners: Listeners,
     certificates: Certificates,
@@ -150,7 +153,7 @@ struct Opened {
 }
 
 impl Opened {
-    async fn open(config: &CommonConfig) -> Result<Self, Failure> {
+    async fn open(config: &CommonConfig, trusted: TrustedHosts) -> Result<Self, Failure> {
         let CommonConfig { bind, rest_port, grpc_port, management_port, .. } = *config;
         let CommonConfig { rest_bind, management_bind, .. } = *config;
         let addresses = ListenAddresses {
@@ -172,6 +175,7 @@ impl Opened {
             .addresses()
             .map_err(|error| Failure::Local(format!("cannot read the bound addresses: {error}")))?;
         let listeners = listeners.authenticating(config.access.authentication.clone());
+        let listeners = listeners.trusting(trusted).under(config.base_path.clone()).answer_probes();
         let (recovery_token, rate_limits) =
             (config.recovery_token.clone(), config.tenant_rate_limits.clone());
         let policy = config.access.policy;
@@ -186,13 +190,7 @@ impl Opened {
         })
     }
 
-    fn serve(
-        self,
-        node: RunningNode,
-        logs: LogControl,
-        extras: Extras,
-        trusted: TrustedHosts,
-    ) -> Result<Server, Failure> {
+    fn serve(self, node: RunningNode, logs: LogControl, extras: Extras) -> Result<Server, Failure> {
         let Self {
             listeners,
             certificates,
@@ -226,7 +224,7 @@ impl Opened {
         }
         let console = console::built_in();
         let has_console = console.is_there();
-        let running = listeners.trusting(trusted).showing(console).serve(&gateway, management);
+        let running = listeners.showing(console).serve(&gateway, management);
         tasks.push(tokio::spawn(metrics_upkeep(node.clone(), metrics.clone())));
         tasks.extend(certificates.watch());
         Ok(Server { node, running, tasks, initialized, addresses, has_console, metrics })
@@ -356,9 +354,8 @@ fn start_failure(error: BrokerError) -> Failure {
 
 /// The runtime that serves connections.
 pub fn runtime() -> Result<tokio::runtime::Runtime, Failure> {
-    let cores = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
     tokio::runtime::Builder::new_multi_thread()
-        .worker_threads(cores.clamp(1, SERVER_THREADS_MAX))
+        .worker_threads(resources::worker_threads())
         .thread_name("skep-net")
         .enable_all()
         .build()

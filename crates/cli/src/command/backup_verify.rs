@@ -28,7 +28,7 @@ pub(crate) struct VerifyArgs {
     #[command(flatten)]
     target: TargetArgs,
 
-    /// Folder for the trial restore; needs as much space as the backup [default: the system's temporary folder]
+    /// Folder for the trial restore; needs as much space as the backup [default: the system's temporary folder, or else SKEP_DATA_DIR]
     #[arg(long, value_name = "FOLDER")]
     scratch_dir: Option<PathBuf>,
 
@@ -48,13 +48,8 @@ Examples:
 impl VerifyArgs {
     pub(super) fn run(self, format: Format) -> Result<(), Failure> {
         let store = FolderStore::new(Arc::new(OsDisk), self.folder()?);
-        let parent = self.scratch_dir.clone().unwrap_or_else(std::env::temp_dir);
-        let scratch = tempfile::Builder::new().prefix("skep-verify-").tempdir_in(&parent);
-        let scratch = scratch.map_err(|error| {
-            let reason =
-                format!("cannot create a folder in {}: {}", parent.display(), error.kind());
-            Failure::guided(2, reason, "Name an existing, writable folder with --scratch-dir.")
-        })?;
+        let scratch = self.scratch()?;
+        server::provide_temporary_folder(scratch.path());
         let (id, machine) = (self.id, Environment::system());
         let verifying = verify(&store, id, scratch.path(), &machine);
         let restored = server::runtime()?.block_on(verifying).map_err(failed)?;
@@ -78,6 +73,20 @@ impl VerifyArgs {
             );
         }
         format.done(&sentence, &outcome(&restored))
+    }
+
+    fn scratch(&self) -> Result<tempfile::TempDir, Failure> {
+        let create =
+            |parent: &PathBuf| tempfile::Builder::new().prefix("skep-verify-").tempdir_in(parent);
+        let parent = self.scratch_dir.clone().unwrap_or_else(std::env::temp_dir);
+        // In a container with a read-only root, only the data folder is writable.
+        let data = std::env::var_os("SKEP_DATA_DIR").filter(|_| self.scratch_dir.is_none());
+        let in_data = || create(&PathBuf::from(data?)).ok();
+        create(&parent).or_else(|error| in_data().ok_or(error)).map_err(|error| {
+            let reason =
+                format!("cannot create a folder in {}: {}", parent.display(), error.kind());
+            Failure::guided(2, reason, "Name an existing, writable folder with --scratch-dir.")
+        })
     }
 
     fn folder(&self) -> Result<PathBuf, Failure> {

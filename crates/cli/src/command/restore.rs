@@ -106,6 +106,7 @@ impl RestoreArgs {
             state: None,
             without_history: self.without_history,
         };
+        server::provide_temporary_folder(&data_dir);
         let machine = Environment::system();
         let restoring = restore(&store, &settings, &machine);
         let restored = server::runtime()?.block_on(restoring).map_err(refused)?;

@@ -11,6 +11,7 @@ use skep_server::{self as server, Server, logging};
 
 use crate::command::announce::Banner;
 use crate::failure::Failure;
+use crate::limits::START_FINISH_WAIT;
 use crate::signals::StopSignals;
 
 #[derive(Debug, Args)]
@@ -64,7 +65,7 @@ impl ServeArgs {
         }
         server::runtime()?.block_on(async {
             let mut stop = StopSignals::new()?;
-            let server = Server::start(&config, logs).await?;
+            let server = start_unless_stopped(Server::start(&config, logs)).await?;
             banner(&config).announce(&config.common, &server, started)?;
             if config.common.log_format == LogFormat::Text {
                 tokio::spawn(print_admin_password_file(server.admin_password_file()));
@@ -72,6 +73,24 @@ impl ServeArgs {
             serve_until_stopped(server, &mut stop).await
         })
     }
+}
+
+/// Ends the process if a signal arrives during a long start. That is as safe as a crash: no request was accepted yet,
+/// and the next start repeats the recovery.
+async fn start_unless_stopped(
+    start: impl Future<Output = Result<Server, Failure>>,
+) -> Result<Server, Failure> {
+    let mut stop = StopSignals::new()?;
+    // A task of its own, because recovery blocks this thread.
+    let watchdog = tokio::spawn(async move {
+        stop.first().await;
+        let _ = tokio::time::timeout(START_FINISH_WAIT, stop.again()).await;
+        tracing::info!("stopped during startup; the next start repeats the recovery");
+        std::process::exit(0);
+    });
+    let started = start.await;
+    watchdog.abort();
+    started
 }
 
 /// In a cluster, the first administrator is created only once partition 1 has a leader.

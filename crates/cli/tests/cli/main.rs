@@ -7,6 +7,8 @@ mod cluster;
 #[cfg(all(feature = "lab", target_os = "linux"))]
 mod cluster_tls;
 mod connecting;
+#[cfg(target_os = "linux")]
+mod container;
 mod exporters;
 mod identity;
 mod instances;

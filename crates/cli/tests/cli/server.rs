@@ -10,6 +10,8 @@ use serde_json::Value;
 pub(crate) struct Server {
     process: Child,
     pub(crate) grpc: String,
+    #[cfg_attr(not(target_os = "linux"), allow(dead_code, reason = "only a Linux test needs it"))]
+    pub(crate) rest: SocketAddr,
     pub(crate) management: SocketAddr,
     /// The working directory of the server and of commands.
     folder: tempfile::TempDir,
@@ -19,7 +21,12 @@ impl Server {
     /// Starts a server with these additional options in a new temporary folder.
     pub(crate) fn start(options: &[&str]) -> Self {
         let folder = tempfile::tempdir().unwrap();
-        let mut process = Command::new(env!("CARGO_BIN_EXE_skep"))
+        Self::start_as(Command::new(env!("CARGO_BIN_EXE_skep")), folder, options)
+    }
+
+    /// Starts a server in `folder`. `skep` is a command that ends with the binary.
+    pub(crate) fn start_as(mut skep: Command, folder: tempfile::TempDir, options: &[&str]) -> Self {
+        let mut process = skep
             .args(["serve", "--grpc-port", "0", "--rest-port", "0", "--management-port", "0"])
             .args(options)
             .current_dir(folder.path())
@@ -33,9 +40,10 @@ impl Server {
             lines.find_map(value).unwrap()
         };
         let grpc = banner("gRPC ");
-        let management = banner("management ");
-        let management = management.trim_start_matches("http://").split('/').next().unwrap();
-        Self { process, grpc, management: management.parse().unwrap(), folder }
+        let [rest, management] = ["REST ", "management "].map(|label| {
+            banner(label).trim_start_matches("http://").split('/').next().unwrap().parse().unwrap()
+        });
+        Self { process, grpc, rest, management, folder }
     }
 
     pub(crate) fn folder(&self) -> &Path {
