@@ -83,7 +83,8 @@ impl Resolver {
         let (values, invalid, properties, report) = Default::default();
         let provider_variables = Variables::of(environment);
         let host_name = environment.get(crate::HOST_NAME_VARIABLE).cloned();
-        let mut this = Self { role, values, invalid, properties, provider_variables, host_name, report };
+        let mut this =
+            Self { role, values, invalid, properties, provider_variables, host_name, report };
         this.read_flags(flags);
         let variables = Properties::of_environment(environment);
         this.read_properties(&variables);

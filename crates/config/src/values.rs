@@ -13,7 +13,7 @@ use skep_broker::FeatureLevel;
 use skep_broker::metadata::Zone;
 use skep_gateway::TenantRateLimits;
 use skep_gateway::management::LogLevel;
-use skep_gateway::server::{CorsOrigins, TrustedHosts};
+use skep_gateway::server::{BasePath, CorsOrigins, TrustedHosts};
 use skep_view::History;
 
 use crate::limits::HISTORY_PERIODS_MAX;
@@ -151,6 +151,12 @@ impl Value for Duration {
 }
 
 impl Value for TenantRateLimits {
+    fn parse(text: &str) -> Result<Self, String> {
+        text.parse()
+    }
+}
+
+impl Value for BasePath {
     fn parse(text: &str) -> Result<Self, String> {
         text.parse()
     }

@@ -6,6 +6,7 @@
 //! | `backups` | opens the backup store |
 //! | `exporters` | builds the configured exporters and applies pause and resume to them |
 //! | `identity` | applies the configured identity data and creates the first administrator |
+//! | `resources` | applies and logs the CPU and memory limits, and finds a temporary folder |
 //! | `tls` | loads the certificates and starts their reloading |
 //! | `logging` | installs the log subscriber and changes log levels at run time |
 //! | `traces` | exports the spans of requests by OTLP |
@@ -28,7 +29,9 @@ mod limits;
 pub mod logging;
 mod node;
 mod process_metrics;
+mod resources;
 mod tls;
 mod traces;
 
 pub use node::{NO_EVIDENCE, Server, reachable, runtime};
+pub use resources::provide_temporary_folder;

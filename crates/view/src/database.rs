@@ -113,7 +113,7 @@ impl Database {
 
     /// One that ends with the process.
     pub(crate) fn in_memory() -> Result<Self, ViewError> {
-        let mut connection = Connection::open_in_memory()?;
+        let mut connection = open_in_memory()?;
         prepare(&mut connection, 0, FeatureLevel::LATEST)?;
         Ok(Self::of(connection))
     }
@@ -126,7 +126,7 @@ impl Database {
         source.deserialize_read_exact("main", &*image, image.len(), true)?;
         drop(image);
         // A deserialized database could not grow beyond 1 GiB.
-        let mut connection = Connection::open_in_memory()?;
+        let mut connection = open_in_memory()?;
         Backup::new(&source, &mut connection)?.step(-1)?;
         let version = schema::version(&connection, "the copy")?;
         prepare(&mut connection, version, FeatureLevel::LATEST)?;
@@ -308,6 +308,13 @@ fn write_header(connection: &Connection, has_checksums: bool) -> rusqlite::Resul
     // What rows leave can be given back to a full disk.
     connection.pragma_update(None, "auto_vacuum", "INCREMENTAL")?;
     connection.pragma_update(None, "journal_mode", "WAL")
+}
+
+/// A server that keeps its data in memory may have no writable folder for temporary files.
+fn open_in_memory() -> Result<Connection, ViewError> {
+    let connection = Connection::open_in_memory()?;
+    connection.pragma_update(None, "temp_store", "MEMORY")?;
+    Ok(connection)
 }
 
 /// Checkpoints and empties the WAL, as far as readers allow. True when the database file has everything.

@@ -163,11 +163,11 @@ fn check_shape(mine: &Hello, theirs: &Hello) -> Result<(), Refusal> {
 }
 
 #[cfg(test)]
-mod tests {
+pub(super) mod tests {
     use super::*;
     use crate::cluster::frame::{PROTOCOL_VERSION, PROTOCOL_VERSION_MIN, Purpose};
 
-    fn hello(id: u32) -> Hello {
+    pub(crate) fn hello(id: u32) -> Hello {
         Hello {
             protocol: PROTOCOL_VERSION,
             protocol_min: PROTOCOL_VERSION_MIN,
@@ -184,6 +184,7 @@ mod tests {
             replication_factor: 3,
             members: 7,
             levels: crate::features::Levels::LEGACY,
+            destination: None,
         }
     }
 

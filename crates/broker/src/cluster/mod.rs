@@ -21,6 +21,7 @@ mod peers;
 mod route;
 mod serve;
 mod settings;
+mod stale_address;
 mod start;
 mod tell;
 mod transport;

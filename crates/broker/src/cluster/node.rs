@@ -123,6 +123,7 @@ impl Cluster {
             replication_factor,
             members,
             levels: self.parts.features.levels(),
+            destination: None,
         }
     }
 

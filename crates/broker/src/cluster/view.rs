@@ -191,6 +191,7 @@ mod tests {
             replication_factor: 1,
             members: 7,
             levels: crate::features::Levels::LEGACY,
+            destination: None,
         }
     }
 

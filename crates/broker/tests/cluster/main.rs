@@ -5,6 +5,7 @@
 mod backup;
 mod backup_store;
 mod divergence;
+mod dns;
 mod exporters;
 mod faults;
 mod features;

@@ -10,8 +10,7 @@ use serde_json::Value;
 pub(crate) struct Server {
     process: Child,
     pub(crate) grpc: String,
-    /// The URL of the REST port, without a path.
-    pub(crate) rest: String,
+    pub(crate) rest: SocketAddr,
     pub(crate) management: SocketAddr,
     /// The working directory of the server and of commands.
     folder: tempfile::TempDir,
@@ -26,7 +25,17 @@ impl Server {
     /// Starts `serve` or `gateway`, with additional environment variables.
     pub(crate) fn start_as(role: &str, options: &[&str], variables: &[(&str, &str)]) -> Self {
         let folder = tempfile::tempdir().unwrap();
-        let mut process = Command::new(env!("CARGO_BIN_EXE_skep"))
+        Self::spawn(Command::new(env!("CARGO_BIN_EXE_skep")), role, folder, options)
+    }
+
+    /// Starts a server in `folder`. `skep` is a command that ends with the binary.
+    #[cfg(target_os = "linux")]
+    pub(crate) fn start_as(skep: Command, folder: tempfile::TempDir, options: &[&str]) -> Self {
+        Self::spawn(skep, "serve", folder, options)
+    }
+
+    fn spawn(mut skep: Command, role: &str, folder: tempfile::TempDir, options: &[&str]) -> Self {
+        let mut process = skep
             .args([role, "--grpc-port", "0", "--rest-port", "0", "--management-port", "0"])
             .args(options)
             .envs(variables.iter().copied())
@@ -41,10 +50,9 @@ impl Server {
             lines.find_map(value).unwrap()
         };
         let grpc = banner("gRPC ");
-        let rest = banner("REST ").trim_end_matches("/v2").to_owned();
-        let management = banner("management ");
-        let management = management.split('/').nth(2).unwrap();
-        Self { process, grpc, rest, management: management.parse().unwrap(), folder }
+        let [rest, management] = ["REST ", "management "]
+            .map(|label| banner(label).split('/').nth(2).unwrap().parse().unwrap());
+        Self { process, grpc, rest, management, folder }
     }
 
     pub(crate) fn folder(&self) -> &Path {

@@ -87,6 +87,35 @@ pub(crate) struct Hello {
     /// Tells sets of brokers apart.
     pub(crate) members: u64,
     pub(crate) levels: Levels,
+    /// Whom the dialling side wants to reach. Earlier releases do not send it.
+    pub(crate) destination: Option<Destination>,
+}
+
+/// The address that a node has dialled, before name resolution.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Destination {
+    pub(crate) address: String,
+    /// The broker that it expects there; none for a contact point.
+    pub(crate) node: Option<u32>,
+}
+
+impl Destination {
+    /// Tells it from other optional fields at the end of a hello.
+    const TAG: u8 = b'D';
+
+    fn encode(&self, out: &mut BytesMut) {
+        out.put_u8(Self::TAG);
+        put_text(out, &self.address);
+        out.put_u64_le(self.node.map_or(u64::MAX, u64::from));
+    }
+
+    fn decode(reader: &mut Reader) -> Result<Option<Self>, FrameError> {
+        if reader.0.first() != Some(&Self::TAG) {
+            return Ok(None);
+        }
+        reader.u8()?;
+        Ok(Some(Self { address: reader.text()?, node: u32::try_from(reader.u64()?).ok() }))
+    }
 }
 
 impl Hello {
@@ -119,6 +148,9 @@ impl Hello {
             allowed.number(),
             current.map_or(0, FeatureLevel::number),
         ]);
+        if let Some(destination) = &self.destination {
+            destination.encode(out);
+        }
         if let Some(zone) = &self.zone {
             out.put_u8(ZONE_TAG);
             put_text(out, zone.as_str());
@@ -160,6 +192,7 @@ impl Hello {
             } else {
                 levels(reader)?
             },
+            destination: Destination::decode(reader)?,
             zone: zone(reader)?,
         };
         reader.rest();

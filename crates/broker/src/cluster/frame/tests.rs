@@ -25,6 +25,7 @@ fn hello(name: NodeName, purpose: Purpose) -> Hello {
         replication_factor: 2,
         members: 7,
         levels: Levels { supported: FeatureLevel::V2, allowed: FeatureLevel::V1, current: None },
+        destination: None,
     }
 }
 
@@ -205,6 +206,16 @@ fn the_hello_of_a_release_without_feature_levels_is_at_level_1() {
     let bytes = Frame::Hello(hello.clone()).encode();
     let read = Frame::decode(bytes.slice(..bytes.len() - 3));
     assert_eq!(read, Ok(Frame::Hello(Hello { levels: Levels::LEGACY, ..hello })));
+}
+
+#[test]
+fn a_hello_may_name_its_destination() {
+    for node in [None, Some(0), Some(u32::MAX)] {
+        let destination = Some(Destination { address: "skep-1:1".to_owned(), node });
+        let frame =
+            Frame::Hello(Hello { destination, ..hello(NodeName::Broker(2), Purpose::Link) });
+        assert_eq!(Frame::decode(frame.encode()), Ok(frame));
+    }
 }
 
 #[test]

@@ -53,6 +53,7 @@ fn peer() -> Hello {
         replication_factor: 1,
         levels: crate::features::Levels::LEGACY,
         members: 1,
+        destination: None,
     }
 }
 

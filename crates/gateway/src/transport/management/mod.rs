@@ -4,6 +4,7 @@
 //! listens on `--bind`, like the others.
 
 mod backups;
+mod catch_up;
 mod clock;
 mod cluster;
 mod distributions;
@@ -31,6 +32,7 @@ use crate::service::{Gateway, Operation};
 use crate::transport::http::problem;
 pub use backups::backup_json;
 pub use faults::Chaos;
+pub(crate) use health::probe_while_starting;
 pub use loggers::{LogControl, LogLevel};
 pub use metrics::{MetricsHandle, install_metrics};
 pub use records::{PullRecords, Pulled};
@@ -46,6 +48,7 @@ struct Inner {
     metrics: MetricsHandle,
     logs: LogControl,
     started: AtomicBool,
+    catch_up: catch_up::CatchUp,
     chaos: OnceLock<Chaos>,
     records: OnceLock<Arc<dyn PullRecords>>,
     recovery_token: OnceLock<String>,
@@ -66,6 +69,7 @@ impl Management {
                 metrics,
                 logs,
                 started,
+                catch_up: catch_up::CatchUp::default(),
                 chaos,
                 records,
                 recovery_token,
