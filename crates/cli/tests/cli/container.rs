@@ -63,7 +63,7 @@ fn a_large_sort_and_a_trial_restore_need_only_the_data_volume() {
     }
     let backups = volume.join("backups");
     let backups = ["--backup-dir", backups.to_str().unwrap()];
-    let server = Server::start_as(on_read_only_root(&volume, SKEP), folder, &backups);
+    let server = Server::start_by(on_read_only_root(&volume, SKEP), folder, &backups);
     server.deploy("order", &task("start", "pay"));
     let post =
         |path, body: &str| http::request(server.rest, "POST", path, Some(body), TIMEOUT).unwrap();

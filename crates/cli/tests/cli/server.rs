@@ -25,12 +25,14 @@ impl Server {
     /// Starts `serve` or `gateway`, with additional environment variables.
     pub(crate) fn start_as(role: &str, options: &[&str], variables: &[(&str, &str)]) -> Self {
         let folder = tempfile::tempdir().unwrap();
-        Self::spawn(Command::new(env!("CARGO_BIN_EXE_skep")), role, folder, options)
+        let mut skep = Command::new(env!("CARGO_BIN_EXE_skep"));
+        skep.envs(variables.iter().copied());
+        Self::spawn(skep, role, folder, options)
     }
 
     /// Starts a server in `folder`. `skep` is a command that ends with the binary.
     #[cfg(target_os = "linux")]
-    pub(crate) fn start_as(skep: Command, folder: tempfile::TempDir, options: &[&str]) -> Self {
+    pub(crate) fn start_by(skep: Command, folder: tempfile::TempDir, options: &[&str]) -> Self {
         Self::spawn(skep, "serve", folder, options)
     }
 
@@ -38,7 +40,6 @@ impl Server {
         let mut process = skep
             .args([role, "--grpc-port", "0", "--rest-port", "0", "--management-port", "0"])
             .args(options)
-            .envs(variables.iter().copied())
             .current_dir(folder.path())
             .stdout(Stdio::piped())
             .spawn()

@@ -74,7 +74,7 @@ async fn send(
 /// Sends a request like `GET /v2/topology` without a body, and returns its status.
 async fn rest(server: &Server, line: &str, headers: &[(&'static str, &str)]) -> u16 {
     let (method, path) = line.split_once(' ').unwrap();
-    send(&format!("{}{path}", server.rest), method, headers, "").await.0
+    send(&format!("http://{}{path}", server.rest), method, headers, "").await.0
 }
 
 /// The fields of `StreamActivatedJobsRequest`; empty, it is any other request too.
@@ -159,7 +159,7 @@ async fn rest_spans_have_route_templates_and_no_data_of_the_caller() {
     let headers =
         [SAMPLED, ("tracestate", "vendor=a"), ("cookie", "s3cret"), ("user-agent", "s3cret")];
     let (_, created) =
-        send(&format!("{}/v2/process-instances", server.rest), "POST", &headers, body).await;
+        send(&format!("http://{}/v2/process-instances", server.rest), "POST", &headers, body).await;
     let created: serde_json::Value = serde_json::from_str(&created).unwrap();
     let key = created["processInstanceKey"].as_str().unwrap();
     let malformed = [("traceparent", "00-1-1-01")];
