@@ -22,6 +22,7 @@ use crate::backup::running::{PartFailures, Progress, Running};
 use crate::backup::status::{self, Asker, last_from, located, unfinished};
 use crate::backup::{BackupError, BackupId, BackupState, BackupStatus, BackupStore, ReadLocal};
 use crate::error::BrokerError;
+use crate::features::Features;
 use crate::limits;
 
 /// Hands a command to the leader of a partition.
@@ -47,6 +48,7 @@ pub(crate) struct DriverSettings {
     pub(crate) incarnation: u64,
     pub(crate) submit: Submit,
     pub(crate) cluster: Box<dyn Fn() -> Option<ClusterFacts> + Send + Sync>,
+    pub(crate) features: Arc<Features>,
     pub(crate) local: ReadLocal,
     pub(crate) part_failures:
         Box<dyn Fn(BackupId) -> BoxFuture<'static, PartFailures> + Send + Sync>,

@@ -7,14 +7,21 @@ use skep_protocol::PartitionId;
 
 use crate::backup::store::BackupStore;
 use crate::backup::{BackupError, BackupId};
-use crate::limits;
+use crate::{FeatureLevel, limits};
 
-/// The newest layout that this release writes and reads: some part has history.
-pub const FORMAT_VERSION: u32 = 2;
+/// The newest format that this release writes and reads.
+pub const FORMAT_VERSION: u32 = 3;
 
-/// The layout of a backup with these parts. Without history it is the first one, which older releases restore, too.
-pub(crate) fn format_of(parts: &[Part]) -> u32 {
-    if parts.iter().any(|part| part.history.is_some()) { FORMAT_VERSION } else { 1 }
+/// The lowest format that describes a backup, so that exactly the releases that can read its data restore it: 2 adds
+/// history, and 3 the data of feature level 2.
+pub(crate) fn format_of(parts: &[Part], level: FeatureLevel) -> u32 {
+    if level >= FeatureLevel::V2 {
+        FORMAT_VERSION
+    } else if parts.iter().any(|part| part.history.is_some()) {
+        2
+    } else {
+        1
+    }
 }
 
 /// Name of the manifest in the folder of a backup.
@@ -302,13 +309,23 @@ pub(crate) mod tests {
         assert!(
             Manifest::decode(7, changed.as_bytes()).unwrap_err().to_string().contains("checksum")
         );
-        let newer = text.replace("\"formatVersion\": 1", "\"formatVersion\": 3");
+        let newer = text.replace("\"formatVersion\": 1", "\"formatVersion\": 4");
         assert!(
-            Manifest::decode(7, newer.as_bytes()).unwrap_err().to_string().contains("format 3")
+            Manifest::decode(7, newer.as_bytes()).unwrap_err().to_string().contains("format 4")
         );
         for length in 0..text.len() {
             assert!(Manifest::decode(7, &text.as_bytes()[..length]).is_err(), "{length}");
         }
+    }
+
+    #[test]
+    fn only_a_backup_of_feature_level_1_has_a_format_of_earlier_releases() {
+        let mut parts = manifest(7).partitions;
+        assert_eq!(format_of(&parts, FeatureLevel::V1), 1);
+        assert_eq!(format_of(&parts, FeatureLevel::V2), 3);
+        parts[0].history = Some(parts[0].log.clone());
+        assert_eq!(format_of(&parts, FeatureLevel::V1), 2);
+        assert_eq!(format_of(&parts, FeatureLevel::V2), 3);
     }
 
     #[test]

@@ -272,7 +272,7 @@ impl Running {
         let partitions: Vec<_> =
             self.partitions.values().filter_map(|it| it.part.clone()).collect();
         let manifest = Manifest {
-            format_version: format_of(&partitions),
+            format_version: format_of(&partitions, settings.features.effective()),
             backup_id: self.id,
             cluster_id: self.cluster.cluster_id.clone(),
             skep_version: self.request.skep_version.clone(),

@@ -93,6 +93,7 @@ impl RunningNode {
             incarnation: env.random.next_u64(),
             submit: submit(node),
             cluster: Box::new(move || facts.upgrade()?.facts()),
+            features: self.0.features.clone(),
             local: local.clone(),
             part_failures: Box::new(move |id| {
                 Box::pin(part_failures(reports.clone(), id, url.clone()))

@@ -202,7 +202,7 @@ fn what_is_unknown_or_left_over_is_an_error() {
 
 #[test]
 fn the_hello_of_a_release_without_feature_levels_is_at_level_1() {
-    let hello = Hello { protocol: 2, ..hello(NodeName::Broker(2), Purpose::Link) };
+    let hello = Hello { protocol: 2, zone: None, ..hello(NodeName::Broker(2), Purpose::Link) };
     let bytes = Frame::Hello(hello.clone()).encode();
     let read = Frame::decode(bytes.slice(..bytes.len() - 3));
     assert_eq!(read, Ok(Frame::Hello(Hello { levels: Levels::LEGACY, ..hello })));
