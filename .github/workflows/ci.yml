@@ -35,9 +35,10 @@ jobs:
         with:
           go-version: stable
           cache: false
-      - name: Install Java and Python
+      - name: Install Java, Python and Helm
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
           apt-get update
           apt-get install --yes --no-install-recommends default-jdk-headless python3-venv
+          go install helm.sh/helm/v4/cmd/helm@v4.2.0
       - run: .ci/run
