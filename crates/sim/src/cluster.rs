@@ -187,6 +187,7 @@ impl SimCluster {
                 client_address: format!("{}:{CLIENT_PORT}", name(id)),
                 state: Some(node.stores.open(life, &trace)),
                 backup_dir: config.backups.then(|| BACKUPS.into()),
+                backups: skep_broker::backup::BackupSettings::default(),
                 readers: readers
                     .borrow()
                     .iter()
