@@ -93,7 +93,7 @@ impl Api {
 }
 
 fn read(
-    response: Result<ureq::http::Response<ureq::Body>, ureq::Error>,
+    response: Result<http::Response<ureq::Body>, ureq::Error>,
     url: &str,
 ) -> Result<(u16, Value), String> {
     let failed = |error| format!("{url}: {error}");

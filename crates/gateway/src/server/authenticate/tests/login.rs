@@ -116,7 +116,7 @@ async fn a_base_path_is_in_every_url_and_scopes_the_cookies() {
         let mut server =
             Server::start(AuthenticationSettings { providers, public_url, ..Default::default() });
         let base: crate::server::BasePath = "/a/b".parse().unwrap();
-        server.rest = server.rest.clone().layer(axum::Extension(base));
+        server.rest = server.rest.clone().layer(Extension(base));
         let session = server.send("GET /console/api/session", &[]).await.body;
         assert_eq!(session["providers"][0]["loginUrl"], "/a/b/oauth2/authorization/test");
         let started = start(&server, "").await;
