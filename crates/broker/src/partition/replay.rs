@@ -78,6 +78,8 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             }
         }
         self.parts.feeds.stored(self.checkpoints.last(), Committed::stored(&self.engine));
+        // After a snapshot of an idle partition, no entry follows that would publish it.
+        self.parts.status.set_position(self.applied.position);
         self.needs_rebuild = false;
         Ok(())
     }
