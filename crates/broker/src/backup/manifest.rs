@@ -4,19 +4,22 @@ use std::io::{self, Read};
 
 use serde::{Deserialize, Serialize};
 use skep_protocol::PartitionId;
+use skep_storage::FolderLevel;
 
 use crate::backup::store::BackupStore;
 use crate::backup::{BackupError, BackupId};
 use crate::{FeatureLevel, limits};
 
 /// The newest format that this release writes and reads.
-pub const FORMAT_VERSION: u32 = 3;
+pub const FORMAT_VERSION: u32 = FORMAT_OF_LEVEL_2;
+
+const FORMAT_OF_LEVEL_2: u32 = 3;
 
 /// The lowest format that describes a backup, so that exactly the releases that can read its data restore it: 2 adds
 /// history, and 3 the data of feature level 2.
 pub(crate) fn format_of(parts: &[Part], level: FeatureLevel) -> u32 {
     if level >= FeatureLevel::V2 {
-        FORMAT_VERSION
+        FORMAT_OF_LEVEL_2
     } else if parts.iter().any(|part| part.history.is_some()) {
         2
     } else {
@@ -162,6 +165,15 @@ impl Manifest {
         let manifest: Self = serde_json::from_slice(bytes).map_err(damaged)?;
         manifest.check(id)?;
         Ok(manifest)
+    }
+
+    /// The feature level of a restored folder. Data of level 2 must not adopt level 1 from a peer.
+    pub(crate) fn folder_level(&self) -> FolderLevel {
+        if self.format_version >= FORMAT_OF_LEVEL_2 {
+            FolderLevel::Level(FeatureLevel::V2.number())
+        } else {
+            FolderLevel::Pending
+        }
     }
 
     fn check(&self, id: BackupId) -> Result<(), ManifestError> {
@@ -326,6 +338,8 @@ pub(crate) mod tests {
         parts[0].history = Some(parts[0].log.clone());
         assert_eq!(format_of(&parts, FeatureLevel::V1), 2);
         assert_eq!(format_of(&parts, FeatureLevel::V2), 3);
+        let level = |format_version| Manifest { format_version, ..manifest(7) }.folder_level();
+        assert_eq!([level(2), level(3)], [FolderLevel::Pending, FolderLevel::Level(2)]);
     }
 
     #[test]

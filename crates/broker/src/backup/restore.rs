@@ -104,7 +104,9 @@ pub async fn restore(
     let filled = target.fill(&folder).await;
     match filled.and_then(|it| Ok((target.adopt_views(folder.path(), &it)?, it))) {
         Ok((histories, partitions)) => {
-            folder.finish(&*env.disk).map_err(BackupError::target)?;
+            folder
+                .finish(&*env.disk, target.manifest.folder_level())
+                .map_err(BackupError::target)?;
             Ok(Restored { manifest: target.manifest, replication_factor, partitions, histories })
         }
         Err(error) => {

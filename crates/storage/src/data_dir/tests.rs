@@ -181,7 +181,7 @@ fn a_folder_that_is_filled_can_be_started_only_when_it_is_finished() {
         assert!(error.to_string().contains("run the restore again"), "{error}");
         // The next attempt begins anew.
         let unfinished = fill(&disk);
-        unfinished.finish(&disk).expect("finish");
+        unfinished.finish(&disk, FolderLevel::Pending).expect("finish");
         let disk = disk.crash(seed);
         assert!(!open(&disk).expect("complete").is_new());
         let error = UnfinishedDataDir::begin(&disk, path(), "restore").expect_err("not empty");

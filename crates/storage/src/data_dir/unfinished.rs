@@ -70,12 +70,12 @@ impl UnfinishedDataDir {
         snapshots_in(&self.path, partition)
     }
 
-    /// Everything is there and durable: from now on this is a data folder.
+    /// Everything is there and durable: from now on this is a data folder of that feature level.
     ///
     /// # Errors
     /// When the disk fails; then the folder may be finished or not, but nothing in between.
-    pub fn finish(self, disk: &dyn Disk) -> Result<(), DataDirError> {
-        write_version(disk, &self.path, super::FolderLevel::Pending)
+    pub fn finish(self, disk: &dyn Disk, level: super::FolderLevel) -> Result<(), DataDirError> {
+        write_version(disk, &self.path, level)
             .and_then(|()| disk.remove(&self.path.join(UNFINISHED_NAME)))
             .and_then(|()| disk.sync_dir(&self.path))
             .map_err(|error| from_io(&self.path, "finish", error))
