@@ -84,7 +84,8 @@ impl Catalog {
     /// Both gauges are start times, so that their order is that of the backups. Zero means none.
     pub(crate) fn publish(&self) {
         let completed = self.summaries().filter(|it| it.state == BackupState::Completed);
-        let success_ms = completed.filter_map(|it| it.created_at_ms).max().unwrap_or(0);
+        // By id, not by time: a backup that is dated in the future must not hide later failures.
+        let success_ms = completed.filter_map(|it| it.created_at_ms).last().unwrap_or(0);
         let seconds = |ms: i64| ms as f64 / 1_000.0;
         metrics::gauge!("skep_backup_last_success_timestamp_seconds").set(seconds(success_ms));
         metrics::gauge!("skep_backup_last_failure_timestamp_seconds")

@@ -11,9 +11,12 @@ use skep_protocol::{CheckpointIntent, PartitionId, Payload};
 use crate::backup::driver::{ClusterFacts, DriverSettings, create_command};
 use crate::backup::failures::Failure;
 use crate::backup::manifest::{MANIFEST, Manifest, format_of};
-use crate::backup::request::BackupRequest;
+use crate::backup::request::{BackupRequest, REQUEST};
 use crate::backup::status::{last_from, part_of, unfinished};
-use crate::backup::{BackupId, BackupState, BackupStatus, BackupStore, Part, RemoteError};
+use crate::backup::store::Listing;
+use crate::backup::{
+    BackupId, BackupState, BackupStatus, BackupStore, Part, RemoteError, part_folder,
+};
 use crate::error::BrokerError;
 use crate::limits;
 
@@ -172,6 +175,9 @@ impl Running {
         let overtaken = self.take_answers(now_us)
             && last_from(store, self.id.saturating_add(1))? > Some(self.id);
         let listing = store.listing(Some(self.id))?;
+        if let Some(reason) = self.lost_claim(&*listing)? {
+            return Ok(Progress::Failed(reason.to_owned()));
+        }
         for (partition, asked) in &mut self.partitions {
             if asked.part.is_some() {
                 continue;
@@ -185,6 +191,9 @@ impl Running {
             }
         }
         if self.partitions.values().all(|asked| asked.part.is_some()) {
+            if let Some(name) = self.missing_file(store)? {
+                return Ok(Progress::Failed(format!("its file {name} was deleted")));
+            }
             self.write_manifest(settings)?;
             return Ok(Progress::Completed);
         }
@@ -198,6 +207,33 @@ impl Running {
         self.ask(settings, now_us);
         self.renew(store, settings.clock.now_ms(), now_us)?;
         Ok(Progress::Going)
+    }
+
+    /// Why the backup's id in the store is no longer this coordinator's.
+    fn lost_claim(&self, listing: &dyn Listing) -> io::Result<Option<&'static str>> {
+        let Some(stored) = listing.get(self.id, REQUEST)? else {
+            return Ok(Some("it was deleted while it was in progress"));
+        };
+        let is_foreign = serde_json::from_slice::<BackupRequest>(&stored)
+            .is_ok_and(|it| it.incarnation != self.request.incarnation);
+        Ok(is_foreign.then_some(
+            "another cluster writes the same backup id; give each cluster its own folder or prefix",
+        ))
+    }
+
+    /// A file of a finished part that is gone. A backup whose lease has lapsed can be deleted while it runs.
+    fn missing_file(&self, store: &dyn BackupStore) -> io::Result<Option<&str>> {
+        let listing = store.listing(Some(self.id))?;
+        for part in self.partitions.values().filter_map(|it| it.part.as_ref()) {
+            let folder = part_folder(part.partition_id);
+            let names = listing.files(self.id, &folder)?;
+            let mut files = part.snapshot.iter().chain([&part.log]).chain(&part.history);
+            let is_stored = |path: &str| names.iter().any(|it| path == format!("{folder}/{it}"));
+            if let Some(file) = files.find(|it| !is_stored(&it.name)) {
+                return Ok(Some(&file.name));
+            }
+        }
+        Ok(None)
     }
 
     /// Whether a partition that has no part had made this checkpoint before, or a later one.

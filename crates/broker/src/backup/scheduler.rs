@@ -76,6 +76,12 @@ impl Scheduler {
             return std::future::pending().await;
         }
         let mut progress = Progress::default();
+        let (started_ms, started_us) = (self.clock.now_ms(), self.clock.monotonic_us());
+        // A wall clock that jumps ahead must not age the backups.
+        let steady_now_ms = || {
+            let elapsed_ms = self.clock.monotonic_us().saturating_sub(started_us) / 1_000;
+            self.clock.now_ms().min(started_ms.saturating_add_unsigned(elapsed_ms))
+        };
         loop {
             tokio::time::sleep(limits::BACKUP_SCHEDULE_POLL).await;
             if !(self.local)().leads_first_partition {
@@ -88,10 +94,11 @@ impl Scheduler {
             if let Some(retention) = &self.retention
                 && self.clock.now_ms() >= progress.next_cleanup_ms
             {
-                let pause_ms = self.clean_up(retention).await.unwrap_or_else(|error| {
-                    tracing::warn!(%error, "cannot apply the backup retention");
-                    limits::BACKUP_CLEANUP_RETRY_MS
-                });
+                let pause_ms =
+                    self.clean_up(retention, steady_now_ms()).await.unwrap_or_else(|error| {
+                        tracing::warn!(%error, "cannot apply the backup retention");
+                        limits::BACKUP_CLEANUP_RETRY_MS
+                    });
                 progress.next_cleanup_ms = self.clock.now_ms() + pause_ms;
             }
         }
@@ -145,8 +152,7 @@ impl Scheduler {
     }
 
     /// Deletes expired backups; returns the pause before the next cleanup, in milliseconds.
-    async fn clean_up(&self, retention: &Retention) -> Result<i64, BackupError> {
-        let now_ms = self.clock.now_ms();
+    async fn clean_up(&self, retention: &Retention, now_ms: i64) -> Result<i64, BackupError> {
         if retention.expired(&self.backups.summaries().await?, now_ms).is_empty() {
             return Ok(limits::BACKUP_CLEANUP_MS);
         }

@@ -8,8 +8,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use skep_broker::backup::{
-    BackupId, BackupSettings, BackupState, BackupStore, FolderStore, NewFile, Offline, RemoteError,
-    Retention, Schedule,
+    BackupId, BackupSettings, BackupState, BackupStore, FolderStore, NewFile, Offline, REQUEST,
+    RemoteError, Retention, Schedule,
 };
 use skep_broker::{BrokerConfig, DataLocation, Environment, NodeClock, RunningNode, Topology};
 use skep_env::{ControlledClock, MemoryDisk};
@@ -22,12 +22,14 @@ use crate::support::*;
 struct Remote {
     files: FolderStore,
     is_denied: AtomicBool,
+    /// Another cluster overwrites every request.
+    is_shared: AtomicBool,
 }
 
 impl Remote {
     fn new(disk: &MemoryDisk, is_denied: bool) -> Arc<Self> {
         let files = FolderStore::new(Arc::new(disk.clone()), "/bucket");
-        Arc::new(Self { files, is_denied: is_denied.into() })
+        Arc::new(Self { files, is_denied: is_denied.into(), is_shared: false.into() })
     }
 
     fn allowed(&self) -> io::Result<&FolderStore> {
@@ -62,7 +64,13 @@ impl BackupStore for Remote {
     }
 
     fn open(&self, id: BackupId, name: &str) -> io::Result<Box<dyn Read + Send>> {
-        self.allowed()?.open(id, name)
+        let file = self.allowed()?.open(id, name)?;
+        if name != REQUEST || !self.is_shared.load(Ordering::SeqCst) {
+            return Ok(file);
+        }
+        let mut request: serde_json::Value = serde_json::from_reader(file)?;
+        request["incarnation"] = 0.into();
+        Ok(Box::new(io::Cursor::new(request.to_string())))
     }
 
     fn delete(&self, id: BackupId, first: &str) -> io::Result<()> {
@@ -107,6 +115,18 @@ async fn a_failure_is_reported_while_the_store_refuses_and_recorded_afterwards()
     store.is_denied.store(false, Ordering::SeqCst);
     assert_eq!(backups.list().await.unwrap().len(), 2);
     assert_eq!(store.states(), [(1, BackupState::Completed), (2, BackupState::Failed)]);
+    broker.shutdown().await;
+}
+
+#[tokio::test]
+async fn a_backup_fails_if_another_cluster_writes_its_id() {
+    let (folder, store) = (tempfile::tempdir().unwrap(), Remote::new(&MemoryDisk::new(), false));
+    store.is_shared.store(true, Ordering::SeqCst);
+    let config = stored(folder.path(), &store, BrokerConfig::default());
+    let broker = RunningNode::start(config, Environment::system()).await.unwrap();
+    broker.backups().unwrap().take(1).await.unwrap();
+    let reason = ended(&broker, 1).await.failure_reason.unwrap();
+    assert!(reason.starts_with("another cluster writes"), "{reason}");
     broker.shutdown().await;
 }
 
