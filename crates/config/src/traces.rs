@@ -1,7 +1,7 @@
 //! Trace export, from the standard `OTEL_` environment variables.
 //!
-//! The OpenTelemetry SDK would read some of them itself, but it ignores invalid values silently. Here a malformed value
-//! is an error. A valid one that Skep does not support is a warning, because platforms inject these variables.
+//! The OpenTelemetry SDK would read some of them itself, but it ignores invalid values silently. Here they are
+//! warnings. They never prevent the start, because platforms inject these variables and earlier releases ignored them.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -58,8 +58,18 @@ impl std::fmt::Debug for OtlpUrl {
 }
 
 impl TraceConfig {
-    /// `None` if tracing is off.
+    /// `None` if tracing is off. A malformed value turns it off.
     pub(crate) fn read(resolver: &mut Resolver) -> Option<Self> {
+        let before = resolver.report.errors.len();
+        let config = Self::parse(resolver);
+        let mut malformed = resolver.report.errors.split_off(before);
+        let is_valid = malformed.is_empty();
+        malformed.iter_mut().for_each(|it| it.message.insert_str(0, "tracing is off: "));
+        resolver.report.warnings.append(&mut malformed);
+        config.filter(|_| is_valid)
+    }
+
+    fn parse(resolver: &mut Resolver) -> Option<Self> {
         let all = resolver.properties.take("OTEL");
         let mut variables = Variables { all, report: &mut resolver.report };
         if !variables.is_enabled() {

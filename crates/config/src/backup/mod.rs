@@ -53,7 +53,7 @@ pub struct BackupConfig {
 
 impl BackupConfig {
     pub(crate) fn read(resolver: &mut Resolver) -> Self {
-        let location = BackupLocation::read(resolver);
+        let location = lenient_location(resolver);
         let (schedule, retention) =
             (resolver.get(&BACKUP_SCHEDULE).0, resolver.get(&BACKUP_RETENTION));
         let needs_store: [(&Declaration, _); 2] =
@@ -69,8 +69,42 @@ impl BackupConfig {
                 warn(resolver, setting, message);
             }
         }
-        Self { location, schedule, retention }
+        // Earlier releases ignored Camunda's retention, so alone it must not start to delete manual backups.
+        let is_inert = schedule.is_none() && !is_own(resolver, &BACKUP_RETENTION);
+        if is_inert && location.is_some() {
+            warn(resolver, &BACKUP_RETENTION, "ignored without a schedule; set --backup-retention");
+        }
+        Self { location, schedule, retention: retention.filter(|_| !is_inert) }
     }
+}
+
+/// The store of a broker. Earlier releases started whatever Zeebe's backup settings said, so their errors are warnings.
+fn lenient_location(resolver: &mut Resolver) -> Option<BackupLocation> {
+    let before = resolver.report.errors.len();
+    let mut location = BackupLocation::read(resolver);
+    let has_own_url = is_own(resolver, &BACKUP_URL);
+    if !has_own_url && matches!(location, Some(BackupLocation::Bucket(_))) {
+        if resolver.get(&IN_MEMORY) {
+            warn(resolver, &BACKUP_URL, "ignored with --in-memory");
+        }
+        if resolver.get(&IN_MEMORY) || resolver.report.errors.len() > before {
+            location = resolver.get(&BACKUP_DIR).map(BackupLocation::Folder);
+        }
+    }
+    for (index, mut problem) in std::mem::take(&mut resolver.report.errors).into_iter().enumerate()
+    {
+        let is_zeebes = match &problem.origin {
+            Some(origin) => zeebe::owns(&origin.name),
+            None => index >= before && !has_own_url,
+        };
+        if is_zeebes {
+            problem.message.insert_str(0, "ignored: ");
+            resolver.report.warnings.push(problem);
+        } else {
+            resolver.report.errors.push(problem);
+        }
+    }
+    location
 }
 
 impl BackupLocation {

@@ -102,7 +102,6 @@ fn one_store_is_chosen_and_the_other_is_reported() {
 
 #[test]
 fn an_unusable_combination_is_rejected() {
-    let store = |kind| [("ZEEBE_BROKER_DATA_BACKUP_STORE", kind)];
     for (line, variables, cause) in [
         ("--backup-dir /a --backup-url s3://b", &[][..], "one backup store"),
         ("--backup-dir s3://b", &[], "object storage is --backup-url"),
@@ -112,13 +111,36 @@ fn an_unusable_combination_is_rejected() {
         ("--backup-url s3://a:hush@b", &[], "not a valid URL"),
         ("--backup-schedule 1h", &[], "needs a backup store"),
         ("--backup-retention 3", &[], "needs a backup store"),
-        ("", &store("S3"), "S3_BUCKETNAME"),
-        ("", &store("FILESYSTEM"), "FILESYSTEM_BASEPATH"),
-        ("", &store("FTP"), "expected NONE"),
     ] {
         let error = resolve(line, variables, "").unwrap_err();
         assert!(error.contains(cause) && !error.contains("hush"), "{line}: {error}");
     }
+}
+
+#[test]
+fn zeebe_settings_that_earlier_releases_ignored_do_not_prevent_the_start() {
+    let bucket = "store: S3, s3: {bucketName: b";
+    for (line, settings, cause) in [
+        ("", "store: S3".to_owned(), "S3_BUCKETNAME"),
+        ("", "store: FILESYSTEM".to_owned(), "FILESYSTEM_BASEPATH"),
+        ("", "store: FTP".to_owned(), "expected NONE"),
+        ("", format!("{bucket}, endpoint: 'http://a:hush@h'}}"), "has credentials"),
+        ("--in-memory", format!("{bucket}}}"), "in-memory"),
+    ] {
+        let config =
+            resolve(line, &[], &format!("zeebe.broker.data.backup: {{{settings}}}")).unwrap();
+        let warnings = format!("{:?}", config.common.warnings);
+        assert!(warnings.contains(cause) && !warnings.contains("hush"), "{warnings}");
+        assert_eq!(config.backup.location, None, "{settings}");
+    }
+}
+
+#[test]
+fn a_camunda_retention_without_a_schedule_deletes_nothing() {
+    let window = [("CAMUNDA_DATA_PRIMARYSTORAGE_BACKUP_RETENTION_WINDOW", "P7D")];
+    let config = resolve("--backup-dir /a", &window, "").unwrap();
+    assert_eq!(config.backup.retention, None);
+    assert!(config.common.warnings[0].message.contains("without a schedule"));
 }
 
 #[test]

@@ -95,7 +95,7 @@ fn lists_are_decoded_and_secrets_are_never_shown() {
 }
 
 #[test]
-fn a_malformed_value_is_an_error_that_names_its_variable() {
+fn a_malformed_value_turns_tracing_off_with_a_warning_that_names_its_variable() {
     let with_ratio = "TRACES_SAMPLER=traceidratio";
     for (variables, remedy) in [
         (&["EXPORTER_OTLP_ENDPOINT=collector:4318/s3cret"][..], "http://collector:4318"),
@@ -112,8 +112,10 @@ fn a_malformed_value_is_an_error_that_names_its_variable() {
         (&[with_ratio, "TRACES_SAMPLER_ARG=5"], "from 0 to 1"),
         (&[with_ratio, "TRACES_SAMPLER_ARG=NaN"], "from 0 to 1"),
     ] {
-        let (_, report) = read(&[&[ENDPOINT], variables].concat());
-        let [error] = &report.errors[..] else { panic!("{variables:?}: {:?}", report.errors) };
+        let (config, report) = read(&[&[ENDPOINT], variables].concat());
+        assert_eq!((config, report.errors), (None, vec![]), "{variables:?}");
+        let error =
+            report.warnings.iter().find(|it| it.message.starts_with("tracing is off")).unwrap();
         let (name, _) = variables.last().unwrap().split_once('=').unwrap();
         let error = error.to_string();
         assert!(
