@@ -61,8 +61,8 @@ broker:
   # Time for a restarted broker to catch up before a rolling update restarts the next.
   minReadySeconds: 10
   terminationGracePeriodSeconds: 60
-  # Timing fields of the probes. The startup probe allows 30 minutes for a recovery.
-  startupProbe: {periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 900}
+  # Timing fields of the probes. The startup probe checks liveness, so it never ends a long recovery.
+  startupProbe: {periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 60}
   readinessProbe: {periodSeconds: 5, timeoutSeconds: 5, failureThreshold: 3}
   livenessProbe: {periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6}
   # The rest has the format of the pod's or container's field.

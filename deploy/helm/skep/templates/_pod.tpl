@@ -74,7 +74,7 @@ annotations:
 {{- $own := index . 1 -}}
 {{- range $kind := list "startup" "readiness" "liveness" }}
 {{ $kind }}Probe:
-  httpGet: {path: /actuator/health/{{ $kind }}, port: management, scheme: {{ $scheme }}}
+  httpGet: {path: /actuator/health/{{ ternary "liveness" $kind (eq $kind "startup") }}, port: management, scheme: {{ $scheme }}}
   {{- with get $own (printf "%sProbe" $kind) }}
   {{- toYaml . | nindent 2 }}
   {{- end }}

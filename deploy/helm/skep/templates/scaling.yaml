@@ -16,7 +16,7 @@ upgrade. A rollback runs the hooks of the revision that it returns to, so every 
 {{- $_ = set $jobs "scale" (dict "hooks" "post-install,post-upgrade" "args" (list $brokers $factor (printf "--partitions=%d" (int $v.cluster.partitions)))) -}}
 {{- end -}}
 
-{{- $env := dict "SKEP_MANAGEMENT" (printf "%s://%s-management.%s.svc.%s:9600" (ternary "http" "https" (empty $v.tls.existingSecret)) (include "skep.name" .) .Release.Namespace $v.cluster.domain) -}}
+{{- $env := dict "SKEP_MANAGEMENT" (printf "%s://%s-management.%s.svc:9600" (ternary "http" "https" (empty $v.tls.existingSecret)) (include "skep.name" .) .Release.Namespace) -}}
 {{- /* Folder under /etc/skep: (list SECRET KEY). */ -}}
 {{- $files := dict -}}
 {{- if $v.tls.existingSecret -}}
