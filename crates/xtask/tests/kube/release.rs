@@ -132,7 +132,12 @@ impl<'a> Release<'a> {
 
     /// The URL of a port on a pod behind the clients' Service.
     pub(crate) fn url(&self, port: u16) -> Outcome<String> {
-        let ip = self.cluster.kubelet.dns.resolve(&self.service()).pop();
+        // The endpoints of a Service follow the readiness of its pods with a delay.
+        let mut ip = None;
+        wait_for("a ready gateway", || {
+            ip = self.cluster.kubelet.dns.resolve(&self.service()).pop();
+            Ok(ip.is_some())
+        })?;
         Ok(format!("{}://{}:{port}", self.scheme(), ip.ok_or("no gateway is ready")?))
     }
 

@@ -25,6 +25,9 @@ const INCIDENTS: u32 = 12;
 /// They depend on the disk of the machine that runs the test.
 const DISK_ALERTS: [&str; 2] = ["SkepDiskSpaceLow", "SkepDiskAlmostFull"];
 
+/// They appear with the first divergence, and with the first distribution that is pending at a sample.
+const LAZY_METRICS: [&str; 2] = ["skep_replica_resyncs_total", "skep_distribution_late"];
+
 struct Fixture {
     skep: Skep,
     sink: Sink,
@@ -182,8 +185,7 @@ impl Fixture {
         self.prometheus.expect("the job variable lists both clusters", &jobs.for_job(""), 2);
 
         for alert in files::alert_queries() {
-            // It appears with the first divergence, which a correct build does not have.
-            for metric in alert.metrics().filter(|name| *name != "skep_replica_resyncs_total") {
+            for metric in alert.metrics().filter(|name| !LAZY_METRICS.contains(name)) {
                 assert!(
                     !self.prometheus.query(metric).is_empty(),
                     "{}: {metric} has no series",
