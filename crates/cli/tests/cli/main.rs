@@ -21,4 +21,5 @@ mod server;
 #[cfg(all(feature = "lab", target_os = "linux"))]
 mod testbench;
 mod traces;
+mod upgrade;
 mod zbctl;

@@ -129,7 +129,7 @@ impl Upgrade<'_> {
         let mut status = json!(null);
         let reached = look::until(self.settings.heal_max, look::PAUSE, || {
             status = api.actuator("upgrade")?;
-            Ok((status["upgrade"]["featureLevel"] == level).then_some(()))
+            Ok((status["featureLevel"] == level).then_some(()))
         })?;
         reached.ok_or_else(|| {
             format!("expected feature level {level}, but {node} reports {status}")
