@@ -175,7 +175,7 @@ impl Running {
         let overtaken = self.take_answers(now_us)
             && last_from(store, self.id.saturating_add(1))? > Some(self.id);
         let listing = store.listing(Some(self.id))?;
-        if let Some(reason) = self.lost_claim(&*listing)? {
+        if let Some(reason) = self.lost_claim(store, &*listing)? {
             return Ok(Progress::Failed(reason.to_owned()));
         }
         for (partition, asked) in &mut self.partitions {
@@ -210,12 +210,20 @@ impl Running {
     }
 
     /// Why the backup's id in the store is no longer this coordinator's.
-    fn lost_claim(&self, listing: &dyn Listing) -> io::Result<Option<&'static str>> {
+    fn lost_claim(
+        &self,
+        store: &dyn BackupStore,
+        listing: &dyn Listing,
+    ) -> io::Result<Option<&'static str>> {
         let Some(stored) = listing.get(self.id, REQUEST)? else {
             return Ok(Some("it was deleted while it was in progress"));
         };
         let is_foreign = serde_json::from_slice::<BackupRequest>(&stored)
             .is_ok_and(|it| it.incarnation != self.request.incarnation);
+        if is_foreign {
+            // The other coordinator has to fail too, because our partitions overwrite its files.
+            self.request.write(store, self.id)?;
+        }
         Ok(is_foreign.then_some(
             "another cluster writes the same backup id; give each cluster its own folder or prefix",
         ))

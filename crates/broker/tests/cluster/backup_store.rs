@@ -22,7 +22,7 @@ use crate::support::*;
 struct Remote {
     files: FolderStore,
     is_denied: AtomicBool,
-    /// Another cluster overwrites every request.
+    /// Another cluster overwrites the first request.
     is_shared: AtomicBool,
 }
 
@@ -60,6 +60,9 @@ impl BackupStore for Remote {
     }
 
     fn create(&self, id: BackupId, name: &str) -> io::Result<Box<dyn NewFile>> {
+        if name == REQUEST && self.files.get(id, name)?.is_some() {
+            self.is_shared.store(false, Ordering::SeqCst);
+        }
         self.allowed()?.create(id, name)
     }
 
@@ -69,6 +72,7 @@ impl BackupStore for Remote {
             return Ok(file);
         }
         let mut request: serde_json::Value = serde_json::from_reader(file)?;
+        request["nodeId"] = 7.into();
         request["incarnation"] = 0.into();
         Ok(Box::new(io::Cursor::new(request.to_string())))
     }
