@@ -23,6 +23,7 @@ mod serve;
 mod settings;
 mod stale_address;
 mod start;
+mod tasks;
 mod tell;
 mod transport;
 mod view;

@@ -10,17 +10,16 @@ use futures::future::BoxFuture;
 use parking_lot::{Mutex, RwLock};
 use skep_env::Network;
 use skep_env::fault::FaultPoints;
-use skep_env::task;
 use skep_env::watch;
 use skep_protocol::{PartitionId, fnv};
 use tokio::sync::Notify;
-use tokio::task::AbortHandle;
 
 use crate::cluster::frame::{
     Frame, FrameKind, Hello, NodeName, NodeStatus, PROTOCOL_VERSION, PROTOCOL_VERSION_MIN, Purpose,
     ReplicaState,
 };
 use crate::cluster::link::{Link, Reply, Unsent, name_of};
+use crate::cluster::tasks::NodeTasks;
 use crate::cluster::view::View;
 use crate::cluster::{NoAnswer, ReplicaReceiver, metrics as names};
 use crate::features::Features;
@@ -74,7 +73,7 @@ pub(crate) struct Cluster {
     /// Whether a link was ever up: until then a refusal is for the operator.
     was_linked: AtomicBool,
     failed: watch::Sender<Option<String>>,
-    tasks: Mutex<Vec<AbortHandle>>,
+    tasks: NodeTasks,
 }
 
 impl Cluster {
@@ -91,7 +90,7 @@ impl Cluster {
             sequence: AtomicU64::new(0),
             was_linked: AtomicBool::new(false),
             failed: watch::Sender::new(None),
-            tasks: Mutex::default(),
+            tasks: NodeTasks::default(),
             parts,
         });
         cluster.view.up(&cluster.hello(Purpose::Link));
@@ -134,17 +133,12 @@ impl Cluster {
 
     /// Starts a task that ends with this node.
     pub(crate) fn spawn(&self, future: impl Future<Output = ()> + Send + 'static) {
-        let handle = task::spawn(future).abort_handle();
-        let mut tasks = self.tasks.lock();
-        tasks.retain(|task| !task.is_finished());
-        tasks.push(handle);
+        self.tasks.spawn(future);
     }
 
     /// Ends all links and tasks.
     pub(crate) fn stop(&self) {
-        for task in self.tasks.lock().iter() {
-            task.abort();
-        }
+        self.tasks.abort();
         let links = std::mem::take(&mut *self.links.write());
         for link in links.values() {
             link.give_up("this node is stopping");
@@ -153,9 +147,7 @@ impl Cluster {
 
     /// Waits until what was stopped has ended: its port is free then.
     pub(crate) async fn ended(&self) {
-        while !self.tasks.lock().iter().all(AbortHandle::is_finished) {
-            tokio::task::yield_now().await;
-        }
+        self.tasks.ended().await;
     }
 
     /// This node cannot go on: an operator has to act.
