@@ -2,6 +2,7 @@
 
 mod cluster;
 mod crash;
+mod first_start;
 mod node;
 mod support;
 mod zones;

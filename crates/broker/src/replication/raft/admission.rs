@@ -65,6 +65,19 @@ impl Admission {
         self.started.store(true, Ordering::Release);
     }
 
+    /// The group is new, and this node takes part from the beginning; durable when it returns.
+    pub(crate) async fn found(&self) -> std::io::Result<()> {
+        self.hard.save(|hard| hard.founder = true).await?;
+        self.start();
+        Ok(())
+    }
+
+    /// Whether it has kept its disk since the group was new.
+    pub(crate) fn is_founder(&self) -> bool {
+        let hard = self.hard.read();
+        hard.founder && !hard.recovering
+    }
+
     /// The group exists, and this node knows nothing of it; durable when it returns.
     pub(crate) async fn recover(&self) -> std::io::Result<()> {
         self.recovering.send_replace(true);

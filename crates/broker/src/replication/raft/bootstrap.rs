@@ -6,6 +6,9 @@
 //!   been without one of them: the group is new. The member with the highest priority begins it, as
 //!   soon as enough others take part to elect it; the others wait for it, for a while.
 //!
+//! A member stores that it takes part before it says so. Otherwise a crash during the first election would leave a
+//! group whose other members take themselves for replicas that lost their data, and never vote.
+//!
 //! The others are those that the group begins with, and those that the configuration of the cluster
 //! names meanwhile. The second answer counts the former only, and only while all of them are to have
 //! a replica: one that is there and has none was a member and has left, so the group is not new, and
@@ -80,6 +83,10 @@ impl Core {
             };
         if !exists {
             return self.begin(first, &others).await;
+        }
+        if self.admission.is_founder() {
+            self.admission.start();
+            return Ok(());
         }
         self.admission.recover().await?;
         tracing::warn!(
@@ -195,23 +202,25 @@ impl Core {
 
     /// The group is new: begins it, or lets another member do so.
     async fn begin(&self, first: &FirstMembers, others: &[u64]) -> Result<(), BootstrapError> {
-        self.admission.start();
+        self.admission.found().await?;
         let own = (std::cmp::Reverse(first.members.get(&self.node_id)), self.node_id);
         let before =
             |(node, priority): (&u64, &u32)| (std::cmp::Reverse(Some(priority)), *node) < own;
         let rank = first.members.iter().filter(|member| before(*member)).count();
-        let patience = Duration::from_millis(timing::PROBE_ALL_MS);
-        let started = Instant::now();
         let head_start = self.timeouts.election * u32::try_from(rank).unwrap_or(u32::MAX);
-        // One that is there and has not found out yet that the group is new would take itself for one
-        // that lost its data, and could not vote before it is sure: a moment for those.
-        let moment = head_start + Duration::from_millis(timing::BEGIN_ALL_MS);
-        while started.elapsed() < patience + head_start {
+        let mut since = Instant::now();
+        loop {
             let known = self.probe(others).await;
             let ready = known.values().filter(|reply| reply.started).count();
-            let has_quorum = ready + 1 >= quorum(others.len() + 1);
-            let enough = ready == others.len() || (has_quorum && started.elapsed() >= moment);
-            if started.elapsed() >= head_start && enough {
+            // A member that has not found the group to be new by then has to recover before it can vote.
+            let grace_ms = match ready {
+                _ if ready == others.len() => 0,
+                _ if ready == known.len() => timing::BEGIN_ALL_MS,
+                _ => timing::PROBE_ALL_MS,
+            };
+            if ready + 1 < quorum(others.len() + 1) {
+                since = Instant::now();
+            } else if since.elapsed() >= head_start + Duration::from_millis(grace_ms) {
                 break;
             }
             pause().await;

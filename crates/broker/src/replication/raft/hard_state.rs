@@ -24,6 +24,9 @@ pub(crate) struct HardState {
     /// While it recovers: it may help to elect who has at least this log.
     #[serde(default)]
     pub(crate) helps: Option<LogId>,
+    /// This node found its group to be new. Without a vote it has therefore not voted yet, rather than lost its data.
+    #[serde(default)]
+    pub(crate) founder: bool,
 }
 
 impl HardState {

@@ -39,8 +39,8 @@ pub(crate) const TRANSFER_LAG_MAX: u64 = 64;
 /// Pause between two rounds of questions of a node without data, in milliseconds.
 pub(crate) const PROBE_PAUSE_MS: u64 = 50;
 
-/// How long a new group waits for members that are there and have not found out yet that it is new:
-/// a few probes of a machine that starts many at once.
+/// How long a new group with a quorum waits for members that do not respond, in milliseconds: a few probes of a machine
+/// that starts many at once.
 pub(crate) const BEGIN_ALL_MS: u64 = 500;
 
 /// How long a node without data waits for the answers of all others before the answers of enough of
