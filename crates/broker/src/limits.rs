@@ -288,6 +288,9 @@ pub const BACKUP_SILENCE_US_MAX: u64 = 60_000_000;
 /// Longest backup, in microseconds: a node that hangs must not hold the next backup up for ever.
 pub const BACKUP_US_MAX: u64 = 3_600_000_000;
 
+/// The same for object storage, where every request has a timeout: the largest file takes a day at 2.5 MB/s.
+pub const BACKUP_REMOTE_US_MAX: u64 = 24 * BACKUP_US_MAX;
+
 /// How long other nodes believe a driver to be alive that says nothing, in milliseconds.
 pub const BACKUP_DRIVER_LEASE_MS: i64 = 20_000;
 

@@ -118,6 +118,9 @@ pub struct BackupStatus {
     pub created_at_ms: Option<i64>,
     /// The release that takes it.
     pub skep_version: Option<String>,
+    /// The cluster that took it; known once it is completed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cluster_id: Option<String>,
     /// The folder of the store, as the responding broker sees it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub backup_dir: Option<String>,

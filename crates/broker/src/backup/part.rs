@@ -4,6 +4,8 @@ use std::io;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use futures::FutureExt;
+use futures::future::try_join;
 use skep_env::task::MakeBody;
 use skep_env::{Clock, Tasks};
 use skep_protocol::PartitionId;
@@ -185,10 +187,10 @@ impl Place {
         if self.is_known().map_err(failed)? {
             return Ok(());
         }
-        let log = self.write_log(&mut captured).await?;
-        drop(copied);
-        // It is held for some time only, so it is asked for before the state is written.
-        let history = self.history(captured.position).await?;
+        // The view holds its snapshot for less time than a long log takes to upload.
+        let history = self.history(captured.position);
+        let log = self.write_log(&mut captured).inspect(|_| drop(copied));
+        let (log, history) = try_join(log, history).await?;
         let snapshot = self.write_snapshot(&*captured.view)?;
         let history = history.map(|it| self.write_history(&it)).transpose()?;
         let others = [&snapshot, &history].into_iter().flatten();

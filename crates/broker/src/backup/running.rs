@@ -201,7 +201,7 @@ impl Running {
             let reason = "a backup with a higher id has started";
             return Ok(Progress::Failed(reason.to_owned()));
         }
-        if let Some(reason) = self.is_hopeless(now_us) {
+        if let Some(reason) = self.is_hopeless(&*settings.store, now_us) {
             return Ok(Progress::Failed(reason));
         }
         self.ask(settings, now_us);
@@ -268,9 +268,11 @@ impl Running {
         refused
     }
 
-    fn is_hopeless(&self, now_us: u64) -> Option<String> {
-        if now_us.saturating_sub(self.started_us) > limits::BACKUP_US_MAX {
-            return Some(format!("timed out after {} s", limits::BACKUP_US_MAX / 1_000_000));
+    fn is_hopeless(&self, store: &dyn BackupStore, now_us: u64) -> Option<String> {
+        let timeout_us =
+            store.url().map_or(limits::BACKUP_US_MAX, |_| limits::BACKUP_REMOTE_US_MAX);
+        if now_us.saturating_sub(self.started_us) > timeout_us {
+            return Some(format!("timed out after {} s", timeout_us / 1_000_000));
         }
         let silent = |asked: &&Asked| {
             asked.part.is_none()

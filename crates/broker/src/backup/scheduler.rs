@@ -28,6 +28,7 @@ pub(crate) struct Scheduler {
     pub(crate) backups: Backups,
     pub(crate) clock: Arc<dyn Clock>,
     pub(crate) local: ReadLocal,
+    pub(crate) cluster_id: Box<dyn Fn() -> Option<String> + Send + Sync>,
     pub(crate) schedule: Option<Schedule>,
     pub(crate) retention: Option<Retention>,
 }
@@ -157,7 +158,10 @@ impl Scheduler {
             return Ok(limits::BACKUP_CLEANUP_MS);
         }
         // Summaries are cached. A backup is deleted only if its successors are complete now.
-        let backups: Vec<_> = self.backups.list().await?.iter().map(Summary::of).collect();
+        let mut backups = self.backups.list().await?;
+        let own = (self.cluster_id)();
+        backups.retain(|it| it.cluster_id.is_none() || it.cluster_id == own);
+        let backups: Vec<_> = backups.iter().map(Summary::of).collect();
         let expired = retention.expired(&backups, now_ms);
         for id in expired.iter().take(limits::BACKUP_CLEANUP_BATCH) {
             match self.backups.delete(*id).await {

@@ -195,6 +195,7 @@ pub(crate) fn unfinished(
         failure_reason: request.failure_reason.clone(),
         created_at_ms: Some(request.created_at_ms),
         skep_version: Some(request.skep_version.clone()),
+        cluster_id: None,
         partitions: (1..).zip(parts).map(|(id, part)| part_status(id, part, state)).collect(),
     }
 }
@@ -214,6 +215,7 @@ fn completed(manifest: Manifest) -> BackupStatus {
         failure_reason: None,
         created_at_ms: Some(manifest.created_at_ms),
         skep_version: Some(manifest.skep_version),
+        cluster_id: Some(manifest.cluster_id),
         partitions: partitions.collect(),
     }
 }
@@ -227,6 +229,7 @@ fn bare(id: BackupId, state: BackupState, reason: &str) -> BackupStatus {
         failure_reason: Some(reason.to_owned()),
         created_at_ms: None,
         skep_version: None,
+        cluster_id: None,
         partitions: Vec::new(),
     }
 }

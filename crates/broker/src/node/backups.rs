@@ -81,7 +81,7 @@ impl RunningNode {
     ) -> Result<(), BrokerError> {
         let Some(store) = store else { return Ok(()) };
         let node = Arc::downgrade(&self.0);
-        let [facts, replicas, reports] = [(); 3].map(|()| node.clone());
+        let [facts, identity, replicas, reports] = [(); 4].map(|()| node.clone());
         let local: ReadLocal =
             Arc::new(move || replicas.upgrade().map(|it| it.local_state()).unwrap_or_default());
         let url = store.url();
@@ -99,8 +99,14 @@ impl RunningNode {
                 Box::pin(part_failures(reports.clone(), id, url.clone()))
             }),
         };
-        let clock = env.clock.clock();
-        let scheduler = Scheduler { backups: backups.clone(), clock, local, schedule, retention };
+        let scheduler = Scheduler {
+            backups: backups.clone(),
+            clock: env.clock.clock(),
+            local,
+            cluster_id: Box::new(move || Some(identity.upgrade()?.facts()?.cluster_id)),
+            schedule,
+            retention,
+        };
         let driver = Driver::new(settings, asks);
         let (alive, stopped) = oneshot::channel();
         let run = move || async move {

@@ -191,3 +191,34 @@ async fn the_schedule_catches_up_after_a_restart_and_the_retention_follows() {
         broker.shutdown().await;
     }
 }
+
+#[tokio::test]
+async fn the_retention_keeps_the_backups_of_another_cluster() {
+    let store = Remote::new(&MemoryDisk::new(), false);
+    let retention = Some(Retention { count: NonZeroU32::MIN, age: None });
+    let other = config(0, &free_addresses(1), 1);
+    let own = BrokerConfig {
+        backups: BackupSettings { retention, ..BackupSettings::default() },
+        ..BrokerConfig::default()
+    };
+    let folder = tempfile::tempdir().unwrap();
+    for (name, config, id) in [("other", &other, 1), ("own", &own, 2), ("own", &own, 3)] {
+        let mut config = stored(&folder.path().join(name), &store, config.clone());
+        config.backups.retention = None;
+        let broker = RunningNode::start(config, Environment::system()).await.unwrap();
+        until(&broker, Topology::is_led).await;
+        broker.backups().unwrap().take(id).await.unwrap();
+        assert_eq!(ended(&broker, id).await.state, BackupState::Completed);
+        broker.shutdown().await;
+    }
+    let config = stored(&folder.path().join("own"), &store, own);
+    let broker = RunningNode::start(config, Environment::system()).await.unwrap();
+    let cleaned = async {
+        while broker.backups().unwrap().get(2).await.is_ok() {
+            tokio::task::yield_now().await;
+        }
+    };
+    tokio::time::timeout(TIMEOUT, cleaned).await.unwrap();
+    assert_eq!(store.states(), [(1, BackupState::Completed), (3, BackupState::Completed)]);
+    broker.shutdown().await;
+}

@@ -32,6 +32,7 @@ fn backup() -> BackupStatus {
         failure_reason: None,
         created_at_ms: Some(1_700_000_000_000),
         skep_version: Some("0.1.0".to_owned()),
+        cluster_id: None,
         partitions: vec![
             part_status(1, BackupState::Completed, Some(part)),
             part_status(2, BackupState::InProgress, None),
