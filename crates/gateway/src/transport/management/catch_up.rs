@@ -35,7 +35,8 @@ impl CatchUp {
                 lagging.push(replica.id);
             }
         }
-        state.is_done = lagging.is_empty();
+        // A broker that joins has no replicas until it has learned the configuration.
+        state.is_done = lagging.is_empty() && !topology.local().is_empty();
         lagging
     }
 }
@@ -76,6 +77,7 @@ mod tests {
     #[test]
     fn a_follower_has_to_reach_a_recent_position_of_its_leader_once() {
         let catch_up = CatchUp::default();
+        assert!(catch_up.lagging(&Topology::unknown(Some(0))).is_empty());
         assert_eq!(catch_up.lagging(&topology(10, 500)), [1]);
         assert_eq!(catch_up.lagging(&topology(400, 600)), [1]);
         assert_eq!(catch_up.lagging(&topology(550, 700)), [1]);
