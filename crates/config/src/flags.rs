@@ -46,6 +46,12 @@ impl<const ROLES: u8> Options<ROLES> {
         self.0.contains_key(setting.key)
     }
 
+    /// Whether no flag was given.
+    #[must_use]
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
     fn declarations() -> impl Iterator<Item = &'static Declaration> {
         ALL.iter().filter(|setting| match ROLES {
             STORE => STORE_SETTINGS.iter().any(|it| it.key == setting.key),

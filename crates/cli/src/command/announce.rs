@@ -16,6 +16,8 @@ pub(super) struct Banner {
     pub(super) role: &'static str,
     /// Whether requests need credentials.
     pub(super) authenticates: bool,
+    /// The prefix of the REST port's paths.
+    pub(super) base_path: String,
     /// Labels and values.
     pub(super) rows: Vec<(&'static str, String)>,
     /// Commands to try, without `skep`.
@@ -27,8 +29,12 @@ pub(super) struct Banner {
 }
 
 /// The URL of the console. A binary without the console serves a notice there.
-pub(super) fn console_url(addresses: &BoundAddresses) -> String {
-    format!("{}://{}/console", scheme(addresses.has_tls.rest), reachable(addresses.rest))
+pub(super) fn console_url(addresses: &BoundAddresses, base_path: &str) -> String {
+    format!("{}/console", rest_url(addresses, base_path))
+}
+
+fn rest_url(addresses: &BoundAddresses, base_path: &str) -> String {
+    format!("{}://{}{base_path}", scheme(addresses.has_tls.rest), reachable(addresses.rest))
 }
 
 impl Banner {
@@ -47,7 +53,7 @@ impl Banner {
                 grpc = %addresses.grpc,
                 rest = %addresses.rest,
                 management = %addresses.management,
-                console = console_url(addresses),
+                console = console_url(addresses, &self.base_path),
                 has_console,
                 partitions = self.broker.map(|(_, partitions)| partitions),
                 node_id = self.broker.map(|(node_id, _)| node_id),
@@ -81,8 +87,8 @@ impl Banner {
         let management = format!("{}://{management}", scheme(has_tls.management));
         let endpoints = [
             ("gRPC", grpc_url.clone()),
-            ("REST", format!("{}://{}/v2", scheme(has_tls.rest), reachable(addresses.rest))),
-            ("console", format!("{}{missing}", console_url(addresses))),
+            ("REST", format!("{}/v2", rest_url(addresses, &self.base_path))),
+            ("console", format!("{}{missing}", console_url(addresses, &self.base_path))),
             ("management", format!("{management}/health  /metrics  /actuator/loggers")),
         ];
         let mut text = format!("skep {version} started as a {role} after {took_ms} ms\n\n");

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use clap::Args;
 use skep_broker::backup::{BackupError, BackupStore, FolderStore};
-use skep_config::settings::{BACKUP_DIR, BACKUP_URL};
+use skep_config::settings::BACKUP_URL;
 use skep_config::{BackupLocation, StoreOptions};
 use skep_env::OsDisk;
 use skep_object_storage::Bucket;
@@ -22,9 +22,9 @@ pub(super) struct StoreArgs {
 }
 
 impl StoreArgs {
-    /// Whether the command line names a store.
+    /// Whether the command line describes a store, with flags or with a file.
     pub(super) fn has_flag(&self) -> bool {
-        self.options.has(&BACKUP_DIR) || self.options.has(&BACKUP_URL)
+        !self.options.is_empty() || self.file.is_flag()
     }
 
     /// The store of the flags, the environment or the file. `url` stands in for a missing `--backup-url`.

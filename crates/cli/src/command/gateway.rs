@@ -51,6 +51,7 @@ fn banner(settings: &GatewaySettings) -> Banner {
     Banner {
         role: "gateway",
         authenticates: settings.common.access.policy.authenticates,
+        base_path: settings.common.base_path.to_string(),
         rows: vec![("cluster", cluster)],
         next: &["status", "deploy FILE.bpmn"],
         message: "skep gateway is serving",

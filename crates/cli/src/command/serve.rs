@@ -35,6 +35,11 @@ impl ConfigFile {
     pub(super) fn path(&self) -> Option<&Path> {
         self.config.as_deref()
     }
+
+    /// Whether the command line names another file than the environment.
+    pub(super) fn is_flag(&self) -> bool {
+        self.path().is_some_and(|path| std::env::var_os("SKEP_CONFIG").is_none_or(|it| it != path))
+    }
 }
 
 const AFTER_HELP: &str = "\
@@ -156,6 +161,7 @@ fn banner(config: &ServerConfig) -> Banner {
     Banner {
         role: "broker",
         authenticates: config.common.access.policy.authenticates,
+        base_path: config.common.base_path.to_string(),
         rows,
         next: &[
             "deploy FILE.bpmn",
@@ -196,6 +202,16 @@ mod tests {
                 && !text.contains("unprotected")
                 && !text.contains('\u{1b}')
         );
+    }
+
+    #[test]
+    fn the_banner_has_the_base_path() {
+        let mut config = defaults();
+        config.common.base_path = "/skep".parse().unwrap();
+        let text = banner(&config).text(&example_addresses("127.0.0.1:26500"), true, 12);
+        for part in [":8080/skep/v2", ":8080/skep/console", ":9600/health"] {
+            assert!(text.contains(part), "{part}: {text}");
+        }
     }
 
     #[test]

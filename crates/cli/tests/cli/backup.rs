@@ -20,6 +20,12 @@ fn a_good_backup_is_verified_with_and_without_its_server() {
     assert_eq!(instances.sum::<u64>(), 3);
     assert_eq!(server.exit_code(&["backup", "verify", "8", "--backup-dir", folder]), 4);
 
+    let other = tempfile::tempdir().unwrap();
+    let file = other.path().join("other.yaml");
+    std::fs::write(&file, format!("backup-dir: {}", other.path().display())).unwrap();
+    let delete = ["backup", "delete", "7", "--config", file.to_str().unwrap()];
+    assert_eq!(server.exit_code(&delete), 4, "the file names the store, not the server");
+
     let scratch = tempfile::tempdir().unwrap();
     let mut offline = server.command(&["backup", "verify", "7", "--backup-dir", folder]);
     offline.arg("--scratch-dir").arg(scratch.path()).current_dir(folder);

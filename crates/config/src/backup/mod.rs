@@ -91,6 +91,10 @@ fn lenient_location(resolver: &mut Resolver) -> Option<BackupLocation> {
             location = resolver.get(&BACKUP_DIR).map(BackupLocation::Folder);
         }
     }
+    if resolver.get(&IN_MEMORY) && !is_own(resolver, &BACKUP_DIR) {
+        warn(resolver, &BACKUP_DIR, "ignored with --in-memory");
+        location.take_if(|it| matches!(it, BackupLocation::Folder(_)));
+    }
     for (index, mut problem) in std::mem::take(&mut resolver.report.errors).into_iter().enumerate()
     {
         let is_zeebes = match &problem.origin {
@@ -117,8 +121,16 @@ impl BackupLocation {
         environment: &BTreeMap<String, String>,
         file: Option<&Path>,
     ) -> Result<Option<Self>, Failure> {
-        let mut resolver = Resolver::load(Role::Broker, &flags.0, environment, file);
-        let is_relevant = |name: &str| name.is_empty() || canonical(name).contains("BACKUP");
+        let mut resolver = if flags.has(&BACKUP_DIR) {
+            // The flag overrides every other source, so their errors must not stop a restore.
+            Resolver::load(Role::Broker, &flags.0, &BTreeMap::new(), None)
+        } else {
+            Resolver::load(Role::Broker, &flags.0, environment, file)
+        };
+        let is_relevant = |name: &str| {
+            let has = |part: &str| canonical(name).contains(part);
+            name.is_empty() || has("BACKUP") && !has("SCHEDULE") && !has("RETENTION")
+        };
         resolver
             .report
             .errors

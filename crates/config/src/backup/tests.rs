@@ -126,6 +126,7 @@ fn zeebe_settings_that_earlier_releases_ignored_do_not_prevent_the_start() {
         ("", "store: FTP".to_owned(), "expected NONE"),
         ("", format!("{bucket}, endpoint: 'http://a:hush@h'}}"), "has credentials"),
         ("--in-memory", format!("{bucket}}}"), "in-memory"),
+        ("--in-memory", "filesystem: {basePath: /a}".to_owned(), "in-memory"),
     ] {
         let config =
             resolve(line, &[], &format!("zeebe.broker.data.backup: {{{settings}}}")).unwrap();
@@ -157,7 +158,16 @@ fn a_retention_is_a_count_an_age_or_both() {
 
 #[test]
 fn a_restore_ignores_invalid_settings_of_other_parts() {
-    let variables = environment(&[("SKEP_REST_PORT", "x"), ("SKEP_BACKUP_DIR", "/a")]);
+    let variables = environment(&[
+        ("SKEP_REST_PORT", "x"),
+        ("SKEP_BACKUP_SCHEDULE", "x"),
+        ("SKEP_BACKUP_DIR", "/a"),
+    ]);
     let found = BackupLocation::resolve(&StoreOptions::default(), &variables, None).unwrap();
     assert_eq!(found, Some(BackupLocation::Folder("/a".into())));
+
+    let flags = StoreOptions::default().or(&BACKUP_DIR, "/b");
+    let variables = environment(&[("ZEEBE_BROKER_DATA_BACKUP_STORE", "FTP")]);
+    let found = BackupLocation::resolve(&flags, &variables, Some(Path::new("/missing"))).unwrap();
+    assert_eq!(found, Some(BackupLocation::Folder("/b".into())));
 }

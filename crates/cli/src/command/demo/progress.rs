@@ -41,7 +41,7 @@ pub(super) fn started(
         if config.in_memory { "memory".to_owned() } else { config.data_dir.display().to_string() },
     ))?;
     let missing = if server.has_console { "" } else { " (not included in this build)" };
-    print(&format!("Console: {}{missing}", console_url(addresses)))
+    print(&format!("Console: {}{missing}", console_url(addresses, "")))
 }
 
 /// The last lines of a debug build's demo.
@@ -76,7 +76,7 @@ pub(super) fn console(
     print(&format!(
         "\nConsole: {}\n  \
          {orders} more orders are waiting there, {stopped} of them with an incident to resolve.",
-        console_url(addresses)
+        console_url(addresses, "")
     ))
 }
 
