@@ -132,7 +132,8 @@ impl ConnectionArgs {
         address.unwrap_or_else(|| format!("{HOST_DEFAULT}:{GRPC_PORT_DEFAULT}"))
     }
 
-    fn address_flag(&self) -> Option<String> {
+    /// The address on the command line, if there is one.
+    pub fn address_flag(&self) -> Option<String> {
         let flag = self.address.clone().filter(|address| !address.is_empty());
         flag.or_else(|| join(self.host.as_deref(), self.port.map(|it| it.to_string()).as_deref()))
     }

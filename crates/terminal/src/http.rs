@@ -175,6 +175,9 @@ impl Server {
 /// How the REST port responds to a management path.
 pub const NO_SUCH_PATH: &str = "No endpoint has this path";
 
+/// How a management port responds until its node has started. It has not routed the request.
+const STARTING: &str = "This node is starting";
+
 /// The remedy for an error response with this status.
 pub type Advice = fn(u16) -> &'static str;
 
@@ -191,12 +194,16 @@ pub fn ask(
 ) -> Result<Value, Failure> {
     let body = body.map(Value::to_string);
     let mut errors = Vec::new();
-    for server in servers {
+    for (index, server) in servers.iter().enumerate() {
         match server.send((method, path), body.as_deref(), timeout)? {
             Ok(response) => {
                 let (status, text) = (response.status.as_u16(), response.text());
                 access::check(status, &text)?;
-                return read_answer(status, &text, advice);
+                let is_last = index + 1 == servers.len();
+                if is_last || status != 503 || !text.contains(STARTING) {
+                    return read_answer(status, &text, advice);
+                }
+                errors.push(STARTING.to_owned());
             }
             Err(error) if method == "GET" || error.is_unsent() => errors.push(error.to_string()),
             Err(error) => {
@@ -267,6 +274,24 @@ mod tests {
             assert_eq!(failure.exit_code(), code);
         }
         assert_eq!(read_answer(202, "{}", advice).unwrap(), serde_json::json!({}));
+    }
+
+    #[test]
+    fn a_starting_node_is_skipped() {
+        use std::io::{BufRead, BufReader, Write};
+        let serve = |(status, body): (u16, &'static str)| {
+            let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+            let address = listener.local_addr().unwrap();
+            std::thread::spawn(move || {
+                let (mut stream, _) = listener.accept().unwrap();
+                BufReader::new(&stream).lines().map(Result::unwrap).find(String::is_empty);
+                let length = body.len();
+                write!(stream, "HTTP/1.1 {status} X\r\ncontent-length: {length}\r\n\r\n{body}")
+            });
+            Server::from(address)
+        };
+        let nodes = [(503, r#"{"detail":"This node is starting"}"#), (200, "7")].map(serve);
+        assert_eq!(ask(&nodes, ("POST", "/"), None, Duration::from_secs(60), |_| "").unwrap(), 7);
     }
 
     #[test]

@@ -166,6 +166,10 @@ impl Command {
             Self::Demo(args) => args.run(),
             Self::Completion(args) => args.run(),
             Self::Man(args) => args.run(format),
+            Self::Health(_) if connection.address_flag().is_some() => Err(Failure::Usage(
+                "`skep health` probes the server on this machine, and takes no address; use `skep status` for others"
+                    .to_owned(),
+            )),
             Self::Health(args) => args.run(format),
             Self::Lint(args) => args.run(format),
             Self::Restore(args) => args.run(format),

@@ -56,3 +56,11 @@ fn a_closed_connection_fails_the_probe() {
 fn a_random_port_is_a_usage_error() {
     assert_eq!(health(0, "readiness").0, Some(2));
 }
+
+#[test]
+fn an_address_is_rejected_instead_of_ignored() {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_skep"));
+    let output = command.args(["health", "--address", "127.0.0.1:1"]).output().unwrap();
+    assert_eq!(output.status.code(), Some(2));
+    assert!(String::from_utf8_lossy(&output.stderr).contains("takes no address"));
+}

@@ -91,7 +91,13 @@ pub(crate) struct RunArgs {
     control_file: Vec<PathBuf>,
 
     /// Folder of the local cluster
-    #[arg(long, env = "SKEP_CLUSTER_DIR", value_name = "FOLDER", default_value = DIR_DEFAULT, conflicts_with = "namespace")]
+    #[arg(
+        long,
+        env = "SKEP_CLUSTER_DIR",
+        value_name = "FOLDER",
+        default_value = "skep-cluster",
+        conflicts_with = "namespace"
+    )]
     dir: PathBuf,
 
     /// Change to this folder first
@@ -107,8 +113,6 @@ pub(crate) struct RunArgs {
     #[command(flatten)]
     release: ReleaseArgs,
 }
-
-const DIR_DEFAULT: &str = "skep-cluster";
 
 const HYPOTHESIS_STRATEGIES: [&str; 6] = [
     "default",
@@ -222,11 +226,10 @@ impl RunArgs {
                     .to_owned(),
             )),
             Some(release) => Ok(programs.with_environment(release.environment())),
-            // If that folder is missing, the steps must not fall back to a namespace of the environment.
-            None if self.dir != Path::new(DIR_DEFAULT) => Ok(programs
+            // If the local cluster is missing, the steps must not fall back to a namespace of the environment.
+            None => Ok(programs
                 .with_environment(kubernetes::VARIABLES.map(|name| (name, "".into())))
                 .with_connection(&self.connection)),
-            None => Ok(programs.with_connection(&self.connection)),
         }
     }
 
