@@ -52,6 +52,14 @@
 {{- end -}}
 {{- $_ = set $own $key $value -}}
 {{- end -}}
+
+{{- /* Either setting turns the Host check on, which must still admit clients inside the cluster. */ -}}
+{{- $hosts := get $own "trusted-hosts" | default list -}}
+{{- if or $hosts (hasKey $own "public-url") -}}
+{{- $service := printf "%s-gateway.%s" (include "skep.name" $root) $root.Release.Namespace -}}
+{{- $internal := list $service (printf "%s.svc.%s" $service $v.cluster.domain) (printf "*.%s" (include "skep.brokerDomain" $root)) -}}
+{{- $_ = set $own "trusted-hosts" (concat (kindIs "string" $hosts | ternary (splitList "," (toString $hosts)) $hosts) $internal) -}}
+{{- end -}}
 {{- toYaml $own -}}
 {{- end -}}
 

@@ -6,6 +6,7 @@ What the installed release says about the cluster, as JSON. `lookup` finds nothi
   running    the StatefulSet's present replica count
   installed  the bootstrap ConfigMap's data, if it exists
   scaled     the shape has differed from the initial one, now or earlier
+  restoring  the last revision ran the restore Jobs
   automatic  hook Jobs apply changes of the shape
 */}}
 {{- define "skep.state" -}}
@@ -27,6 +28,7 @@ What the installed release says about the cluster, as JSON. `lookup` finds nothi
 {{- $hasAccess := or (eq $auth.method "basic") (and (eq $auth.method "oidc") $auth.oidc.scalingClient.clientId) (and (eq $auth.method "none") (not $needsCertificate)) -}}
 {{- $state := dict "initial" $initial "previous" $previous "running" $running "installed" ($record.data | default dict) -}}
 {{- $_ := set $state "scaled" (or (ne (toJson $initial) (toJson $wanted)) (eq (get $notes "skep/scaled") "true")) -}}
+{{- $_ = set $state "restoring" (eq (get $notes "skep/restoring") "true") -}}
 {{- $_ = set $state "automatic" (and $isLive .Values.scaling.automatic (not (empty $hasAccess)) (not .Values.restore.backupId)) -}}
 {{- $_ = set .Values "_state" (toJson $state) -}}
 {{- end -}}

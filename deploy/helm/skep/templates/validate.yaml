@@ -73,14 +73,13 @@
 {{- fail "backup.schedule, backup.retention and restore.backupId need backup.url or backup.existingClaim" -}}
 {{- end -}}
 {{- if and $v.restore.backupId $state.running -}}
-{{- fail (printf "restore.backupId would stop the running brokers, and needs empty volumes. Restore into another release or namespace. %s" $fresh) -}}
+{{- fail (printf "restore.backupId would stop the running brokers, and needs empty volumes. Restore into another release or namespace, without backup.schedule and backup.retention while this cluster uses the store. %s" $fresh) -}}
 {{- end -}}
-{{- if and (not $v.restore.backupId) .Release.IsUpgrade (not $state.running) -}}
+{{- if and $state.restoring (not $v.restore.backupId) -}}
 {{- range $id := until (int $state.initial.brokers) -}}
-{{- with lookup "batch/v1" "Job" $.Release.Namespace (printf "%s-restore-%d" $name $id) -}}
-{{- if not (dig "status" "succeeded" 0 .) -}}
-{{- fail (printf "the Job %s has not succeeded, and no broker may start until all are restored; see its log" .metadata.name) -}}
-{{- end -}}
+{{- $job := printf "%s-restore-%d" $name $id -}}
+{{- if not (lookup "batch/v1" "Job" $.Release.Namespace $job | dig "status" "succeeded" 0) -}}
+{{- fail (printf "the Job %s has not succeeded, and no broker may start until all are restored; see its log. If it is gone, start again. %s" $job $fresh) -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}

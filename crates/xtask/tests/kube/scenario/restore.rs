@@ -37,6 +37,8 @@ pub(super) fn run(cluster: &Cluster) -> Outcome {
         release.kubectl(&["wait", &until, "--timeout=5m", "job", "--all"])?;
         if condition == "Failed" {
             rejected(release.apply("upgrade", &start), "has not succeeded")?;
+            release.kubectl(&["delete", "job", "--all"])?;
+            rejected(release.apply("upgrade", &start), "has not succeeded")?;
         }
     }
     release.upgrade(&start)?;
