@@ -36,7 +36,7 @@ pub(super) fn check(
         fatal: false,
         reason: format!(
             "{} of the cluster '{}' dialled {}, but reached {} of the cluster '{}', which is {}; the DNS record may be \
-             stale. If this persists, correct the address or --cluster-id",
+             stale. If this persists, correct the address, --cluster-advertise or --cluster-id",
             theirs.name,
             theirs.cluster_id,
             destination.address,
