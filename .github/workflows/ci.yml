@@ -42,3 +42,4 @@ jobs:
           apt-get install --yes --no-install-recommends default-jdk-headless python3-venv
           go install helm.sh/helm/v4/cmd/helm@v4.2.0
       - run: .ci/run
+      - run: cargo xtask portable

@@ -5,20 +5,24 @@
 use crate::shell::{self, Outcome};
 use crate::workspace;
 
-/// Lints the portable binary, and tests the crates that depend on the platform directly.
-pub(crate) fn run() -> Outcome {
-    let root = workspace::root();
-    let portable = ["--locked", "--features", "skep-env/portable"];
+const PORTABLE: [&str; 3] = ["--locked", "--features", "skep-env/portable"];
+
+/// Lints the portable binary.
+pub(crate) fn lint() -> Outcome {
     shell::run(
-        shell::cargo(&root)
+        shell::cargo(&workspace::root())
             .args(["clippy", "--package", "skep-cli", "--no-default-features"])
-            .args(portable)
+            .args(PORTABLE)
             .args(["--", "-D", "warnings"]),
-    )?;
-    // Its summary is kept from the output: CI reads only that of `cargo xtask test`.
-    shell::run_quietly(
-        shell::cargo(&root)
+    )
+}
+
+/// Lints it, and tests the crates that depend on the platform directly.
+pub(crate) fn run() -> Outcome {
+    lint()?;
+    shell::run(
+        shell::cargo(&workspace::root())
             .args(["test", "--lib", "--package", "skep-env", "--package", "skep-storage"])
-            .args(portable),
+            .args(PORTABLE),
     )
 }

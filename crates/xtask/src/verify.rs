@@ -83,7 +83,7 @@ fn run_step(step: Step) -> Outcome {
             || console::build().and_then(|()| console::check()),
             |reason| shell::skip_missing("console", &reason),
         ),
-        Step::Portable => portable::run(),
+        Step::Portable => portable::lint(),
         Step::Lint => lint::run(),
         Step::Tidy => tidy::run(false),
         Step::Deny => deny::run(),
