@@ -4,6 +4,7 @@ use crate::Outcome;
 use crate::api::{items, text};
 use crate::cluster::wait_for;
 use crate::release::Release;
+use futures::{StreamExt, TryStreamExt, stream};
 use parking_lot::Mutex;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
@@ -18,6 +19,10 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// Acknowledgements that show that the cluster serves: several for each partition.
 const PROGRESS: usize = 25;
+
+/// Instances that exist before a restart, scaling or a restore, and how many are created at a time.
+const BACKLOG: usize = 10_000;
+const BACKLOG_CONCURRENCY: usize = 32;
 
 #[derive(Default)]
 struct Ledger {
@@ -58,6 +63,20 @@ impl Load {
         });
         let this = Self { ledger, task };
         this.wait_for_progress()?;
+        Ok(this)
+    }
+
+    /// The same, with [`BACKLOG`] more instances.
+    pub(crate) fn start_with_backlog(release: &Release) -> Outcome<Self> {
+        let this = Self::start(release)?;
+        let kubelet = &release.cluster.kubelet;
+        let ip = *kubelet.dns.resolve(&release.service()).first().ok_or("no gateway is ready")?;
+        let url = format!("{}://{ip}:8080/v2/process-instances", release.scheme());
+        let authorization = release.admin()?;
+        let request = |_| create(kubelet.http.post(&url).header("authorization", &authorization));
+        let created = stream::iter(0..BACKLOG).map(request).buffer_unordered(BACKLOG_CONCURRENCY);
+        let keys: Vec<_> = release.cluster.runtime.block_on(created.try_collect())?;
+        this.ledger.lock().keys.extend(keys);
         Ok(this)
     }
 

@@ -67,7 +67,7 @@ fn uids(release: &Release) -> Outcome<BTreeSet<String>> {
 pub(super) fn restart(cluster: &Cluster) -> Outcome {
     let release = Release::prepare(cluster, "restart")?;
     release.install(&[PRODUCTION_S])?;
-    let load = Load::start(&release)?;
+    let load = Load::start_with_backlog(&release)?;
 
     let before = uids(&release)?;
     release.upgrade(&["--set=config.session-idle-timeout=20m"])?;

@@ -18,7 +18,7 @@ pub(super) fn run(cluster: &Cluster) -> Outcome {
     let claims = "/api/v1/namespaces/restore/persistentvolumeclaims";
     cluster.runtime.block_on(cluster.kubelet.api.send("POST", claims, &claim))?;
     release.install(&[STORE])?;
-    let keys = Load::start(&release)?.keys();
+    let keys = Load::start_with_backlog(&release)?.keys();
     release.skep(&["backup", "create", "1798290000000"])?;
     let restore = |id| format!("--set-string=restore.backupId={id}");
     let over_running = release.apply("upgrade", &["--reuse-values", &restore("1")]);

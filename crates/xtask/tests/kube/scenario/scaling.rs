@@ -25,7 +25,7 @@ pub(super) fn check_shape(release: &Release, brokers: usize, replicas: usize) ->
 pub(super) fn up_and_down(cluster: &Cluster) -> Outcome {
     let release = Release::prepare(cluster, "scale")?;
     release.install(&[])?;
-    let load = Load::start(&release)?;
+    let load = Load::start_with_backlog(&release)?;
     let first = release.brokers()?[0]["metadata"]["uid"].clone();
 
     release.upgrade(&["--set=broker.replicas=5,cluster.partitions=4"])?;
