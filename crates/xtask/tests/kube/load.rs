@@ -70,7 +70,7 @@ impl Load {
     pub(crate) fn start_with_backlog(release: &Release) -> Outcome<Self> {
         let this = Self::start(release)?;
         let kubelet = &release.cluster.kubelet;
-        let ip = *kubelet.dns.resolve(&release.service()).first().ok_or("no gateway is ready")?;
+        let ip = kubelet.dns.resolve(&release.service()).pop().ok_or("no gateway is ready")?;
         let url = format!("{}://{ip}:8080/v2/process-instances", release.scheme());
         let authorization = release.admin()?;
         let request = |_| create(kubelet.http.post(&url).header("authorization", &authorization));

@@ -78,8 +78,7 @@ impl Scratch {
     pub(crate) fn new(name: &str) -> Self {
         assert_eq!(std::process::id(), 1, "run this with `cargo xtask package-test`");
         run(Command::new("ip").args(["link", "set", "lo", "up"]));
-        let path = std::env::temp_dir().join(format!("skep-{name}-{:x}", rand::random::<u64>()));
-        std::fs::create_dir(&path).unwrap();
+        let path = tempfile::TempDir::with_prefix(format!("skep-{name}-")).unwrap().keep();
         run(Command::new("mount").args(["-t", "tmpfs", "-o", "mode=755", "tmpfs"]).arg(&path));
         Self(path)
     }
