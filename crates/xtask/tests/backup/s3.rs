@@ -57,9 +57,10 @@ impl S3 {
         let _server = Process::start(&mut weed, &folder.join("s3.log"));
         let files = format!("http://127.0.0.1:{}/buckets/backups", port(24));
         until("SeaweedFS has the bucket", || agent().post(format!("{files}/")).send_empty().ok());
-        // A small file would stay in the filer, and not wait for the bucket's first volume.
-        let probe = vec![0; 1024 * 1024];
-        until("SeaweedFS stores files", || agent().put(format!("{files}/probe")).send(&probe).ok());
+        until("SeaweedFS stores files", || agent().put(format!("{files}/probe")).send("x").ok());
+        // A new master holds volume growth back for some seconds, and uploads wait for it.
+        let grow = format!("http://127.0.0.1:{}/vol/grow?collection=backups&count=1", port(20));
+        until("SeaweedFS creates volumes", || agent().get(&grow).call().ok());
         until("SeaweedFS serves S3", || TcpStream::connect(("127.0.0.1", port(26))).ok());
         let interrupts_uploads = Arc::new(AtomicBool::new(false));
         relay(TcpListener::bind(("127.0.0.1", port(28))).unwrap(), interrupts_uploads.clone());
