@@ -142,7 +142,7 @@ impl Admission {
             return;
         }
         if self.recovering.send_replace(false) {
-            tracing::info!("this replica has caught up after a data loss");
+            tracing::info!("this replica has caught up, and votes from now on");
         }
     }
 }

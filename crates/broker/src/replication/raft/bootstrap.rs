@@ -89,10 +89,14 @@ impl Core {
             return Ok(());
         }
         self.admission.recover().await?;
-        tracing::warn!(
-            "this replica has no data, but its Raft group exists: recovering from the other \
-             replicas"
-        );
+        if first.joins {
+            tracing::info!("this replica has no data yet: joining its Raft group");
+        } else {
+            tracing::warn!(
+                "this replica has no data, but its Raft group exists: recovering from the other \
+                 replicas"
+            );
+        }
         let promised = self.promised(&others).await;
         // Before the vote: a node with a vote has data, and does not ask again when it is started again.
         self.admission.help(promised.helps).await?;
