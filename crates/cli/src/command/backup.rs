@@ -1,6 +1,7 @@
 //! `skep backup`: backups of a running cluster, over the management port of any of its nodes.
 //! With a store on the command line, `list`, `show` and `delete` need no node.
 
+use std::path::Path;
 use std::time::{Duration, Instant};
 
 use clap::{Args, Subcommand};
@@ -22,6 +23,8 @@ const PATIENCE: Duration = Duration::from_secs(20);
 
 /// Pause between two looks at a backup: it takes seconds.
 const LOOK_PAUSE: Duration = Duration::from_millis(200);
+
+const MANAGEMENT_DEFAULT: &str = "127.0.0.1:9600";
 
 /// What can be done with backups.
 #[derive(Debug, Subcommand)]
@@ -46,7 +49,7 @@ pub(super) struct TargetArgs {
         long,
         env = "SKEP_MANAGEMENT",
         value_name = "HOST:PORT",
-        default_value = "127.0.0.1:9600"
+        default_value = MANAGEMENT_DEFAULT
     )]
     management: String,
 
@@ -77,7 +80,7 @@ pub(crate) struct CreateArgs {
 
 #[derive(Debug, Args)]
 #[command(
-    after_help = "With --backup-dir or --backup-url it reads the store directly, and needs no node.\n\nExamples:\n  skep backup list --management 10.0.0.1:9600\n  skep backup list --backup-url s3://backups/prod"
+    after_help = "With --backup-dir, --backup-url or --config it reads the store directly, and needs no node.\nSKEP_CONFIG alone does not have that effect.\n\nExamples:\n  skep backup list --management 10.0.0.1:9600\n  skep backup list --backup-url s3://backups/prod"
 )]
 pub(crate) struct ListArgs {
     #[command(flatten)]
@@ -136,14 +139,31 @@ impl TargetArgs {
     pub(super) fn show(&self, id: u64) -> Result<Value, Failure> {
         self.ask("GET", &format!("/actuator/backups/{id}"), None)
     }
-}
 
-/// Runs a request on the store itself.
-fn offline<T>(
-    store: &StoreArgs,
-    request: impl FnOnce(Offline<'_>) -> Result<T, BackupError>,
-) -> Result<T, Failure> {
-    request(Offline { store: &*store.open()?, now_ms: SystemClock.now_ms() }).map_err(refused)
+    /// Runs a request on the store itself.
+    fn offline<T>(
+        &self,
+        store: &StoreArgs,
+        request: impl FnOnce(Offline<'_>) -> Result<T, BackupError>,
+    ) -> Result<T, Failure> {
+        let implicit = std::env::var("SKEP_MANAGEMENT");
+        if self.management != implicit.as_deref().unwrap_or(MANAGEMENT_DEFAULT) {
+            return Err(Failure::Usage(
+                "--management names a node, and --config or a --backup flag a store; give only one of them"
+                    .to_owned(),
+            ));
+        }
+        let store = store.open()?;
+        if let Some(folder) = store.location().filter(|it| !Path::new(it).is_dir()) {
+            let advice = "Check the path, and that the share is mounted.";
+            return Err(Failure::guided(
+                4,
+                format!("the backup folder {folder} does not exist"),
+                advice,
+            ));
+        }
+        request(Offline { store: &*store, now_ms: SystemClock.now_ms() }).map_err(refused)
+    }
 }
 
 /// A backup as a node would report it.
@@ -221,7 +241,8 @@ fn bytes_of(backup: &Value) -> u64 {
 impl ListArgs {
     fn run(self, format: Format) -> Result<(), Failure> {
         let backups: Value = if self.store.has_flag() {
-            offline(&self.store, |store| store.list())?
+            self.target
+                .offline(&self.store, |store| store.list())?
                 .iter()
                 .map(reported)
                 .collect::<Result<_, _>>()?
@@ -245,7 +266,7 @@ impl ListArgs {
 impl ShowArgs {
     fn run(self, format: Format) -> Result<(), Failure> {
         let backup = if self.store.has_flag() {
-            reported(&offline(&self.store, |store| store.get(self.id))?)?
+            reported(&self.target.offline(&self.store, |store| store.get(self.id))?)?
         } else {
             self.target.show(self.id)?
         };
@@ -266,7 +287,7 @@ impl ShowArgs {
 impl DeleteArgs {
     fn run(self, format: Format) -> Result<(), Failure> {
         if self.store.has_flag() {
-            offline(&self.store, |store| store.delete(self.id))?;
+            self.target.offline(&self.store, |store| store.delete(self.id))?;
         } else {
             self.target.ask("DELETE", &format!("/actuator/backups/{}", self.id), None)?;
         }

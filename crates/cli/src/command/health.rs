@@ -11,8 +11,8 @@ use crate::limits::HEALTH_TIMEOUT;
 use crate::output::Format;
 
 const AFTER_HELP: &str = "\
-Finds the management port in the environment and the file of the server, but cannot see its flags.
-The connection options, such as --address, do not apply.
+Finds the management port in the server's environment (SKEP_MANAGEMENT_PORT) and file, but cannot see its flags.
+The connection options do not apply, and --address is an error.
 Sends no credentials and does not verify the port's certificate.
 The exit code is 0 if the probe passes and 1 if it fails, as Docker's HEALTHCHECK expects.
 

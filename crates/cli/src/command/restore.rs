@@ -63,7 +63,7 @@ pub(crate) struct RestoreArgs {
 const AFTER_HELP: &str = "\
 The backup is validated before anything is written. A broker does not start on an incomplete folder:
 after an interruption, run the restore again. Restore all brokers of a cluster from the same backup
-before starting any. `skep serve --data-dir` is then enough: the folder stores the cluster's settings.
+before starting any. The folder stores the cluster's shape, but not settings such as --auth and --zone.
 The backup store is set as for a broker: by flags, environment variables or --config.
 
 Examples:

@@ -41,6 +41,10 @@ impl StatusArgs {
     ) -> Result<(), Failure> {
         let topology = connection.connect().await?.topology().await?;
         let mut json = topology_json(&topology);
+        let (size, connected) = (topology.cluster_size, topology.brokers.len());
+        if usize::try_from(size).is_ok_and(|size| connected < size) {
+            note!("warning: only {connected} of {size} brokers are reachable");
+        }
         let session = self.rest.get_public(connection, "/console/api/session", SESSION_TIMEOUT);
         if let Some(is_exposed) = session.and_then(|session| session["exposed"].as_bool()) {
             json["exposed"] = is_exposed.into();

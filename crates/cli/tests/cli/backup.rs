@@ -26,6 +26,10 @@ fn a_good_backup_is_verified_with_and_without_its_server() {
     let delete = ["backup", "delete", "7", "--config", file.to_str().unwrap()];
     assert_eq!(server.exit_code(&delete), 4, "the file names the store, not the server");
 
+    assert_eq!(server.exit_code(&["backup", "list", "--backup-dir", &format!("{folder}/typo")]), 4);
+    let both = ["backup", "list", "--backup-dir", folder, "--management", "127.0.0.1:1"];
+    assert_eq!(server.exit_code(&both), 2);
+
     let scratch = tempfile::tempdir().unwrap();
     let mut offline = server.command(&["backup", "verify", "7", "--backup-dir", folder]);
     offline.arg("--scratch-dir").arg(scratch.path()).current_dir(folder);
