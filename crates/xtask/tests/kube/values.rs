@@ -1,4 +1,4 @@
-//! What the chart accepts as values. These tests need only Helm.
+//! Validation of the chart's values. These tests need only Helm.
 
 use crate::{Outcome, cluster, program};
 use std::process::Command;
