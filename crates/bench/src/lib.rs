@@ -7,6 +7,7 @@
 #![forbid(unsafe_code)]
 
 mod counters;
+mod deploy;
 mod grpc;
 mod limits;
 mod load;

@@ -38,3 +38,6 @@ pub(crate) const OPEN_IN_FLIGHT_MAX: usize = 20_000;
 
 /// Pause after a refusal for lack of capacity, before the next attempt.
 pub(crate) const REFUSED_PAUSE: Duration = Duration::from_millis(5);
+
+/// Time to live of a worker's reply. It is published before its job is completed, so it has to wait for the subscription.
+pub(crate) const REPLY_TIME_TO_LIVE: Duration = Duration::from_secs(60);

@@ -285,22 +285,30 @@ impl Load {
     }
 
     async fn complete(&self, job: Job) {
+        if let Some(number) = job.reply
+            && !self.send("publish", || self.target.reply(job.instance, number)).await
+        {
+            return;
+        }
+        if self.send("complete", || self.target.complete(job.key)).await {
+            let now_us = self.now_us();
+            let mut tracker = self.tracker.borrow_mut();
+            self.proceed(&tracker.job_completed(job.instance, now_us));
+        }
+    }
+
+    /// Sends a worker's request, again after backpressure. False if it fails otherwise.
+    async fn send<F>(&self, name: &str, request: impl Fn() -> F) -> bool
+    where
+        F: Future<Output = Result<(), Refusal>>,
+    {
         loop {
-            match self.target.complete(job.key).await {
-                Ok(()) => {
-                    let now_us = self.now_us();
-                    let mut tracker = self.tracker.borrow_mut();
-                    self.proceed(&tracker.job_completed(job.instance, now_us));
-                    return;
-                }
-                Err(refusal) => {
-                    self.tracker.borrow_mut().measured.refused("complete", &refusal);
-                    if !refusal.is_backpressure {
-                        return;
-                    }
-                    tokio::time::sleep(REFUSED_PAUSE).await;
-                }
+            let Err(refusal) = request().await else { return true };
+            self.tracker.borrow_mut().measured.refused(name, &refusal);
+            if !refusal.is_backpressure {
+                return false;
             }
+            tokio::time::sleep(REFUSED_PAUSE).await;
         }
     }
 }

@@ -12,7 +12,17 @@ pub enum Payload {
     Typical,
     /// About 46.9 KB in one deep object
     Big,
+    /// About 46 KB in 770 variables
+    Wide,
+    /// About 11 KB: a customer and 50 disputed positions
+    Realistic,
 }
+
+/// Items of the realistic payload. Each is an iteration and a called instance.
+pub(crate) const POSITIONS: u32 = 50;
+
+/// Variables of the wide payload.
+const WIDE_VARIABLES: u64 = 770;
 
 /// Bytes of the typical payload, the size used by published benchmarks of the field.
 #[cfg(test)]
@@ -28,6 +38,8 @@ impl Payload {
             Self::None => "{}".into(),
             Self::Typical => typical().to_string(),
             Self::Big => big().to_string(),
+            Self::Wide => wide().to_string(),
+            Self::Realistic => realistic().to_string(),
         }
     }
 
@@ -37,6 +49,8 @@ impl Payload {
             Self::None => "none",
             Self::Typical => "typical",
             Self::Big => "big",
+            Self::Wide => "wide",
+            Self::Realistic => "realistic",
         }
     }
 }
@@ -85,6 +99,35 @@ fn big() -> Value {
     json!({"payload": document, "filler": "x".repeat(BIG_BYTES.saturating_sub(used))})
 }
 
+/// Variables of 60 bytes each.
+fn wide() -> Value {
+    let variable = |index| {
+        (format!("variable{index:03}"), Value::from(format!("{}-{index:06}", identifier(index))))
+    };
+    Value::Object((0..WIDE_VARIABLES).map(variable).collect())
+}
+
+/// The variables that `realistic.bpmn` reads.
+fn realistic() -> Value {
+    let position = |index: u32| {
+        json!({
+            "id": identifier(u64::from(index)), "index": index, "name": format!("Order {index} at a vendor"),
+            "amount": 12.5 + f64::from(index * 7), "currency": "EUR",
+            "description": "A charge that the customer does not recognise on the statement of the card",
+        })
+    };
+    json!({
+        "customerId": 4711,
+        "customer": {
+            "firstName": "Ada", "lastName": "Example", "email": "ada@example.com", "phone": "+00 123 456 789",
+            "address": "Long Lane 12, Honeyfield on the Hill",
+        },
+        "disputeDetails": {
+            "id": identifier(4711), "amount": 9_550, "positions": (1..=POSITIONS).map(position).collect::<Vec<_>>(),
+        },
+    })
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -97,6 +140,9 @@ mod tests {
         let value: Value = serde_json::from_str(&typical).expect("JSON");
         assert_eq!(value.as_object().expect("an object").len(), 14);
         assert_eq!(Payload::Big.json().len(), BIG_BYTES);
+        assert_eq!(wide().as_object().expect("an object").len(), 770);
+        assert_eq!(Payload::Wide.json().len() / 1_000, 46);
+        assert_eq!((Payload::Realistic.json().len() + 500) / 1_000, 11);
     }
 
     #[test]

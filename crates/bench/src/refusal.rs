@@ -1,6 +1,7 @@
 //! Why a call of the generator did not succeed, short enough to count.
 
 use http::{HeaderMap, StatusCode};
+use skep_terminal::failure::Failure;
 
 /// A call that did not succeed.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -60,6 +61,15 @@ impl Refusal {
                 status,
                 StatusCode::SERVICE_UNAVAILABLE | StatusCode::TOO_MANY_REQUESTS
             ),
+        }
+    }
+
+    /// The failure of a REST request that the run depends on.
+    pub(crate) fn into_failure(self, what: &str) -> Failure {
+        let message = format!("{what} failed ({}): {}", self.code, self.message);
+        match self.code.starts_with('4') {
+            true => Failure::Answer(message),
+            false => Failure::Unreachable(message),
         }
     }
 

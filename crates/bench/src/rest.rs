@@ -50,6 +50,12 @@ impl RestPool {
         })
     }
 
+    /// The same for bodies of another media type than JSON.
+    pub(crate) fn sending(mut self, content_type: &'static str) -> Self {
+        self.headers.insert(CONTENT_TYPE, HeaderValue::from_static(content_type));
+        self
+    }
+
     /// Why the server is of no use any more, if it is.
     pub(crate) fn broken(&self) -> Option<String> {
         self.broken.borrow().clone()

@@ -4,10 +4,9 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use clap::ValueEnum;
 use skep_client::Client;
-use skep_client::proto::DeployResourceRequest;
-use skep_client::proto::deployment::Metadata;
 
 use super::counters::{Counters, Journal};
+use super::deploy;
 use super::grpc::GrpcConnection;
 use super::load::{Load, LoadOptions, Pace};
 use super::null_server::NullServer;
@@ -87,19 +86,26 @@ pub async fn run_on_null_server(options: RunOptions) -> Result<Report, Failure> 
     measure(&RunOptions { server: server.server(), ..options }, 1).await
 }
 
-/// Deploys the workload, loads the cluster and measures. Must run inside a `LocalSet`.
-pub async fn run(client: &Client, options: &RunOptions) -> Result<Report, Failure> {
-    measure(options, deploy(client, options.workload).await?).await
+/// Deploys the workload, loads the cluster and measures. Without a gRPC client it deploys over REST. Must run inside a
+/// `LocalSet`.
+pub async fn run(client: Option<&Client>, options: &RunOptions) -> Result<Report, Failure> {
+    let key = match client {
+        Some(client) => deploy::over_grpc(client, options.workload).await?,
+        None => deploy::over_rest(&options.server, options.workload).await?,
+    };
+    measure(options, key).await
 }
 
 async fn measure(options: &RunOptions, process_definition_key: i64) -> Result<Report, Failure> {
     // A wrong process id shall not be found out at the end.
     process::usage(&options.pids)?;
     let started_ms = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_millis();
+    let (variables, result) = options.workload.payloads(options.payload);
     let plan = Plan {
         start: options.workload.start(),
         process_definition_key,
-        variables: options.payload.json(),
+        variables: variables.json(),
+        result: result.json(),
         run_id: format!("bench-{started_ms}"),
         tenant: options.server.tenant().map(str::to_owned),
     };
@@ -138,19 +144,6 @@ fn counts(load: &Load) -> (u64, u64) {
     (tracker.measured.started, tracker.measured.completed)
 }
 
-async fn deploy(client: &Client, workload: Workload) -> Result<i64, Failure> {
-    let (file, xml) = workload.model();
-    let answer = client.deploy_resource(DeployResourceRequest::new(file, xml)).await?;
-    answer
-        .deployments
-        .iter()
-        .find_map(|deployment| match &deployment.metadata {
-            Some(Metadata::Process(process)) => Some(process.process_definition_key),
-            _ => None,
-        })
-        .ok_or_else(|| Failure::Answer(format!("the cluster deployed no process from {file}")))
-}
-
 async fn target(options: &RunOptions, plan: &Plan) -> Result<Target, Failure> {
     match options.api {
         Api::Grpc => {
@@ -161,8 +154,6 @@ async fn target(options: &RunOptions, plan: &Plan) -> Result<Target, Failure> {
             Ok(Target::Grpc(GrpcTarget::new(connections, plan)?))
         }
         Api::Rest => {
-            // Load would only count a rejected handshake, without its cause.
-            options.server.connect("http/1.1").await?;
             let calls = RestPool::new(&options.server, options.connections)?;
             let polls = RestPool::new(&options.server, POLLERS)?;
             Ok(Target::Rest(RestTarget::new(calls, polls, plan)))
@@ -238,10 +229,11 @@ fn report(
     let tracker = load.tracker();
     let measured = &tracker.measured;
     let has_work = options.workload.jobs_per_instance() > 0;
+    let (payload, _) = options.workload.payloads(options.payload);
     Report {
         workload: options.workload.name(),
-        payload: options.payload.name(),
-        payload_bytes: match options.payload {
+        payload: payload.name(),
+        payload_bytes: match payload {
             Payload::None => 0,
             _ => plan.variables.len(),
         },

@@ -15,8 +15,8 @@ use super::grpc::{GrpcConnection, GrpcStream, Rpc};
 use super::refusal::Refusal;
 use super::rest::RestPool;
 use super::wire::{self, Job, SEQUENCE_VARIABLE};
-use super::workload::{JOB_TYPE, MESSAGE_NAME, Start};
-use crate::limits::{JOB_TIMEOUT, JOBS_PER_POLL, POLL_WAIT, RESULT_WAIT};
+use super::workload::{JOB_TYPE, MESSAGE_NAME, REPLY_NAME, Start};
+use crate::limits::{JOB_TIMEOUT, JOBS_PER_POLL, POLL_WAIT, REPLY_TIME_TO_LIVE, RESULT_WAIT};
 use skep_terminal::failure::Failure;
 
 /// Name under which the generator works on jobs.
@@ -29,8 +29,10 @@ pub(crate) struct Plan {
     pub start: Start,
     /// The deployed definition.
     pub process_definition_key: i64,
-    /// Variables of the start and of each job's result, a JSON object.
+    /// Variables of the start, a JSON object.
     pub variables: String,
+    /// Variables of each job's result.
+    pub result: String,
     /// Tells the messages of this run from those of others.
     pub run_id: String,
     /// The tenant of instances, messages and jobs.
@@ -46,11 +48,35 @@ pub(crate) enum Target {
 
 impl Target {
     /// Starts an instance. The answer is what [`Job::instance`] will say: its key, or `sequence`
-    /// when it is started by a message.
+    /// when instances are numbered.
     pub(crate) async fn start(&self, sequence: i64) -> Result<i64, Refusal> {
         match self {
             Self::Grpc(target) => target.start(sequence).await,
             Self::Rest(target) => target.start(sequence).await,
+        }
+    }
+
+    /// Publishes the message that an instance waits for after a job.
+    pub(crate) async fn reply(&self, instance: i64, number: i64) -> Result<(), Refusal> {
+        let key = format!("{instance}-{number}");
+        match self {
+            Self::Grpc(target) => {
+                let message = PublishMessageRequest::new(REPLY_NAME, key)
+                    .with_tenant(&target.tenant)
+                    .with_time_to_live(REPLY_TIME_TO_LIVE);
+                target
+                    .connection()
+                    .unary(&target.publish_rpc, wire::framed(&message))
+                    .await
+                    .map(drop)
+            }
+            Self::Rest(target) => {
+                let (time_ms, tenant) = (REPLY_TIME_TO_LIVE.as_millis(), &target.tenant);
+                let body = format!(
+                    r#"{{"name":"{REPLY_NAME}","correlationKey":"{key}","timeToLive":{time_ms}{tenant}}}"#
+                );
+                target.calls.post("/v2/messages/publication", body.into()).await.map(drop)
+            }
         }
     }
 
@@ -109,6 +135,8 @@ pub(crate) struct GrpcTarget {
     start_rpc: Rpc,
     /// The whole request, or for messages what follows the correlation key and the variables.
     start_frame: Bytes,
+    create: CreateProcessInstanceRequest,
+    publish_rpc: Rpc,
     variables: String,
     run_id: String,
     tenant: String,
@@ -132,10 +160,12 @@ impl GrpcTarget {
             .with_tenant(&tenant)
             .with_variables(&plan.variables);
         let (rpc_name, start_frame) = match plan.start {
-            Start::Create => ("CreateProcessInstance", wire::framed(&create)),
+            Start::Create | Start::CreateNumbered => {
+                ("CreateProcessInstance", wire::framed(&create))
+            }
             Start::CreateWithResult => {
                 let request: CreateProcessInstanceWithResultRequest =
-                    create.awaiting_result(RESULT_WAIT, Vec::new());
+                    create.clone().awaiting_result(RESULT_WAIT, Vec::new());
                 ("CreateProcessInstanceWithResult", wire::framed(&request))
             }
             Start::Publish => ("PublishMessage", Bytes::new()),
@@ -144,11 +174,13 @@ impl GrpcTarget {
             .with_tenants(tenants.clone());
         let stream = StreamActivatedJobsRequest::new(JOB_TYPE, WORKER_NAME, JOB_TIMEOUT)
             .with_tenants(tenants);
-        let complete = CompleteJobRequest::new(0).with_variables(&plan.variables);
+        let complete = CompleteJobRequest::new(0).with_variables(&plan.result);
         Ok(Self {
             start: plan.start,
             start_rpc: first.rpc(rpc_name)?,
             start_frame,
+            create,
+            publish_rpc: first.rpc("PublishMessage")?,
             variables: plan.variables.clone(),
             run_id: plan.run_id.clone(),
             tenant,
@@ -165,7 +197,7 @@ impl GrpcTarget {
     }
 
     fn by_variable(&self) -> bool {
-        self.start == Start::Publish
+        self.start.is_numbered()
     }
 
     /// The next connection in turn.
@@ -180,13 +212,13 @@ impl GrpcTarget {
         const INSTANCE_KEY_FIELD: u64 = 4;
         let frame = match self.start {
             Start::Publish => wire::framed(&self.message(sequence)),
-            _ => self.start_frame.clone(),
+            Start::CreateNumbered => wire::framed(
+                &self.create.clone().with_variables(numbered(&self.variables, sequence)),
+            ),
+            Start::Create | Start::CreateWithResult => self.start_frame.clone(),
         };
         let answer = self.connection().unary(&self.start_rpc, frame).await?;
-        Ok(match self.start {
-            Start::Publish => sequence,
-            _ => wire::number(&answer, INSTANCE_KEY_FIELD),
-        })
+        Ok(if self.by_variable() { sequence } else { wire::number(&answer, INSTANCE_KEY_FIELD) })
     }
 
     fn message(&self, sequence: i64) -> PublishMessageRequest {
@@ -213,6 +245,7 @@ pub(crate) struct RestTarget {
     polls: RestPool,
     start: Start,
     start_body: Bytes,
+    process_definition_key: i64,
     variables: String,
     run_id: String,
     /// The JSON member with its leading comma, or nothing.
@@ -248,7 +281,8 @@ impl RestTarget {
         Self {
             start: plan.start,
             start_body: start_body.into(),
-            complete_body: format!(r#"{{"variables":{variables}}}"#).into(),
+            process_definition_key: plan.process_definition_key,
+            complete_body: format!(r#"{{"variables":{}}}"#, plan.result).into(),
             activate_waiting_body: activate(POLL_WAIT.as_millis() as i64),
             activate_body: activate(-1),
             variables: variables.clone(),
@@ -270,6 +304,14 @@ impl RestTarget {
             self.calls.post("/v2/messages/publication", body.into()).await?;
             return Ok(sequence);
         }
+        if self.start == Start::CreateNumbered {
+            let (key, tenant) = (self.process_definition_key, &self.tenant);
+            let variables = numbered(&self.variables, sequence);
+            let body =
+                format!(r#"{{"processDefinitionKey":"{key}","variables":{variables}{tenant}}}"#);
+            self.calls.post("/v2/process-instances", body.into()).await?;
+            return Ok(sequence);
+        }
         let answer = self.calls.post("/v2/process-instances", self.start_body.clone()).await?;
         let started: StartedInstance = parsed(&answer)?;
         Ok(started.process_instance_key.0)
@@ -279,7 +321,7 @@ impl RestTarget {
         let body = if wait { &self.activate_waiting_body } else { &self.activate_body };
         let answer = self.polls.post("/v2/jobs/activation", body.clone()).await?;
         let activated: ActivatedJobs = parsed(&answer)?;
-        let by_variable = self.start == Start::Publish;
+        let by_variable = self.start.is_numbered();
         Ok(activated
             .jobs
             .into_iter()
@@ -289,6 +331,7 @@ impl RestTarget {
                     true => job.variables.bench.unwrap_or(0),
                     false => job.process_instance_key.0,
                 },
+                reply: job.variables.bench_reply,
             })
             .collect())
     }
@@ -324,21 +367,23 @@ struct RestJob {
 }
 
 #[derive(Default, Deserialize)]
+#[serde(rename_all = "camelCase")]
 struct NumberedVariables {
     bench: Option<i64>,
+    bench_reply: Option<i64>,
 }
 
 /// A key: text in the current API, a number in that of 8.6.
 #[derive(Deserialize)]
 #[serde(untagged)]
-enum KeyForm {
+pub(crate) enum KeyForm {
     Number(i64),
     Text(String),
 }
 
 #[derive(Deserialize)]
 #[serde(try_from = "KeyForm")]
-struct Key(i64);
+pub(crate) struct Key(pub(crate) i64);
 
 impl TryFrom<KeyForm> for Key {
     type Error = std::num::ParseIntError;

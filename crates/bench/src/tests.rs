@@ -14,6 +14,7 @@ async fn load_of(server: &NullServer, pace: Pace, instances: u64) -> std::rc::Rc
         start: Start::Create,
         process_definition_key: 1,
         variables: r#"{"a":1}"#.into(),
+        result: "{}".into(),
         run_id: "test".into(),
         tenant: None,
     };

@@ -19,6 +19,8 @@ pub(crate) struct Job {
     /// The instance that it belongs to: its key, or the number that the generator put into the
     /// variables when the instance was started by a message.
     pub instance: i64,
+    /// The process waits for a message after this job, with this number in its correlation key.
+    pub reply: Option<i64>,
 }
 
 /// A whole message behind its gRPC prefix.
@@ -106,13 +108,15 @@ pub(crate) fn number(message: &[u8], field: u64) -> i64 {
 
 /// Reads an `ActivatedJob`. With `by_variable`, the instance is the number in the variables.
 pub(crate) fn job(message: &[u8], by_variable: bool) -> Job {
-    let mut job = Job { key: 0, instance: 0 };
+    let mut job = Job { key: 0, instance: 0, reply: None };
     for (field, value) in Fields(message) {
         match (field, value) {
             (1, Field::Number(key)) => job.key = key as i64,
             (3, Field::Number(key)) if !by_variable => job.instance = key as i64,
             (13, Field::Bytes(variables)) if by_variable => {
-                job.instance = sequence_in(variables).unwrap_or(0);
+                let variables = std::str::from_utf8(variables).unwrap_or_default();
+                job.instance = number_after("\"bench\":", variables).unwrap_or(0);
+                job.reply = number_after("\"benchReply\":", variables);
             }
             _ => {}
         }
@@ -133,13 +137,10 @@ pub(crate) fn jobs(message: &[u8], by_variable: bool) -> Vec<Job> {
 /// Name of the variable that carries the generator's number of an instance.
 pub(crate) const SEQUENCE_VARIABLE: &str = "bench";
 
-/// The number in a JSON object that has a member `"bench": <number>`.
-fn sequence_in(json: &[u8]) -> Option<i64> {
-    const MEMBER: &[u8] = b"\"bench\":";
-    let at = json.windows(MEMBER.len()).position(|window| window == MEMBER)?;
-    let digits = json[at + MEMBER.len()..].trim_ascii_start();
-    let length = digits.iter().take_while(|byte| byte.is_ascii_digit()).count();
-    std::str::from_utf8(&digits[..length]).ok()?.parse().ok()
+/// The number that follows the name of a member in JSON text.
+fn number_after(member: &str, json: &str) -> Option<i64> {
+    let digits = json.split_once(member)?.1.trim_ascii_start();
+    digits[..digits.bytes().take_while(u8::is_ascii_digit).count()].parse().ok()
 }
 
 #[cfg(test)]
@@ -153,7 +154,7 @@ mod tests {
             key,
             r#type: "t".into(),
             process_instance_key: key + 1,
-            variables: r#"{"a":"x","bench": 77}"#.into(),
+            variables: r#"{"benchReply":3,"a":"x","bench": 77}"#.into(),
             deadline: i64::MAX,
             ..ActivatedJob::default()
         }
@@ -163,8 +164,8 @@ mod tests {
     fn jobs_are_read_as_prost_wrote_them() {
         let key = 2_251_799_813_685_250;
         let bytes = example(key).encode_to_vec();
-        assert_eq!(job(&bytes, false), Job { key, instance: key + 1 });
-        assert_eq!(job(&bytes, true), Job { key, instance: 77 });
+        assert_eq!(job(&bytes, false), Job { key, instance: key + 1, reply: None });
+        assert_eq!(job(&bytes, true), Job { key, instance: 77, reply: Some(3) });
         let answer = ActivateJobsResponse { jobs: vec![example(1), example(5)] };
         let keys: Vec<_> = jobs(&answer.encode_to_vec(), false).iter().map(|job| job.key).collect();
         assert_eq!(keys, [1, 5]);

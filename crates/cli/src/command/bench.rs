@@ -51,7 +51,7 @@ pub(crate) struct BenchArgs {
         value_parser = clap::value_parser!(u64).range(1..))]
     instances: Option<u64>,
 
-    /// API to load; deployment always uses gRPC
+    /// API to deploy and load with
     #[arg(long, value_enum, default_value_t = Api::Grpc)]
     api: Api,
 
@@ -152,7 +152,7 @@ impl BenchArgs {
         }
         let options = self.options(connection)?;
         // A wrong address shall be found out before the probes take their time.
-        let client = match self.null_server {
+        let client = match self.null_server || self.api == Api::Rest {
             true => None,
             false => Some(connection.connect().await?),
         };
@@ -163,9 +163,9 @@ impl BenchArgs {
         if let Some(probes) = &probes {
             note!("{}", probe_table(probes));
         }
-        let report = match &client {
-            None => run_on_null_server(options).await?,
-            Some(client) => run(client, &options).await?,
+        let report = match self.null_server {
+            true => run_on_null_server(options).await?,
+            false => run(client.as_ref(), &options).await?,
         };
         let report = Report { probes, ..report };
         if let Some(path) = &self.plot {
