@@ -60,24 +60,23 @@ pub fn skip_within(bytes: &[u8], at: usize, depth_max: u16) -> Result<usize, Msg
     if inside == 0 {
         return Ok(at);
     }
-    // How many values are left at each open level.
-    let mut open = vec![inside];
-    while let Some(left) = open.last_mut() {
-        if *left == 0 {
-            open.pop();
-            continue;
+    // How many values are left at the innermost open level, and at those around it.
+    let (mut left, mut outer) = (inside, Vec::new());
+    loop {
+        while left == 0 {
+            let Some(around) = outer.pop() else { return Ok(at) };
+            left = around;
         }
-        *left -= 1;
+        left -= 1;
         let (next, inside) = step(bytes, at)?;
         at = next;
         if inside > 0 {
-            if open.len() >= usize::from(depth_max) {
+            if outer.len() + 1 >= usize::from(depth_max) {
                 return Err(MsgpackError::DepthExceeded(depth_max));
             }
-            open.push(inside);
+            outer.push(std::mem::replace(&mut left, inside));
         }
     }
-    Ok(at)
 }
 
 /// The place behind the value at `at` without the values inside it, and their number.
@@ -105,6 +104,7 @@ fn step_rare(bytes: &[u8], at: usize) -> Result<(usize, usize), MsgpackError> {
 ///
 /// # Errors
 /// When it is no text.
+#[inline]
 pub fn key(bytes: &[u8], at: usize) -> Result<(&str, usize), MsgpackError> {
     match head(bytes, at)? {
         (Head::Text(length), next) => text(bytes, next, length),
@@ -113,12 +113,14 @@ pub fn key(bytes: &[u8], at: usize) -> Result<(&str, usize), MsgpackError> {
 }
 
 /// The place behind a text whose bytes begin at `at`.
+#[inline]
 pub(crate) fn end_of_text(bytes: &[u8], at: usize, length: usize) -> Result<usize, MsgpackError> {
     let end = at.checked_add(length).ok_or(MsgpackError::Truncated(at))?;
     if end > bytes.len() { Err(MsgpackError::Truncated(bytes.len())) } else { Ok(end) }
 }
 
 /// A text whose bytes begin at `at`, and the place behind it.
+#[inline]
 pub(crate) fn text(bytes: &[u8], at: usize, length: usize) -> Result<(&str, usize), MsgpackError> {
     let end = end_of_text(bytes, at, length)?;
     let text = bytes.get(at..end).ok_or(MsgpackError::Truncated(at))?;

@@ -1,11 +1,13 @@
 //! Values in their shortest form.
 
 /// Appends null.
+#[inline]
 pub fn write_null(out: &mut Vec<u8>) {
     out.push(0xc0);
 }
 
 /// Appends a truth value.
+#[inline]
 pub fn write_boolean(value: bool, out: &mut Vec<u8>) {
     out.push(if value { 0xc3 } else { 0xc2 });
 }
@@ -31,6 +33,7 @@ pub fn write_integer(value: i64, out: &mut Vec<u8>) {
 }
 
 /// Appends a whole number that is not negative.
+#[inline]
 pub fn write_unsigned(value: u64, out: &mut Vec<u8>) {
     if value < 128 {
         out.push(value as u8);
@@ -55,12 +58,14 @@ pub fn write_float(value: f64, out: &mut Vec<u8>) {
 }
 
 /// Appends a text.
+#[inline]
 pub fn write_text(text: &str, out: &mut Vec<u8>) {
     write_text_length(text.len(), out);
     out.extend_from_slice(text.as_bytes());
 }
 
 /// Appends the head of a text of so many bytes, which follow.
+#[inline]
 pub fn write_text_length(length: usize, out: &mut Vec<u8>) {
     if length < 32 {
         out.push(0xa0 | length as u8);
