@@ -12,10 +12,14 @@
 //! ```
 //!
 //! The position of a record is `first_position` plus its index. The checksum is the journal's.
+//!
+//! From feature level 2 on, leaders write the layout of `compact`. A log may mix all versions.
+
+mod compact;
 
 use bytes::{Buf, Bytes};
 
-use crate::{Caller, Payload, Record, RecordType, Rejection, RejectionType};
+use crate::{Caller, FeatureLevel, Payload, Record, RecordType, Rejection, RejectionType};
 
 /// Version of the layout of entries whose caller is anonymous.
 pub const ENTRY_VERSION: u8 = 1;
@@ -49,8 +53,23 @@ impl std::fmt::Display for DecodeError {
 
 impl std::error::Error for DecodeError {}
 
-/// Appends one entry. `records` are consecutive, share timestamp, operation reference and caller, and are not
-/// empty.
+impl From<prost::DecodeError> for DecodeError {
+    fn from(error: prost::DecodeError) -> Self {
+        Self::Malformed(error.to_string())
+    }
+}
+
+/// Appends one entry in the smallest layout that every node at this level reads. See [`encode_entry`].
+pub fn encode_entry_at(level: FeatureLevel, records: &[Record], out: &mut Vec<u8>) {
+    if level < FeatureLevel::V2 {
+        encode_entry(records, out)
+    } else {
+        compact::encode(records, out)
+    }
+}
+
+/// Appends one entry in the layout of level 1. `records` are consecutive, share timestamp, operation reference and caller,
+/// and are not empty.
 pub fn encode_entry(records: &[Record], out: &mut Vec<u8>) {
     let Some(first) = records.first() else { return };
     let caller = first.caller.encode();
@@ -86,9 +105,7 @@ fn encode_record(record: &Record, first_position: u64, out: &mut Vec<u8>) {
         out.extend_from_slice(&u16::try_from(source).unwrap_or(0).to_le_bytes());
     }
     if let Some(rejection) = &record.rejection {
-        out.push(rejection.kind as u8);
-        out.extend_from_slice(&u32::try_from(rejection.reason.len()).unwrap_or(0).to_le_bytes());
-        out.extend_from_slice(rejection.reason.as_bytes());
+        encode_rejection(rejection, out);
     }
     let value_at = out.len();
     record.payload.encode_value(out);
@@ -96,6 +113,12 @@ fn encode_record(record: &Record, first_position: u64, out: &mut Vec<u8>) {
     if let Some(slot) = out.get_mut(header_at..header_at + 4) {
         slot.copy_from_slice(&length.to_le_bytes());
     }
+}
+
+fn encode_rejection(rejection: &Rejection, out: &mut Vec<u8>) {
+    out.push(rejection.kind as u8);
+    out.extend_from_slice(&u32::try_from(rejection.reason.len()).unwrap_or(0).to_le_bytes());
+    out.extend_from_slice(rejection.reason.as_bytes());
 }
 
 /// Number of records an entry may hold; larger work is sliced by the engine.
@@ -123,6 +146,7 @@ pub struct Unread {
     header: Header,
     /// Records of this entry that are not read yet.
     left: u16,
+    compact: compact::Reader,
 }
 
 /// What a record is, before its value is read.
@@ -144,7 +168,7 @@ impl Unread {
     /// All records of these entries.
     #[must_use]
     pub fn of(bytes: Bytes) -> Self {
-        Self { bytes, header: Header::default(), left: 0 }
+        Self { bytes, header: Header::default(), left: 0, compact: compact::Reader::default() }
     }
 
     /// The next record that is wanted; the values of others are not looked at. Nothing at the end.
@@ -162,9 +186,13 @@ impl Unread {
                 }
                 self.header = decode_header(&mut self.bytes)?;
                 self.left = self.header.count;
+                self.compact.begin_entry();
             }
             let position = self.header.first_position + u64::from(self.header.count - self.left);
-            let record = decode_record_header(&mut self.bytes, self.header.first_position)?;
+            let record = match self.header.is_compact {
+                true => self.compact.next(&mut self.bytes, self.header.first_position)?,
+                false => decode_record_header(&mut self.bytes, self.header.first_position)?,
+            };
             need(&self.bytes, record.length, "a value")?;
             self.left -= 1;
             let outline = Outline {
@@ -184,11 +212,14 @@ impl Unread {
     /// The record of this header, whose value comes next.
     fn value(&mut self, record: RecordHeader, position: u64) -> Result<Record, DecodeError> {
         let (value_type, intent) = (record.value_type, record.intent);
-        let payload = Payload::decode(value_type, intent, self.bytes.split_to(record.length))
-            .map_err(|error| DecodeError::Malformed(error.to_string()))?
-            .ok_or_else(|| {
-                DecodeError::Unknown(format!("value type {value_type}, intent {intent}"))
-            })?;
+        let value = self.bytes.split_to(record.length);
+        let payload = match self.header.is_compact {
+            true => self.compact.payload(value_type, intent, value)?,
+            false => Payload::decode(value_type, intent, value)?,
+        };
+        let payload = payload.ok_or_else(|| {
+            DecodeError::Unknown(format!("value type {value_type}, intent {intent}"))
+        })?;
         Ok(Record {
             position,
             source_position: record.source_position,
@@ -209,24 +240,18 @@ impl Unread {
 /// # Errors
 /// As [`decode_entries`], as far as values need not be read.
 pub fn positions(batch: &Bytes) -> Result<Option<(u64, u64)>, DecodeError> {
-    let mut bytes = batch.clone();
     let mut positions = None;
-    while bytes.has_remaining() {
-        let header = decode_header(&mut bytes)?;
-        for _ in 0..header.count {
-            let record = decode_record_header(&mut bytes, header.first_position)?;
-            need(&bytes, record.length, "a value")?;
-            bytes.advance(record.length);
-        }
-        let first = positions.map_or(header.first_position, |(first, _)| first);
+    Unread::of(batch.clone()).next(|outline| {
         positions =
-            Some((first, header.first_position + u64::from(header.count).saturating_sub(1)));
-    }
+            Some((positions.map_or(outline.position, |(first, _)| first), outline.position));
+        false
+    })?;
     Ok(positions)
 }
 
-fn need(bytes: &Bytes, length: usize, what: &str) -> Result<(), DecodeError> {
-    if bytes.remaining() < length {
+#[inline]
+fn need(bytes: &[u8], length: usize, what: &str) -> Result<(), DecodeError> {
+    if bytes.len() < length {
         return Err(DecodeError::Malformed(format!("{what} is truncated")));
     }
     Ok(())
@@ -235,6 +260,7 @@ fn need(bytes: &Bytes, length: usize, what: &str) -> Result<(), DecodeError> {
 /// What an entry begins with.
 #[derive(Default)]
 struct Header {
+    is_compact: bool,
     count: u16,
     first_position: u64,
     timestamp_ms: i64,
@@ -243,6 +269,9 @@ struct Header {
 }
 
 fn decode_header(bytes: &mut Bytes) -> Result<Header, DecodeError> {
+    if bytes.first() == Some(&compact::VERSION) {
+        return compact::decode_header(bytes);
+    }
     need(bytes, 28, "the header of an entry")?;
     let version = bytes.get_u8();
     if ![ENTRY_VERSION, ENTRY_VERSION_CALLER].contains(&version) {
@@ -250,6 +279,7 @@ fn decode_header(bytes: &mut Bytes) -> Result<Header, DecodeError> {
     }
     bytes.get_u8();
     let mut header = Header {
+        is_compact: false,
         count: bytes.get_u16_le(),
         first_position: bytes.get_u64_le(),
         timestamp_ms: bytes.get_i64_le(),
@@ -257,10 +287,23 @@ fn decode_header(bytes: &mut Bytes) -> Result<Header, DecodeError> {
         caller: Caller::default(),
     };
     if version == ENTRY_VERSION_CALLER {
-        header.caller = Caller::decode(bytes)
-            .ok_or_else(|| DecodeError::Malformed("a caller cannot be read".to_owned()))?;
+        header.caller = decode_caller(bytes)?;
     }
     Ok(header)
+}
+
+fn decode_caller(bytes: &mut Bytes) -> Result<Caller, DecodeError> {
+    Caller::decode(bytes)
+        .ok_or_else(|| DecodeError::Malformed("a caller cannot be read".to_owned()))
+}
+
+fn record_type(number: u8) -> Result<RecordType, DecodeError> {
+    match number {
+        0 => Ok(RecordType::Event),
+        1 => Ok(RecordType::Command),
+        2 => Ok(RecordType::Rejection),
+        other => Err(DecodeError::Unknown(format!("record type {other}"))),
+    }
 }
 
 /// What stands before the value of a record.
@@ -283,12 +326,7 @@ fn decode_record_header(
     let length = bytes.get_u32_le() as usize;
     let value_type = bytes.get_u8();
     let intent = bytes.get_u8();
-    let record_type = match bytes.get_u8() {
-        0 => RecordType::Event,
-        1 => RecordType::Command,
-        2 => RecordType::Rejection,
-        other => return Err(DecodeError::Unknown(format!("record type {other}"))),
-    };
+    let record_type = record_type(bytes.get_u8())?;
     let flags = bytes.get_u8();
     let key = bytes.get_u64_le();
     let source_position = if flags & FLAG_SOURCE != 0 {

@@ -17,7 +17,7 @@ pub struct FeatureLevel(u8);
 impl FeatureLevel {
     /// The releases that have no feature levels, up to commit 11899db.
     pub const V1: Self = Self(1);
-    /// Access control, tenants, the audit log, purges, and the migration of message subscriptions.
+    /// Access control, tenants, the audit log, purges, the migration of message subscriptions, and compact log entries.
     pub const V2: Self = Self(2);
     /// The highest level that this release supports.
     pub const LATEST: Self = Self::V2;

@@ -165,6 +165,25 @@ impl Payload {
         SMALL_BYTES + self.variable_bytes()
     }
 
+    /// The variables that a command brings; empty if it has none.
+    #[must_use]
+    pub fn variables(&self) -> &[u8] {
+        match self {
+            Self::ProcessInstanceCreation(_, value) => &value.variables,
+            Self::Job(_, value) => &value.variables,
+            Self::UserTask(_, value) => &value.variables,
+            Self::VariableDocument(_, value) => &value.variables,
+            Self::Message(_, value) => &value.variables,
+            Self::MessageCorrelation(_, value) => &value.variables,
+            Self::Signal(_, value) => &value.variables,
+            Self::ConditionalEvaluation(_, value) => &value.variables,
+            Self::DecisionEvaluation(_, value) => &value.variables,
+            Self::Incident(_, value) => &value.variables,
+            Self::BatchOperationCreation(_, value) => &value.variables,
+            _ => &[],
+        }
+    }
+
     /// Bytes of everything that a user decides about: texts, documents, lists.
     fn variable_bytes(&self) -> usize {
         match self {

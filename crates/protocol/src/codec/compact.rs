@@ -1,0 +1,430 @@
+//! Entry version 3, which leaves out what earlier records of the same entry say (`docs/adr/0035-compact-log-entries.md`).
+//!
+//! Numbers without a type are varints:
+//!
+//! ```text
+//! entry    = version u8, flags u8, count, first_position, timestamp_ms, [operation_reference, when flag 1],
+//!            [length u16, caller (protobuf), when flag 2], record*
+//! record   = flags u8, value_type u8, intent u8, key minus the previous one (zigzag),
+//!            [index of its source + 1, or 0 for none, when flag 8; else that of the previous record]
+//!            [rejection as in version 1, when flag 4], value
+//! value    = length, protobuf                               most value types
+//!          | delta                                          PROCESS_INSTANCE
+//!          | delta, length, name, length, place, [bytes]    VARIABLE
+//! delta    = shared, length, protobuf
+//! ```
+//!
+//! The lowest two bits of a record's flags are its record type. A delta continues the first `shared` bytes of the previous
+//! value of its type. That of a variable has all fields but name and value. `place` is 0 when the value follows; else the
+//! value lies at `place - 1` within the protobuf of the entry's first record.
+
+use bytes::{Buf, Bytes};
+use prost::Message;
+use prost::encoding::{
+    DecodeContext, WireType, decode_key, decode_varint, encode_varint, skip_field,
+};
+
+use super::{
+    DecodeError, Header, RecordHeader, decode_caller, decode_rejection, encode_rejection, need,
+    record_type,
+};
+use crate::{
+    Key, Payload, ProcessInstanceIntent, ProcessInstanceRecord, Record, ValueType, VariableIntent,
+    VariableRecord,
+};
+
+pub(super) const VERSION: u8 = 3;
+
+const HAS_REFERENCE: u8 = 1;
+const HAS_CALLER: u8 = 2;
+
+const RECORD_TYPE: u8 = 3;
+const HAS_REJECTION: u8 = 4;
+const HAS_SOURCE: u8 = 8;
+
+const ELEMENT: u8 = ValueType::ProcessInstance as u8;
+const VARIABLE: u8 = ValueType::Variable as u8;
+
+/// Bytes that the protobuf of most elements stays below.
+const ELEMENT_BYTES: usize = 128;
+
+pub(super) fn encode(records: &[Record], out: &mut Vec<u8>) {
+    let Some(first) = records.first() else { return };
+    let (caller, reference) = (first.caller.encode(), first.operation_reference);
+    out.extend([
+        VERSION,
+        flag(reference != 0, HAS_REFERENCE) | flag(!caller.is_empty(), HAS_CALLER),
+    ]);
+    put_length(records.len(), out);
+    encode_varint(first.position, out);
+    encode_varint(first.timestamp_ms.cast_unsigned(), out);
+    if reference != 0 {
+        encode_varint(reference, out);
+    }
+    out.extend_from_slice(&caller);
+    let mut writer = Writer { first_position: first.position, ..Writer::default() };
+    for record in records {
+        writer.record(record, out);
+    }
+}
+
+fn flag(is_set: bool, flag: u8) -> u8 {
+    if is_set { flag } else { 0 }
+}
+
+#[inline]
+fn put_length(length: usize, out: &mut Vec<u8>) {
+    put_number(length as u64, out);
+}
+
+#[inline]
+fn put_number(number: u64, out: &mut Vec<u8>) {
+    match u8::try_from(number) {
+        Ok(byte @ ..0x80) => out.push(byte),
+        _ => encode_varint(number, out),
+    }
+}
+
+/// What the records of an entry have said so far.
+#[derive(Default)]
+struct Writer<'a> {
+    first_position: u64,
+    key: Key,
+    source_position: u64,
+    /// The variables of the first record, and their offset in its protobuf.
+    document: (&'a [u8], usize),
+    element: Previous<'a, ProcessInstanceRecord>,
+    variable: Previous<'a, VariableRecord>,
+}
+
+/// The previous value of a type.
+#[derive(Default)]
+struct Previous<'a, T> {
+    value: Option<&'a T>,
+    encoded: Vec<u8>,
+}
+
+impl<'a, T: Message> Previous<'a, T> {
+    /// Writes the delta to `changed`, or `None` for the same value again.
+    fn delta(&mut self, changed: Option<&T>, out: &mut Vec<u8>) {
+        let before = self.encoded.len();
+        let mut shared = before;
+        if let Some(value) = changed {
+            self.encoded.reserve(ELEMENT_BYTES);
+            value.encode_raw(&mut self.encoded);
+            let (old, new) = self.encoded.split_at(before);
+            shared = old.iter().zip(new).take_while(|(old, new)| old == new).count();
+            self.encoded.drain(..before);
+        }
+        let rest = self.encoded.get(shared..).unwrap_or_default();
+        put_length(shared, out);
+        put_length(rest.len(), out);
+        out.extend_from_slice(rest);
+    }
+}
+
+impl<'a> Writer<'a> {
+    fn record(&mut self, record: &'a Record, out: &mut Vec<u8>) {
+        let has_source = record.source_position != self.source_position;
+        let flags = flag(record.rejection.is_some(), HAS_REJECTION) | flag(has_source, HAS_SOURCE);
+        let payload = &record.payload;
+        out.extend([
+            record.record_type as u8 | flags,
+            payload.value_type() as u8,
+            payload.intent_number(),
+        ]);
+        let step = record.key.wrapping_sub(self.key).cast_signed();
+        put_number(((step << 1) ^ (step >> 63)).cast_unsigned(), out);
+        (self.key, self.source_position) = (record.key, record.source_position);
+        if has_source {
+            let index = record.source_position.saturating_sub(self.first_position);
+            put_number(if record.source_position == 0 { 0 } else { index + 1 }, out);
+        }
+        if let Some(rejection) = &record.rejection {
+            encode_rejection(rejection, out);
+        }
+        match payload {
+            Payload::ProcessInstance(_, value) => {
+                let is_same =
+                    self.element.value.replace(value).is_some_and(|it| is_same_element(it, value));
+                self.element.delta((!is_same).then_some(value), out);
+            }
+            Payload::Variable(_, value) => self.variable(value, out),
+            _ => {
+                put_length(payload.encoded_len(), out);
+                let start = out.len();
+                payload.encode_value(out);
+                if record.position == self.first_position {
+                    let (document, value) =
+                        (payload.variables(), out.get(start..).unwrap_or_default());
+                    self.document =
+                        field_offset(value, document).map(|at| (document, at)).unwrap_or_default();
+                }
+            }
+        }
+    }
+
+    fn variable(&mut self, variable: &'a VariableRecord, out: &mut Vec<u8>) {
+        let previous = self.variable.value.replace(variable);
+        let owner = previous.is_none_or(|it| !has_same_owner(it, variable)).then(|| {
+            VariableRecord { name: String::new(), value: Bytes::new(), ..variable.clone() }
+        });
+        self.variable.delta(owner.as_ref(), out);
+        put_length(variable.name.len(), out);
+        out.extend_from_slice(variable.name.as_bytes());
+        put_length(variable.value.len(), out);
+        // The engine slices a command's document without copying it, so the addresses tell.
+        let (document, offset) = self.document;
+        let within = variable.value.as_ptr().addr().checked_sub(document.as_ptr().addr());
+        match within
+            .filter(|at| !variable.value.is_empty() && at + variable.value.len() <= document.len())
+        {
+            Some(at) => put_length(offset + at + 1, out),
+            None => {
+                out.push(0);
+                out.extend_from_slice(&variable.value);
+            }
+        }
+    }
+}
+
+/// Whether two variables differ in name and value at most.
+fn has_same_owner(one: &VariableRecord, other: &VariableRecord) -> bool {
+    let VariableRecord {
+        name: _,
+        value: _,
+        scope_key,
+        process_instance_key,
+        process_definition_key,
+        root_process_instance_key,
+        bpmn_process_id,
+        tenant_id,
+    } = one;
+    *scope_key == other.scope_key
+        && *process_instance_key == other.process_instance_key
+        && *process_definition_key == other.process_definition_key
+        && *root_process_instance_key == other.root_process_instance_key
+        && is_same_text(bpmn_process_id, &other.bpmn_process_id)
+        && is_same_text(tenant_id, &other.tenant_id)
+}
+
+/// `==`, with [`is_same_text`].
+fn is_same_element(one: &ProcessInstanceRecord, other: &ProcessInstanceRecord) -> bool {
+    macro_rules! compare {
+        ($($text:ident),*; $($field:ident),*) => {{
+            let ProcessInstanceRecord { $($text,)* $($field,)* } = one;
+            $(is_same_text($text, &other.$text) &&)* $(*$field == other.$field)&&*
+        }};
+    }
+    compare!(
+        element_id, bpmn_process_id, tenant_id, business_id, join_element_id;
+        version, process_definition_key, process_instance_key, flow_scope_key, element_type, event_type,
+        parent_process_instance_key, parent_element_instance_key, tags, call_depth, tokens_taken,
+        root_process_instance_key, loop_counter, path
+    )
+}
+
+/// `==` calls `memcmp` even for empty strings, whose dangling pointers cost over 100 ns on CPUs with AVX-512.
+fn is_same_text(one: &str, other: &str) -> bool {
+    one.len() == other.len() && (one.is_empty() || one == other)
+}
+
+/// Where a field with this content begins in a protobuf message.
+fn field_offset(message: &[u8], content: &[u8]) -> Option<usize> {
+    let mut rest = message;
+    while !content.is_empty() && !rest.is_empty() {
+        let (tag, wire_type) = decode_key(&mut rest).ok()?;
+        if wire_type != WireType::LengthDelimited {
+            skip_field(wire_type, tag, &mut rest, DecodeContext::default()).ok()?;
+            continue;
+        }
+        let length = usize::try_from(decode_varint(&mut rest).ok()?).ok()?;
+        let (field, behind) = rest.split_at_checked(length)?;
+        if field == content {
+            return Some(message.len() - rest.len());
+        }
+        rest = behind;
+    }
+    None
+}
+
+pub(super) fn decode_header(bytes: &mut Bytes) -> Result<Header, DecodeError> {
+    need(bytes, 2, "the header of an entry")?;
+    bytes.advance(1);
+    let flags = bytes.get_u8();
+    if flags > HAS_REFERENCE | HAS_CALLER {
+        return Err(DecodeError::Unknown(format!("entry flags {flags}")));
+    }
+    let count = u16::try_from(decode_varint(bytes)?).map_err(|_| out_of_range("a record count"))?;
+    let first_position = decode_varint(bytes)?;
+    first_position.checked_add(count.into()).ok_or_else(|| out_of_range("a position"))?;
+    Ok(Header {
+        is_compact: true,
+        count,
+        first_position,
+        timestamp_ms: decode_varint(bytes)?.cast_signed(),
+        operation_reference: if flags & HAS_REFERENCE == 0 { 0 } else { decode_varint(bytes)? },
+        caller: if flags & HAS_CALLER == 0 {
+            crate::Caller::default()
+        } else {
+            decode_caller(bytes)?
+        },
+    })
+}
+
+#[cold]
+fn out_of_range(what: &str) -> DecodeError {
+    DecodeError::Malformed(format!("{what} is out of range"))
+}
+
+#[inline]
+fn take_number(bytes: &mut &[u8]) -> Result<u64, DecodeError> {
+    if let Some((byte @ ..0x80, rest)) = bytes.split_first() {
+        *bytes = rest;
+        return Ok(u64::from(*byte));
+    }
+    Ok(decode_varint(bytes)?)
+}
+
+#[inline]
+fn take_length(bytes: &mut &[u8]) -> Result<usize, DecodeError> {
+    let length = u32::try_from(take_number(bytes)?).map_err(|_| out_of_range("a length"))?;
+    Ok(length as usize)
+}
+
+#[inline]
+fn take_bytes<'a>(bytes: &mut &'a [u8]) -> Result<&'a [u8], DecodeError> {
+    let length = take_length(bytes)?;
+    bytes
+        .split_off(..length)
+        .ok_or_else(|| DecodeError::Malformed("a value is truncated".to_owned()))
+}
+
+/// Applies a delta, and returns whether it has changed the value.
+fn apply_delta(value: &mut Vec<u8>, bytes: &mut &[u8]) -> Result<bool, DecodeError> {
+    let (shared, rest) = (take_length(bytes)?, take_bytes(bytes)?);
+    need(value, shared, "a previous value")?;
+    let is_changed = shared < value.len() || !rest.is_empty();
+    value.truncate(shared);
+    value.extend_from_slice(rest);
+    Ok(is_changed)
+}
+
+/// What the records of an entry have said so far. Records that nobody wants pass through it too.
+#[derive(Default)]
+pub(super) struct Reader {
+    key: Key,
+    source_position: u64,
+    /// The protobuf of the first record; `None` before it.
+    first: Option<Bytes>,
+    element: Vec<u8>,
+    owner: Vec<u8>,
+    /// `owner`, once somebody has wanted it.
+    decoded_owner: Option<VariableRecord>,
+    /// Name and value of the current variable; the value only if it lies in `first`.
+    name: Vec<u8>,
+    place: Option<std::ops::Range<usize>>,
+}
+
+impl Reader {
+    pub(super) fn begin_entry(&mut self) {
+        (self.key, self.source_position, self.first, self.decoded_owner) = (0, 0, None, None);
+        self.element.clear();
+        self.owner.clear();
+    }
+
+    /// Reads a record up to the bytes that [`Reader::payload`] takes.
+    pub(super) fn next(
+        &mut self,
+        bytes: &mut Bytes,
+        first_position: u64,
+    ) -> Result<RecordHeader, DecodeError> {
+        let Some((&[flags, value_type, intent], mut rest)) = bytes.split_first_chunk() else {
+            return Err(DecodeError::Malformed("the header of a record is truncated".to_owned()));
+        };
+        if flags > RECORD_TYPE | HAS_REJECTION | HAS_SOURCE {
+            return Err(DecodeError::Unknown(format!("record flags {flags}")));
+        }
+        let step = take_number(&mut rest)?;
+        self.key = self.key.wrapping_add((step >> 1) ^ (step & 1).wrapping_neg());
+        if flags & HAS_SOURCE != 0 {
+            let index = take_number(&mut rest)?.checked_sub(1);
+            self.source_position = index.map_or(0, |index| first_position.saturating_add(index));
+        }
+        let mut rejection = None;
+        if flags & HAS_REJECTION != 0 {
+            bytes.advance(bytes.len() - rest.len());
+            rejection = Some(decode_rejection(bytes)?);
+            rest = bytes;
+        }
+        let length = match value_type {
+            ELEMENT => apply_delta(&mut self.element, &mut rest).map(|_| 0)?,
+            VARIABLE => self.variable(&mut rest)?,
+            _ => take_length(&mut rest)?,
+        };
+        bytes.advance(bytes.len() - rest.len());
+        need(bytes, length, "a value")?;
+        self.first.get_or_insert_with(|| bytes.slice(..length));
+        let (record_type, key, source_position) =
+            (record_type(flags & RECORD_TYPE)?, self.key, self.source_position);
+        Ok(RecordHeader {
+            length,
+            value_type,
+            intent,
+            record_type,
+            key,
+            source_position,
+            rejection,
+        })
+    }
+
+    /// Returns the length of the value that follows.
+    fn variable(&mut self, bytes: &mut &[u8]) -> Result<usize, DecodeError> {
+        if apply_delta(&mut self.owner, bytes)? {
+            self.decoded_owner = None;
+        }
+        take_bytes(bytes)?.clone_into(&mut self.name);
+        let (length, place) = (take_length(bytes)?, take_length(bytes)?);
+        self.place = place.checked_sub(1).map(|start| start..start.saturating_add(length));
+        let Some(place) = &self.place else { return Ok(length) };
+        need(self.first.as_deref().unwrap_or_default(), place.end, "the document of a variable")?;
+        Ok(0)
+    }
+
+    /// The payload of the current record; `None` if its value type or intent is unknown.
+    pub(super) fn payload(
+        &mut self,
+        value_type: u8,
+        intent: u8,
+        bytes: Bytes,
+    ) -> Result<Option<Payload>, DecodeError> {
+        match value_type {
+            ELEMENT => {
+                let value = ProcessInstanceRecord::decode(self.element.as_slice())?;
+                Ok(ProcessInstanceIntent::from_number(intent)
+                    .map(|it| Payload::ProcessInstance(it, value)))
+            }
+            VARIABLE => {
+                let mut value = match &self.decoded_owner {
+                    Some(owner) => owner.clone(),
+                    None => self
+                        .decoded_owner
+                        .insert(VariableRecord::decode(self.owner.as_slice())?)
+                        .clone(),
+                };
+                value.name = String::from_utf8(self.name.clone()).map_err(|_| {
+                    DecodeError::Malformed("the name of a variable is not UTF-8".to_owned())
+                })?;
+                value.value = match (self.place.take(), &self.first) {
+                    (Some(place), Some(first)) => first.slice(place),
+                    _ => bytes,
+                };
+                Ok(VariableIntent::from_number(intent).map(|it| Payload::Variable(it, value)))
+            }
+            _ => Ok(Payload::decode(value_type, intent, bytes)?),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests;

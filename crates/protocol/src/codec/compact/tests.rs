@@ -1,0 +1,148 @@
+use super::*;
+use crate::codec::{Unread, decode_entries, encode_entry, encode_entry_at, positions};
+use crate::{Caller, FeatureLevel, JobIntent, JobRecord, RecordType, Rejection, RejectionType};
+
+const KEY: Key = 2_251_799_813_685_249;
+
+/// A job's completion that sets two variables of its document and a computed one, with a rejected command inside.
+fn sample() -> Vec<Record> {
+    let document = Bytes::from_static(b"\x82\xa1a\xa5first\xa1b\xa6second");
+    let job = JobRecord {
+        job_type: "pay".to_owned(),
+        variables: document.clone(),
+        ..JobRecord::default()
+    };
+    let element = |intent, id: &str, tokens_taken| {
+        let (bpmn_process_id, element_id) = ("order".to_owned(), id.to_owned());
+        let value = ProcessInstanceRecord {
+            bpmn_process_id,
+            element_id,
+            tokens_taken,
+            ..Default::default()
+        };
+        Payload::ProcessInstance(intent, value)
+    };
+    let variable = |name: &str, value, scope_key| {
+        let (name, bpmn_process_id) = (name.to_owned(), "order".to_owned());
+        let value =
+            VariableRecord { name, value, scope_key, bpmn_process_id, ..Default::default() };
+        Payload::Variable(VariableIntent::Created, value)
+    };
+    let failure = Payload::Job(JobIntent::Fail, JobRecord::default());
+    let records = [
+        (RecordType::Command, KEY, 0, Payload::Job(JobIntent::Complete, job)),
+        (RecordType::Event, KEY - 1, 7, element(ProcessInstanceIntent::ElementCompleted, "pay", 0)),
+        (RecordType::Event, KEY + 1, 7, variable("a", document.slice(3..9), 5)),
+        (RecordType::Event, KEY + 2, 7, variable("b", document.slice(11..), 5)),
+        (RecordType::Event, KEY + 3, 7, variable("c", Bytes::from(vec![0xc3]), 6)),
+        (
+            RecordType::Event,
+            KEY + 4,
+            7,
+            element(ProcessInstanceIntent::ElementActivating, "ship", 1),
+        ),
+        (
+            RecordType::Event,
+            KEY + 4,
+            7,
+            element(ProcessInstanceIntent::ElementActivated, "ship", 0),
+        ),
+        (
+            RecordType::Event,
+            KEY + 4,
+            7,
+            element(ProcessInstanceIntent::ElementCompleting, "ship", 0),
+        ),
+        (RecordType::Command, u64::MAX, 0, failure.clone()),
+        (RecordType::Rejection, 0, 15, failure),
+    ];
+    let record = |((record_type, key, source_position, payload), position)| Record {
+        position,
+        source_position,
+        key,
+        timestamp_ms: 1_700_000_000_000,
+        record_type,
+        operation_reference: 42,
+        caller: Caller::named("alice"),
+        rejection: (record_type == RecordType::Rejection)
+            .then(|| Rejection::new(RejectionType::NotFound, "gone")),
+        payload,
+    };
+    records.into_iter().zip(7..).map(record).collect()
+}
+
+fn encoded(records: &[Record]) -> Vec<u8> {
+    let mut bytes = Vec::new();
+    encode_entry_at(FeatureLevel::V2, records, &mut bytes);
+    bytes
+}
+
+#[test]
+fn entries_of_all_versions_read_back_from_one_batch() {
+    let anonymous =
+        |it| Record { caller: Caller::default(), operation_reference: 0, timestamp_ms: -1, ..it };
+    let plain: Vec<_> = sample().into_iter().map(anonymous).collect();
+    let mut bytes = encoded(&sample());
+    encode_entry(&sample(), &mut bytes);
+    bytes.extend(encoded(&plain));
+    assert_eq!(positions(&bytes.clone().into()), Ok(Some((7, 16))));
+    assert_eq!(decode_entries(bytes.into()).unwrap(), [sample(), sample(), plain].concat());
+}
+
+#[test]
+fn an_entry_may_begin_with_any_record() {
+    for first in 0..8 {
+        let records: Vec<_> = sample()[first..8]
+            .iter()
+            .map(|it| Record { source_position: 0, ..it.clone() })
+            .collect();
+        assert_eq!(decode_entries(encoded(&records).into()).unwrap(), records, "{first}");
+    }
+}
+
+#[test]
+fn level_1_keeps_the_layout_of_its_releases() {
+    let (mut at_level, mut fixed) = (Vec::new(), Vec::new());
+    encode_entry_at(FeatureLevel::V1, &sample(), &mut at_level);
+    encode_entry(&sample(), &mut fixed);
+    assert_eq!(at_level, fixed);
+}
+
+#[test]
+fn a_record_is_the_same_whichever_records_are_skipped() {
+    for record in sample() {
+        let mut unread = Unread::of(encoded(&sample()).into());
+        assert_eq!(unread.next(|it| it.position == record.position).unwrap(), Some(record));
+    }
+}
+
+#[test]
+fn the_values_of_a_command_are_written_once() {
+    let bytes = encoded(&sample());
+    assert_eq!(bytes.windows(6).filter(|it| it == b"second").count(), 1);
+}
+
+#[test]
+fn every_cut_is_an_error_and_no_damage_panics() {
+    let bytes = encoded(&sample());
+    for at in 1..bytes.len() {
+        assert!(decode_entries(Bytes::copy_from_slice(&bytes[..at])).is_err(), "{at}");
+        for byte in 0..=u8::MAX {
+            let mut damaged = bytes.clone();
+            damaged[at] = byte;
+            drop(decode_entries(damaged.into()));
+        }
+    }
+}
+
+#[test]
+fn the_layout_is_pinned() {
+    let hex: String = encoded(&sample()).iter().map(|byte| format!("{byte:02x}")).collect();
+    assert_eq!(
+        hex,
+        "03030a0780d095ffbc312a07000a05616c6963650100018280808080808008190a037061797a1282a161a56669727374a162\
+         a67365636f6e640805050101000c0a056f726465722a0370617900110004000918053a056f726465720161060b0011000209\
+         0001620713001100020108063a056f7264657201630100c300050202080704736869707801000503000d00000504000d0009\
+         00058b8080808080800800000e000502090104000000676f6e6500"
+    );
+}
