@@ -1,5 +1,7 @@
 //! Variable documents: MessagePack maps as raw bytes, taken apart without decoding their values.
 
+use std::ops::Range;
+
 use bytes::Bytes;
 use skep_feel::msgpack::{self, Head};
 use skep_protocol::limits::{NAME_BYTES_MAX, VARIABLES_MAX};
@@ -9,17 +11,28 @@ pub(crate) const DEPTH_MAX: u16 = 200;
 
 /// Name and value of each entry, in order; `None` when the bytes are not one map with text keys.
 pub(crate) fn entries(document: &Bytes) -> Option<Vec<(String, Bytes)>> {
+    let count = map(document).map_or(0, |(count, _)| count);
+    let mut entries = Vec::with_capacity(count.min(1024));
+    each(document, |name, value| entries.push((name.to_owned(), document.slice(value))))?;
+    Some(entries)
+}
+
+/// Whether [`entries`] takes the bytes apart.
+pub(crate) fn is_valid(document: &[u8]) -> bool {
+    each(document, |_, _| {}).is_some()
+}
+
+fn each(document: &[u8], mut visit: impl FnMut(&str, Range<usize>)) -> Option<()> {
     if document.is_empty() {
-        return Some(Vec::new());
+        return Some(());
     }
     let (count, mut at) = map(document)?;
-    let mut entries = Vec::with_capacity(count.min(1024));
     for _ in 0..count {
         let (name, start) = msgpack::key(document, at).ok()?;
         at = msgpack::skip_within(document, start, DEPTH_MAX).ok()?;
-        entries.push((name.to_owned(), document.slice(start..at)));
+        visit(name, start..at);
     }
-    (at == document.len()).then_some(entries)
+    (at == document.len()).then_some(())
 }
 
 /// Why variables that somebody sent are refused, if they are: each is a record and a row of the state.
@@ -31,6 +44,9 @@ pub(crate) fn refusal(document: &[u8]) -> Option<String> {
         return Some(format!(
             "Expected at most {VARIABLES_MAX} variables at once, but there are {count}. Put them into one object or list"
         ));
+    }
+    if document.len() <= NAME_BYTES_MAX {
+        return None;
     }
     for _ in 0..count {
         let (name, value) = msgpack::key(document, at).ok()?;
@@ -71,6 +87,34 @@ pub(crate) fn build<N: AsRef<str>, V: AsRef<[u8]>>(entries: &[(N, V)]) -> Bytes 
         out.extend_from_slice(value.as_ref());
     }
     out.into()
+}
+
+/// Builds a document whose size is not known in advance.
+pub(crate) struct Builder {
+    out: Vec<u8>,
+    count: usize,
+}
+
+impl Builder {
+    /// Bytes that most documents stay below.
+    const USUAL_BYTES: usize = 1024;
+
+    pub(crate) fn new() -> Self {
+        let mut out = Vec::with_capacity(Self::USUAL_BYTES);
+        out.push(0);
+        Self { out, count: 0 }
+    }
+
+    pub(crate) fn add(&mut self, name: &str, value: &[u8]) {
+        msgpack::write_text(name, &mut self.out);
+        self.out.extend_from_slice(value);
+        self.count += 1;
+    }
+
+    pub(crate) fn finish(mut self) -> Bytes {
+        msgpack::fill_map(0, self.count, &mut self.out);
+        self.out.into()
+    }
 }
 
 #[cfg(test)]

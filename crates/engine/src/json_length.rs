@@ -81,9 +81,7 @@ pub fn json_length(document: &[u8]) -> usize {
 
 /// Length of a text as a JSON string with its quotes, in bytes.
 fn text_length(text: &[u8]) -> usize {
-    let is_plain = |byte: &u8| *byte >= 0x20 && *byte != b'"' && *byte != b'\\';
-    let escapes = text.iter().filter(|byte| !is_plain(byte)).count();
-    if escapes == 0 {
+    if msgpack::plain_length(text) == text.len() {
         return text.len() + 2;
     }
     let added = |byte: &u8| match byte {

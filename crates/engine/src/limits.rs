@@ -261,6 +261,12 @@ pub const START_TIMER_RETRY_MS: i64 = 60_000;
 /// Longest scope nesting that a variable look-up walks; models are far below, damage is not.
 pub const SCOPE_DEPTH_MAX: usize = 1_000;
 
+/// Variables of a document from which one scan of their scope is quicker than a lookup for each.
+pub(crate) const VARIABLES_SCANNED_MIN: usize = 8;
+
+/// The same for a checkpointed scope, where a scan may read a megabyte of other variables before it gives up.
+pub(crate) const STORED_VARIABLES_SCANNED_MIN: usize = 128;
+
 /// Largest variable document an element may be given at once, in bytes.
 pub const DOCUMENT_BYTES_MAX: usize = skep_protocol::limits::DOCUMENT_BYTES_MAX;
 

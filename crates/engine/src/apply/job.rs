@@ -137,8 +137,8 @@ fn move_deadline(state: &mut State, key: Key, deadline_ms: i64) {
 }
 
 /// What the worker has to show that activated a job: another one each time.
-pub(crate) fn lease_token(key: Key, activation: &JobBatchRecord) -> String {
-    format!("{key}-{}", activation.deadline_ms)
+pub(crate) fn lease_token(key: Key, deadline_ms: i64) -> String {
+    format!("{key}-{deadline_ms}")
 }
 
 pub(crate) fn apply_batch(state: &mut State, value: &JobBatchRecord) {
@@ -147,7 +147,7 @@ pub(crate) fn apply_batch(state: &mut State, value: &JobBatchRecord) {
             job.worker.clone_from(&value.worker);
             job.deadline_ms = value.deadline_ms;
             job.lease_token =
-                if value.with_lease { lease_token(*key, value) } else { String::new() };
+                if value.with_lease { lease_token(*key, value.deadline_ms) } else { String::new() };
         });
     }
 }

@@ -90,10 +90,17 @@ fn take_from(counter: &mut u32, taken: u32, what: &str, scope_key: Key) {
 
 fn activating(state: &mut State, key: Key, value: &ProcessInstanceRecord, now_ms: i64) {
     let instance = ElementInstance {
-        record: ProcessInstanceRecord { path: None, ..value.clone() },
+        record: ProcessInstanceRecord { path: None, ..value.clone() }.into(),
         lifecycle: Lifecycle::Activating as i32,
+        children_active: 0,
+        flows_active: 0,
+        job_key: NO_KEY,
+        called_instance_key: NO_KEY,
+        interrupted: false,
         started_ms: now_ms,
-        ..ElementInstance::default()
+        user_task_key: NO_KEY,
+        event_taken: false,
+        is_done: false,
     };
     state.element_instances.insert_new(key, instance);
     state.adjust_tokens(value, 1, if value.loop_counter > 0 { 0 } else { value.tokens_taken });
@@ -180,7 +187,7 @@ fn flow_deleted(state: &mut State, value: &ProcessInstanceRecord) {
 fn migrated(state: &mut State, key: Key, value: &ProcessInstanceRecord) {
     let before = state.element_instances.read(&key, |instance| instance.record.clone());
     let before = before.unwrap_or_default();
-    state.element_instances.update(&key, |instance| instance.record = value.clone());
+    state.element_instances.update(&key, |instance| instance.record = value.clone().into());
     if value.flow_scope_key != NO_KEY {
         return;
     }

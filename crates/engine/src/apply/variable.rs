@@ -1,28 +1,15 @@
 //! VARIABLE.
 
-use std::ops::ControlFlow;
-
 use skep_protocol::{Key, VariableRecord};
 
-use crate::state::{State, Variable};
+use crate::state::{Name, State, Variable};
 
 pub(crate) fn apply(state: &mut State, key: Key, value: &VariableRecord) {
     let variable = Variable { key, value: value.value.clone() };
-    state.variables.insert((value.scope_key, value.name.clone()), variable);
+    state.variables.insert((value.scope_key, Name::new(&value.name)), variable);
 }
 
 /// Variables live and die with their scope.
 pub(super) fn remove_scope(state: &mut State, scope_key: Key) {
-    let mut keys = Vec::new();
-    state.variables.scan(
-        &(scope_key, String::new()),
-        Some(&(scope_key + 1, String::new())),
-        &mut |key, _| {
-            keys.push(key.clone());
-            ControlFlow::Continue(())
-        },
-    );
-    for key in keys {
-        state.variables.remove(&key);
-    }
+    state.variables.remove_range(&(scope_key, Name::default()), &(scope_key + 1, Name::default()));
 }

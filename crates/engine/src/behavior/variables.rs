@@ -8,9 +8,9 @@ use skep_protocol::{ErrorType, Key, NO_KEY, Payload, VariableIntent, VariableRec
 
 use crate::context::Context;
 use crate::document::{self, DEPTH_MAX};
-use crate::limits::SCOPE_DEPTH_MAX;
+use crate::limits::{SCOPE_DEPTH_MAX, STORED_VARIABLES_SCANNED_MIN, VARIABLES_SCANNED_MIN};
 use crate::problem::{Outcome, Problem};
-use crate::state::{State, Variable};
+use crate::state::{Name, State, Variable};
 
 /// The scopes from `scope_key` up to the root of its process instance. A called process does not
 /// see its caller.
@@ -19,35 +19,35 @@ pub(crate) fn scopes(state: &State, scope_key: Key) -> Vec<Key> {
     let mut current = scope_key;
     while current != NO_KEY && scopes.len() < SCOPE_DEPTH_MAX {
         scopes.push(current);
-        current = state
-            .element_instances
-            .get(&current)
-            .map_or(NO_KEY, |instance| instance.record.flow_scope_key);
+        current =
+            state.element_instances.read(&current, |it| it.record.flow_scope_key).unwrap_or(NO_KEY);
     }
     scopes
 }
 
+/// A variable of exactly this scope.
+pub(crate) fn get(state: &State, scope_key: Key, name: &str) -> Option<Variable> {
+    state.variables.get(&(scope_key, Name::new(name)))
+}
+
 /// A variable as seen from a list of scopes, innermost first.
 pub(crate) fn find(state: &State, scopes: &[Key], name: &str) -> Option<Bytes> {
-    let name = name.to_owned();
-    scopes.iter().find_map(|scope| {
-        // Borrowing the name for a look-up would need a key type of its own; names are short.
-        state.variables.get(&(*scope, name.clone())).map(|variable| variable.value)
-    })
+    scopes.iter().find_map(|scope| get(state, *scope, name)).map(|variable| variable.value)
+}
+
+/// Visits the variables of one scope, by name.
+pub(crate) fn each_local(
+    state: &State,
+    scope_key: Key,
+    mut visit: impl FnMut(&Name, &Variable) -> ControlFlow<()>,
+) {
+    let (from, to) = ((scope_key, Name::default()), (scope_key.saturating_add(1), Name::default()));
+    state.variables.scan(&from, Some(&to), &mut |(_, name), variable| visit(name, variable));
 }
 
 /// The variables of one scope, by name.
 pub(crate) fn local(state: &State, scope_key: Key) -> Vec<(String, Bytes)> {
-    let mut variables = Vec::new();
-    state.variables.scan(
-        &(scope_key, String::new()),
-        Some(&(scope_key + 1, String::new())),
-        &mut |(_, name), variable| {
-            variables.push((name.clone(), variable.value.clone()));
-            ControlFlow::Continue(())
-        },
-    );
-    variables
+    all(state, &[scope_key])
 }
 
 /// Everything visible from a scope as one document; only the named ones when names are given.
@@ -63,6 +63,11 @@ pub(crate) fn visible_behind(
     names: &[String],
 ) -> Bytes {
     let scopes = scopes(state, scope_key);
+    if names.is_empty() && in_front.is_empty() {
+        let mut document = document::Builder::new();
+        each_visible(state, &scopes, |name, value| document.add(name, value));
+        return document.finish();
+    }
     let mut variables =
         if names.is_empty() { all(state, &scopes) } else { named(state, &scopes, names) };
     for (name, value) in document::entries(in_front).unwrap_or_default() {
@@ -79,7 +84,7 @@ fn named(state: &State, scopes: &[Key], names: &[String]) -> Vec<(String, Bytes)
     let mut found = Vec::new();
     let mut missing: BTreeSet<&String> = names.iter().collect();
     for scope in scopes {
-        missing.retain(|name| match state.variables.get(&(*scope, (*name).clone())) {
+        missing.retain(|name| match get(state, *scope, name) {
             Some(variable) => {
                 found.push(((*name).clone(), variable.value));
                 false
@@ -92,18 +97,28 @@ fn named(state: &State, scopes: &[Key], names: &[String]) -> Vec<(String, Bytes)
 
 /// The variables of all these scopes, innermost first; an inner one hides those outside.
 pub(crate) fn all(state: &State, scopes: &[Key]) -> Vec<(String, Bytes)> {
-    // What each scope adds, sorted by name.
-    let mut seen: Vec<Vec<(String, Bytes)>> = Vec::new();
-    for scope in scopes {
-        let mut variables = local(state, *scope);
-        variables.retain(|(name, _)| {
-            !seen.iter().any(|inner| inner.binary_search_by(|(other, _)| other.cmp(name)).is_ok())
+    let mut variables = Vec::new();
+    each_visible(state, scopes, |name, value| variables.push((name.to_owned(), value.clone())));
+    variables
+}
+
+fn each_visible(state: &State, scopes: &[Key], mut visit: impl FnMut(&str, &Bytes)) {
+    let Some((outermost, inner)) = scopes.split_last() else { return };
+    let mut seen = BTreeSet::new();
+    for scope in inner {
+        each_local(state, *scope, |name, variable| {
+            if seen.insert(name.clone()) {
+                visit(name, &variable.value);
+            }
+            ControlFlow::Continue(())
         });
-        if !variables.is_empty() {
-            seen.push(variables);
-        }
     }
-    seen.into_iter().flatten().collect()
+    each_local(state, *outermost, |name, variable| {
+        if !seen.contains(name) {
+            visit(name, &variable.value);
+        }
+        ControlFlow::Continue(())
+    });
 }
 
 /// Takes a document apart, or says why not.
@@ -151,15 +166,52 @@ impl Scope {
 /// Whether a scope has variables of its own; most have none, and then there is nothing to look up.
 fn has_local(state: &State, scope_key: Key) -> bool {
     let mut found = false;
-    state.variables.scan(
-        &(scope_key, String::new()),
-        Some(&(scope_key + 1, String::new())),
-        &mut |_, _| {
-            found = true;
-            ControlFlow::Break(())
-        },
-    );
+    each_local(state, scope_key, |_, _| {
+        found = true;
+        ControlFlow::Break(())
+    });
     found
+}
+
+/// The variable of a scope for each entry, from one scan. `None` where a lookup for each is better: for few entries, a scope
+/// with many or large other variables, or a name that occurs twice.
+fn scan_for(
+    state: &State,
+    scope_key: Key,
+    entries: &[(String, Bytes)],
+) -> Option<Vec<Option<Variable>>> {
+    let is_in_memory = || state.variables.is_above_backing(&(scope_key, Name::default()));
+    if entries.len() < VARIABLES_SCANNED_MIN
+        || (entries.len() < STORED_VARIABLES_SCANNED_MIN && !is_in_memory())
+    {
+        return None;
+    }
+    let mut wanted: Vec<(Name, usize)> =
+        entries.iter().map(|(name, _)| Name::new(name)).zip(0..).collect();
+    wanted.sort_unstable();
+    if !wanted.is_sorted_by(|one, next| one.0 < next.0) {
+        return None;
+    }
+    let mut found = vec![None; entries.len()];
+    let (mut wanted, mut visited) = (wanted.iter().peekable(), 0);
+    let visited_max = 2 * entries.len();
+    each_local(state, scope_key, |name, variable| {
+        while let Some((other, index)) = wanted.next_if(|(other, _)| other <= name) {
+            if other >= name
+                && let Some(place) = found.get_mut(*index)
+            {
+                *place = Some(variable.clone());
+            }
+        }
+        // Reading a kilobyte of the store costs about as much as a lookup.
+        visited += 1 + variable.value.len() / 1_024;
+        if visited > visited_max || wanted.peek().is_none() {
+            ControlFlow::Break(())
+        } else {
+            ControlFlow::Continue(())
+        }
+    });
+    (visited <= visited_max).then_some(found)
 }
 
 impl Context<'_> {
@@ -169,8 +221,12 @@ impl Context<'_> {
             return;
         }
         let scope = Scope::new(&self.state, scope_key);
+        let mut scanned = scan_for(&self.state, scope_key, &entries).map(Vec::into_iter);
         for (name, value) in entries {
-            let existing = self.state.variables.get(&(scope_key, name.clone()));
+            let existing = match &mut scanned {
+                Some(scanned) => scanned.next().flatten(),
+                None => get(&self.state, scope_key, &name),
+            };
             self.write_variable(&scope, name, value, existing);
         }
         self.variables_updated();
@@ -199,9 +255,8 @@ impl Context<'_> {
             bpmn_process_id: scope.bpmn_process_id.clone(),
             tenant_id: scope.tenant_id.clone(),
         };
-        let (scope_key, name) = (record.scope_key, record.name.clone());
+        self.variable_changed(scope.key, &record.name, intent == VariableIntent::Created);
         self.event(key, Payload::Variable(intent, record));
-        self.variable_changed(scope_key, &name, intent == VariableIntent::Created);
     }
 
     /// Merges a document outward: each entry goes to the first scope that has the name, be it with the same
@@ -220,7 +275,7 @@ impl Context<'_> {
             let scope = Scope::new(&self.state, *scope_key);
             let mut rest = Vec::with_capacity(entries.len());
             for (name, value) in entries {
-                match self.state.variables.get(&(*scope_key, name.clone())) {
+                match get(&self.state, *scope_key, &name) {
                     Some(variable) => {
                         self.write_variable(&scope, name, value, Some(variable));
                     }
@@ -236,5 +291,39 @@ impl Context<'_> {
         }
         self.set_local_all(*root, entries);
         self.variables_updated();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::state::{Backing, NoBacking};
+
+    fn scanned(stored: impl Iterator<Item = u64>, wanted: &[u64]) -> Option<Vec<Option<Key>>> {
+        let backing: std::sync::Arc<dyn Backing> = std::sync::Arc::new(NoBacking);
+        let mut state = State::new(&backing).unwrap();
+        for key in stored {
+            for scope in [6, 7, 8] {
+                let variable = Variable { key: key * scope, value: Bytes::new() };
+                state.variables.insert((scope, Name::new(&format!("v{key}"))), variable);
+            }
+        }
+        let entries: Vec<_> = wanted.iter().map(|key| (format!("v{key}"), Bytes::new())).collect();
+        Some(
+            scan_for(&state, 7, &entries)?
+                .iter()
+                .map(|it| it.as_ref().map(|it| it.key / 7))
+                .collect(),
+        )
+    }
+
+    #[test]
+    fn a_scan_finds_what_lookups_would_or_leaves_it_to_them() {
+        let wanted = [9, 2, 30, 4, 10, 1, 7, 99];
+        let even = wanted.map(|key| Some(key).filter(|key| key % 2 == 0 && *key < 20));
+        assert_eq!(scanned((0..20).step_by(2), &wanted), Some(even.to_vec()));
+        assert_eq!(scanned(0..0, &wanted), Some(vec![None; 8]));
+        assert_eq!(scanned(0..100, &wanted), None, "too many others");
+        assert_eq!(scanned(0..3, &[9, 2, 30, 4, 10, 1, 7, 2]), None, "a name twice");
     }
 }

@@ -24,7 +24,7 @@ pub(super) fn assign(
         let reason = format!("{expected}, but no such process instance is active");
         return context.reject(command, RejectionType::NotFound, reason);
     };
-    let record = instance.record;
+    let record = instance.record.into_owned();
     if record.parent_process_instance_key != NO_KEY {
         let root = context.state.root_process_instance_key(key);
         let reason = format!(

@@ -26,7 +26,7 @@ pub(super) fn create(
         Ok(definition) => definition,
         Err(rejection) => return context.reject(command, rejection.kind, rejection.reason),
     };
-    let fingerprint = fingerprint(value);
+    let fingerprint = if command.operation_reference == 0 { 0 } else { fingerprint(value) };
     let before = created_before(context, &definition, fingerprint);
     #[cfg(feature = "mutation")]
     let before = before.filter(|_| !crate::mutation::is("creation is made again"));
@@ -54,7 +54,7 @@ pub(super) fn create(
     };
     let process_instance_key = context.next_key();
     let mut created = created_record(value, &definition, process_instance_key);
-    created.request_fingerprint = if command.operation_reference == 0 { 0 } else { fingerprint };
+    created.request_fingerprint = fingerprint;
     context.event(
         process_instance_key,
         Payload::ProcessInstanceCreation(ProcessInstanceCreationIntent::Created, created.clone()),
@@ -76,28 +76,30 @@ fn find_definition(
     value: &ProcessInstanceCreationRecord,
 ) -> Result<Arc<Definition>, Rejection> {
     let id = &value.bpmn_process_id;
-    let name = TenantName::new(&value.tenant_id, id);
-    let (key, missing) = if !id.is_empty() && value.version >= 0 {
-        let version = value.version.unsigned_abs();
-        let missing = format!(
-            "Expected to find process definition with process ID '{id}' and version '{version}', but none found"
-        );
-        (context.state.process_versions.get(&(name, version)), missing)
-    } else if !id.is_empty() {
-        let missing =
-            format!("Expected to find process definition with process ID '{id}', but none found");
-        (context.latest_definition_key(&name), missing)
-    } else if value.process_definition_key != NO_KEY {
-        let key = value.process_definition_key;
-        let missing =
-            format!("Expected to find process definition with key '{key}', but none found");
-        (context.deployed_definition(&value.tenant_id, key).map(|_| key), missing)
+    let (name, version) =
+        (|| TenantName::new(&value.tenant_id, id), u32::try_from(value.version).ok());
+    let key = value.process_definition_key;
+    let found = if !id.is_empty() {
+        let key = match version {
+            Some(version) => context.state.process_versions.get(&(name(), version)),
+            None => context.latest_definition_key(&name()),
+        };
+        key.and_then(|key| context.definition(key))
+    } else if key != NO_KEY {
+        context.deployed_definition(&value.tenant_id, key)
     } else {
         let reason = "Expected at least a bpmnProcessId or a key greater than -1, but none given";
         return Err(Rejection::new(RejectionType::InvalidArgument, reason));
     };
-    key.and_then(|key| context.definition(key))
-        .ok_or_else(|| Rejection::new(RejectionType::NotFound, missing))
+    found.ok_or_else(|| {
+        let wanted = match version {
+            _ if id.is_empty() => format!("key '{key}'"),
+            Some(version) => format!("process ID '{id}' and version '{version}'"),
+            None => format!("process ID '{id}'"),
+        };
+        let reason = format!("Expected to find process definition with {wanted}, but none found");
+        Rejection::new(RejectionType::NotFound, reason)
+    })
 }
 
 fn check(

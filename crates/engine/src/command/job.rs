@@ -42,7 +42,7 @@ pub(super) fn process(
             format!("Expected to {verb} {what} with key '{key}', but no such job was found");
         return context.reject(command, RejectionType::NotFound, reason);
     };
-    if document::entries(&value.variables).is_none() {
+    if !document::is_valid(&value.variables) {
         let reason = format!(
             "Expected to {verb} job with key '{key}', but its variables are not one MessagePack map"
         );

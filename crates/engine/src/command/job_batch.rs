@@ -131,9 +131,8 @@ fn collect(
         let mut record = job.record;
         record.worker.clone_from(&value.worker);
         record.deadline_ms = batch.deadline_ms;
-        let activation = JobBatchRecord { deadline_ms: batch.deadline_ms, ..value.clone() };
         record.lease_token =
-            if value.with_lease { lease_token(key, &activation) } else { String::new() };
+            if value.with_lease { lease_token(key, batch.deadline_ms) } else { String::new() };
         batch.jobs.push(ActivatedJob { key, job: record, variables, user_task });
     }
     batch

@@ -180,24 +180,6 @@ fn admit(context: &mut Context<'_>, command: &Command) -> Result<(), Rejection> 
         return Err(Rejection::new(RejectionType::InvalidState, reason));
     }
     authorization::authorize(context, command)?;
-    let refusal = document::refusal(variables_of_client(&command.payload));
+    let refusal = document::refusal(command.payload.variables());
     refusal.map_or(Ok(()), |reason| Err(Rejection::new(RejectionType::InvalidArgument, reason)))
-}
-
-/// The variables that a client sent with its command.
-fn variables_of_client(payload: &Payload) -> &[u8] {
-    match payload {
-        Payload::ProcessInstanceCreation(_, value) => &value.variables,
-        Payload::Job(_, value) => &value.variables,
-        Payload::UserTask(_, value) => &value.variables,
-        Payload::VariableDocument(_, value) => &value.variables,
-        Payload::Message(_, value) => &value.variables,
-        Payload::MessageCorrelation(_, value) => &value.variables,
-        Payload::Signal(_, value) => &value.variables,
-        Payload::ConditionalEvaluation(_, value) => &value.variables,
-        Payload::DecisionEvaluation(_, value) => &value.variables,
-        Payload::Incident(_, value) => &value.variables,
-        Payload::BatchOperationCreation(_, value) => &value.variables,
-        _ => &[],
-    }
 }

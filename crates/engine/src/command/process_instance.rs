@@ -16,7 +16,10 @@ pub(super) fn cancel(context: &mut Context<'_>, command: &Command) {
         if let Some(instance) = terminating
             && context.end_stuck_user_tasks(key)
         {
-            let payload = Payload::ProcessInstance(ProcessInstanceIntent::Cancel, instance.record);
+            let payload = Payload::ProcessInstance(
+                ProcessInstanceIntent::Cancel,
+                instance.record.into_owned(),
+            );
             return context.respond_accepted(key, payload);
         }
         let reason = format!(
@@ -35,6 +38,6 @@ pub(super) fn cancel(context: &mut Context<'_>, command: &Command) {
     context.step(Step::Terminate { key });
     context.respond_accepted(
         key,
-        Payload::ProcessInstance(ProcessInstanceIntent::Cancel, instance.record),
+        Payload::ProcessInstance(ProcessInstanceIntent::Cancel, instance.record.into_owned()),
     );
 }

@@ -39,7 +39,7 @@ pub(super) fn change(context: &mut Context<'_>, command: &Command, intent: Proce
     };
     let done =
         if suspends { ProcessInstanceIntent::Suspended } else { ProcessInstanceIntent::Resumed };
-    let payload = Payload::ProcessInstance(done, instance.record);
+    let payload = Payload::ProcessInstance(done, instance.record.into_owned());
     context.event(key, payload.clone());
     context.respond_accepted(key, payload);
     if !suspends {

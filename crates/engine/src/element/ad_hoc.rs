@@ -72,7 +72,7 @@ impl Context<'_> {
 
     /// A worker chooses from the elements that there are since a migration.
     pub(crate) fn renew_choice(&mut self, current: &Current) {
-        let knows = self.state.variables.contains(&(current.key, ELEMENTS.to_owned()));
+        let knows = variables::get(&self.state, current.key, ELEMENTS).is_some();
         if knows && let Ok(ad_hoc) = model(current) {
             self.set_local_all(current.key, vec![(ELEMENTS.to_owned(), elements(current, ad_hoc))]);
         }
@@ -104,12 +104,11 @@ impl Context<'_> {
             return self.activate_inside(current, index, seen);
         };
         // Variables that would overwrite those of an earlier element are local to this one.
-        let is_taken = |(name, _): &(String, Bytes)| {
-            self.state.variables.contains(&(shared.key, name.clone()))
-        };
+        let is_taken =
+            |(name, _): &(String, Bytes)| variables::get(&self.state, shared.key, name).is_some();
         let (own, common) = seen.into_iter().partition(is_taken);
         self.set_local_all(shared.key, common);
-        let around = (shared.key, &shared.instance.record);
+        let around = (shared.key, &*shared.instance.record);
         let key = self.write_activating(&current.definition, index, around, 0, 0);
         self.set_local_all(key, own);
         self.path.enter();
@@ -127,7 +126,7 @@ impl Context<'_> {
         if !self.scope_runs(current.key) {
             return;
         }
-        let around = &current.instance.record;
+        let around = &*current.instance.record;
         let record = ProcessInstanceRecord {
             element_id: format!("{}{AD_HOC_PATH}", current.element().id),
             element_type: ElementType::AdHocSubProcessInnerInstance as i32,
@@ -224,7 +223,7 @@ impl Context<'_> {
     ) -> Outcome<(String, Bytes)> {
         let value = self.evaluate(&output.element, path.key, ErrorType::ExtractValueError)?;
         let name = output.collection.to_string();
-        let before = self.state.variables.get(&(ad_hoc_key, name.clone()));
+        let before = variables::get(&self.state, ad_hoc_key, &name);
         let (count, start) = match before.as_ref().map(|list| msgpack::head(&list.value, 0)) {
             Some(Ok((msgpack::Head::Array(count), start))) => (count, start),
             None => (0, 0),
@@ -255,7 +254,7 @@ impl Context<'_> {
 
     fn collected(&self, key: Key, output: &Collected) -> (String, Bytes) {
         let name = output.collection.to_string();
-        let collected = self.state.variables.get(&(key, name.clone()));
+        let collected = variables::get(&self.state, key, &name);
         let list = collected.map_or_else(
             || {
                 let mut empty = Vec::new();

@@ -207,7 +207,7 @@ impl Context<'_> {
         let runs = self.state.element_instances.read(&own, ElementInstance::runs) == Some(true);
         let scope_key = if runs { own } else { thrown.flow_scope_key() };
         let Some(scope) = self.state.element_instances.get(&scope_key) else { return false };
-        let around = (scope_key, &scope.record);
+        let around = (scope_key, &*scope.record);
         let handler_key = self.write_activating(&thrown.definition, handler, around, 0, 0);
         triggered.compensation_handler_instance_key = handler_key;
         self.write_subscription(key, CompensationSubscriptionIntent::Triggered, triggered);

@@ -22,7 +22,7 @@ impl Context<'_> {
         variables: Bytes,
     ) {
         let Some(scope) = self.state.element_instances.get(&scope_key) else { return };
-        let around = (scope_key, &scope.record);
+        let around = (scope_key, &*scope.record);
         let key = self.write_activating(definition, index, around, 0, 0);
         if !variables.is_empty() {
             self.keep_start(key, definition, start, variables);

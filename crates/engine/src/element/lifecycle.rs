@@ -62,7 +62,7 @@ impl Context<'_> {
         let definition = Arc::clone(&scope.definition);
         let problem = self.endless_loop();
         self.path.enter();
-        let around = (scope.key, &scope.instance.record);
+        let around = (scope.key, &*scope.instance.record);
         let key = self.write_activating(&definition, index, around, tokens, 0);
         let listens = |listener: &Listener| listener.event == Listening::Start;
         if let Some(variables) = &triggered

@@ -302,7 +302,7 @@ impl Context<'_> {
 
     /// Writes a lifecycle event of an element instance.
     pub(crate) fn write(&mut self, current: &Current, intent: ProcessInstanceIntent) {
-        let mut record = current.instance.record.clone();
+        let mut record = (*current.instance.record).clone();
         record.tokens_taken = 0;
         record.join_element_id.clear();
         self.event(current.key, Payload::ProcessInstance(intent, record));

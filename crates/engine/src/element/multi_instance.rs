@@ -16,6 +16,7 @@ use skep_protocol::{
 use super::Current;
 use crate::apply::chunk_of;
 use crate::behavior::expression::{self, ScopeVariables};
+use crate::behavior::variables;
 use crate::context::Context;
 use crate::limits::{MULTI_INSTANCE_CHUNK, MULTI_INSTANCE_PUBLISHED_MAX};
 use crate::problem::{Outcome, Problem};
@@ -82,7 +83,7 @@ impl Context<'_> {
         {
             return;
         }
-        let around = (body_key, &body.instance.record);
+        let around = (body_key, &*body.instance.record);
         let key = self.write_activating(&body.definition, body.index, around, 1, loop_counter);
         self.set_local_all(key, self.instance_variables(body_key, marker, loop_counter));
         let path = self.path;
@@ -222,7 +223,7 @@ impl Context<'_> {
         let name = &current.element().multi_instance.as_ref()?.output.as_ref()?.collection;
         let reads = |mapping: &Mapping| matches!(&mapping.source, Source::Expression(source) if source.variables().contains(name));
         if !current.element().outputs.iter().any(reads)
-            || self.state.variables.contains(&(current.key, name.to_string()))
+            || variables::get(&self.state, current.key, name).is_some()
         {
             return None;
         }

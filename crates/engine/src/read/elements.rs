@@ -120,7 +120,7 @@ impl Entity for Element {
     }
 
     fn new(key: Key, stored: &ElementInstance) -> Self {
-        let (record, started_ms) = (stored.record.clone(), stored.started_ms);
+        let (record, started_ms) = ((*stored.record).clone(), stored.started_ms);
         Self { key, record, started_ms, ..Self::default() }
     }
 

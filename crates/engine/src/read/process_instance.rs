@@ -167,7 +167,7 @@ impl Entity for ProcessInstance {
     }
 
     fn new(key: Key, stored: &ElementInstance) -> Self {
-        let (record, started_ms) = (stored.record.clone(), stored.started_ms);
+        let (record, started_ms) = ((*stored.record).clone(), stored.started_ms);
         Self { key, record, started_ms, ..Self::default() }
     }
 

@@ -242,7 +242,7 @@ fn holds<T: Entity>(condition: &Condition, row: &T, lookup: &mut Lookup<'_>) -> 
         return condition.holds(row.cell(condition.field));
     }
     let is_match = condition.variable_names().any(|name| {
-        let id = (row.scope(condition.field), name.to_owned());
+        let id = (row.scope(condition.field), name.into());
         let Some(variable) = lookup.state.variables.get(&id) else { return false };
         let value = json_of(variable.value);
         let compared = value.len() + condition.bytes_compared(Cell::Missing);

@@ -12,7 +12,7 @@ use super::lookup::Lookup;
 use super::page::{Draft, Page};
 use crate::behavior::variables::scopes;
 use crate::limits::VALUE_SORTED_BYTES_MAX;
-use crate::state::State;
+use crate::state::{Name, State};
 use skep_search::Cell;
 use skep_search::{Row, Search};
 
@@ -148,7 +148,7 @@ impl Seeing {
         }
         while !lookup.is_over() {
             let Some(row) = self.draft.next() else { return Some(self.draft.page()) };
-            let stored = lookup.state.variables.get(&(row.scope_key, row.name.clone()));
+            let stored = lookup.state.variables.get(&(row.scope_key, Name::new(&row.name)));
             // One that has gone since shows what is left of it.
             row.value = json_of(stored.map(|stored| stored.value).unwrap_or_default());
             lookup.spend(1 + row.value.len() / BYTES_PER_ROW);
@@ -168,19 +168,19 @@ impl Seeing {
             self.scopes = Some(scopes(state, self.scope_key).into_iter().rev().collect());
         }
         while let Some(scope) = self.scopes.as_ref().and_then(|scopes| scopes.last().copied()) {
-            let from = (scope, std::mem::take(&mut self.next));
-            let to = (scope.saturating_add(1), String::new());
+            let from = (scope, std::mem::take(&mut self.next).into());
+            let to = (scope.saturating_add(1), Name::default());
             let mut stopped_at = None;
             state.variables.scan(&from, Some(&to), &mut |(_, name), stored| {
                 if lookup.is_over() {
-                    stopped_at = Some(name.clone());
+                    stopped_at = Some(name.to_string());
                     return ControlFlow::Break(());
                 }
                 lookup.spend(1);
-                if self.is_effective && !self.names.insert(name.clone()) {
+                if self.is_effective && !self.names.insert(name.to_string()) {
                     return ControlFlow::Continue(());
                 }
-                let (key, name) = (stored.key, name.clone());
+                let (key, name) = (stored.key, name.to_string());
                 let mut row = Variable { key, name, scope_key: scope, ..self.common.clone() };
                 if self.compares_values {
                     let value = json_of(stored.value.clone());
@@ -208,7 +208,7 @@ const BYTES_PER_ROW: usize = 1_000;
 fn common(lookup: &Lookup<'_>, scope_key: Key) -> Variable {
     let state: &State = lookup.state;
     let Some(scope) = state.element_instances.get(&scope_key) else { return Variable::default() };
-    let record = scope.record;
+    let record = scope.record.into_owned();
     Variable {
         process_instance_key: record.process_instance_key,
         root_process_instance_key: match record.process_instance_key {

@@ -109,7 +109,7 @@ impl Entity for WaitState {
     }
 
     fn new(key: Key, stored: &ElementInstance) -> Self {
-        Self { element_instance_key: key, record: stored.record.clone(), ..Self::default() }
+        Self { element_instance_key: key, record: (*stored.record).clone(), ..Self::default() }
     }
 
     fn complete(&mut self, lookup: &mut Lookup<'_>) {

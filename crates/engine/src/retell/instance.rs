@@ -9,13 +9,14 @@ use skep_protocol::{
 };
 
 use super::Page;
+use crate::behavior::variables;
 use crate::state::{
     ElementInstance, Job, JobState, State, SubscriptionState, UserTask, UserTaskState,
 };
 
 /// An element instance with its variables.
 pub(super) fn tell(state: &State, key: Key, row: &ElementInstance, page: &mut Page) {
-    let mut value = row.record.clone();
+    let mut value = (*row.record).clone();
     if value.root_process_instance_key == NO_KEY && value.parent_process_instance_key != NO_KEY {
         // It is of a version that did not note it.
         value.root_process_instance_key =
@@ -38,10 +39,9 @@ fn tell_variables(
     page: &mut Page,
     since_ms: i64,
 ) {
-    let (from, to) = ((scope_key, String::new()), (scope_key.saturating_add(1), String::new()));
-    state.variables.scan(&from, Some(&to), &mut |(_, name), variable| {
+    variables::each_local(state, scope_key, |name, variable| {
         let value = VariableRecord {
-            name: name.clone(),
+            name: name.to_string(),
             value: variable.value.clone(),
             scope_key,
             process_instance_key: scope.process_instance_key,

@@ -1,5 +1,6 @@
 //! Keys of tables: typed in memory, ordered bytes below.
 
+use super::Name;
 use std::fmt::Debug;
 
 /// A key whose byte form sorts as the typed form does.
@@ -90,14 +91,7 @@ impl TableKey for String {
     }
 
     fn encode(&self, out: &mut Vec<u8>) {
-        // 0 ends the text and sorts first; a 0 inside becomes 0 255.
-        for byte in self.as_bytes() {
-            out.push(*byte);
-            if *byte == 0 {
-                out.push(255);
-            }
-        }
-        out.extend_from_slice(&[0, 0]);
+        encode_text(self, out);
     }
 
     fn decode(bytes: &mut &[u8]) -> Option<Self> {
@@ -117,6 +111,32 @@ impl TableKey for String {
             }
         }
     }
+}
+
+/// It is encoded as a `String`.
+impl TableKey for Name {
+    fn smallest() -> Self {
+        Self::default()
+    }
+
+    fn encode(&self, out: &mut Vec<u8>) {
+        encode_text(self, out);
+    }
+
+    fn decode(bytes: &mut &[u8]) -> Option<Self> {
+        String::decode(bytes).map(Self::from)
+    }
+}
+
+/// 0 ends the text and sorts first; a 0 inside becomes 0 255.
+fn encode_text(text: &str, out: &mut Vec<u8>) {
+    for part in text.split_inclusive('\0') {
+        out.extend_from_slice(part.as_bytes());
+        if part.ends_with('\0') {
+            out.push(255);
+        }
+    }
+    out.extend_from_slice(&[0, 0]);
 }
 
 macro_rules! tuple_key {

@@ -16,9 +16,11 @@ mod job_queues;
 mod jobs_by_process;
 mod key;
 mod lanes;
+mod name;
 mod outputs;
 mod purge;
 mod rows;
+mod shared;
 mod table;
 mod tenant_name;
 mod tree;
@@ -49,9 +51,11 @@ pub(crate) use incident_counts::IncidentCounts;
 use job_heads::JobHeads;
 pub(crate) use job_queues::JobQueue;
 pub(crate) use key::TableKey;
+pub(crate) use name::Name;
 pub(crate) use outputs::Outputs;
 pub(crate) use purge::LastPurge;
 pub(crate) use rows::*;
+pub(crate) use shared::Shared;
 pub(crate) use table::{Table, TableValue};
 pub(crate) use tenant_name::TenantName;
 
@@ -67,6 +71,7 @@ macro_rules! tables {
         pub(crate) struct State {
             pub(crate) meta: Meta,
             meta_undo: Meta,
+            used: table::UsedTables,
             /// Where to look for jobs. No state.
             job_heads: JobHeads,
             jobs_by_process: RefCell<jobs_by_process::Indexes>,
@@ -87,7 +92,8 @@ macro_rules! tables {
                         .map_err(|error| BackingError(format!("its metadata is corrupt: {error}")))?,
                     None => Meta::default(),
                 };
-                Ok(Self {
+                let used = table::UsedTables::default();
+                let mut state = Self {
                     meta_undo: meta.clone(),
                     meta,
                     job_heads: JobHeads::default(),
@@ -98,15 +104,18 @@ macro_rules! tables {
                     condition_indexes: RefCell::default(),
                     incident_counts: IncidentCounts::default(),
                     incident_counts_undo: IncidentCounts::default(),
-                    $($name: Table::new($number, backing)?,)*
-                })
+                    $($name: Table::new($number, backing)?.noting(&used),)*
+                    used,
+                };
+                state.element_instances.add_row_bytes(size_of::<skep_protocol::ProcessInstanceRecord>());
+                Ok(state)
             }
 
             /// The command is done: nothing of it will be undone.
             pub(crate) fn commit(&mut self) {
                 self.meta_undo.clone_from(&self.meta);
                 self.incident_counts_undo = self.incident_counts;
-                $(self.$name.commit();)*
+                $(if self.used.has($number) { self.$name.commit(); })*
             }
 
             /// Undoes everything since the last commit.
@@ -133,7 +142,7 @@ macro_rules! tables {
             }
 
             pub(crate) fn recent_bytes(&self) -> usize {
-                0 $(+ self.$name.recent_bytes())*
+                0 $(+ if self.used.has($number) { self.$name.recent_bytes() } else { 0 })*
             }
 
             pub(crate) fn freeze(&mut self) -> Checkpoint {
@@ -148,7 +157,7 @@ macro_rules! tables {
             }
 
             pub(crate) fn take_failure(&self) -> Option<BackingError> {
-                $(if let Some(failure) = self.$name.take_failure() { return Some(failure); })*
+                $(if self.used.has($number) && let Some(failure) = self.$name.take_failure() { return Some(failure); })*
                 None
             }
 
@@ -199,7 +208,7 @@ tables! {
     /// (scope, child).
     2 element_children: (Key, Key) => (),
     /// (scope, name).
-    3 variables: (Key, String) => Variable,
+    3 variables: (Key, Name) => Variable,
     /// Jobs.
     4 jobs: Key => Job,
     /// (job type, job).

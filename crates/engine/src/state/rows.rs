@@ -7,7 +7,7 @@ use skep_protocol::{
     VariableDocumentRecord,
 };
 
-use super::TenantName;
+use super::{Shared, TenantName};
 
 /// Counters of a partition.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
@@ -53,7 +53,7 @@ pub(crate) enum Lifecycle {
 #[derive(Clone, PartialEq, prost::Message)]
 pub(crate) struct ElementInstance {
     #[prost(message, required, tag = "1")]
-    pub(crate) record: ProcessInstanceRecord,
+    pub(crate) record: Shared<ProcessInstanceRecord>,
     #[prost(enumeration = "Lifecycle", tag = "2")]
     pub(crate) lifecycle: i32,
     /// Element instances directly inside.

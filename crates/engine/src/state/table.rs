@@ -10,8 +10,10 @@
 //! the engine takes back the command or stops the replay. Only [`Table::remove_if_there`] takes what may be gone.
 
 mod clear;
+mod used;
 
 use std::cell::RefCell;
+use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 use std::marker::PhantomData;
 use std::ops::{Bound, ControlFlow};
@@ -20,6 +22,7 @@ use std::sync::Arc;
 use prost::Message;
 
 use self::clear::Clearing;
+pub(crate) use self::used::UsedTables;
 use super::backing::{Backing, BackingError, CheckpointSection};
 use super::key::TableKey;
 use super::{RowVisitor, WrittenVisitor};
@@ -37,6 +40,21 @@ struct Slot<V> {
     value: Option<V>,
     /// Neither frozen nor in the backing.
     fresh: bool,
+    /// Estimated bytes of memory.
+    weight: u32,
+}
+
+/// The largest key that a backing ever held.
+struct LastKey<K> {
+    bytes: Vec<u8>,
+    /// Comparing with it needs no encoding. `None` if the bytes are no key, which a scan reports.
+    key: Option<K>,
+}
+
+impl<K: TableKey> LastKey<K> {
+    fn new(bytes: Vec<u8>) -> Self {
+        Self { key: K::decode(&mut bytes.as_slice()), bytes }
+    }
 }
 
 type Layer<K, V> = BTreeMap<K, Slot<V>>;
@@ -44,11 +62,13 @@ type Layer<K, V> = BTreeMap<K, Slot<V>>;
 /// A typed ordered table.
 pub(crate) struct Table<K, V> {
     id: u8,
+    /// Has `id` once anything was written, remembered or has failed.
+    used: UsedTables,
     recent: Layer<K, V>,
     frozen: Option<Arc<Layer<K, V>>>,
     backing: Arc<dyn Backing>,
     /// Largest key that the backing ever held; keys above it need no look-up there.
-    backing_last: Option<Vec<u8>>,
+    backing_last: Option<LastKey<K>>,
     undo: Vec<(K, Option<Slot<V>>)>,
     clearing: Clearing<K, V>,
     /// What was written since somebody asked, if somebody does ([`Table::watch`]).
@@ -59,6 +79,8 @@ pub(crate) struct Table<K, V> {
     head: RefCell<K>,
     /// Estimated bytes in `recent`.
     recent_bytes: usize,
+    /// Bytes of a value in memory, without its texts.
+    row_bytes: usize,
     /// What was read of the backing last, while one command is processed: it looks at the same few rows again and
     /// again, and each time is a way down a tree.
     looked_up: RefCell<Vec<(K, Option<V>)>>,
@@ -74,18 +96,30 @@ impl<K: TableKey, V: TableValue> Table<K, V> {
     pub(crate) fn new(id: u8, backing: &Arc<dyn Backing>) -> Result<Self, BackingError> {
         Ok(Self {
             id,
+            used: UsedTables::default(),
             recent: BTreeMap::new(),
             frozen: None,
             backing: Arc::clone(backing),
-            backing_last: backing.last_key(id)?,
+            backing_last: backing.last_key(id)?.map(LastKey::new),
             undo: Vec::new(),
             clearing: Clearing::default(),
             written: None,
             head: RefCell::new(K::smallest()),
             recent_bytes: 0,
+            row_bytes: size_of::<V>(),
             looked_up: RefCell::default(),
             failure: RefCell::new(None),
         })
+    }
+
+    /// Notes its first use in this set.
+    pub(crate) fn noting(self, used: &UsedTables) -> Self {
+        Self { used: used.clone(), ..self }
+    }
+
+    /// Every value has so many more bytes behind a pointer.
+    pub(crate) fn add_row_bytes(&mut self, bytes: usize) {
+        self.row_bytes += bytes;
     }
 
     /// The value of a key.
@@ -119,11 +153,16 @@ impl<K: TableKey, V: TableValue> Table<K, V> {
         self.recent.get(key).or_else(|| self.frozen.as_ref()?.get(key))
     }
 
+    /// Whether the backing certainly has neither this key nor a larger one.
+    pub(crate) fn is_above_backing(&self, key: &K) -> bool {
+        self.backing_last
+            .as_ref()
+            .is_none_or(|last| last.key.as_ref().is_some_and(|last| key > last))
+    }
+
     /// The value that the backing holds.
     fn stored(&self, key: &K) -> Option<V> {
-        let last = self.backing_last.as_ref()?;
-        let bytes = key.bytes();
-        if bytes > *last {
+        if self.is_above_backing(key) {
             return None;
         }
         let known = |looked_up: &Vec<(K, Option<V>)>| {
@@ -132,13 +171,14 @@ impl<K: TableKey, V: TableValue> Table<K, V> {
         if let Some(known) = known(&self.looked_up.borrow()) {
             return known;
         }
-        let value = match self.backing.get(self.id, &bytes) {
+        let value = match self.backing.get(self.id, &key.bytes()) {
             Ok(value) => value.and_then(|value| self.decode(&value)),
             Err(error) => {
                 self.fail(error);
                 return None;
             }
         };
+        self.used.add(self.id);
         let mut looked_up = self.looked_up.borrow_mut();
         if looked_up.len() == LOOKED_UP_MAX {
             looked_up.remove(0);
@@ -161,6 +201,7 @@ impl<K: TableKey, V: TableValue> Table<K, V> {
     }
 
     fn fail(&self, error: BackingError) {
+        self.used.add(self.id);
         self.failure.borrow_mut().get_or_insert(error);
     }
 
@@ -171,7 +212,7 @@ impl<K: TableKey, V: TableValue> Table<K, V> {
 
     /// Writes a value whose key is new everywhere (a generated key): no look-up below, ever.
     pub(crate) fn insert_new(&mut self, key: K, value: V) {
-        if self.put(key, Slot { value: Some(value), fresh: true })
+        if self.put(key, Some(value), true)
             && let Some((key, _)) = self.undo.last()
         {
             self.doubt("already has a row for the new key", key);
@@ -181,7 +222,7 @@ impl<K: TableKey, V: TableValue> Table<K, V> {
     /// Writes a value.
     pub(crate) fn insert(&mut self, key: K, value: V) {
         let fresh = self.is_fresh(&key);
-        self.put(key, Slot { value: Some(value), fresh });
+        self.put(key, Some(value), fresh);
     }
 
     /// Removes a row that is there. Whether the backing has it is not looked up.
@@ -207,27 +248,59 @@ impl<K: TableKey, V: TableValue> Table<K, V> {
 
     /// Removes a row that may be gone already. `false`: memory knows that it was.
     pub(crate) fn remove_if_there(&mut self, key: &K) -> bool {
-        let gone = Slot { value: None, fresh: false };
-        let Some(old) = self.recent.remove(key) else {
+        let Some((key, old)) = self.recent.remove_entry(key) else {
             if self.is_fresh(key) {
                 return false;
             }
             let was_there = self.slot(key).is_none_or(|slot| slot.value.is_some());
-            self.put(key.clone(), gone);
+            self.put(key.clone(), None, false);
             return was_there;
         };
-        self.recent_bytes = self.recent_bytes.saturating_sub(Self::weight(&old));
+        self.recent_bytes = self.recent_bytes.saturating_sub(old.weight as usize);
         let was_there = old.value.is_some();
         if !old.fresh {
-            self.recent_bytes += Self::weight(&gone);
-            self.recent.insert(key.clone(), gone);
+            let weight = Self::weight(self.row_bytes, None);
+            self.recent_bytes += weight as usize;
+            self.recent.insert(key.clone(), Slot { value: None, fresh: false, weight });
         }
-        self.undo.push((key.clone(), Some(old)));
+        self.undo.push((key, Some(old)));
         was_there
+    }
+
+    /// Removes the rows in `from..to`.
+    pub(crate) fn remove_range(&mut self, from: &K, to: &K) {
+        let mut has_others = self.frozen.is_some() || !self.is_above_backing(from);
+        let is_fresh = |_: &K, slot: &mut Slot<V>| {
+            has_others |= !slot.fresh;
+            slot.fresh
+        };
+        for (key, old) in self.recent.extract_if(from..to, is_fresh) {
+            self.recent_bytes = self.recent_bytes.saturating_sub(old.weight as usize);
+            self.undo.push((key, Some(old)));
+        }
+        if has_others {
+            let mut keys = Vec::new();
+            self.scan(from, Some(to), &mut |key, _| {
+                keys.push(key.clone());
+                ControlFlow::Continue(())
+            });
+            keys.iter().for_each(|key| self.remove(key));
+        }
     }
 
     /// Changes a row that is there.
     pub(crate) fn update(&mut self, key: &K, change: impl FnOnce(&mut V)) {
+        if let Some(slot) = self.recent.get_mut(key).filter(|slot| slot.value.is_some()) {
+            self.undo.push((key.clone(), Some(slot.clone())));
+            slot.value.as_mut().map(change);
+            let before = std::mem::replace(
+                &mut slot.weight,
+                Self::weight(self.row_bytes, slot.value.as_ref()),
+            );
+            self.recent_bytes =
+                (self.recent_bytes + slot.weight as usize).saturating_sub(before as usize);
+            return;
+        }
         let Some(mut value) = self.get(key) else {
             return self.doubt("has no row to change for", key);
         };
@@ -261,37 +334,38 @@ impl<K: TableKey, V: TableValue> Table<K, V> {
 
     /// Whether a key certainly does not exist below `recent`.
     fn is_fresh(&self, key: &K) -> bool {
-        if let Some(slot) = self.recent.get(key) {
-            return slot.fresh;
-        }
-        if self.frozen.as_ref().is_some_and(|frozen| frozen.contains_key(key)) {
-            return false;
-        }
-        match &self.backing_last {
-            None => true,
-            Some(last) => key.bytes() > *last,
-        }
+        self.is_above_backing(key)
+            && !self.frozen.as_ref().is_some_and(|frozen| frozen.contains_key(key))
     }
 
-    /// Gives whether memory knew the key before.
-    fn put(&mut self, key: K, slot: Slot<V>) -> bool {
-        self.recent_bytes += Self::weight(&slot);
-        if slot.value.is_some() {
+    /// Gives whether `recent` knew the key before. Its slot then says whether it is fresh.
+    fn put(&mut self, key: K, value: Option<V>, fresh: bool) -> bool {
+        self.used.add(self.id);
+        let weight = Self::weight(self.row_bytes, value.as_ref());
+        self.recent_bytes += weight as usize;
+        if value.is_some() {
             self.lower_head(&key);
         }
-        let old = self.recent.insert(key.clone(), slot);
-        if let Some(old) = &old {
-            self.recent_bytes = self.recent_bytes.saturating_sub(Self::weight(old));
+        match self.recent.entry(key.clone()) {
+            Entry::Vacant(entry) => {
+                entry.insert(Slot { value, fresh, weight });
+                self.undo.push((key, None));
+                false
+            }
+            Entry::Occupied(mut entry) => {
+                let fresh = entry.get().fresh;
+                let old = entry.insert(Slot { value, fresh, weight });
+                self.recent_bytes = self.recent_bytes.saturating_sub(old.weight as usize);
+                self.undo.push((key, Some(old)));
+                true
+            }
         }
-        let was_known = old.is_some();
-        self.undo.push((key, old));
-        was_known
     }
 
-    fn weight(slot: &Slot<V>) -> usize {
+    fn weight(row_bytes: usize, value: Option<&V>) -> u32 {
         // Node overhead of the map and the small allocations of a value, measured on element instances.
-        96 + size_of::<K>()
-            + slot.value.as_ref().map_or(0, |value| size_of::<V>() + value.encoded_len())
+        let bytes = 96 + size_of::<K>() + value.map_or(0, |value| row_bytes + value.encoded_len());
+        u32::try_from(bytes).unwrap_or(u32::MAX)
     }
 
     /// Visits the entries in `from..to` (to the end without `to`), ascending.
@@ -302,6 +376,15 @@ impl<K: TableKey, V: TableValue> Table<K, V> {
         visit: &mut dyn FnMut(&K, &V) -> ControlFlow<()>,
     ) {
         let upper = to.map_or(Bound::Unbounded, Bound::Excluded);
+        if self.frozen.is_none() && self.is_above_backing(from) {
+            // One descent instead of the two of a bounded range.
+            let rows =
+                self.recent.range(from..).take_while(|(key, _)| to.is_none_or(|to| *key < to));
+            let _ = rows
+                .filter_map(|(key, slot)| Some((key, slot.value.as_ref()?)))
+                .try_for_each(|(key, value)| visit(key, value));
+            return;
+        }
         let mut lower = Bound::Included(from.clone());
         let mut rows_max = Self::PAGE_ROWS_MIN;
         loop {
@@ -324,6 +407,9 @@ impl<K: TableKey, V: TableValue> Table<K, V> {
 
     /// The smallest key with its value.
     pub(crate) fn first(&self) -> Option<(K, V)> {
+        if self.is_unused() {
+            return None;
+        }
         let mut first = None;
         let head = self.head.borrow().clone();
         self.scan(&head, None, &mut |key, value| {
@@ -391,7 +477,7 @@ impl<K: TableKey, V: TableValue> Table<K, V> {
             }
             Bound::Unbounded => Vec::new(),
         };
-        if from > *last {
+        if from > last.bytes {
             return page;
         }
         let to_bytes = to.map(TableKey::bytes);
@@ -447,14 +533,14 @@ impl<K: TableKey, V: TableValue> Table<K, V> {
             }
             let current = match old {
                 Some(slot) => {
-                    self.recent_bytes += Self::weight(&slot);
+                    self.recent_bytes += slot.weight as usize;
                     self.lower_head(&key);
                     self.recent.insert(key, slot)
                 }
                 None => self.recent.remove(&key),
             };
             if let Some(slot) = current {
-                self.recent_bytes = self.recent_bytes.saturating_sub(Self::weight(&slot));
+                self.recent_bytes = self.recent_bytes.saturating_sub(slot.weight as usize);
             }
         }
     }
@@ -494,14 +580,15 @@ impl<K: TableKey, V: TableValue> Table<K, V> {
             slot.fresh = false;
         }
         self.recent.extend(since);
-        self.recent_bytes = self.recent.values().map(Self::weight).sum();
+        self.recent_bytes = self.recent.values().map(|slot| slot.weight as usize).sum();
     }
 
     /// The frozen layer is in the backing now.
     pub(crate) fn thaw(&mut self) -> Result<(), BackingError> {
         self.looked_up.get_mut().clear();
         if self.frozen.take().is_some() {
-            self.backing_last = self.backing.last_key(self.id)?.max(self.backing_last.take());
+            let before = self.backing_last.as_ref().map(|last| last.bytes.clone());
+            self.backing_last = self.backing.last_key(self.id)?.max(before).map(LastKey::new);
         }
         Ok(())
     }

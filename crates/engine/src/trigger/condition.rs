@@ -149,7 +149,7 @@ impl Context<'_> {
     fn sees(&self, scope_key: Key, change: &Change) -> bool {
         let scopes = variables::scopes(&self.state, scope_key);
         let mut between = scopes.iter().take_while(|scope| **scope != change.scope_key);
-        !between.any(|scope| self.state.variables.contains(&(*scope, change.name.clone())))
+        !between.any(|scope| variables::get(&self.state, *scope, &change.name).is_some())
     }
 
     /// The result of an element does not trigger its own events.

@@ -222,7 +222,7 @@ impl Context<'_> {
             process_instance_key: current.instance.record.process_instance_key,
             process_definition_key: current.definition.key,
             root_process_instance_key: current.instance.record.root_process_instance_key,
-            tenant_id: current.instance.record.tenant_id,
+            tenant_id: current.instance.record.tenant_id.clone(),
             ..fired
         })
     }

@@ -81,7 +81,7 @@ impl Context<'_> {
     fn move_element(&mut self, moved: Moved) {
         let Moved { next, events, waits, tokens, starts, user_task } = moved;
         self.move_waits(&next, &events);
-        let record = next.instance.record.clone();
+        let record = (*next.instance.record).clone();
         let intent = ProcessInstanceIntent::ElementMigrated;
         self.event(next.key, Payload::ProcessInstance(intent, record));
         self.move_tokens(&next, tokens);

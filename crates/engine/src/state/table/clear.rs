@@ -8,7 +8,7 @@ use std::mem::{replace, take};
 use std::ops::ControlFlow;
 use std::sync::{Arc, OnceLock};
 
-use super::{Layer, Slot, Table, TableValue};
+use super::{LastKey, Layer, Slot, Table, TableValue};
 use crate::state::TableKey;
 use crate::state::backing::{Backing, BackingError, CheckpointSection};
 
@@ -42,7 +42,7 @@ struct Before<K, V> {
     recent: Layer<K, V>,
     recent_bytes: usize,
     frozen: Option<Arc<Layer<K, V>>>,
-    backing_last: Option<Vec<u8>>,
+    backing_last: Option<LastKey<K>>,
     undo: Vec<(K, Option<Slot<V>>)>,
     is_pending: bool,
 }
@@ -50,6 +50,7 @@ struct Before<K, V> {
 impl<K: TableKey, V: TableValue> Table<K, V> {
     /// Removes every row.
     pub(crate) fn clear(&mut self) {
+        self.used.add(self.id);
         if let Some(mut written) = self.written.take() {
             written.extend(self.undo.iter().map(|(key, _)| key.clone()));
             self.scan(&K::smallest(), None, &mut |key, _| {

@@ -1,0 +1,28 @@
+//! Which tables of a state have been used. Most never are, and the work after each command skips them.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+/// A set of table numbers that the tables of one state share. They are on one thread; atomics only make them `Send`.
+#[derive(Clone, Default)]
+pub(crate) struct UsedTables(Arc<[AtomicU64; 4]>);
+
+impl UsedTables {
+    #[inline]
+    pub(super) fn add(&self, table: u8) {
+        let (word, bit) = self.place(table);
+        word.store(word.load(Ordering::Relaxed) | bit, Ordering::Relaxed);
+    }
+
+    #[inline]
+    pub(crate) fn has(&self, table: u8) -> bool {
+        let (word, bit) = self.place(table);
+        word.load(Ordering::Relaxed) & bit != 0
+    }
+
+    #[inline]
+    #[allow(clippy::indexing_slicing, reason = "four words have a bit for every `u8`")]
+    fn place(&self, table: u8) -> (&AtomicU64, u64) {
+        (&self.0[usize::from(table / 64)], 1 << (table % 64))
+    }
+}
