@@ -32,8 +32,8 @@ pub mod watch;
 
 pub use clock::{ChangeListener, Clock, ControlledClock, SystemClock};
 pub use disk::{
-    Disk, DiskFile, DiskOperation, Faults, FaultyDisk, FolderLock, MemoryDisk, OpenMode, OsDisk,
-    read_file, remove_tree, replace_file,
+    DirectWriter, Disk, DiskFile, DiskOperation, Faults, FaultyDisk, FolderLock, MemoryDisk,
+    OpenMode, OsDisk, read_file, remove_tree, replace_file,
 };
 #[cfg(unix)]
 pub use hangup::is_hangup_ignored;

@@ -1,6 +1,6 @@
 //! Every limit of this crate, with its unit and reason.
 
-/// Default size of a journal segment, in bytes: 64 MiB is some 20 000 process instances, so a
+/// Default size of a journal segment, in bytes: 64 MiB is some 35 000 process instances, so a
 /// segment is recycled every few seconds under full load, and two of them fit on any disk.
 pub const SEGMENT_BYTES_DEFAULT: u32 = 64 * 1024 * 1024;
 
@@ -24,6 +24,10 @@ pub const QUEUE_BYTES_DEFAULT: usize = 64 * 1024 * 1024;
 /// Most bytes that are written and flushed together (one larger frame goes alone): the flush of
 /// 4 MiB takes some milliseconds, which bounds how long a small append waits behind a big one.
 pub(crate) const GROUP_BYTES_MAX: usize = 4 * 1024 * 1024;
+
+/// Average flush time up to which an idle caller flushes on its own thread, in microseconds. On a slower disk two context
+/// switches do not matter, and the caller should process the next requests meanwhile.
+pub(crate) const INLINE_FLUSH_US_MAX: u64 = 1_000;
 
 /// Most bytes of several entries in one frame; reading one old entry reads its whole frame.
 pub(crate) const FRAME_BYTES_MAX: usize = 256 * 1024;

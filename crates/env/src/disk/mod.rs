@@ -4,6 +4,7 @@
 //! survives a crash of the machine only after `sync_data`; a file created, renamed or removed stays
 //! so only after `sync_dir` of its folder. [`MemoryDisk`] takes that contract at its word.
 
+mod direct;
 mod faulty;
 mod memory;
 mod os;
@@ -11,6 +12,7 @@ mod os;
 mod tests;
 mod whole;
 
+pub use direct::DirectWriter;
 pub use faulty::{DiskOperation, Faults, FaultyDisk};
 pub use memory::MemoryDisk;
 pub use os::OsDisk;
@@ -79,6 +81,11 @@ pub trait DiskFile: Send + Sync {
     /// How long whoever writes the file has to wait before [`DiskFile::sync_data`], because a
     /// simulated disk cannot take the time itself. A real one takes it in the call.
     fn sync_latency(&self) -> Option<Duration> {
+        None
+    }
+
+    /// A writer that bypasses the page cache, if the file and its system allow one. It takes a file descriptor.
+    fn direct_writer(&self) -> Option<DirectWriter> {
         None
     }
 

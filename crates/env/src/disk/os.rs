@@ -9,7 +9,7 @@ use std::os::unix::fs::{DirBuilderExt, FileExt, MetadataExt, OpenOptionsExt};
 use std::path::Path;
 use std::sync::Arc;
 
-use super::{Disk, DiskFile, FolderLock, OpenMode};
+use super::{DirectWriter, Disk, DiskFile, FolderLock, OpenMode};
 use crate::descriptors;
 
 /// The file system of the operating system (Unix).
@@ -39,6 +39,10 @@ impl DiskFile for OsFile {
 
     fn write_at(&self, offset: u64, data: &[u8]) -> io::Result<()> {
         self.0.write_all_at(data, offset)
+    }
+
+    fn direct_writer(&self) -> Option<DirectWriter> {
+        DirectWriter::of(&self.0)
     }
 
     fn preallocate(&self, len_bytes: u64) -> io::Result<()> {

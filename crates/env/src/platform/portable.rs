@@ -14,6 +14,11 @@ pub(crate) fn allocate(_: &File, _: u64) -> io::Result<bool> {
     Ok(false)
 }
 
+/// Always fails: POSIX has no direct I/O.
+pub(crate) fn reopen_direct(_: &File) -> io::Result<File> {
+    Err(io::ErrorKind::Unsupported.into())
+}
+
 /// Does nothing: keepalive and heartbeats detect a dead peer.
 pub(crate) fn set_user_timeout(_: &SockRef<'_>, _: Duration) -> io::Result<()> {
     Ok(())

@@ -2,7 +2,8 @@
 //! that one flush makes the batches of all of them durable.
 //!
 //! One thread writes. It takes whatever all streams have queued, writes it in one piece, flushes
-//! once and then runs the callbacks; meanwhile the next pieces queue up. It never waits for more.
+//! once and then runs the callbacks; meanwhile the next pieces queue up. It never waits for more. An idle
+//! caller may do the same on its own thread ([`StreamHandle::append_inline`]).
 //!
 //! # What it promises
 //! - After `done(Ok)` of an append or truncation, and after `done(Ok)` of every one before it, the
@@ -92,11 +93,11 @@ pub use recovery::{OpenReport, TornTail};
 pub use stats::{FSYNC_BUCKETS, JournalStats};
 pub use stream::{Done, StreamHandle};
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 use std::fmt;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU8, AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock, Weak};
 use std::thread::ThreadId;
 
 use parking_lot::{Condvar, Mutex};
@@ -190,7 +191,7 @@ pub struct Journal {
 
 /// What the writer and the handles of streams share.
 ///
-/// Locks are taken in this order: `streams`, the state of a stream (by number), `queue`; `files`
+/// Locks are taken in this order: `writer`, `streams`, the state of a stream (by number), `queue`; `files`
 /// last and alone.
 struct Shared {
     disk: Arc<dyn Disk>,
@@ -200,6 +201,8 @@ struct Shared {
     /// The segments that may be read, by number.
     files: Mutex<BTreeMap<u64, Arc<dyn DiskFile>>>,
     queue: Mutex<Queue>,
+    /// Its thread owns it.
+    writer: OnceLock<Weak<Mutex<Writer>>>,
     /// There is something to write. A signal that nobody waits for is kept.
     work: Notify,
     /// There is room in the queue.
@@ -233,6 +236,12 @@ impl Shared {
         self.health.store(health as u8, Ordering::Release);
     }
 
+    fn take_operations(&self, queue: &mut Queue) -> VecDeque<Operation> {
+        queue.bytes = 0;
+        self.room.notify_all();
+        std::mem::take(&mut queue.operations).into()
+    }
+
     /// Largest entry, in bytes: at most half a segment, so that a segment is never wasted for one.
     fn entry_bytes_max(&self) -> usize {
         let half = self.options.segment_bytes as usize / 2 - 2 * FRAME_HEADER_BYTES;
@@ -261,6 +270,7 @@ impl Journal {
             streams: Mutex::new(recovered.streams),
             files: Mutex::new(recovered.files),
             queue: Mutex::default(),
+            writer: OnceLock::new(),
             work: Notify::new(),
             room: Condvar::new(),
             health: AtomicU8::new(JournalHealth::Ok as u8),
@@ -269,14 +279,12 @@ impl Journal {
             stats: StatsCell::default(),
         });
         let (active, reserves, mark) = (recovered.active, recovered.reserves, recovered.mark);
-        let mut writer = Writer::new(shared.clone(), active, reserves, mark);
+        let writer = Arc::new(Mutex::new(Writer::new(shared.clone(), active, reserves, mark)));
+        shared.writer.get_or_init(|| Arc::downgrade(&writer));
         let writer = shared
             .options
             .tasks
-            .dedicated(
-                "skep-journal",
-                Box::new(move || Box::pin(async move { writer.run().await })),
-            )
+            .dedicated("skep-journal", Box::new(move || Box::pin(Writer::run(writer))))
             .map_err(|error| at(folder, "start the writer of", error))?;
         Ok((Self { shared, writer: Some(writer) }, recovered.report))
     }

@@ -9,7 +9,7 @@
 use std::collections::VecDeque;
 use std::fmt;
 use std::io;
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 
 use bytes::Bytes;
 use parking_lot::Mutex;
@@ -21,7 +21,7 @@ use super::segments::segment_path;
 use super::{JournalHealth, Shared};
 use crate::limits::{FRAME_BYTES_MAX, HARD_STATE_BYTES_MAX};
 
-/// Called once, on the thread of the writer, when a change is durable or has failed. It must not
+/// Called once, on the thread that writes, when a change is durable or has failed. It must not
 /// block: the next write waits for it.
 pub type Done = Box<dyn FnOnce(io::Result<()>) + Send>;
 
@@ -271,18 +271,41 @@ impl StreamHandle {
     /// After an error that is not `InvalidInput` the stream ends where it ends on the disk: ask
     /// [`StreamHandle::next_index`].
     pub fn append(&self, first_index: u64, entries: Vec<Bytes>, done: Done) {
+        if self.enqueue(first_index, entries, done) {
+            self.shared.work.notify_one();
+        }
+    }
+
+    /// [`StreamHandle::append`] for a caller that would only wait. If the writer is idle and flushes are fast, it writes and
+    /// calls `done` on this thread, which saves two context switches.
+    pub fn append_inline(&self, first_index: u64, entries: Vec<Bytes>, done: Done) {
+        if !self.enqueue(first_index, entries, done) {
+            return;
+        }
+        let writer = self.shared.writer.get().and_then(Weak::upgrade);
+        if !writer
+            .is_some_and(|it| it.try_lock().is_some_and(|mut it| it.write_inline(self.stream.id)))
+        {
+            self.shared.work.notify_one();
+        }
+    }
+
+    /// False if `done` was called instead.
+    fn enqueue(&self, first_index: u64, entries: Vec<Bytes>, done: Done) -> bool {
         let max = self.shared.entry_bytes_max();
         if let Some(entry) = entries.iter().find(|entry| entry.len() > max) {
             skep_env::simulation::probe("journal.oversized", 0, entry.len() as u64);
             let text = format!("an entry has {} bytes, limit {max}; split it", entry.len());
-            return done(Err(io::Error::new(io::ErrorKind::InvalidInput, text)));
+            done(Err(io::Error::new(io::ErrorKind::InvalidInput, text)));
+            return false;
         }
         if entries.is_empty() {
-            return done(Ok(()));
+            done(Ok(()));
+            return false;
         }
-        if let Err((error, done)) = self.queue_append(first_index, entries, done) {
-            done(Err(error));
-        }
+        self.queue_append(first_index, entries, done)
+            .map_err(|(error, done)| done(Err(error)))
+            .is_ok()
     }
 
     fn queue_append(
@@ -311,8 +334,6 @@ impl StreamHandle {
         self.split_into_frames(state.generation, first_index, entries, done, &mut |operation| {
             queue.operations.push(operation);
         });
-        drop((queue, state));
-        self.shared.work.notify_one();
         Ok(())
     }
 

@@ -1,4 +1,4 @@
-//! The thread that writes the journal.
+//! Writes the journal: on its own thread, or on that of a caller who has nothing else to do.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::io;
@@ -6,7 +6,8 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use skep_env::descriptors;
+use parking_lot::Mutex;
+use skep_env::{DirectWriter, descriptors};
 
 use super::error::{copy, is_full, not_opened};
 use super::format::{FRAME_HEADER_BYTES, FrameEncoder, FrameKind, SegmentHeader, StreamBounds};
@@ -14,11 +15,17 @@ use super::mark::Mark;
 use super::segments::{ActiveSegment, Reserves};
 use super::stream::{Done, FramePlace, Operation, Stream, poisoned};
 use super::{JournalHealth, Shared};
-use crate::limits::{CONTROL_RESERVE_BYTES, GROUP_BYTES_MAX, SPACE_RECHECK_MS, ZERO_AHEAD_BYTES};
+use crate::limits::{
+    CONTROL_RESERVE_BYTES, GROUP_BYTES_MAX, INLINE_FLUSH_US_MAX, SPACE_RECHECK_MS, ZERO_AHEAD_BYTES,
+};
 
 pub(super) struct Writer {
     shared: Arc<Shared>,
     active: ActiveSegment,
+    /// For the active segment, where the system has direct I/O.
+    direct: Option<DirectWriter>,
+    /// Moving average of the time to write and flush, microseconds.
+    flush_us: u64,
     reserves: Reserves,
     mark: Option<Mark>,
     buffer: Vec<u8>,
@@ -60,10 +67,15 @@ impl HardStates {
     }
 }
 
-/// What the writer woke up for.
-enum Work {
-    Write(VecDeque<Operation>),
-    LookAfterSpace,
+/// What the writer's thread does next.
+enum Next {
+    /// Looks for work again.
+    Look,
+    /// Writes these after the latency of a simulated disk.
+    Write(Duration, VecDeque<Operation>),
+    Wait,
+    /// Waits no longer than until it has to look for space.
+    WaitForSpace,
     Stop,
 }
 
@@ -84,6 +96,8 @@ impl Writer {
     ) -> Self {
         Self {
             shared,
+            direct: active.file.direct_writer(),
+            flush_us: 0,
             active,
             reserves,
             mark,
@@ -95,45 +109,35 @@ impl Writer {
         }
     }
 
-    pub(super) async fn run(&mut self) {
-        self.shared.queue.lock().writer = Some(std::thread::current().id());
-        self.look_after_space();
+    /// The body of the writer's thread.
+    pub(super) async fn run(writer: Arc<Mutex<Self>>) {
+        let shared = writer.lock().shared.clone();
+        shared.queue.lock().writer = Some(std::thread::current().id());
+        writer.lock().look_after_space();
         loop {
-            match self.next_work().await {
-                Work::Write(operations) => {
-                    if let Some(latency) = self.active.file.sync_latency() {
-                        tokio::time::sleep(latency).await;
+            let next = writer.lock().step();
+            match next {
+                Next::Look => {}
+                Next::Write(latency, operations) => {
+                    tokio::time::sleep(latency).await;
+                    let mut writer = writer.lock();
+                    writer.write(operations);
+                    writer.look_after_space();
+                }
+                Next::Wait => shared.work.notified().await,
+                Next::WaitForSpace => {
+                    let recheck = Duration::from_millis(SPACE_RECHECK_MS);
+                    if tokio::time::timeout(recheck, shared.work.notified()).await.is_err() {
+                        writer.lock().look_after_space();
                     }
-                    self.write(operations);
                 }
-                Work::LookAfterSpace => {}
-                Work::Stop => return,
-            }
-            self.look_after_space();
-        }
-    }
-
-    async fn next_work(&mut self) -> Work {
-        let shared = self.shared.clone();
-        loop {
-            if let Some(work) = self.look_for_work() {
-                return work;
-            }
-            let nothing_missing = self.reserves.complete()
-                && self.owed.is_empty()
-                && shared.health() == JournalHealth::Ok;
-            if nothing_missing || shared.health() == JournalHealth::Poisoned {
-                shared.work.notified().await;
-            } else {
-                let recheck = Duration::from_millis(SPACE_RECHECK_MS);
-                if tokio::time::timeout(recheck, shared.work.notified()).await.is_err() {
-                    return Work::LookAfterSpace;
-                }
+                Next::Stop => return,
             }
         }
     }
 
-    fn look_for_work(&mut self) -> Option<Work> {
+    /// Takes and writes what is queued. It does both under one lock, so that [`Writer::write_inline`] cannot overtake it.
+    fn step(&mut self) -> Next {
         let shared = self.shared.clone();
         let mut queue = shared.queue.lock();
         if std::mem::take(&mut queue.give_up_ballast) {
@@ -142,15 +146,58 @@ impl Writer {
             }
             self.publish();
         }
-        if !queue.operations.is_empty() {
-            queue.bytes = 0;
-            shared.room.notify_all();
-            return Some(Work::Write(std::mem::take(&mut queue.operations).into()));
+        let operations = shared.take_operations(&mut queue);
+        if operations.is_empty() {
+            if queue.closed {
+                return Next::Stop;
+            }
+            if !std::mem::take(&mut queue.look_for_space) {
+                let waits = self.has_reserves() || shared.health() == JournalHealth::Poisoned;
+                return if waits { Next::Wait } else { Next::WaitForSpace };
+            }
         }
-        if queue.closed {
-            return Some(Work::Stop);
+        drop(queue);
+        if !operations.is_empty() {
+            if let Some(latency) = self.active.file.sync_latency() {
+                return Next::Write(latency, operations);
+            }
+            self.write(operations);
         }
-        std::mem::take(&mut queue.look_for_space).then_some(Work::LookAfterSpace)
+        self.look_after_space();
+        Next::Look
+    }
+
+    fn has_reserves(&self) -> bool {
+        self.reserves.complete()
+            && self.owed.is_empty()
+            && self.shared.health() == JournalHealth::Ok
+    }
+
+    /// Writes the only queued operation, an append to this stream, on the caller's thread. False if it is left to the
+    /// writer's thread, because more is queued or it may take long.
+    pub(super) fn write_inline(&mut self, id: u32) -> bool {
+        if self.flush_us > INLINE_FLUSH_US_MAX
+            || !self.has_reserves()
+            || self.active.file.sync_latency().is_some()
+        {
+            return false;
+        }
+        let mut queue = self.shared.queue.lock();
+        let room = (self.active.segment_bytes - self.active.end)
+            .saturating_sub(CONTROL_RESERVE_BYTES) as usize;
+        match queue.operations.as_slice() {
+            [only @ Operation::Append { stream, .. }]
+                if stream.id == id && only.frame_bytes() <= room && !queue.closed => {}
+            _ => return false,
+        }
+        let operations = self.shared.take_operations(&mut queue);
+        drop(queue);
+        self.write(operations);
+        self.publish();
+        if !self.has_reserves() {
+            self.shared.work.notify_one();
+        }
+        true
     }
 
     fn write(&mut self, mut operations: VecDeque<Operation>) {
@@ -333,7 +380,19 @@ impl Writer {
         }
         self.buffer.resize((end - active.end) as usize, 0);
         skep_env::crash_point!("journal.before-append");
-        if let Err(error) = active.file.write_at(u64::from(active.end), &self.buffer) {
+        let clock = &self.shared.options.clock;
+        let (offset, began_us) = (u64::from(active.end), clock.monotonic_us());
+        let written = match self.direct.as_mut().map(|direct| direct.write_at(offset, &self.buffer))
+        {
+            Some(Ok(())) => Ok(()),
+            Some(Err(error)) if error.kind() != io::ErrorKind::InvalidInput => Err(error),
+            _ => {
+                self.direct = None;
+                active.file.write_at(offset, &self.buffer)
+            }
+        };
+        if let Err(error) = written {
+            self.direct = None;
             if !is_full(&error) {
                 return Err(WriteError::Broken(error));
             }
@@ -346,11 +405,12 @@ impl Writer {
             return Err(WriteError::Passing(error));
         }
         skep_env::crash_point!("journal.appended");
-        let clock = &self.shared.options.clock;
-        let started_us = clock.monotonic_us();
         active.file.sync_data().map_err(WriteError::Broken)?;
         skep_env::crash_point!("journal.synced");
-        self.shared.stats.fsync(clock.monotonic_us().saturating_sub(started_us));
+        // A direct write does much of what would be the flush's work.
+        let took_us = clock.monotonic_us().saturating_sub(began_us);
+        self.shared.stats.fsync(took_us);
+        self.flush_us = (self.flush_us * 7 + took_us) / 8;
         active.zeroed = active.zeroed.max(end);
         Ok(())
     }
@@ -412,6 +472,9 @@ impl Writer {
         skep_env::crash_point!("journal.before-segment");
         let started = self.reserves.start_segment(self.shared.disk.as_ref(), header, &bounds);
         self.active = started.map_err(|error| WriteError::Passing(not_opened(error)))?;
+        // The descriptor of the old one is free for the new one.
+        self.direct = None;
+        self.direct = self.active.file.direct_writer();
         self.folder_is_behind = true;
         self.shared.files.lock().insert(self.active.number, self.active.file.clone());
         self.shared.stats.roll();

@@ -8,6 +8,7 @@ pub mod tunnel;
 use std::fs::File;
 use std::io;
 use std::os::fd::AsRawFd;
+use std::os::unix::fs::OpenOptionsExt;
 use std::time::Duration;
 
 use socket2::SockRef;
@@ -40,6 +41,12 @@ pub(crate) fn allocate(file: &File, len_bytes: u64) -> io::Result<bool> {
             _ => return Err(error),
         }
     }
+}
+
+/// Opens a file a second time, with `O_DIRECT`.
+pub(crate) fn reopen_direct(file: &File) -> io::Result<File> {
+    let path = format!("/proc/self/fd/{}", file.as_raw_fd());
+    File::options().read(true).write(true).custom_flags(libc::O_DIRECT).open(path)
 }
 
 /// Closes the connection when sent data stays unacknowledged for this long.

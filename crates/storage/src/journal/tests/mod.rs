@@ -1,6 +1,7 @@
 mod crash;
 mod damage;
 mod format;
+mod inline;
 mod mark;
 mod space;
 mod streams;
