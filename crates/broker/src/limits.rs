@@ -7,6 +7,13 @@ pub const ROUND_COMMANDS_MAX: usize = 128;
 /// Bytes of records after which a round ends early, so that one append stays small.
 pub const ROUND_BYTES_MAX: usize = 1024 * 1024;
 
+/// Bytes that are reserved for the records of a round: a few commands.
+pub(crate) const ROUND_BYTES_USUAL: usize = 4 * 1024;
+
+/// How long one poll's empty result spares the next polls of its worker from asking the partitions. Asking heals a lost
+/// announcement, and shows that the worker is there.
+pub(crate) const EMPTY_POLL_TRUSTED: std::time::Duration = std::time::Duration::from_secs(1);
+
 /// Time after which a round ends, in microseconds: a full round of usual commands takes half of it, and
 /// answers, heartbeats and followers do not wait longer for commands that are not usual.
 pub const ROUND_TIME_US: u64 = 10_000;
@@ -114,8 +121,8 @@ pub const WORKER_GONE_AFTER: std::time::Duration = std::time::Duration::from_sec
 /// Workers that are remembered by name and job type; only pages for people miss those beyond.
 pub const WORKERS_KNOWN_MAX: usize = 10_000;
 
-/// Log bytes since the last checkpoint that make the next one due: 32 MB replay in well below half
-/// a second.
+/// Log bytes since the last checkpoint that make the next one due: it bounds the replay after a crash to
+/// some 17 000 small instances.
 pub const CHECKPOINT_LOG_BYTES: u64 = 32 * 1024 * 1024;
 
 /// Longest time without a checkpoint while anything is new, in milliseconds.

@@ -52,7 +52,9 @@ pub mod transcode;
 mod transport;
 pub mod version;
 
-pub use backend::{Backend, BoxFuture, ClockControl, Delivery, JobStream, OpenStream, SubmitError};
+pub use backend::{
+    Backend, BoxFuture, ClockControl, Delivery, JobStream, JobSubscription, OpenStream, SubmitError,
+};
 pub use error::{ErrorKind, GatewayError};
 pub use service::{
     Accepted, AccessPolicy, Address, Gateway, TenantRateLimits, authentication, identity, metrics,

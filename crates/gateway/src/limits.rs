@@ -146,6 +146,9 @@ pub const POLL_TIMEOUT_DEFAULT: Duration = Duration::from_secs(10);
 /// How often a waiting poll looks again although nobody announced jobs: heals a lost announcement.
 pub const POLL_PROBE: Duration = Duration::from_secs(10);
 
+/// How long a poll waits beyond its deadline for jobs whose activation is not committed yet. Later ones are handed back.
+pub(crate) const POLL_GRACE: Duration = Duration::from_secs(1);
+
 /// Longest time that a client may ask the gateway to wait, a day: beyond it a number is a mistake
 /// that would keep memory for ever.
 pub const REQUEST_TIMEOUT_MAX: Duration = Duration::from_secs(24 * 60 * 60);

@@ -34,7 +34,7 @@ pub(crate) use identity::{FakeIdentity, user};
 pub(crate) use real::{real, real_with};
 
 use crate::backend::{
-    Backend, BoxFuture, ClockControl, Delivery, JobStream, OpenStream, SubmitError,
+    Backend, ClockControl, Delivery, JobStream, JobSubscription, OpenStream, SubmitError,
 };
 use crate::error::{ErrorKind, GatewayError};
 use crate::service::{Address, Call, Gateway, Operation, Protocol, Scope};
@@ -317,8 +317,12 @@ impl Backend for FakeBroker {
         Ok(Box::new(FakeDelivery { jobs, fate: self.fate.clone() }))
     }
 
-    fn jobs_available(&self, _: &str) -> BoxFuture<'static, ()> {
-        Box::pin(self.announcements.clone().notified_owned())
+    fn jobs_available(&self, _: &str) -> Box<dyn JobSubscription> {
+        let notified = self.announcements.clone().notified_owned();
+        Box::new(futures::FutureExt::boxed(async {
+            notified.await;
+            None
+        }))
     }
 
     fn open_job_stream(

@@ -15,7 +15,7 @@ use skep_broker::{Response, RunningNode, Topology};
 use skep_env::task::LocalFuture;
 use skep_gateway::{
     Backend, BoxFuture, ClockControl, Delivery, ErrorKind, Gateway, GatewayError, JobStream,
-    OpenStream, SubmitError,
+    JobSubscription, OpenStream, SubmitError,
 };
 use skep_protocol::{Caller, Command, JobBatchRecord, PartitionId};
 use tokio::sync::{mpsc, oneshot};
@@ -225,10 +225,10 @@ impl Backend for RemoteBackend {
         called.await.unwrap_or_else(|lost| Err(lost.refused()))
     }
 
-    fn jobs_available(&self, job_type: &str) -> BoxFuture<'static, ()> {
+    fn jobs_available(&self, job_type: &str) -> Box<dyn JobSubscription> {
         match self.port.get() {
             Some(open) => Backend::jobs_available(&open.node, job_type),
-            None => Box::pin(async {}),
+            None => Box::new(Box::pin(async { None }) as BoxFuture<'static, _>),
         }
     }
 

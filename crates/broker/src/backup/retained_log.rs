@@ -3,7 +3,7 @@
 use std::io;
 
 use bytes::Bytes;
-use skep_protocol::{Record, codec};
+use skep_protocol::{FeatureLevel, Record, codec};
 use skep_storage::Journal;
 use tokio::sync::oneshot;
 
@@ -59,6 +59,9 @@ fn up_to(batch: Bytes, cut: u64) -> io::Result<Bytes> {
             && (a.timestamp_ms, a.operation_reference, &a.caller)
                 == (b.timestamp_ms, b.operation_reference, &b.caller)
     };
-    records.chunk_by(share_entry).for_each(|entry| codec::encode_entry(entry, &mut out));
+    // A restored cluster starts at the latest level, and an earlier layout could make the batch too large.
+    for entry in records.chunk_by(share_entry) {
+        codec::encode_entry_at(FeatureLevel::LATEST, entry, &mut out);
+    }
     Ok(out.into())
 }

@@ -10,7 +10,7 @@ mod workers;
 pub use activated::ActivatedJobs;
 pub(crate) use activated::Settle;
 pub use announce::JobsAvailable;
-pub(crate) use announce::{Announce, Announcements};
+pub(crate) use announce::{Announce, Announcements, Parked};
 pub(crate) use hub::{JobHub, StreamListener, StreamSlot};
 pub use stream::{JobStream, JobStreamSpec, JobStreamStatus};
 pub(crate) use workers::Workers;

@@ -12,7 +12,7 @@ use tokio::sync::{Notify, oneshot};
 use crate::error::BrokerError;
 use crate::jobs::{Workers, access};
 use crate::metrics::COMMANDS_REFUSED;
-use crate::partition::{Answer, Control, Inbox, Limiter, Request, Status, Store};
+use crate::partition::{Accepted, Control, Inbox, Limiter, Request, Status, Store};
 use crate::replication::{EntryId, RaftReplication};
 
 /// One replica.
@@ -62,9 +62,6 @@ const COMMAND_OVERHEAD_BYTES: usize = 256;
 /// What callers hear while an operator has paused a node.
 const PAUSED: &str = "processing is paused on this node by an operator (resume it with POST \
                       /actuator/partitions/resumeProcessing); try again later";
-
-/// What resolves with the answer of a partition.
-pub(crate) type Accepted = oneshot::Receiver<Result<Answer, BrokerError>>;
 
 impl Members {
     pub(crate) fn new(clock: Arc<dyn Clock>) -> Arc<Self> {

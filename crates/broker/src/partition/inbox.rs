@@ -26,6 +26,9 @@ pub(crate) enum Answer {
 /// Where an answer goes.
 pub(crate) type Reply = oneshot::Sender<Result<Answer, BrokerError>>;
 
+/// What resolves with the answer of a partition.
+pub(crate) type Accepted = oneshot::Receiver<Result<Answer, BrokerError>>;
+
 /// A command of a client.
 pub(crate) struct Request {
     pub(crate) command: Command,

@@ -33,7 +33,7 @@ pub(crate) use captures::{PartStep, Wanted};
 pub(crate) use checkpoint::{CheckpointError, CheckpointJob, CheckpointSettings};
 pub(crate) use engine::{EngineFactory, Processing, StateChanges};
 pub(crate) use failure::ReplicaFailure;
-pub(crate) use inbox::{Answer, Control, Inbox, Reply, Request};
+pub(crate) use inbox::{Accepted, Answer, Control, Inbox, Reply, Request};
 pub(crate) use limiter::Limiter;
 pub(crate) use position::{Committed, Processed};
 pub(crate) use processor::{Partition, Parts};

@@ -1,4 +1,4 @@
-//! Jobs that became available in a round are activated for waiting streams in the same round, so
+//! Jobs that became available in a round are activated for waiting streams and polls in the same round, so
 //! that creating and pushing a job share one entry and one flush.
 
 use std::collections::BTreeSet;
@@ -6,9 +6,9 @@ use std::collections::BTreeSet;
 use skep_engine::{Effect, Outcome, RequestId, Response};
 use skep_protocol::{Command, JobBatchIntent, JobBatchRecord, NO_KEY, Payload};
 
-use crate::jobs::StreamSlot;
-use crate::partition::Processing;
+use crate::jobs::{Parked, StreamSlot};
 use crate::partition::processor::{Partition, Round, Slot};
+use crate::partition::{Admits, Processing};
 use crate::replication::Replication;
 
 impl<E: Processing, R: Replication> Partition<E, R> {
@@ -27,10 +27,42 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         types.extend(announced.iter().cloned());
         for job_type in types {
             let all_pushed = self.push_type(&job_type, now_ms, round);
-            if !all_pushed && announced.contains(&job_type) {
+            if !all_pushed
+                && announced.contains(&job_type)
+                && !self.serve_polls(&job_type, now_ms, round)
+            {
                 round.effects.push(Effect::JobsAvailable { job_type });
             }
         }
+    }
+
+    /// Activates jobs for one parked poll after the other; true when no job of the type is left.
+    fn serve_polls(&mut self, job_type: &str, now_ms: i64, round: &mut Round) -> bool {
+        let mut outcome = Outcome::default();
+        while self.failure.is_none()
+            && self.room.admits >= Admits::Finishing
+            && !self.is_stopping()
+            && !self.is_full(round)
+        {
+            let Some((parked, reply)) = self.parts.hub.announcements.take_parked(job_type) else {
+                break;
+            };
+            let Parked { caller, request, .. } = *parked;
+            let is_restricted = caller.rights().is_some() || !request.tenant_ids.is_empty();
+            let jobs_max = request.jobs_max;
+            let command =
+                Command::new(NO_KEY, Payload::JobBatch(JobBatchIntent::Activate, request));
+            let (id, effects_before) = (self.add_slot(Slot::Caller(reply)), round.effects.len());
+            self.process(Command { caller, ..command }, Some(id), now_ms, &mut outcome, round);
+            let is_short = round.effects[effects_before..].iter().any(|effect| {
+                matches!(effect, Effect::Respond { response: Response::Jobs { jobs, truncated: false }, .. }
+                    if jobs.len() < jobs_max as usize)
+            });
+            if is_short {
+                return !is_restricted;
+            }
+        }
+        false
     }
 
     /// Activates jobs of a type for each group of streams; true when none is left for a poll.

@@ -24,6 +24,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             began_us: started_us,
             at_us: started_us,
             thread_us: self.parts.clock.thread_us(),
+            batch: Vec::with_capacity(limits::ROUND_BYTES_USUAL),
             ..Round::default()
         };
         self.ask_for_due(now_ms, &mut round);
@@ -137,7 +138,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
     }
 
     /// Whether a round has enough, or has taken long enough.
-    fn is_full(&self, round: &Round) -> bool {
+    pub(super) fn is_full(&self, round: &Round) -> bool {
         round.commands >= skep_env::knob!(limits::ROUND_COMMANDS_MAX)
             || round.batch.len() >= self.parts.round_bytes_max
             || round.at_us.saturating_sub(round.began_us) >= limits::ROUND_TIME_US
@@ -223,7 +224,8 @@ impl<E: Processing, R: Replication> Partition<E, R> {
                 self.parts.id
             );
         }
-        self.engine.set_feature_level((self.parts.feature_level)());
+        let level = (self.parts.feature_level)();
+        self.engine.set_feature_level(level);
         self.engine.process(command, request, now_ms, outcome);
         round.commands += 1;
         self.take_time(outcome, round);
@@ -232,7 +234,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             return;
         }
         if !outcome.records.is_empty() {
-            codec::encode_entry(&outcome.records, &mut round.batch);
+            codec::encode_entry_at(level, &outcome.records, &mut round.batch);
             self.metrics.records.increment(outcome.records.len() as u64);
             self.metrics.rejections(&outcome.records);
             for record in outcome.records.drain(..) {
@@ -302,6 +304,10 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             let effects = std::mem::take(&mut round.effects);
             self.release(Round { effects, ..Round::default() }, now_us);
         }
+        let has_more = !(self.turns.is_empty() && self.due.is_empty() && self.commands.is_empty());
+        self.parts
+            .replication
+            .set_idle(self.held.len() == 1 && !has_more && self.parts.inbox.is_empty());
         self.parts.replication.propose(term, batch).await?;
         Ok(())
     }

@@ -105,6 +105,9 @@ pub trait Replication: Send + Sync + 'static {
         batch: Bytes,
     ) -> impl Future<Output = Result<(), ReplicationError>> + Send;
 
+    /// Says before a proposal whether the caller's thread has nothing to do until the commit.
+    fn set_idle(&self, _is_idle: bool) {}
+
     /// What has happened.
     fn events(&self) -> &EventQueue;
 

@@ -61,7 +61,7 @@ async fn a_waiting_poll_hears_of_a_new_job() {
         let available = broker.jobs_available(JOB_TYPE);
         assert_eq!(activate(&broker, 1).await.jobs().len(), 0);
         let creation = create(&broker, "one_task");
-        let (created, ()) = tokio::join!(creation, available);
+        let (created, _) = tokio::join!(creation, available);
         created.unwrap();
         assert_eq!(activate(&broker, 1).await.confirm().len(), 1);
     }
@@ -165,5 +165,44 @@ async fn jobs_given_back_too_late_stay_with_their_new_worker() {
     broker.quiesce().await;
     assert_eq!(activate(&broker, 1).await.jobs().len(), 0, "the second worker still has it");
     complete(&broker, job.key).await.unwrap();
+    broker.shutdown().await;
+}
+
+fn parked(broker: &RunningNode, worker: &str) -> skep_broker::JobsAvailable {
+    let request = skep_protocol::JobBatchRecord {
+        job_type: JOB_TYPE.to_owned(),
+        worker: worker.to_owned(),
+        timeout_ms: 3_600_000,
+        jobs_max: 10,
+        ..Default::default()
+    };
+    let poll = broker.jobs_available(JOB_TYPE);
+    poll.park(skep_protocol::Caller::default(), request);
+    poll
+}
+
+#[tokio::test]
+async fn the_oldest_parked_poll_gets_a_new_job_and_the_others_stay_parked() {
+    let broker = in_memory().await;
+    let (first, mut second) = (parked(&broker, "first"), parked(&broker, "second"));
+    let instance = create(&broker, "one_task").await.unwrap();
+    let job = first.await.expect("jobs, not an announcement").confirm().remove(0).job;
+    assert_eq!((job.process_instance_key, job.worker.as_str()), (instance, "first"));
+    broker.quiesce().await;
+    assert!(futures::poll!(&mut second).is_pending());
+    assert_eq!(activate(&broker, 10).await.jobs().len(), 0);
+    create(&broker, "one_task").await.unwrap();
+    assert_eq!(second.await.unwrap().confirm()[0].job.worker, "second");
+    broker.shutdown().await;
+}
+
+#[tokio::test]
+async fn the_job_of_a_parked_poll_that_has_gone_reaches_the_next_one() {
+    let broker = in_memory().await;
+    let (gone, next) = (parked(&broker, "gone"), parked(&broker, "next"));
+    let instance = create(&broker, "one_task").await.unwrap();
+    drop(gone);
+    let job = tokio::time::timeout(TIMEOUT, next).await.unwrap().unwrap().confirm().remove(0).job;
+    assert_eq!((job.process_instance_key, job.worker.as_str()), (instance, "next"));
     broker.shutdown().await;
 }

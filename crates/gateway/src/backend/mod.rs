@@ -52,6 +52,32 @@ pub trait JobStream: Send {
     ) -> std::task::Poll<Option<Box<dyn Delivery>>>;
 }
 
+/// A poll's subscription to new jobs. It resolves with `None` to say "ask again", or with the jobs of its parked activation.
+/// See [`skep_broker::JobsAvailable`], whose methods these are.
+pub trait JobSubscription: Future<Output = Option<Box<dyn Delivery>>> + Send + Unpin {
+    /// Lets a local partition run this activation, after every partition has had nothing.
+    fn park(&mut self, caller: Caller, request: JobBatchRecord);
+
+    /// Parks at once, if another poll proves that no partition has anything.
+    fn park_behind(&mut self, caller: Caller, request: &JobBatchRecord) -> bool;
+
+    /// Makes it resolve: at once, unless jobs are being activated for it.
+    fn withdraw(&mut self);
+}
+
+/// A subscription that only notifies.
+impl JobSubscription for BoxFuture<'static, Option<Box<dyn Delivery>>> {
+    fn park(&mut self, _: Caller, _: JobBatchRecord) {}
+
+    fn park_behind(&mut self, _: Caller, _: &JobBatchRecord) -> bool {
+        false
+    }
+
+    fn withdraw(&mut self) {
+        *self = Box::pin(std::future::ready(None));
+    }
+}
+
 /// An open job stream.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OpenStream {
@@ -157,7 +183,7 @@ pub trait Backend: Send + Sync + 'static {
     ) -> Result<Box<dyn Delivery>, SubmitError>;
 
     /// Resolves when jobs of this type are announced after this call.
-    fn jobs_available(&self, job_type: &str) -> BoxFuture<'static, ()>;
+    fn jobs_available(&self, job_type: &str) -> Box<dyn JobSubscription>;
 
     /// Opens a stream of pushed jobs over all partitions, within the caller's rights.
     fn open_job_stream(

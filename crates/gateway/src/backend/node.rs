@@ -1,6 +1,7 @@
 //! [`Backend`] for a running node.
 
 use std::collections::BTreeMap;
+use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::Duration;
@@ -9,14 +10,15 @@ use async_trait::async_trait;
 use skep_broker::metadata::{ManageRequest, Managed};
 use skep_broker::read::{Finding, Question};
 use skep_broker::{
-    ActivatedJob, ActivatedJobs, BrokerError, DistributionStatus, JobStreamSpec, Portrait,
-    ReplicaControl, ReplicaReport, Response, RunningNode, StateSummary, Topology, UpgradeStatus,
+    ActivatedJob, ActivatedJobs, BrokerError, DistributionStatus, JobStreamSpec, JobsAvailable,
+    Portrait, ReplicaControl, ReplicaReport, Response, RunningNode, StateSummary, Topology,
+    UpgradeStatus,
 };
 use skep_protocol::{Caller, Command, JobBatchRecord, PartitionId};
 use skep_view::{Answer, Asked};
 
 use crate::backend::{
-    Backend, BoxFuture, ClockControl, Delivery, JobStream, OpenStream, SubmitError,
+    Backend, ClockControl, Delivery, JobStream, JobSubscription, OpenStream, SubmitError,
 };
 use crate::error::{ErrorKind, GatewayError};
 
@@ -56,6 +58,32 @@ impl Delivery for ActivatedJobs {
 impl JobStream for skep_broker::JobStream {
     fn poll_next(&mut self, context: &mut Context<'_>) -> Poll<Option<Box<dyn Delivery>>> {
         self.poll_recv(context).map(|jobs| jobs.map(|jobs| Box::new(jobs) as Box<dyn Delivery>))
+    }
+}
+
+struct Subscription(JobsAvailable);
+
+impl Future for Subscription {
+    type Output = Option<Box<dyn Delivery>>;
+
+    fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
+        Pin::new(&mut self.0)
+            .poll(context)
+            .map(|jobs| jobs.map(|jobs| Box::new(jobs) as Box<dyn Delivery>))
+    }
+}
+
+impl JobSubscription for Subscription {
+    fn park(&mut self, caller: Caller, request: JobBatchRecord) {
+        self.0.park(caller, request);
+    }
+
+    fn park_behind(&mut self, caller: Caller, request: &JobBatchRecord) -> bool {
+        self.0.park_behind(caller, request)
+    }
+
+    fn withdraw(&mut self) {
+        self.0.withdraw();
     }
 }
 
@@ -133,8 +161,8 @@ impl Backend for RunningNode {
         }
     }
 
-    fn jobs_available(&self, job_type: &str) -> BoxFuture<'static, ()> {
-        Box::pin(Self::jobs_available(self, job_type))
+    fn jobs_available(&self, job_type: &str) -> Box<dyn JobSubscription> {
+        Box::new(Subscription(Self::jobs_available(self, job_type)))
     }
 
     fn open_job_stream(

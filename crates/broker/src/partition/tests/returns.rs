@@ -14,7 +14,7 @@ fn count(state: &Look, name: &str) -> u64 {
 #[tokio::test(start_paused = true)]
 async fn a_follower_far_behind_gets_a_snapshot() {
     with_local(async {
-        let mut group = Group::with_checkpoints(3, 2_000).await;
+        let mut group = Group::with_checkpoints(3, 600).await;
         group.publish("m").await;
         group.kill(3).await;
         for _ in 0..200 {
@@ -40,7 +40,7 @@ async fn a_follower_far_behind_gets_a_snapshot() {
 #[tokio::test(start_paused = true)]
 async fn a_follower_that_was_away_for_a_moment_gets_what_it_lacks() {
     with_local(async {
-        let mut group = Group::with_checkpoints(3, 2_000).await;
+        let mut group = Group::with_checkpoints(3, 600).await;
         for _ in 0..100 {
             group.publish("m").await;
         }
@@ -64,7 +64,7 @@ async fn a_follower_that_was_away_for_a_moment_gets_what_it_lacks() {
 #[tokio::test(start_paused = true)]
 async fn a_node_that_lost_its_disk_comes_back_from_log_or_snapshot() {
     with_local(async {
-        for checkpoint_log_bytes in [u64::MAX, 2_000] {
+        for checkpoint_log_bytes in [u64::MAX, 600] {
             let mut group = Group::with_checkpoints(3, checkpoint_log_bytes).await;
             for _ in 0..100 {
                 group.publish("m").await;
@@ -112,7 +112,7 @@ async fn a_node_that_lost_its_disk_helps_nobody_to_be_elected_who_lacks_entries(
 #[tokio::test(start_paused = true)]
 async fn of_two_the_one_that_lost_its_disk_helps_to_elect_the_other() {
     with_local(async {
-        for checkpoint_log_bytes in [u64::MAX, 2_000] {
+        for checkpoint_log_bytes in [u64::MAX, 600] {
             let mut group = Group::with_checkpoints(2, checkpoint_log_bytes).await;
             for _ in 0..100 {
                 group.publish("m").await;
@@ -160,7 +160,7 @@ async fn of_two_the_one_that_lost_its_disk_helps_after_a_restart_too() {
 #[tokio::test(start_paused = true)]
 async fn a_full_disk_on_one_follower_does_not_stop_the_group() {
     with_local(async {
-        let mut group = Group::with_checkpoints(3, 1_000).await;
+        let mut group = Group::with_checkpoints(3, 300).await;
         let leader = group.until_led().await;
         group.publish("m").await;
         let full = group.machine(3).disk.faults();
@@ -187,7 +187,7 @@ async fn a_full_disk_on_one_follower_does_not_stop_the_group() {
 #[tokio::test(start_paused = true)]
 async fn a_snapshot_that_cannot_be_written_is_sent_again() {
     with_local(async {
-        let mut group = Group::with_checkpoints(3, 2_000).await;
+        let mut group = Group::with_checkpoints(3, 600).await;
         for _ in 0..100 {
             group.publish("m").await;
         }

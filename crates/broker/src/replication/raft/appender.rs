@@ -13,7 +13,7 @@ use bytes::Bytes;
 use openraft::storage::IOFlushed;
 use parking_lot::Mutex;
 use skep_storage::StreamHandle;
-use skep_storage::journal::is_passing;
+use skep_storage::journal::{Done, is_passing};
 use tokio::sync::Notify;
 
 use crate::limits;
@@ -46,6 +46,8 @@ struct State {
     stalled: bool,
     /// A repetition is scheduled.
     probing: bool,
+    /// The next append may block this thread.
+    is_inline: bool,
 }
 
 struct Pending {
@@ -70,8 +72,18 @@ impl Appender {
             return;
         }
         state.in_flight += 1;
+        let is_inline = std::mem::take(&mut state.is_inline);
         drop(state);
-        self.hand_over(first_index, entries);
+        if is_inline {
+            self.0.stream.append_inline(first_index, entries, self.when_done(first_index));
+        } else {
+            self.hand_over(first_index, entries);
+        }
+    }
+
+    /// Sets whether the next append may write on this thread.
+    pub(crate) fn set_inline(&self, is_inline: bool) {
+        self.0.state.lock().is_inline = is_inline;
     }
 
     /// Waits until every append is durable, or has failed for good. openraft takes a vote that is
@@ -122,15 +134,15 @@ impl Appender {
     }
 
     fn hand_over(&self, first_index: u64, entries: Vec<Bytes>) {
-        let appender = self.clone();
-        self.0.stream.append(
-            first_index,
-            entries,
-            Box::new(move |result| appender.done(first_index, result)),
-        );
+        self.0.stream.append(first_index, entries, self.when_done(first_index));
     }
 
-    /// Runs on the journal's thread, in the order of the appends.
+    fn when_done(&self, first_index: u64) -> Done {
+        let appender = self.clone();
+        Box::new(move |result| appender.done(first_index, result))
+    }
+
+    /// Runs on the thread that has written, in the order of the appends.
     fn done(&self, first_index: u64, result: io::Result<()>) {
         let mut state = self.0.state.lock();
         state.in_flight -= 1;

@@ -94,6 +94,11 @@ impl LogReader {
         self.appender.is_stalled()
     }
 
+    /// See [`Appender::set_inline`].
+    pub(crate) fn set_inline(&self, is_inline: bool) {
+        self.appender.set_inline(is_inline);
+    }
+
     /// Index of the first entry that is there, or will be.
     pub(crate) fn first_index(&self) -> u64 {
         self.stream.first_index()

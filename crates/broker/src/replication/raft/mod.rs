@@ -1,7 +1,8 @@
 //! Replication by openraft over the shared journal.
 //!
 //! All tasks of a replica run in the `current_thread` runtime of its partition, so that a proposal
-//! travels to the journal and back with two changes of thread: to the journal's writer, and back.
+//! travels to the journal and back with two changes of thread: to the journal's writer, and back. An idle partition
+//! without other replicas needs none.
 //! Entries are applied by telling the partition; the leader has applied its own already.
 //!
 //! What goes over the network is in `wire`, how it gets there in `network`, `append_stream` and
@@ -288,6 +289,11 @@ impl Replication for RaftReplication {
         let proposal = Proposal { term, refusals: self.core.refusals.clone() };
         let batch = self.next_proposal(term, batch);
         self.core.raft.client_write_ff(batch, Some(proposal)).await.map_err(stopped)
+    }
+
+    fn set_idle(&self, is_idle: bool) {
+        // With other replicas, this thread sends entries and heartbeats during the flush.
+        self.reader.set_inline(is_idle && self.core.status.borrow().is_alone(self.core.node_id));
     }
 
     fn events(&self) -> &EventQueue {

@@ -21,7 +21,7 @@ use skep_view::{Answer as ViewResult, Asked, Changed, ProblemKind, Question as V
 use super::Scope;
 use super::reads::forbidden;
 use crate::backend::{
-    Backend, BoxFuture, ClockControl, Delivery, JobStream, OpenStream, SubmitError,
+    Backend, BoxFuture, ClockControl, Delivery, JobStream, JobSubscription, OpenStream, SubmitError,
 };
 use crate::error::{ErrorKind, GatewayError};
 use crate::limits::{CONSOLE_QUERY_TIMEOUT, REQUEST_TIMEOUT_DEFAULT};
@@ -51,7 +51,7 @@ impl Node {
         fn next_awaited() -> u64;
         fn now_ms() -> i64;
         fn clock() -> Option<Arc<dyn ClockControl>>;
-        fn jobs_available(job_type: &str) -> BoxFuture<'static, ()>;
+        fn jobs_available(job_type: &str) -> Box<dyn JobSubscription>;
         fn job_streams() -> Vec<OpenStream>;
         fn distributions() -> Vec<DistributionStatus>;
         fn upgrade_status() -> UpgradeStatus;
@@ -144,6 +144,24 @@ impl Scope {
         request: JobBatchRecord,
     ) -> BoxFuture<'_, Result<Box<dyn Delivery>, SubmitError>> {
         self.backend().activate_jobs(self.caller(), partition, request, REQUEST_TIMEOUT_DEFAULT)
+    }
+
+    /// [`JobSubscription::park`] in the caller's name.
+    pub(in crate::service) fn park(
+        &self,
+        subscription: &mut dyn JobSubscription,
+        request: JobBatchRecord,
+    ) {
+        subscription.park(self.caller(), request);
+    }
+
+    /// [`JobSubscription::park_behind`] in the caller's name.
+    pub(in crate::service) fn park_behind(
+        &self,
+        subscription: &mut dyn JobSubscription,
+        request: &JobBatchRecord,
+    ) -> bool {
+        subscription.park_behind(self.caller(), request)
     }
 
     pub(in crate::service) fn open_job_stream(

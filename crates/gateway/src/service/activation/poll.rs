@@ -1,8 +1,8 @@
 //! Long polling for jobs.
 //!
 //! A round queries every partition once, starting round-robin, and yields one delivery per partition
-//! with jobs. After an empty round the poll waits for a job notification, the next probe or its
-//! deadline. It subscribes to notifications before the round, so none is lost. A partition without a
+//! with jobs. After an empty round the poll parks: it waits for jobs of a local partition, a notification, the next probe or
+//! its deadline. It subscribes to notifications before the round, so none is lost. A partition without a
 //! leader does not fail the poll while another one responds: a new leader sends a notification, too.
 
 use std::time::Duration;
@@ -12,9 +12,9 @@ use tokio::time::Instant;
 
 use super::renewal::{Renewal, RenewedScope};
 use super::{ActivationRequest, GaugeGuard};
-use crate::backend::{BoxFuture, Delivery};
+use crate::backend::{Delivery, JobSubscription};
 use crate::error::{ErrorKind, GatewayError};
-use crate::limits::{JOBS_MAX, POLL_PROBE, POLL_TIMEOUT_DEFAULT, REQUEST_TIMEOUT_MAX};
+use crate::limits::{JOBS_MAX, POLL_GRACE, POLL_PROBE, POLL_TIMEOUT_DEFAULT, REQUEST_TIMEOUT_MAX};
 use crate::service::Scope;
 
 /// A long poll in progress.
@@ -26,13 +26,14 @@ pub(crate) struct Poll {
     /// When to stop waiting; `None`: do not wait.
     deadline: Option<Instant>,
     round: Option<Round>,
+    has_begun: bool,
 }
 
 /// One pass over the partitions.
 struct Round {
     first: PartitionId,
     visited: u32,
-    notified: BoxFuture<'static, ()>,
+    subscription: Box<dyn JobSubscription>,
     /// At least one partition has responded.
     responded: bool,
     refused: Option<GatewayError>,
@@ -71,6 +72,7 @@ impl Scope {
             found: false,
             deadline,
             round: None,
+            has_begun: false,
         })
     }
 }
@@ -81,9 +83,11 @@ impl Poll {
         loop {
             let mut round = match self.round.take() {
                 Some(round) => round,
+                None if self.found => return Ok(None),
                 None => self.begin_round(),
             };
-            if let Some(delivery) = self.visit(&mut round).await? {
+            let is_parked = self.park_at_once(&mut round)?;
+            if !is_parked && let Some(delivery) = self.visit(&mut round).await? {
                 self.round = Some(round);
                 return Ok(Some(delivery));
             }
@@ -93,13 +97,44 @@ impl Poll {
             if let Some(refused) = round.failure() {
                 return Err(refused);
             }
-            let Some(deadline) = self.deadline else { return Ok(None) };
-            if Instant::now() >= deadline
-                || !wait(&mut self.access, round.notified, deadline).await?
+            let Some(deadline) = self.deadline.filter(|it| is_parked || Instant::now() < *it)
+            else {
+                return Ok(None);
+            };
+            // A round that has missed a partition does not prove that there is no job.
+            if !is_parked && round.refused.is_none() {
+                self.access.scope.park(&mut *round.subscription, self.record.clone());
+            }
+            let delivery = wait(&mut self.access, round.subscription, deadline).await?;
+            // After a change of rights, dropping the delivery hands back its jobs.
+            if !self.renew()?
+                && let Some(delivery) = delivery
             {
+                self.count(&*delivery);
+                return Ok(Some(delivery));
+            }
+            if Instant::now() >= deadline {
                 return Ok(None);
             }
         }
+    }
+
+    /// Skips the first round if another poll has just done it.
+    fn park_at_once(&mut self, round: &mut Round) -> Result<bool, GatewayError> {
+        if std::mem::replace(&mut self.has_begun, true) || self.deadline.is_none() {
+            return Ok(false);
+        }
+        self.renew()?;
+        self.record.jobs_max = self.remaining;
+        Ok(self.remaining > 0
+            && self.access.scope.park_behind(&mut *round.subscription, &self.record))
+    }
+
+    fn count(&mut self, delivery: &dyn Delivery) {
+        let count = u32::try_from(delivery.jobs().len()).unwrap_or(u32::MAX);
+        self.remaining = self.remaining.saturating_sub(count);
+        self.access.scope.gateway().metrics().jobs_polled.increment(u64::from(count));
+        self.found = true;
     }
 
     /// Limits the next deliveries to the space that is left in the response.
@@ -124,7 +159,7 @@ impl Poll {
 
     fn begin_round(&self) -> Round {
         Round {
-            notified: self.access.scope.gateway().node().jobs_available(&self.record.job_type),
+            subscription: self.access.scope.gateway().node().jobs_available(&self.record.job_type),
             first: self.access.scope.gateway().next_partition(),
             visited: 0,
             responded: false,
@@ -159,10 +194,7 @@ impl Poll {
                 }
                 Ok(delivery) if delivery.jobs().is_empty() => round.responded = true,
                 Ok(delivery) => {
-                    let count = u32::try_from(delivery.jobs().len()).unwrap_or(u32::MAX);
-                    self.remaining = self.remaining.saturating_sub(count);
-                    self.access.scope.gateway().metrics().jobs_polled.increment(u64::from(count));
-                    self.found = true;
+                    self.count(&*delivery);
                     return Ok(Some(delivery));
                 }
                 Err(refused)
@@ -184,20 +216,26 @@ impl Poll {
     }
 }
 
-/// Waits until the next round is due; false at the deadline.
+/// Waits for the jobs of a parked poll, until the next round is due or the deadline has passed.
 async fn wait(
     access: &mut RenewedScope,
-    notified: BoxFuture<'static, ()>,
+    mut subscription: Box<dyn JobSubscription>,
     deadline: Instant,
-) -> Result<bool, GatewayError> {
-    let _waiting = GaugeGuard::new(&access.scope.gateway().metrics().polls_waiting);
-    let stopping = access.scope.gateway().stopping();
-    let probe = (Instant::now() + POLL_PROBE).min(deadline);
+) -> Result<Option<Box<dyn Delivery>>, GatewayError> {
+    let gateway = access.scope.gateway().clone();
+    let _waiting = GaugeGuard::new(&gateway.metrics().polls_waiting);
+    let stopped = || GatewayError::stopping("Poll again with backoff");
     tokio::select! {
         biased;
-        () = notified => Ok(true),
-        () = tokio::time::sleep_until(probe) => Ok(probe < deadline),
-        () = access.due() => Ok(true),
-        () = stopping => Err(GatewayError::stopping("Poll again with backoff")),
+        delivery = &mut subscription => return Ok(delivery),
+        () = tokio::time::sleep_until((Instant::now() + POLL_PROBE).min(deadline)) => {}
+        () = access.due() => {}
+        () = gateway.stopping() => return Err(stopped()),
+    }
+    subscription.withdraw();
+    tokio::select! {
+        biased;
+        delivery = tokio::time::timeout(POLL_GRACE, subscription) => Ok(delivery.unwrap_or_default()),
+        () = gateway.stopping() => Err(stopped()),
     }
 }

@@ -8,7 +8,7 @@ use skep_engine::limits::{IDENTITY_CHANGES_KEPT, IDENTITY_PAGE_ROWS};
 use skep_protocol::{Command, JobBatchRecord, PartitionId};
 
 use super::*;
-use crate::backend::{BoxFuture, ClockControl, Delivery, JobStream, OpenStream, SubmitError};
+use crate::backend::{ClockControl, Delivery, JobStream, OpenStream, SubmitError};
 use crate::error::GatewayError;
 
 /// Forwards to a broker that the test can swap, and reports its quorum as old as the test says.
@@ -74,7 +74,7 @@ impl Backend for Switch {
         Backend::activate_jobs(&self.node(), caller, partition, request, timeout).await
     }
 
-    fn jobs_available(&self, job_type: &str) -> BoxFuture<'static, ()> {
+    fn jobs_available(&self, job_type: &str) -> Box<dyn crate::backend::JobSubscription> {
         Backend::jobs_available(&self.node(), job_type)
     }
 
