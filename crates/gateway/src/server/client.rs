@@ -10,6 +10,8 @@ use std::time::Duration;
 
 use axum::body::{Body, Bytes};
 use axum::response::Response;
+use futures::StreamExt;
+use futures::stream::FuturesUnordered;
 use http::Request;
 use hyper::body::{Frame, Incoming, SizeHint};
 use hyper::server::conn::{http1, http2};
@@ -182,11 +184,18 @@ async fn watch(
     stop: CancellationToken,
 ) {
     let mut served = pin!(served);
+    let end = async {
+        tokio::select! {
+            () = connection.is_idle_for(first_max, idle_max) => {}
+            () = connection.evicted() => {}
+            () = stop.cancelled() => {}
+        }
+    };
+    // The set polls it only when it was woken itself, and not for every request.
+    let mut end = FuturesUnordered::from_iter([end]);
     tokio::select! {
         _ = served.as_mut() => return,
-        () = connection.is_idle_for(first_max, idle_max) => {}
-        () = connection.evicted() => {}
-        () = stop.cancelled() => {}
+        _ = end.next() => {}
     }
     served.as_mut().graceful_shutdown();
     while tokio::time::timeout(CLOSE_TIMEOUT, served.as_mut()).await.is_err() {

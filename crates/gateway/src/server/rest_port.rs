@@ -19,7 +19,8 @@ pub(crate) fn router(gateway: &Gateway, console: Console) -> Router {
         .method_not_allowed_fallback(problem::method_not_allowed)
         .layer(from_fn(problem::complete_any))
         .with_state(gateway.clone());
-    let router = api.clone().merge(console::router(gateway.clone(), console, api)).merge(own);
+    let console = console::router(gateway.clone(), console, rest::layered_router(gateway.clone()));
+    let router = api.merge(console).merge(own);
     login::require(router, gateway, all_routes)
 }
 

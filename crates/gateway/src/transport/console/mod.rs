@@ -49,15 +49,15 @@ impl Console {
     }
 }
 
-/// The router of the console. `api` is the REST API, which CSV downloads are forwarded to.
-pub(crate) fn router(gateway: Gateway, console: Console, api: Router) -> Router {
+/// The router of the console. `searches` is the layered router of the REST API, which CSV downloads are forwarded to.
+pub(crate) fn router(gateway: Gateway, console: Console, searches: Router) -> Router {
     route::router(routes())
         .route("/", MethodRouter::new().fallback(problem::not_found))
         .route("/console/api/{*path}", any(problem::not_found))
         .method_not_allowed_fallback(problem::method_not_allowed)
         .layer((
             Extension(console),
-            Extension(api),
+            Extension(searches),
             Extension(OpenJobsCache::default()),
             Extension(ChangeFeed::new()),
         ))

@@ -17,7 +17,8 @@ use crate::testing::{FakeBroker, conforming};
 fn port(console: Console) -> Router {
     let gateway = Arc::new(FakeBroker::echo(1)).gateway();
     let api = crate::transport::rest::router(gateway.clone());
-    conforming(api.clone().merge(router(gateway, console, api)))
+    let searches = crate::transport::rest::layered_router(gateway.clone());
+    conforming(api.merge(router(gateway, console, searches)))
 }
 
 fn packed() -> Console {

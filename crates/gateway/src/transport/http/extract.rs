@@ -5,10 +5,10 @@ use std::borrow::Cow;
 use std::fmt;
 
 use axum::extract::{FromRequest, FromRequestParts, Path, Request};
-use axum::response::IntoResponse;
 use bytes::Bytes;
 use http::request::Parts;
 use http::{StatusCode, header};
+use http_body_util::{BodyExt, Collected, LengthLimitError, Limited};
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::Deserialize;
 use serde::de::{DeserializeOwned, Deserializer, Error as _, Visitor};
@@ -86,8 +86,9 @@ async fn read(request: Request) -> Result<Bytes, Problem> {
     if length > REQUEST_BYTES_MAX as u64 {
         return Err(too_large());
     }
-    let bytes = Bytes::from_request(request, &()).await.map_err(|rejection| {
-        if rejection.into_response().status() == StatusCode::PAYLOAD_TOO_LARGE {
+    let body = Limited::new(request.into_body(), REQUEST_BYTES_MAX).collect().await;
+    let bytes = body.map(Collected::to_bytes).map_err(|error| {
+        if error.is::<LengthLimitError>() {
             too_large()
         } else {
             Problem::bad_request("The request body could not be read")

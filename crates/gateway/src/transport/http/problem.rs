@@ -1,14 +1,21 @@
 //! Problem details (RFC 9457): the one form of every REST error.
 
+use std::convert::Infallible;
+use std::pin::Pin;
+use std::task::{Context, Poll, ready};
+
 use axum::extract::Request;
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
-use http::{HeaderValue, StatusCode, header};
+use axum::routing::Route;
+use axum::routing::future::RouteFuture;
+use http::{HeaderValue, StatusCode, Uri, header};
+use tower::Service;
 
 use crate::error::GatewayError;
 use crate::json::Json;
 
-/// An error response. [`complete`] writes its body, which needs the request path.
+/// An error response. [`Complete`] writes its body, which needs the request path.
 #[derive(Clone, Debug)]
 pub(crate) struct Problem {
     pub(crate) status: StatusCode,
@@ -57,18 +64,48 @@ impl IntoResponse for GatewayError {
     }
 }
 
-/// Middleware that rejects an `Accept` header without JSON, and writes the bodies of problems.
-pub(crate) async fn complete(request: Request, next: Next) -> Response {
-    if accepts_json(request.headers().get(header::ACCEPT)) {
-        return complete_any(request, next).await;
+/// Middleware that rejects an `Accept` header without JSON, and writes the bodies of problems. Every command passes it, so
+/// it does without the allocations of `from_fn`.
+#[derive(Clone)]
+pub(crate) struct Complete(pub(crate) Route);
+
+impl Service<Request> for Complete {
+    type Response = Response;
+    type Error = Infallible;
+    type Future = Completed;
+
+    fn poll_ready(&mut self, _: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
+        Poll::Ready(Ok(()))
     }
-    let path = request.uri().path().to_owned();
-    let problem = Problem::new(
-        StatusCode::NOT_ACCEPTABLE,
-        "Not Acceptable",
-        "Expected an Accept header that allows application/json",
-    );
-    write(problem.into_response(), &path)
+
+    fn call(&mut self, request: Request) -> Completed {
+        let uri = request.uri().clone();
+        let response =
+            accepts_json(request.headers().get(header::ACCEPT)).then(|| self.0.call(request));
+        Completed { uri, response }
+    }
+}
+
+/// The future of [`Complete`].
+pub(crate) struct Completed {
+    uri: Uri,
+    /// `None` if the request accepts no JSON.
+    response: Option<RouteFuture<Infallible>>,
+}
+
+impl Future for Completed {
+    type Output = Result<Response, Infallible>;
+
+    fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
+        let response = match &mut self.response {
+            Some(response) => ready!(Pin::new(response).poll(context))?,
+            None => {
+                let detail = "Expected an Accept header that allows application/json";
+                Problem::new(StatusCode::NOT_ACCEPTABLE, "Not Acceptable", detail).into_response()
+            }
+        };
+        Poll::Ready(Ok(write(response, self.uri.path())))
+    }
 }
 
 /// Middleware that writes the bodies of problems.

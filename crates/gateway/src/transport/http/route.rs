@@ -115,6 +115,11 @@ impl Route {
         self.paged.then_some(self.path).filter(|path| path.ends_with("/search"))
     }
 
+    /// Whether it needs neither the CSV export nor the body limit of a multipart form.
+    pub(crate) fn is_plain(&self) -> bool {
+        !self.path.ends_with("/search") && !matches!(self.body, Some(RequestBody::Multipart(_)))
+    }
+
     /// Adds a response.
     pub(crate) fn responds(mut self, status: u16, body: Option<(&'static str, Schema)>) -> Self {
         self.responses.push((status, body));

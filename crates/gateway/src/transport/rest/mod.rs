@@ -31,19 +31,31 @@ mod user_tasks;
 
 use axum::Router;
 use axum::extract::DefaultBodyLimit;
+use tower::layer::layer_fn;
 
 pub(crate) use self::routes::routes;
 use crate::limits::REQUEST_BYTES_MAX;
 use crate::service::Gateway;
-use crate::transport::http::{problem, route};
+use crate::transport::http::problem;
+use crate::transport::http::route::{self, Route};
 
 /// The router of the REST API.
 pub fn router(gateway: Gateway) -> Router {
-    route::router(routes())
+    route::router(routes().into_iter().filter(Route::is_plain).collect())
+        .method_not_allowed_fallback(problem::method_not_allowed)
+        .layer(layer_fn(problem::Complete))
+        .with_state(gateway.clone())
+        .merge(layered_router(gateway))
+}
+
+/// The routes that need more middleware than a command does: searches and uploads. Only this router may get a `LinkedSearch`,
+/// because its CSV layer checks the path.
+pub(crate) fn layered_router(gateway: Gateway) -> Router {
+    route::router(routes().into_iter().filter(|route| !route.is_plain()).collect())
         .fallback(problem::not_found)
         .method_not_allowed_fallback(problem::method_not_allowed)
         .layer(DefaultBodyLimit::max(REQUEST_BYTES_MAX))
-        .layer(axum::middleware::from_fn(problem::complete))
+        .layer(layer_fn(problem::Complete))
         .layer(axum::middleware::from_fn_with_state(gateway.clone(), csv::export))
         .with_state(gateway)
 }

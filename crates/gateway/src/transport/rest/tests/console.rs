@@ -24,7 +24,7 @@ fn port(engine: &Engine) -> Router {
     conforming(crate::transport::console::router(
         engine.gateway.clone(),
         Console::default(),
-        engine.router.clone(),
+        layered_router(engine.gateway.clone()),
     ))
 }
 

@@ -140,7 +140,7 @@ async fn variables_are_columns_with_exact_and_whole_values() {
     let console = crate::transport::console::router(
         engine.gateway.clone(),
         Console::default(),
-        engine.router.clone(),
+        layered_router(engine.gateway.clone()),
     );
     let link = Request::get(format!("/console/api/csv/process-instances?{query}"));
     let linked =

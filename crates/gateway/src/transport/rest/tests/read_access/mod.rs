@@ -24,7 +24,8 @@ const READ: Permission = permission!(ProcessDefinition: ReadProcessInstance);
 /// All routes of the REST port.
 fn port(gateway: &Gateway) -> Router {
     let api = crate::transport::rest::router(gateway.clone());
-    api.clone().merge(crate::transport::console::router(gateway.clone(), Console::default(), api))
+    let searches = layered_router(gateway.clone());
+    api.merge(crate::transport::console::router(gateway.clone(), Console::default(), searches))
 }
 
 /// Rights in the default tenant; no ids mean `*`.

@@ -71,7 +71,7 @@ fn routers(engine: &Engine) -> [Router; 2] {
     let console = conforming(crate::transport::console::router(
         engine.gateway.clone(),
         Console::default(),
-        engine.router.clone(),
+        layered_router(engine.gateway.clone()),
     ));
     [engine.router.clone(), console]
 }
