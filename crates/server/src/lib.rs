@@ -33,5 +33,5 @@ mod resources;
 mod tls;
 mod traces;
 
-pub use node::{NO_EVIDENCE, Server, reachable, runtime};
+pub use node::{NO_EVIDENCE, Server, broker_runtime, reachable, runtime};
 pub use resources::provide_temporary_folder;

@@ -370,8 +370,17 @@ fn start_failure(error: BrokerError) -> Failure {
 
 /// The runtime that serves connections.
 pub fn runtime() -> Result<tokio::runtime::Runtime, Failure> {
+    runtime_with(resources::worker_threads(None))
+}
+
+/// The same for a process that runs partitions too.
+pub fn broker_runtime(config: &ServerConfig) -> Result<tokio::runtime::Runtime, Failure> {
+    runtime_with(resources::worker_threads(Some(config)))
+}
+
+fn runtime_with(worker_threads: usize) -> Result<tokio::runtime::Runtime, Failure> {
     tokio::runtime::Builder::new_multi_thread()
-        .worker_threads(resources::worker_threads())
+        .worker_threads(worker_threads)
         .thread_name("skep-net")
         .enable_all()
         .build()

@@ -13,8 +13,16 @@ fn cpus() -> usize {
 }
 
 /// The worker threads of the runtime that serves connections.
-pub(crate) fn worker_threads() -> usize {
-    cpus().min(SERVER_THREADS_MAX)
+///
+/// A broker leaves one CPU to its partitions: a worker without a CPU of its own adds only context switches. In a cluster it
+/// keeps two, so that heartbeats go on while one deletes a replica's files.
+pub(crate) fn worker_threads(broker: Option<&ServerConfig>) -> usize {
+    let threads = match broker {
+        None => cpus(),
+        Some(config) if config.cluster.is_some() => (cpus() - 1).max(2).min(cpus()),
+        Some(_) => cpus() - 1,
+    };
+    threads.clamp(1, SERVER_THREADS_MAX)
 }
 
 /// Applies the limits to the view of a broker, and logs them.
@@ -30,7 +38,7 @@ pub(crate) fn fit(broker: Option<&ServerConfig>) {
     let memory_limit = limit.map_or_else(|| "none".to_owned(), size);
     tracing::info!(
         cpus = cpus(),
-        worker_threads = worker_threads(),
+        worker_threads = worker_threads(broker),
         memory_limit,
         state_memory = broker.map(|config| size(config.memory_bytes as u64)),
         view_cache = view_cache.map(size),

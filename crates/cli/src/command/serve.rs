@@ -68,7 +68,7 @@ impl ServeArgs {
             );
             skep_broker::mutation::make_everywhere(mistake.clone());
         }
-        server::runtime()?.block_on(async {
+        server::broker_runtime(&config)?.block_on(async {
             let mut stop = StopSignals::new()?;
             let server = start_unless_stopped(Server::start(&config, logs)).await?;
             banner(&config).announce(&config.common, &server, started)?;
