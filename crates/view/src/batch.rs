@@ -10,10 +10,11 @@ use crate::entity::state::{SubscriptionKind, SubscriptionState};
 use crate::row::{
     AuditEntry, BatchItem, BatchOperation, DecisionDefinition, DecisionInstance,
     DecisionRequirements, ElementInstance, Incident, Job, MessageCorrelation, MessageSubscription,
-    ProcessDefinition, ProcessInstance, Resource, Row, UserTask, Variable,
+    ProcessDefinition, ProcessInstance, Resource, Row, UserTask,
 };
 use crate::tally::Tally;
-use crate::{erase, row, tenant, variables};
+use crate::variables::Variables;
+use crate::{erase, row, tenant};
 
 /// Rows of one table, by key: in this order they are written, and neighbours share pages.
 pub(crate) type Rows<R> = BTreeMap<Key, R>;
@@ -32,9 +33,7 @@ pub(crate) struct Batch {
     /// Definitions that instances went from or to.
     pub(crate) migrated_definitions: BTreeSet<Key>,
     pub(crate) element_instances: Rows<ElementInstance>,
-    pub(crate) variables: Rows<Variable>,
-    /// Variables that had another value before.
-    pub(crate) changed_variables: BTreeSet<Key>,
+    pub(crate) variables: Variables,
     pub(crate) incidents: Rows<Incident>,
     /// Incidents that are resolved.
     pub(crate) resolved: BTreeSet<Key>,
@@ -140,7 +139,7 @@ impl Batch {
         rows(transaction, &self.audit_log)?;
         self.tally.write(transaction)?;
         self.write_elements(transaction)?;
-        variables::write(transaction, &self.variables, &self.changed_variables)?;
+        self.variables.write(transaction)?;
         self.write_troubles(transaction)?;
         for instance in &self.deleted {
             erase::delete(transaction, *instance)?;

@@ -13,13 +13,15 @@ use crate::erase;
 use crate::error::ViewError;
 use crate::fetching::has_room;
 use crate::limits::{
-    CHORES_PAUSE, GIVE_BACK_STEPS, INSTANCES_EXPIRED_MAX, MORE_CHORES_PAUSE, REMOVED_PER_TERM_PAGE,
-    ROWS_COUNTED, ROWS_REMOVED_MIN, SPACE_LOW_BYTES, WAL_BYTES_KEPT,
+    CHORES_PAUSE, GIVE_BACK_STEPS, INSTANCES_EXPIRED_MAX, MORE_CHORES_PAUSE, ROWS_COUNTED,
+    ROWS_REMOVED_MIN, SPACE_LOW_BYTES, TERMS_COMPACTED_MIN, WAL_BYTES_KEPT,
 };
 use crate::partition::Partition;
 use crate::retention::{History, Retention};
+use crate::term::clean::Cleaner;
+use crate::term::compaction::Compactor;
 use crate::view::View;
-use crate::{indexes, states, term};
+use crate::{indexes, states};
 
 /// See the module.
 pub(crate) struct Chores {
@@ -30,9 +32,8 @@ pub(crate) struct Chores {
     due: Instant,
     /// Rows that were written since the last time.
     rows_written: usize,
-    /// Rows that were removed since terms were looked through, and the last page of them.
-    rows_removed: usize,
-    terms_seen: i64,
+    cleaner: Cleaner,
+    compactor: Compactor,
     /// No index is left to be added.
     is_indexed: bool,
     /// People know that history goes before its time.
@@ -57,8 +58,8 @@ impl Chores {
             view: view.clone(),
             due: Instant::now(),
             rows_written: 0,
-            rows_removed: 0,
-            terms_seen: 0,
+            cleaner: Cleaner::default(),
+            compactor: Compactor::default(),
             is_indexed: false,
             is_warned: false,
             incomplete: gauge!("skep_view_incomplete", "partition" => number.to_string()),
@@ -117,9 +118,11 @@ impl Chores {
             let is_more = self.retention.expire_decisions(transaction, now, rows_max)? || is_more;
             Ok((is_more, removed + erase::sweep(transaction, rows_max)?))
         })?;
-        self.clean_terms(removed)?;
+        database.change(|it| self.cleaner.run(it, removed))?;
         let is_removing = is_expiring || removed >= rows_max;
         let is_freeing = self.free_space(is_removing)?;
+        let is_compacting = self.view.free_bytes() >= SPACE_LOW_BYTES
+            && database.change(|it| self.compactor.run(it, TERMS_COMPACTED_MIN + rows_max))?;
         if database.wal_bytes() > WAL_BYTES_KEPT {
             database.settle()?;
         }
@@ -128,7 +131,7 @@ impl Chores {
         if !is_counting {
             self.add_index()?;
         }
-        Ok(is_counting || is_removing || is_freeing)
+        Ok(is_counting || is_removing || is_freeing || is_compacting)
     }
 
     /// Adds one missing index, when the disk has room for it, its WAL and its sorting.
@@ -175,19 +178,6 @@ impl Chores {
             );
         }
         Ok(has_evicted)
-    }
-
-    /// Forgets terms of variables that are gone, as fast as variables go.
-    fn clean_terms(&mut self, removed: usize) -> Result<(), ViewError> {
-        self.rows_removed += removed;
-        let pages = self.rows_removed / REMOVED_PER_TERM_PAGE;
-        if pages > 0 {
-            self.rows_removed %= REMOVED_PER_TERM_PAGE;
-            let seen = self.terms_seen;
-            let seen = self.partition.database().change(|it| term::clean(it, seen, pages))?;
-            self.terms_seen = seen.unwrap_or_default();
-        }
-        Ok(())
     }
 
     fn report(&self) -> Result<(), ViewError> {

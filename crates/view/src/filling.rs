@@ -22,7 +22,8 @@ use crate::files::{StagedFile, UPGRADED};
 use crate::fold::{fold, is_told};
 use crate::lag::Lag;
 use crate::limits::{
-    ACKNOWLEDGE_PAUSE, BYTES_WAITING_MAX, ROWS_WAITING_MAX, SPACE_TIGHT_BYTES, WRITE_PAUSE,
+    ACKNOWLEDGE_PAUSE, BYTES_WAITING_MAX, LINGER, LINGER_BYTES_MAX, RECORD_BYTES_MIN,
+    ROWS_WAITING_MAX, SPACE_TIGHT_BYTES, WRITE_PAUSE,
 };
 use crate::partition::Partition;
 use crate::repair::{Donor, Repair};
@@ -47,6 +48,8 @@ pub(crate) struct Filling<'a> {
     chores: Chores,
     lag: Lag,
     acknowledge_pause: Duration,
+    /// The log is not read before this time, unless a search waits.
+    linger_until: Option<Instant>,
     /// Bytes and records that were read lately; their ratio estimates the size of the backlog.
     sample: (u64, u64),
     repair: Task<(Repair, Donor)>,
@@ -89,6 +92,7 @@ impl<'a> Filling<'a> {
             chores,
             lag,
             acknowledge_pause: knob!(ACKNOWLEDGE_PAUSE),
+            linger_until: None,
             sample: (0, 0),
             view,
         })
@@ -111,6 +115,7 @@ impl<'a> Filling<'a> {
                 (last, _) => last + self.acknowledge_pause,
             };
             let position = self.entry_after.unwrap_or(self.place.position);
+            let lingers = self.linger_until.filter(|_| !self.partition.is_awaited());
             let upgraded = async {
                 match &mut self.upgrade {
                     Some(upgrade) => upgrade.await,
@@ -124,10 +129,14 @@ impl<'a> Filling<'a> {
                 () = sleep_until(self.chores.due()) => self.maintain().map(|()| None)?,
                 (repair, donor) = &mut self.repair => self.repair_from(repair, donor).await?,
                 staged = upgraded => self.upgraded(staged),
-                news = self.feed.next(Place { position, ..self.place }) => match news {
+                news = self.feed.next(Place { position, ..self.place }), if lingers.is_none() => match news {
                     Some(news) => self.take_news(news).await?,
                     None => break,
                 },
+                () = sleep_until(lingers.unwrap_or(write_at)), if lingers.is_some() => {
+                    self.linger_until = None;
+                    None
+                }
                 _ = wanted.changed() => None,
             };
             if let Some(end) = end {
@@ -144,7 +153,7 @@ impl<'a> Filling<'a> {
         self.lag.look(committed, self.place.position);
         let (bytes, records) = self.sample;
         let unwritten = committed.saturating_sub(self.partition.position());
-        let backlog = unwritten.saturating_mul(bytes / records.max(1));
+        let backlog = unwritten.saturating_mul((bytes / records.max(1)).max(RECORD_BYTES_MIN));
         self.partition.backlog_bytes.store(backlog, Ordering::Relaxed);
         if records > ROWS_WAITING_MAX as u64 {
             self.sample = (bytes / 2, records / 2);
@@ -198,7 +207,18 @@ impl<'a> Filling<'a> {
             return Ok(Some(End::Replaced(Replacement::File(empty))));
         }
         match news {
-            News::Entries(entries) => entries.iter().try_for_each(|entry| self.take(entry))?,
+            News::Entries(entries) => {
+                for entry in &entries {
+                    self.take(entry)?;
+                    // Records may share a value, so a short read can be a large batch.
+                    if self.batch.bytes > BYTES_WAITING_MAX {
+                        self.write()?;
+                    }
+                }
+                let bytes: usize = entries.iter().map(|entry| entry.batch.len()).sum();
+                let is_current = bytes < LINGER_BYTES_MAX && self.feed.committed() <= self.place;
+                self.linger_until = is_current.then(|| Instant::now() + LINGER);
+            }
             // Entries without records are gone, and nobody lacks them.
             News::Gap(place) if place.position <= self.place.position => {
                 (self.place.next, self.entry_after) = (place.next, None);
@@ -220,7 +240,7 @@ impl<'a> Filling<'a> {
         if self.since.is_none() && self.partition.changes.are_wanted() {
             self.batch.touched = Some(Touched::default());
         }
-        self.sample.0 += entry.batch.len() as u64;
+        let bytes_before = self.batch.bytes;
         self.sample.1 += entry.position.saturating_sub(self.place.position);
         let entry_after = self.entry_after.take().unwrap_or(self.place.position);
         let mut unread = Unread::of(entry.batch.clone());
@@ -244,6 +264,8 @@ impl<'a> Filling<'a> {
                 self.partition.write_and_hold(&batch, written)?;
             }
         }
+        self.sample.0 +=
+            entry.batch.len().max(self.batch.bytes.saturating_sub(bytes_before)) as u64;
         self.place = entry.end();
         self.since.get_or_insert_with(Instant::now);
         Ok(())

@@ -6,6 +6,15 @@ use std::time::Duration;
 /// once, and a search that nobody hurries sees nothing older.
 pub(crate) const WRITE_PAUSE: Duration = Duration::from_millis(200);
 
+/// Pause after the view has reached the end of the log, unless a search waits. Without it every commit would wake its thread.
+pub(crate) const LINGER: Duration = Duration::from_millis(20);
+
+/// Bytes of one read from which the view does not linger: the broker keeps only a few times as much in memory.
+pub(crate) const LINGER_BYTES_MAX: usize = 512 * 1024;
+
+/// Bytes that a record counts for at least in the estimate of the backlog. Compact log entries take less than its rows may.
+pub(crate) const RECORD_BYTES_MIN: u64 = 100;
+
 /// Rows that wait to be written; more are written at once: they are held in memory, and what is written at once reaches
 /// the disk at once, see [`LOG_PAGES`].
 pub(crate) const ROWS_WAITING_MAX: usize = 10_000;
@@ -135,15 +144,27 @@ pub(crate) const TERM_BYTES_MAX: usize = 1_024;
 /// Runs of terms of about one size that become one: fewer runs are quicker to search, and written more often.
 pub(crate) const RUNS_MERGED: usize = 16;
 
-/// Terms in a run that stays as it is. Sixteen that are a little shorter are merged in some forty milliseconds.
+/// Terms in a full run, which only a compaction merges. Sixteen that are a little shorter are merged in some forty milliseconds.
 pub(crate) const RUN_TERMS_MIN: usize = RUNS_MERGED.pow(4);
 
 /// Bytes of a page of terms: two of them fit on a page of the database.
 pub(crate) const TERM_PAGE_BYTES: usize = 4_000;
 
-/// Variables that are removed for each page of terms which is looked through: a page has some eight hundred, so at most about
-/// half of them are of variables that are gone.
-pub(crate) const REMOVED_PER_TERM_PAGE: usize = 400;
+/// Size up to which a compaction grows the page of a frequent value, which is read and cleaned as a whole: about 250 000
+/// terms.
+pub(crate) const TERM_PAGE_BYTES_MERGED_MAX: usize = if cfg!(test) { 80_000 } else { 1 << 20 };
+
+/// Terms that a step of a compaction moves in addition to those that were written since the last one: about 10 ms.
+pub(crate) const TERMS_COMPACTED_MIN: usize = 200_000;
+
+/// Terms that are checked for each deleted row, so that a pass over all terms takes as long as deleting half of the history.
+pub(crate) const TERMS_CHECKED_PER_REMOVED: usize = 2;
+
+/// Terms of a page that are looked up to estimate whether cleaning it is worth a lookup of all, some eight hundred.
+pub(crate) const TERM_SAMPLES: usize = 8;
+
+/// Variables in the key range of a page up to which listing them is quicker than a lookup for each term.
+pub(crate) const VARIABLES_LISTED_MAX: usize = 1_000;
 
 /// Rows of an earlier schema that are counted or rolled up at a time, some ten milliseconds.
 pub(crate) const ROWS_COUNTED: usize = 5_000;

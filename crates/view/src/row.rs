@@ -26,7 +26,8 @@ pub(crate) trait Row: Default {
             }
         });
         format!(
-            "INSERT INTO {} (key, {}) VALUES $rows ON CONFLICT (key) DO UPDATE SET {}",
+            // With `OR FAIL`, SQLite keeps no statement journal. An error rolls the whole transaction back.
+            "INSERT OR FAIL INTO {} (key, {}) VALUES $rows ON CONFLICT (key) DO UPDATE SET {}",
             Self::TABLE,
             columns.join(", "),
             added.collect::<Vec<_>>().join(", ")
@@ -110,8 +111,6 @@ rows! {
     ElementInstance "element_instance" {
         instance: u64, definition: u64, element_id: String, kind: i32, scope: u64, state: u8, started: i64, ended: i64,
     }
-    /// See `schema`.
-    Variable "variable" { instance: u64, scope: u64, name: String, value: String, }
     /// See `schema`.
     Incident "incident" {
         instance: u64, definition: u64, element_id: String, element: u64, job: u64, error_type: i32,

@@ -1,6 +1,6 @@
 //! What is counted while the log is read, because no row keeps it: who asks for a month must not read a month of rows.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use rusqlite::{ToSql, Transaction};
 use skep_protocol::Key;
@@ -22,7 +22,28 @@ pub(crate) struct Tally {
     /// By minute, what was used, whose it is, and definition.
     usage: BTreeMap<(i64, Used, String, Key), u64>,
     /// Names of variables, by process definition.
-    pub(crate) variable_names: BTreeMap<Key, BTreeSet<String>>,
+    variable_names: BTreeMap<Key, Names>,
+}
+
+/// A set of names. Instances of a definition repeat them in one order, so the successor of the last one is tried first.
+#[derive(Debug, Default)]
+struct Names {
+    in_order: Vec<String>,
+    indexes: BTreeMap<String, usize>,
+    next: usize,
+}
+
+impl Names {
+    fn add(&mut self, name: &str) {
+        if self.in_order.get(self.next).is_none_or(|expected| expected != name) {
+            self.next = self.indexes.get(name).copied().unwrap_or_else(|| {
+                self.indexes.insert(name.to_owned(), self.in_order.len());
+                self.in_order.push(name.to_owned());
+                self.in_order.len() - 1
+            });
+        }
+        self.next += 1;
+    }
 }
 
 /// What happened to jobs, and when last.
@@ -107,10 +128,7 @@ impl Tally {
 
     /// An instance of a definition has such a variable.
     pub(crate) fn variable(&mut self, definition: Key, name: &str) {
-        let names = self.variable_names.entry(definition).or_default();
-        if !names.contains(name) {
-            names.insert(name.to_owned());
-        }
+        self.variable_names.entry(definition).or_default().add(name);
     }
 
     /// What it was told is the state of things: nothing happened just then.
@@ -128,7 +146,7 @@ impl Tally {
         let mut add =
             transaction.prepare_cached("INSERT OR IGNORE INTO variable_name VALUES (?, ?)")?;
         for (definition, names) in &self.variable_names {
-            for name in names {
+            for name in names.indexes.keys() {
                 add.execute((definition, name))?;
             }
         }

@@ -1,43 +1,95 @@
 //! Variables on their way into the database: their rows, and where they are found by instance, scope and value.
 
-use std::collections::BTreeSet;
+use std::ops::Range;
 
 use rusqlite::Transaction;
 use skep_protocol::Key;
 
-use crate::batch::Rows;
-use crate::row::{self, Variable};
+use crate::row;
 use crate::term::{self, term};
 
-/// Writes variables. Changed are those that had another value before, which the database may have.
-pub(crate) fn write(
-    transaction: &Transaction<'_>,
-    variables: &Rows<Variable>,
-    changed: &BTreeSet<Key>,
-) -> rusqlite::Result<()> {
-    let mut spans = Spans::default();
-    let mut terms = Vec::with_capacity(variables.len());
-    row::write(transaction, UPSERT, 5, variables.iter(), |parameters, (key, row)| {
-        let instance = row.instance.unwrap_or_default();
-        let scope = row.scope.unwrap_or(instance);
-        if !(changed.contains(key) && is_known(transaction, *key)?) {
-            spans.add(*key, instance, scope);
-        }
-        if let (Some(name), Some(value)) = (&row.name, &row.value) {
-            terms.extend(term(name, value).map(|sum| (sum, *key)));
-        }
-        parameters.bind(key)?;
-        parameters.bind(&key.wrapping_sub(instance).cast_signed())?;
-        parameters.bind(&Some(scope).filter(|scope| *scope != instance))?;
-        parameters.bind(&row.name)?;
-        parameters.bind(&row.value)
-    })?;
-    spans.write(transaction)?;
-    term::add(transaction, &terms)
+/// The variables of a batch, in the order of the log. They are most of its rows, so their texts share one allocation.
+#[derive(Debug, Default)]
+pub(crate) struct Variables {
+    rows: Vec<Variable>,
+    texts: String,
 }
 
-const UPSERT: &str = "INSERT INTO variable_row VALUES $rows ON CONFLICT (key) DO UPDATE SET
-  distance = excluded.distance, scope = excluded.scope, name = excluded.name, value = excluded.value";
+/// Which variable a value is of.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Identity {
+    pub(crate) key: Key,
+    pub(crate) instance: Key,
+    pub(crate) scope: Key,
+    /// It had another value before, which the database may have.
+    pub(crate) is_update: bool,
+}
+
+#[derive(Clone, Debug)]
+struct Variable {
+    identity: Identity,
+    name: Range<usize>,
+    /// Its value follows the name, up to here.
+    end: usize,
+}
+
+impl Variables {
+    pub(crate) fn len(&self) -> usize {
+        self.rows.len()
+    }
+
+    /// Adds a value, whose JSON `write` appends. Returns its length.
+    pub(crate) fn add(
+        &mut self,
+        identity: Identity,
+        name: &str,
+        write: impl FnOnce(&mut String),
+    ) -> usize {
+        let start = self.texts.len();
+        self.texts.push_str(name);
+        let name = start..self.texts.len();
+        write(&mut self.texts);
+        let length = self.texts.len() - name.end;
+        self.rows.push(Variable { identity, name, end: self.texts.len() });
+        length
+    }
+
+    /// The last value of each variable, by key.
+    fn latest(&self) -> Vec<Variable> {
+        let mut rows = self.rows.clone();
+        rows.sort_by_key(|row| row.identity.key);
+        rows.dedup_by(|later, first| {
+            let is_same = later.identity.key == first.identity.key;
+            if is_same {
+                (first.name, first.end) = (later.name.clone(), later.end);
+            }
+            is_same
+        });
+        rows
+    }
+
+    pub(crate) fn write(&self, transaction: &Transaction<'_>) -> rusqlite::Result<()> {
+        let (rows, mut spans) = (self.latest(), Spans::default());
+        let mut terms = Vec::with_capacity(rows.len());
+        row::write(transaction, REPLACE, 5, rows.iter(), |parameters, row| {
+            let Identity { key, instance, scope, is_update } = row.identity;
+            let (name, value) = (&self.texts[row.name.clone()], &self.texts[row.name.end..row.end]);
+            if !(is_update && is_known(transaction, key)?) {
+                spans.add(key, instance, scope);
+            }
+            terms.extend(term(name, value).map(|sum| (sum, key)));
+            parameters.bind(&key)?;
+            parameters.bind(&key.wrapping_sub(instance).cast_signed())?;
+            parameters.bind(&Some(scope).filter(|scope| *scope != instance))?;
+            parameters.bind(&name)?;
+            parameters.bind(&value)
+        })?;
+        spans.write(transaction)?;
+        term::add(transaction, &terms)
+    }
+}
+
+const REPLACE: &str = "INSERT OR REPLACE INTO variable_row VALUES $rows";
 
 /// Whether the database has a row of this variable. One of schema 1 goes: the new value is written as all others are.
 fn is_known(transaction: &Transaction<'_>, key: Key) -> rusqlite::Result<bool> {

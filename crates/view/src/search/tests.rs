@@ -52,14 +52,12 @@ fn database(random: &mut SmallRng) -> Database {
         let has_ended = matches!(row.state, Some(1 | 2));
         row.ended = has_ended.then(|| random.random_range(5..9));
         let instance = random.random_range(10..40);
-        let row = batch.variables.entry(1_000 + key).or_default();
-        let is_inner = random.random_bool(0.5);
-        row.instance = Some(instance);
-        row.scope = Some(if is_inner { 2_000 + key } else { instance });
-        row.name = Some(["a", "b"].choose(random).map(|it| (*it).to_owned()).expect("some"));
-        row.value = Some(
-            ["1", "\"order\"", "null"].choose(random).map(|it| (*it).to_owned()).expect("some"),
-        );
+        let scope = if random.random_bool(0.5) { 2_000 + key } else { instance };
+        let identity =
+            crate::variables::Identity { key: 1_000 + key, instance, scope, is_update: false };
+        let name = ["a", "b"].choose(random).expect("some");
+        let value = ["1", "\"order\"", "null"].choose(random).expect("some");
+        batch.variables.add(identity, name, |json| json.push_str(value));
         let row = batch.element_instances.entry(2_000 + key).or_default();
         (row.instance, row.definition) = (Some(instance), Some(few(random)));
         row.element_id = Some(text(random));
