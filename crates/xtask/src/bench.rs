@@ -3,8 +3,13 @@
 //! Starts, loads, stops and kills the server; the load itself and its figures are those of `skep bench`.
 //! With `--decisions`: expressions and decisions beside a rival, which needs no server. With `--view`: what the view costs.
 //! With `--access`: the cost of access control. With `--sizing`: the tables of `docs/operating/sizing.md`.
+//! With `--rival` or `--against COMMIT`: ratios to other servers. `--counts`, `--overload` and `--drift` have a table each.
 
 mod access;
+mod brokers;
+mod compare;
+mod counts;
+mod endurance;
 mod figures;
 mod load;
 mod sizing;
@@ -13,7 +18,7 @@ mod view;
 
 use crate::compat;
 use crate::shell::{self, Outcome};
-use crate::workspace;
+use crate::{revision, workspace};
 use figures::Figure;
 use load::{Load, Run};
 use std::path::{Path, PathBuf};
@@ -35,20 +40,33 @@ pub(crate) struct Options {
     access: bool,
     #[command(flatten)]
     sizing: sizing::Options,
-    /// An earlier `skep` to compare the unprotected server of `--access` with
-    #[arg(long, value_name = "FILE", requires = "access")]
+    #[command(flatten)]
+    compare: compare::Options,
+    /// Count instructions and allocations per instance; needs Valgrind
+    #[arg(long, conflicts_with_all = ["decisions", "view", "access", "sizing", "rival"])]
+    counts: bool,
+    /// Measure goodput at ten times the server's capacity
+    #[arg(long, conflicts_with_all = ["decisions", "view", "access", "sizing", "rival", "counts", "only"])]
+    overload: bool,
+    /// Run at half the capacity with history retention active, and report CPU, memory and disk over time
+    #[arg(long, value_name = "MINUTES", num_args = 0..=1, default_missing_value = "60",
+          value_parser = clap::value_parser!(u32).range(1..=100_000),
+          conflicts_with_all = ["decisions", "view", "access", "sizing", "rival", "counts", "overload", "against", "baseline", "only"])]
+    drift: Option<u32>,
+    /// Another `skep` to compare with, like `--against COMMIT`; with `--access`, to compare the unprotected server with
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["decisions", "view", "sizing"])]
     baseline: Option<PathBuf>,
     /// Instances in the history in which `--view` searches
     #[arg(long, default_value_t = 1_000_000, requires = "view")]
     instances: u64,
     /// Measure this program instead of a release build of the sources; `--view` needs `examples/history` beside it
-    #[arg(long, value_name = "FILE", conflicts_with_all = ["against", "decisions"])]
+    #[arg(long, value_name = "FILE", conflicts_with = "decisions")]
     binary: Option<PathBuf>,
-    /// Draw what `--decisions` measured into this file, as SVG
-    #[arg(long, value_name = "FILE", requires = "decisions")]
+    /// Draw what `--decisions` or a comparison measured into this file, as SVG
+    #[arg(long, value_name = "FILE")]
     plot: Option<PathBuf>,
-    /// Measure what serves gRPC here, without starting or killing it
-    #[arg(long, value_name = "HOST:PORT")]
+    /// Compare with a build of this commit; or measure what serves gRPC at this address, without starting or killing it
+    #[arg(long, value_name = "COMMIT|HOST:PORT")]
     against: Option<String>,
     /// Where that serves REST
     #[arg(long, value_name = "HOST:PORT", requires = "against")]
@@ -78,6 +96,40 @@ pub(crate) struct Options {
     #[arg(long, value_name = "FILE")]
     output: Option<PathBuf>,
 }
+
+impl Options {
+    /// `--against`, unless it is an address. The name of a branch or tag has no colon.
+    fn revision(&self) -> Option<&str> {
+        self.against.as_deref().filter(|it| !it.contains(':'))
+    }
+
+    fn is_comparison(&self) -> bool {
+        let has_other = self.compare.rival || self.revision().is_some() || self.baseline.is_some();
+        has_other && !(self.access || self.counts || self.overload)
+    }
+
+    fn wants(&self, name: &str) -> bool {
+        self.only.is_empty() || self.only.iter().any(|part| name.contains(part))
+    }
+
+    /// Rejects the combinations that depend on the kind of `--against`.
+    fn check(&self) -> Outcome {
+        let is_address = self.against.is_some() && self.revision().is_none();
+        if is_address && (self.is_comparison() || self.counts || self.overload) {
+            return Err("this measurement starts its own servers: give --against a commit".into());
+        }
+        if !is_address && (self.against_rest.is_some() || self.against_pid.is_some()) {
+            return Err("--against-rest and --against-pid need --against HOST:PORT".to_owned());
+        }
+        if self.plot.is_some() && !self.decisions && !self.is_comparison() {
+            return Err("--plot needs --decisions, --rival or --against COMMIT".to_owned());
+        }
+        Ok(())
+    }
+}
+
+/// A name, and a `skep` binary.
+type Build<'a> = (&'a str, PathBuf);
 
 /// A group of figures that one setting gives.
 type Group = (&'static [Figure], fn(&Bench) -> Result<Vec<String>, String>);
@@ -121,7 +173,10 @@ fn decisions(root: &Path, options: &Options) -> Outcome {
 
 /// Measures and prints a table in Markdown.
 pub(crate) fn run(options: Options) -> Outcome {
+    options.check()?;
     let root = workspace::root();
+    // Before the build, so that a typing error shows at once.
+    let commit = options.revision().map(|name| revision::resolve(&root, name)).transpose()?;
     if options.decisions {
         return decisions(&root, &options);
     }
@@ -132,14 +187,6 @@ pub(crate) fn run(options: Options) -> Outcome {
     let binary = match &options.binary {
         Some(binary) => binary.clone(),
         None => compat::build(&root, &target, true)?,
-    };
-    let system = match &options.against {
-        Some(grpc) => System::Running {
-            grpc: grpc.clone(),
-            rest: options.against_rest.clone(),
-            process_id: options.against_pid,
-        },
-        None => System::Skep { binary: binary.clone() },
     };
     let folder = target.join("bench");
     std::fs::create_dir_all(&folder)
@@ -160,12 +207,42 @@ pub(crate) fn run(options: Options) -> Outcome {
             access::run(&binary, options.baseline.as_deref(), &load, &target, options.seconds)?;
         return finish(&table, options.output.as_deref());
     }
+    if let Some(minutes) = options.drift {
+        return finish(&endurance::drift(&binary, &load, minutes)?, options.output.as_deref());
+    }
+    let mut builds = vec![("Skep", binary.clone())];
+    if let Some(commit) = &commit {
+        builds.push((commit, revision::build(&root, &target, commit, true)?));
+    }
+    builds.extend(options.baseline.clone().map(|baseline| ("baseline", baseline)));
+    let table = if options.counts {
+        counts::run(&builds, &load, &options)?
+    } else if options.overload {
+        endurance::overload(&builds, &load, options.seconds)?
+    } else if options.is_comparison() {
+        compare::run(&builds, &target, &load, &options)?
+    } else {
+        return single_server(binary, load, options);
+    };
+    finish(&table, options.output.as_deref())
+}
+
+/// The default table.
+fn single_server(binary: PathBuf, load: Load, options: Options) -> Outcome {
+    let system = match &options.against {
+        Some(grpc) => System::Running {
+            grpc: grpc.clone(),
+            rest: options.against_rest.clone(),
+            process_id: options.against_pid,
+        },
+        None => System::Skep { binary },
+    };
     let bench = Bench { system, load, options };
     let mut table =
         format!("| figure | must | aim | {} |\n|---|---|---|---|\n", bench.system.name());
     for (figures, measure) in GROUPS {
         let wanted: Vec<usize> =
-            (0..figures.len()).filter(|i| bench.wants(figures[*i].name)).collect();
+            (0..figures.len()).filter(|i| bench.options.wants(figures[*i].name)).collect();
         if wanted.is_empty() {
             continue;
         }
@@ -199,10 +276,6 @@ fn finish(table: &str, output: Option<&Path>) -> Outcome {
 }
 
 impl Bench {
-    fn wants(&self, name: &str) -> bool {
-        self.options.only.is_empty() || self.options.only.iter().any(|part| name.contains(part))
-    }
-
     /// A server with an empty data folder.
     fn start(&self) -> Result<Instance, String> {
         self.system.start(&self.load.folder, self.options.partitions)

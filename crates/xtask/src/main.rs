@@ -29,6 +29,7 @@ mod notices;
 mod package;
 mod package_test;
 mod portable;
+mod revision;
 mod server;
 mod shell;
 mod sim;
@@ -137,7 +138,7 @@ enum Task {
         #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
         arguments: Vec<String>,
     },
-    /// Measure the table of docs/benchmarks.md, on Skep or on what serves already
+    /// Run the single-server benchmarks of docs/benchmarks.md, or compare with another engine or commit
     Bench(bench::Options),
     /// Everything a change has to pass, read-only: formatting, linters, docs, clients and tests
     Verify {

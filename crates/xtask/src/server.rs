@@ -55,7 +55,17 @@ impl Server {
         ports: Ports,
         arguments: &[&str],
     ) -> Result<Self, String> {
-        let mut command = Command::new(binary);
+        Self::launch(Command::new(binary), data, log, ports, arguments)
+    }
+
+    /// Like [`Self::start`], with a command that ends in the binary, such as `valgrind skep`.
+    pub(crate) fn launch(
+        mut command: Command,
+        data: &Path,
+        log: &Path,
+        ports: Ports,
+        arguments: &[&str],
+    ) -> Result<Self, String> {
         command
             .arg("serve")
             .arg("--data-dir")
@@ -65,18 +75,25 @@ impl Server {
             .args(["--grpc-port", &ports.grpc.to_string()])
             .args(["--management-port", &ports.management.to_string()])
             .args(arguments);
+        Self::spawn(command, log, ports, (ports.management, "/ready"))
+    }
+
+    /// Starts any server, and waits until a GET of the port and path `probe` succeeds.
+    pub(crate) fn spawn(
+        mut command: Command,
+        log: &Path,
+        ports: Ports,
+        probe: (u16, &str),
+    ) -> Result<Self, String> {
         let unwritable = |error| format!("cannot write {}: {error}", log.display());
         let output = File::options().create(true).append(true).open(log).map_err(unwritable)?;
         let errors = output.try_clone().map_err(unwritable)?;
         let started = Instant::now();
-        let child = command
-            .stdin(Stdio::null())
-            .stdout(output)
-            .stderr(errors)
-            .spawn()
-            .map_err(|error| format!("cannot start {}: {error}", binary.display()))?;
+        let child = command.stdin(Stdio::null()).stdout(output).stderr(errors).spawn().map_err(
+            |error| format!("cannot start {}: {error}", command.get_program().display()),
+        )?;
         let mut server = Self { child, ports, log: log.to_path_buf(), start_time: Duration::ZERO };
-        server.wait_until_ready(started)?;
+        server.wait_until_ready(started, probe)?;
         server.start_time = started.elapsed();
         Ok(server)
     }
@@ -115,12 +132,16 @@ impl Server {
         self.child.wait().map(|_| ()).map_err(|error| format!("lost the server: {error}"))
     }
 
-    fn wait_until_ready(&mut self, started: Instant) -> Result<(), String> {
+    fn wait_until_ready(
+        &mut self,
+        started: Instant,
+        (port, path): (u16, &str),
+    ) -> Result<(), String> {
         while started.elapsed() < READY_MAX {
             if let Ok(Some(status)) = self.child.try_wait() {
                 return Err(format!("the server ended with {status}: {}", self.log_tail()));
             }
-            if is_ready(self.ports.management) {
+            if Http::to(port, Duration::from_secs(1)).is_ok(path) {
                 return Ok(());
             }
             std::thread::sleep(READY_POLL);
@@ -141,9 +162,4 @@ impl Drop for Server {
     fn drop(&mut self) {
         self.kill();
     }
-}
-
-/// Asks the management port: 200 says yes.
-fn is_ready(port: u16) -> bool {
-    Http::to(port, Duration::from_secs(1)).is_ok("/ready")
 }

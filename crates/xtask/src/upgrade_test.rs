@@ -2,9 +2,8 @@
 
 use crate::compat;
 use crate::shell::{self, Outcome};
-use crate::workspace;
-use std::path::{Path, PathBuf};
-use std::process::Command;
+use crate::{revision, workspace};
+use std::path::PathBuf;
 
 /// The commit of the previous release.
 const PREVIOUS_RELEASE: &str = "11899db";
@@ -41,7 +40,7 @@ pub(crate) fn run(options: &Options) -> Outcome {
     };
     let from_binary = match &options.from_binary {
         Some(binary) => find(binary)?,
-        None => build_previous(&root, &target.join("upgrade-test"), !options.debug)?,
+        None => revision::build(&root, &target, PREVIOUS_RELEASE, !options.debug)?,
     };
     let binary = match &options.binary {
         Some(binary) => find(binary)?,
@@ -57,29 +56,4 @@ pub(crate) fn run(options: &Options) -> Outcome {
         .envs(options.max_gap.map(|it| ("SKEP_CLUSTER_TEST_GAP_MAX_MS", it.to_string())))
         .envs(options.base_port.map(|it| ("SKEP_CLUSTER_TEST_BASE_PORT", it.to_string())));
     shell::run(&mut command)
-}
-
-/// Builds the previous release from the git history, unless the cache has it.
-fn build_previous(root: &Path, cache: &Path, release: bool) -> Result<PathBuf, String> {
-    let profile = if release { "release" } else { "debug" };
-    let binary = cache.join(format!("skep-{PREVIOUS_RELEASE}-{profile}"));
-    if binary.exists() {
-        return Ok(binary);
-    }
-    let failed = |error| format!("cannot write to {}: {error}", cache.display());
-    let source = cache.join(PREVIOUS_RELEASE);
-    std::fs::create_dir_all(&source).map_err(failed)?;
-    let archive = source.join("source.tar");
-    let mut export = Command::new("git");
-    export.current_dir(root).args(["archive", "--output"]).arg(&archive).arg(PREVIOUS_RELEASE);
-    shell::run_quietly(&mut export).map_err(|error| {
-        format!("{error}\nFetch the history with `git fetch --unshallow`, or pass --from-binary.")
-    })?;
-    shell::run_quietly(Command::new("tar").arg("xf").arg(&archive).current_dir(&source))?;
-    let mut build = shell::cargo(&source);
-    build.args(["build", "--locked", "--package", "skep-cli", "--target-dir", "target"]);
-    shell::run(build.args(release.then_some("--release")).env("SKEP_CONSOLE", "off"))?;
-    std::fs::rename(source.join("target").join(profile).join("skep"), &binary).map_err(failed)?;
-    std::fs::remove_dir_all(&source).map_err(failed)?;
-    Ok(binary)
 }

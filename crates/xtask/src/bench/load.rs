@@ -19,25 +19,49 @@ pub(super) struct Load {
 
 /// What one run does.
 pub(super) struct Run {
+    pub(super) workload: &'static str,
+    pub(super) payload: &'static str,
     pub(super) in_flight: u32,
+    /// Instances per second of an open loop, instead of `in_flight`.
+    pub(super) rate: Option<f64>,
+    /// Instead of the generator's default.
+    pub(super) connections: Option<u32>,
     pub(super) seconds: u32,
     pub(super) rest: bool,
-    /// Create exactly so many that stay, instead of running for a time.
-    pub(super) create_only: Option<u64>,
+    /// Create exactly so many, instead of running for a time.
+    pub(super) instances: Option<u64>,
+    /// Other brokers, whose CPU time counts too.
+    pub(super) more_process_ids: Vec<u32>,
     /// Environment variables with the TLS settings and credentials of a protected server.
     pub(super) login: Vec<(&'static str, String)>,
 }
 
 impl Default for Run {
     fn default() -> Self {
-        Self { in_flight: 1, seconds: 20, rest: false, create_only: None, login: Vec::new() }
+        Self {
+            workload: "one_task",
+            payload: "typical",
+            in_flight: 1,
+            rate: None,
+            connections: None,
+            seconds: 20,
+            rest: false,
+            instances: None,
+            more_process_ids: Vec::new(),
+            login: Vec::new(),
+        }
     }
 }
 
 impl Run {
     /// Leaves so many instances waiting.
     pub(super) fn filling(instances: u64) -> Self {
-        Self { in_flight: FILLING_IN_FLIGHT, create_only: Some(instances), ..Self::default() }
+        Self {
+            workload: "create_only",
+            in_flight: FILLING_IN_FLIGHT,
+            instances: Some(instances),
+            ..Self::default()
+        }
     }
 }
 
@@ -58,19 +82,24 @@ impl Load {
             &format!("{scheme}{}", instance.grpc_address()),
             "bench",
         ]);
-        command.args(["--in-flight", &run.in_flight.to_string(), "--no-probes"]);
-        match run.create_only {
-            Some(instances) => {
-                command.args(["--workload", "create_only", "--instances", &instances.to_string()])
-            }
+        command.args(["--workload", run.workload, "--payload", run.payload, "--no-probes"]);
+        match run.rate {
+            Some(rate) => command.args(["--rate", &format!("{rate:.0}")]),
+            None => command.args(["--in-flight", &run.in_flight.to_string()]),
+        };
+        match run.instances {
+            Some(instances) => command.args(["--instances", &instances.to_string()]),
             None => command
-                .args(["--workload", "one_task", "--duration", &format!("{}s", run.seconds)])
+                .args(["--duration", &format!("{}s", run.seconds)])
                 .args(["--warm-up", &format!("{}s", self.warm_up_seconds)]),
         };
+        if let Some(connections) = run.connections {
+            command.args(["--connections", &connections.to_string()]);
+        }
         if run.rest {
             command.args(["--api", "rest", "--rest-address", &instance.rest_address()?]);
         }
-        if let Some(process_id) = instance.process_id() {
+        for process_id in instance.process_id().iter().chain(&run.more_process_ids) {
             command.args(["--pid", &process_id.to_string()]);
         }
         if let Some(url) = instance.metrics_url() {
@@ -122,11 +151,12 @@ impl Report {
         self.number(path).map_or_else(|_| "-".to_owned(), show)
     }
 
+    pub(super) fn has_rejections(&self) -> bool {
+        self.0["refusals"].as_object().is_some_and(|refusals| !refusals.is_empty())
+    }
+
     pub(super) fn throughput(&self) -> String {
-        let refused = match self.0.get("refusals").and_then(Value::as_object) {
-            Some(refusals) if !refusals.is_empty() => ", with refusals",
-            _ => "",
-        };
+        let refused = if self.has_rejections() { ", with refusals" } else { "" };
         self.shown("instancesPerS", |rate| format!("{rate:.0} PI/s{refused}"))
     }
 

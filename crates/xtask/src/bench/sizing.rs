@@ -1,15 +1,13 @@
 //! `--sizing`: how the cost of three brokers grows with the number of partitions, each with a replica on every broker.
 
-mod brokers;
-
 use std::path::Path;
 use std::time::{Duration, Instant};
 
 use serde_json::json;
 
+use super::brokers::{self, Brokers};
 use super::load::{Load, Run};
 use crate::shell::{self, Outcome};
-use brokers::Brokers;
 
 /// Searches that are timed for each row.
 const SEARCHES: u32 = 100;
@@ -42,10 +40,10 @@ pub(super) struct Options {
     /// Instances among which `--sizing` searches
     #[arg(long, value_name = "N", default_value_t = 2_000, requires = "sizing")]
     sizing_instances: u64,
-    /// The first of the 12 ports of `--sizing`; outside the ephemeral range, so that a killed broker finds its ports free
-    #[arg(long, value_name = "PORT", default_value_t = 20_000, requires = "sizing",
+    /// The first of the 12 ports of a cluster; outside the ephemeral range, so that a killed broker finds its ports free
+    #[arg(long, value_name = "PORT", default_value_t = 20_000,
           value_parser = clap::value_parser!(u16).range(1..=65_500))]
-    first_port: u16,
+    pub(super) first_port: u16,
 }
 
 /// Runs the simulator's example, which prints its own table.

@@ -20,8 +20,17 @@ pub(super) struct Instance {
 }
 
 enum Kind {
-    Own { server: Server, settings: Settings },
-    Foreign { grpc: String, rest: Option<String>, process_id: Option<u32> },
+    Own {
+        server: Server,
+        settings: Settings,
+    },
+    /// Started here, but no Skep.
+    Rival(Server),
+    Foreign {
+        grpc: String,
+        rest: Option<String>,
+        process_id: Option<u32>,
+    },
 }
 
 /// What a server was started with, to start it again on the same data.
@@ -110,10 +119,17 @@ impl Instance {
         Self { kind: Kind::Own { server, settings: Settings { data, log, ports, partitions: 1 } } }
     }
 
+    /// Another engine's server.
+    pub(super) fn rival(server: Server) -> Self {
+        Self { kind: Kind::Rival(server) }
+    }
+
     fn own(&self) -> Result<(&Server, &Settings), String> {
         match &self.kind {
             Kind::Own { server, settings } => Ok((server, settings)),
-            Kind::Foreign { .. } => Err("is not started or killed from here".to_owned()),
+            Kind::Rival(_) | Kind::Foreign { .. } => {
+                Err("is not started or killed from here".to_owned())
+            }
         }
     }
 
@@ -123,21 +139,21 @@ impl Instance {
 
     pub(super) fn grpc_address(&self) -> String {
         match &self.kind {
-            Kind::Own { server, .. } => server.grpc_address(),
+            Kind::Own { server, .. } | Kind::Rival(server) => server.grpc_address(),
             Kind::Foreign { grpc, .. } => grpc.clone(),
         }
     }
 
     pub(super) fn rest_address(&self) -> Result<String, String> {
         match &self.kind {
-            Kind::Own { server, .. } => Ok(server.rest_address()),
+            Kind::Own { server, .. } | Kind::Rival(server) => Ok(server.rest_address()),
             Kind::Foreign { rest, .. } => rest.clone().ok_or("give --against-rest".to_owned()),
         }
     }
 
     pub(super) fn process_id(&self) -> Option<u32> {
         match &self.kind {
-            Kind::Own { server, .. } => Some(server.process_id()),
+            Kind::Own { server, .. } | Kind::Rival(server) => Some(server.process_id()),
             Kind::Foreign { process_id, .. } => *process_id,
         }
     }
@@ -167,7 +183,7 @@ impl Instance {
     /// Asks it to end, and waits.
     pub(super) fn stop(&mut self) -> Result<(), String> {
         match &mut self.kind {
-            Kind::Own { server, .. } => server.stop(),
+            Kind::Own { server, .. } | Kind::Rival(server) => server.stop(),
             Kind::Foreign { .. } => Err("is not started or killed from here".to_owned()),
         }
     }
@@ -175,7 +191,7 @@ impl Instance {
     /// Ends it with SIGKILL.
     pub(super) fn kill(&mut self) -> Result<(), String> {
         match &mut self.kind {
-            Kind::Own { server, .. } => {
+            Kind::Own { server, .. } | Kind::Rival(server) => {
                 server.kill();
                 Ok(())
             }

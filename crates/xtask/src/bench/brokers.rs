@@ -1,4 +1,4 @@
-//! The three broker processes that `--sizing` measures.
+//! The three broker processes of `--sizing` and of a comparison.
 
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
@@ -101,6 +101,10 @@ impl Brokers {
         &self.instances[0]
     }
 
+    pub(super) fn process_ids(&self) -> impl Iterator<Item = u32> {
+        self.instances.iter().filter_map(Instance::process_id)
+    }
+
     /// The CPU time of all brokers so far.
     pub(super) fn cpu_time(&self) -> Result<Duration, String> {
         let of = |instance| {
@@ -119,19 +123,26 @@ impl Brokers {
             .map_err(|error| format!("cannot list {path}: {error}"))
     }
 
-    /// Kills a broker that leads its share, and times until the others lead every partition. Then it starts again.
-    pub(super) fn fail_over(&mut self) -> Result<Duration, String> {
+    /// Waits until every partition has a leader, and every broker leads its share.
+    pub(super) fn balance(&self) -> Result<(), String> {
         let partitions = self.settings.partitions as usize;
         let management = Http::to(self.settings.ports(0).0.management, TIMEOUT);
         let share = partitions / usize::from(COUNT);
         self.wait_for("balanced leaders", |topology| {
             // Without a coordinator, or with a replica that lags, it has to be repeated.
-            let is_balanced = leaders(topology, |id| id == VICTIM) >= share;
+            let is_balanced =
+                (0..COUNT).all(|broker| leaders(topology, |id| id == broker) >= share);
             if !is_balanced {
                 let _ = management.post("/actuator/rebalance", &json!({}));
             }
             is_balanced && leaders(topology, |_| true) == partitions
-        })?;
+        })
+    }
+
+    /// Kills a broker that leads its share, and times until the others lead every partition. Then it starts again.
+    pub(super) fn fail_over(&mut self) -> Result<Duration, String> {
+        let partitions = self.settings.partitions as usize;
+        self.balance()?;
         let killed = Instant::now();
         self.instances[usize::from(VICTIM)].kill()?;
         self.wait_for("new leaders", |topology| {

@@ -1,0 +1,133 @@
+//! `--counts`: instructions and allocations per instance, counted by Valgrind's Callgrind.
+//!
+//! The server runs twice, with few and with many instances. The difference leaves out startup and shutdown. Only user space
+//! is counted. Batching depends on timing, so the counts vary a little, but much less than CPU time on a shared machine.
+
+use std::path::Path;
+use std::process::Command;
+use std::time::Duration;
+
+use serde_json::json;
+
+use super::Build;
+use super::load::{Load, Run};
+use super::system::Instance;
+use crate::http::Http;
+use crate::package::files;
+use crate::server::{Ports, Server};
+use crate::shell;
+
+/// Name, workload, payload and the instances of the shorter run. The longer one has three times as many.
+const WORKLOADS: [(&str, &str, &str, u64); 3] = [
+    ("one task", "one_task", "typical", 1_000),
+    ("ten tasks", "ten_tasks", "typical", 200),
+    ("46 KB in 770 variables", "one_task", "wide", 100),
+];
+
+/// Few enough that a server which runs fifty times slower rejects nothing.
+const IN_FLIGHT: u32 = 16;
+
+/// How long the view may take to catch up.
+const SEARCH_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// Callgrind's totals for one process.
+#[derive(Debug, PartialEq, Eq)]
+struct Counts {
+    instructions: u64,
+    allocations: u64,
+}
+
+/// Counts for each build, and returns a table in Markdown.
+pub(super) fn run(
+    builds: &[Build<'_>],
+    load: &Load,
+    options: &super::Options,
+) -> Result<String, String> {
+    if !shell::is_installed("valgrind", "--version") {
+        return Err("--counts needs Valgrind: apt-get install valgrind".to_owned());
+    }
+    let mut table =
+        "| workload | build | instructions per instance | allocations per instance |\n|---|---|---|---|\n"
+            .to_owned();
+    for (name, workload, payload, few) in WORKLOADS.into_iter().filter(|it| options.wants(it.0)) {
+        for (build, binary) in builds {
+            let count = |instances| {
+                let run = Run { workload, payload, in_flight: IN_FLIGHT, ..Run::default() };
+                count(binary, load, &Run { rest: true, instances: Some(instances), ..run })
+            };
+            let (short, long) = (count(few)?, count(3 * few)?);
+            let each = |of: fn(&Counts) -> u64| of(&long).saturating_sub(of(&short)) / (2 * few);
+            let (instructions, allocations) =
+                (each(|it| it.instructions), each(|it| it.allocations));
+            let row = format!("| {name} | {build} | {instructions} | {allocations} |\n");
+            eprint!("{row}");
+            table.push_str(&row);
+        }
+    }
+    Ok(table)
+}
+
+fn count(binary: &Path, load: &Load, run: &Run) -> Result<Counts, String> {
+    let folder = load.folder.join("counts");
+    files::remove(&folder)?;
+    files::create_folder(&folder)?;
+    let (data, log, ports) = (folder.join("data"), folder.join("server.log"), Ports::free()?);
+    let profile = folder.join("callgrind.out");
+    let mut valgrind = Command::new("valgrind");
+    valgrind.args(["--tool=callgrind", "--fair-sched=yes", "--compress-strings=no"]);
+    valgrind.arg(format!("--callgrind-out-file={}", profile.display())).arg(binary);
+    let server = Server::launch(valgrind, &data, &log, ports, &[])?;
+    let mut instance = Instance::of(server, &data, &log, ports);
+    let report = load.run(&instance, run)?;
+    if report.has_rejections() || Some(report.number("completed")? as u64) != run.instances {
+        return Err(format!("not all instances completed; see {}", log.display()));
+    }
+    // A search waits for the view, so that all of its work is counted.
+    let page = json!({"page": {"limit": 1}});
+    Http::to(ports.rest, SEARCH_TIMEOUT).post("/v2/process-instances/search", &page)?;
+    instance.stop()?;
+    parse(&files::read(&profile)?).ok_or_else(|| format!("{} has no totals", profile.display()))
+}
+
+/// Reads a Callgrind profile. An allocation is a call from other code into an allocator.
+fn parse(profile: &str) -> Option<Counts> {
+    let (mut caller, mut callee) = ("", "");
+    let (mut instructions, mut allocations) = (None, 0);
+    for line in profile.lines() {
+        match line.split_once(['=', ':']) {
+            Some(("fn", name)) => caller = name,
+            Some(("cfn", name)) => callee = name,
+            Some(("calls", calls)) if allocates(callee) && !is_allocator(caller) => {
+                allocations += calls.split(' ').next()?.parse::<u64>().ok()?;
+            }
+            Some(("totals", total)) => instructions = total.trim().parse().ok(),
+            _ => {}
+        }
+    }
+    Some(Counts { instructions: instructions?, allocations })
+}
+
+/// Rust allocates from mimalloc, and SQLite from the C library.
+fn is_allocator(function: &str) -> bool {
+    function.trim_start_matches('_').starts_with("mi_")
+        || ["malloc", "calloc", "realloc"].contains(&function)
+}
+
+fn allocates(function: &str) -> bool {
+    is_allocator(function) && function.contains("alloc")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn calls_within_an_allocator_and_frees_are_no_allocations() {
+        let profile = "fn=skep::run\n0 5\ncfn=mi_malloc_aligned\ncalls=7 0\n0 70\n\
+                       cfn=mi_free\ncalls=7 0\n0 30\ncfn=malloc\ncalls=2 0\n0 9\n\
+                       fn=mi_malloc_aligned\ncfn=_mi_malloc_generic\ncalls=1 0\n0 40\n\
+                       totals: 114\n";
+        assert_eq!(parse(profile), Some(Counts { instructions: 114, allocations: 9 }));
+        assert_eq!(parse("fn=main\n0 5\n"), None);
+    }
+}

@@ -1,0 +1,84 @@
+//! Open-loop loads relative to the server's capacity: `--overload` at ten times that, and `--drift` at half of it.
+
+use std::path::Path;
+
+use super::Build;
+use super::load::{Load, Run};
+use super::system::Instance;
+use crate::package::files;
+use crate::server::{Ports, Server};
+
+/// Offered load of `--overload`, as a multiple of the capacity.
+const OVERLOAD: f64 = 10.0;
+
+/// Enough HTTP/2 streams for all 20 000 instances that the generator keeps in flight, so that they queue in the server.
+const OVERLOAD_CONNECTIONS: u32 = 10;
+
+/// The rows of `--drift`.
+const INTERVALS: u32 = 12;
+
+/// Measures goodput, the completed instances per second, of each build.
+pub(super) fn overload(builds: &[Build<'_>], load: &Load, seconds: u32) -> Result<String, String> {
+    let mut table = "| build | capacity | offered | goodput | relative to capacity |\n\
+                     |---|---|---|---|---|\n"
+        .to_owned();
+    for (build, binary) in builds {
+        let run = || Run { in_flight: 128, seconds, ..Run::default() };
+        let measure = |run: &Run| load.run(&start(binary, &load.folder, &[])?, run);
+        let before = measure(&run())?.number("instancesPerS")?;
+        let report = measure(&Run {
+            rate: Some(before * OVERLOAD),
+            connections: Some(OVERLOAD_CONNECTIONS),
+            ..run()
+        })?;
+        // Measured on both sides, in case the machine's speed changes.
+        let capacity = before.midpoint(measure(&run())?.number("instancesPerS")?);
+        let goodput = report.number("instancesPerS")?;
+        table += &format!(
+            "| {build} | {capacity:.0} PI/s | {:.0} PI/s | {goodput:.0} PI/s | {:.0} % |\n",
+            before * OVERLOAD,
+            100.0 * goodput / capacity
+        );
+    }
+    Ok(table)
+}
+
+/// Runs at half the capacity with a history retention of one interval, and reports each interval.
+pub(super) fn drift(binary: &Path, load: &Load, minutes: u32) -> Result<String, String> {
+    let probe = Run { in_flight: 128, ..Run::default() };
+    let capacity = load.run(&start(binary, &load.folder, &[])?, &probe)?.number("instancesPerS")?;
+    let seconds = minutes * 60 / INTERVALS;
+    let instance = start(binary, &load.folder, &["--history", &format!("{seconds}s")])?;
+    let run = Run { rate: Some(capacity / 2.0), seconds, ..Run::default() };
+    let mut table =
+        "| minute | throughput | server CPU per instance | generator CPU per instance | \
+                     peak RSS | data directory |\n|---|---|---|---|---|---|\n"
+            .to_owned();
+    for interval in 1..=INTERVALS {
+        let report = load.run(&instance, &run)?;
+        // A segment or a snapshot may be deleted meanwhile.
+        let sizes = files::walk(&load.folder.join("endurance/data"))?;
+        let bytes: u64 = sizes.iter().filter_map(|file| files::size(file).ok()).sum();
+        let row = format!(
+            "| {:.0} | {} | {} | {:.0} us | {} | {} MB |\n",
+            f64::from(interval * seconds) / 60.0,
+            report.throughput(),
+            report.server_cpu(),
+            report.number("generator.cpuUsPerInstance")?,
+            report.memory_peak(),
+            bytes / 1_000_000
+        );
+        eprint!("{row}");
+        table.push_str(&row);
+    }
+    Ok(table)
+}
+
+/// A server with an empty data directory.
+fn start(binary: &Path, folder: &Path, arguments: &[&str]) -> Result<Instance, String> {
+    let folder = folder.join("endurance");
+    files::remove(&folder)?;
+    files::create_folder(&folder)?;
+    let (data, log, ports) = (folder.join("data"), folder.join("server.log"), Ports::free()?);
+    Ok(Instance::of(Server::start(binary, &data, &log, ports, arguments)?, &data, &log, ports))
+}
