@@ -121,6 +121,12 @@ fn encode_rejection(rejection: &Rejection, out: &mut Vec<u8>) {
     out.extend_from_slice(rejection.reason.as_bytes());
 }
 
+/// Encoded bytes of an average record, rounded down. A vector of records that has to grow copies much more than that.
+const RECORD_BYTES_USUAL: usize = 40;
+
+/// Records for which room is reserved by that estimate: a full round of usual commands.
+const RECORDS_RESERVED_MAX: usize = 4_096;
+
 /// Number of records an entry may hold; larger work is sliced by the engine.
 pub const ENTRY_RECORDS_MAX: usize = u16::MAX as usize;
 
@@ -129,8 +135,9 @@ pub const ENTRY_RECORDS_MAX: usize = u16::MAX as usize;
 /// # Errors
 /// When the bytes are not whole entries that this version knows.
 pub fn decode_entries(bytes: Bytes) -> Result<Vec<Record>, DecodeError> {
+    let mut records =
+        Vec::with_capacity((bytes.len() / RECORD_BYTES_USUAL).min(RECORDS_RESERVED_MAX));
     let mut unread = Unread::of(bytes);
-    let mut records = Vec::new();
     while let Some(record) = unread.next(|_| true)? {
         if records.len() == records.capacity() {
             records.reserve(1 + usize::from(unread.left));
