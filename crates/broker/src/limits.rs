@@ -10,6 +10,20 @@ pub const ROUND_BYTES_MAX: usize = 1024 * 1024;
 /// Bytes that are reserved for the records of a round: a few commands.
 pub(crate) const ROUND_BYTES_USUAL: usize = 4 * 1024;
 
+/// Processing time below which a round is too short for its fixed cost, in microseconds: about a hundred usual commands.
+pub(crate) const ROUND_SHORT_US: u64 = 2_000;
+
+/// Waiting requests that are worth a round of their own while another one is in flight.
+pub(crate) const BATCHING_REQUESTS: usize = 32;
+
+/// How long fewer requests wait for the commit of the previous round: what batching adds to the latency of a slow disk or
+/// network.
+pub(crate) const BATCHING_DELAY_MAX: std::time::Duration = std::time::Duration::from_millis(4);
+
+/// Age of the reading of a thread's CPU time at which a round takes a new one, in microseconds. That is a system call, and
+/// an older reading underestimates a heavy command by its age at most.
+pub(crate) const THREAD_TIME_AGE_US_MAX: u64 = 4_000;
+
 /// How long one poll's empty result spares the next polls of its worker from asking the partitions. Asking heals a lost
 /// announcement, and shows that the worker is there.
 pub(crate) const EMPTY_POLL_TRUSTED: std::time::Duration = std::time::Duration::from_secs(1);

@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use parking_lot::Mutex;
+use parking_lot::{Mutex, MutexGuard};
 use skep_engine::Response;
 use skep_engine::read::Question;
 use skep_protocol::{Command, PartitionId};
@@ -71,6 +71,14 @@ struct Queues {
     commands: VecDeque<Command>,
     controls: VecDeque<Control>,
     closed: bool,
+    /// Fewer requests and commands than this do not wake the partition.
+    wake_threshold: usize,
+}
+
+impl Queues {
+    fn len(&self) -> usize {
+        self.requests.len() + self.commands.len()
+    }
 }
 
 /// The inbox of one partition.
@@ -93,8 +101,7 @@ impl Inbox {
             return Err(request);
         }
         queues.requests.push_back(request);
-        drop(queues);
-        self.wake.notify_one();
+        self.wake_if_due(queues);
         Ok(())
     }
 
@@ -109,8 +116,20 @@ impl Inbox {
             return;
         }
         queues.commands.push_back(command);
+        self.wake_if_due(queues);
+    }
+
+    fn wake_if_due(&self, queues: MutexGuard<'_, Queues>) {
+        let is_due = queues.len() >= queues.wake_threshold;
         drop(queues);
-        self.wake.notify_one();
+        if is_due {
+            self.wake.notify_one();
+        }
+    }
+
+    /// Sets how many requests and commands must wait before another one wakes the partition.
+    pub(crate) fn set_wake_threshold(&self, count: usize) {
+        self.queues.lock().wake_threshold = count;
     }
 
     /// Asks something of the partition. What is asked after its end is dropped.
@@ -152,8 +171,12 @@ impl Inbox {
 
     /// Nothing but controls waits.
     pub(crate) fn is_empty(&self) -> bool {
-        let queues = self.queues.lock();
-        queues.requests.is_empty() && queues.commands.is_empty()
+        self.len() == 0
+    }
+
+    /// How many requests and commands wait.
+    pub(crate) fn len(&self) -> usize {
+        self.queues.lock().len()
     }
 
     pub(crate) fn has_controls(&self) -> bool {

@@ -4,6 +4,7 @@
 //! replication did, processes a round of commands, proposes its records, and releases the effects
 //! of rounds that are committed.
 
+mod batching;
 mod captures;
 mod checkpoint;
 mod distributions;

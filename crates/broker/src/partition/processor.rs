@@ -79,8 +79,6 @@ pub(super) struct Round {
     /// When it began, and when the last of its commands was done, monotonic microseconds.
     pub(super) began_us: u64,
     pub(super) at_us: u64,
-    /// How long this thread had worked when it began, microseconds.
-    pub(super) thread_us: u64,
     pub(super) requests: Vec<Taken>,
     pub(super) commands: usize,
     /// Incidents that it raises.
@@ -122,6 +120,10 @@ pub(crate) struct Partition<E, R> {
     pub(super) due: DueQueue,
     /// The engine had nothing due at this time, and nothing has changed since.
     pub(super) nothing_due_at_ms: Option<i64>,
+    /// Until when requests may accumulate behind the last round.
+    pub(super) batching_until: Option<tokio::time::Instant>,
+    /// A recent reading of this thread's CPU time, and the monotonic time of it; microseconds.
+    pub(super) thread_time: (u64, u64),
     /// Job types whose streams have room again.
     pub(super) stream_room: Vec<String>,
     pub(super) checkpoints: Checkpoints,
@@ -193,6 +195,8 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             commands: VecDeque::new(),
             due: DueQueue::default(),
             nothing_due_at_ms: None,
+            batching_until: None,
+            thread_time: (0, 0),
             stream_room: Vec::new(),
             checkpoints,
             distributions: Distributions::default(),
@@ -254,7 +258,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         self.watch_space();
         self.show_distributions();
         self.turn_away();
-        if self.may_process() {
+        if self.may_process() && self.batching_delay().is_none() {
             self.round().await?;
         }
         self.advance_reads()?;
@@ -263,12 +267,13 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         if self.stopping && self.has_drained() {
             return Err(End::Stopped);
         }
-        if self.has_work() {
+        let delay = self.batching_delay();
+        if self.has_work(delay.is_some()) {
             // The replication runs on this thread too.
             tokio::task::yield_now().await;
         } else {
             self.answer_quiesce();
-            self.wait().await;
+            self.wait(delay).await;
         }
         Ok(())
     }
@@ -442,13 +447,14 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             && self.held_bytes < limits::ROUNDS_IN_FLIGHT_BYTES_MAX
     }
 
-    fn has_work(&mut self) -> bool {
+    fn has_work(&mut self, is_batching: bool) -> bool {
         self.parts.inbox.has_controls()
             || (self.leading.is_some()
                 && !self.needs_rebuild
                 && (self.reads.has_work() || !self.incidents_counted))
             || (!self.needs_rebuild && !self.parts.replication.events().is_empty())
             || (self.may_process()
+                && !is_batching
                 // A heavy command waits until everything before it has its answer.
                 && (!self.turns.is_heavy_next() || self.held.is_empty())
                 && (!self.turns.is_empty()
@@ -510,7 +516,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         }
     }
 
-    async fn wait(&mut self) {
+    async fn wait(&mut self, batching_delay: Option<Duration>) {
         self.publish_metrics();
         let mut wait_ms = skep_env::knob!(limits::DUE_SLEEP_MAX_MS);
         if self.leading.is_some()
@@ -526,9 +532,14 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             // Something may be due for which there is no room.
             wait_ms = limits::DISK_FULL_PROBE_MS;
         }
-        let inbox = self.parts.inbox.clone();
-        let woken = inbox.wake.notified();
-        let _ = tokio::time::timeout(Duration::from_millis(wait_ms), woken).await;
+        let (inbox, timeout) = (self.parts.inbox.clone(), Duration::from_millis(wait_ms));
+        if let Some(delay) = batching_delay {
+            inbox.set_wake_threshold(limits::BATCHING_REQUESTS);
+            let _ = tokio::time::timeout(timeout.min(delay), inbox.wake.notified()).await;
+            inbox.set_wake_threshold(0);
+        } else {
+            let _ = tokio::time::timeout(timeout, inbox.wake.notified()).await;
+        }
     }
 
     fn publish_metrics(&mut self) {

@@ -20,10 +20,12 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         let Some(term) = self.leading else { return Ok(()) };
         let started_us = self.parts.clock.monotonic_us();
         let now_ms = self.parts.clock.now_ms();
+        if started_us.saturating_sub(self.thread_time.1) >= limits::THREAD_TIME_AGE_US_MAX {
+            self.thread_time = (self.parts.clock.thread_us(), started_us);
+        }
         let mut round = Round {
             began_us: started_us,
             at_us: started_us,
-            thread_us: self.parts.clock.thread_us(),
             batch: Vec::with_capacity(limits::ROUND_BYTES_USUAL),
             ..Round::default()
         };
@@ -262,8 +264,9 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         let mut spent_us = now_us.saturating_sub(round.at_us);
         if spent_us >= limits::HEAVY_COMMAND_US {
             // On a busy machine others had the processor meanwhile, which makes no command heavy.
-            let worked_us = self.parts.clock.thread_us().saturating_sub(round.thread_us);
-            let before_us = round.at_us.saturating_sub(round.began_us);
+            let (thread_us, read_at_us) = self.thread_time;
+            let worked_us = self.parts.clock.thread_us().saturating_sub(thread_us);
+            let before_us = round.at_us.saturating_sub(read_at_us);
             spent_us = spent_us.min(worked_us.saturating_sub(before_us));
         }
         round.at_us = now_us;
@@ -294,6 +297,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         round.proposed = true;
         self.metrics.append_bytes.record(figure(round.bytes as u64));
         let batch = Bytes::from(std::mem::take(&mut round.batch));
+        self.begin_batching(now_us.saturating_sub(round.began_us));
         self.held_bytes += round.bytes;
         self.held.push_back(round);
         skep_env::simulation::probe("rounds.in-flight", self.parts.id, self.held_bytes as u64);
@@ -304,10 +308,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             let effects = std::mem::take(&mut round.effects);
             self.release(Round { effects, ..Round::default() }, now_us);
         }
-        let has_more = !(self.turns.is_empty() && self.due.is_empty() && self.commands.is_empty());
-        self.parts
-            .replication
-            .set_idle(self.held.len() == 1 && !has_more && self.parts.inbox.is_empty());
+        self.parts.replication.set_idle(self.held.len() == 1 && self.batching_delay().is_some());
         self.parts.replication.propose(term, batch).await?;
         Ok(())
     }

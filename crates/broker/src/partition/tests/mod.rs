@@ -1,5 +1,6 @@
 //! The stream processor with an engine that only counts: alone, and as a group of replicas.
 
+mod batching;
 mod counter;
 mod faults;
 mod group;
