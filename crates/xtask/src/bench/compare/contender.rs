@@ -32,21 +32,20 @@ impl Contender {
         }
     }
 
-    /// Starts it with default settings in an empty folder. `launcher` makes the command that runs a program.
-    pub(super) fn start(
-        &self,
-        folder: &Path,
-        launcher: fn(&Path) -> Command,
-    ) -> Result<Instance, String> {
+    /// Starts it with default settings in an empty folder. `preload` is a library for `LD_PRELOAD`.
+    pub(super) fn start(&self, folder: &Path, preload: Option<&Path>) -> Result<Instance, String> {
         let (data, log, ports) = (folder.join("data"), folder.join("server.log"), Ports::free()?);
+        let preload = preload.map(|library| ("LD_PRELOAD", library));
         Ok(match self {
             Self::Skep { binary, .. } => {
-                let server = Server::launch(launcher(binary), &data, &log, ports, &[])?;
+                let mut command = Command::new(binary);
+                command.envs(preload);
+                let server = Server::launch(command, &data, &log, ports, &[])?;
                 Instance::of(server, &data, &log, ports)
             }
             Self::Nano(nano) => {
-                let mut command = nano.command(launcher, &data, ports.rest);
-                command.current_dir(folder);
+                let mut command = nano.command(&data, ports.rest);
+                command.current_dir(folder).envs(preload);
                 Instance::rival(Server::spawn(command, &log, ports, (ports.rest, "/v2/topology"))?)
             }
         })

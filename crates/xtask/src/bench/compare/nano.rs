@@ -31,13 +31,8 @@ pub(super) struct Nano {
 }
 
 impl Nano {
-    pub(super) fn command(
-        &self,
-        launcher: fn(&Path) -> Command,
-        data: &Path,
-        port: u16,
-    ) -> Command {
-        let mut command = launcher(&self.libraries.join(LOADER));
+    pub(super) fn command(&self, data: &Path, port: u16) -> Command {
+        let mut command = Command::new(self.libraries.join(LOADER));
         command.arg("--library-path").arg(&self.libraries).arg(&self.server);
         command.env("PORT", port.to_string()).env("NANOBPMN_DATA_DIR", data);
         command

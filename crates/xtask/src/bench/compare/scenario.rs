@@ -1,6 +1,6 @@
 //! The rows of a comparison.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use super::contender::Contender;
@@ -8,7 +8,7 @@ use crate::bench::Options;
 use crate::bench::brokers::Brokers;
 use crate::bench::load::{Load, Report, Run};
 use crate::package::files;
-use crate::shell;
+use crate::{shell, workspace};
 
 /// A workload, and what it runs on.
 pub(super) struct Scenario {
@@ -95,18 +95,28 @@ impl Scenario {
                 run.more_process_ids = brokers.process_ids().skip(1).collect();
                 load.run(brokers.first(), &run)
             }
-            (Setup::SlowFlush, _) => load.run(&contender.start(&folder, slow_flush)?, &run),
-            _ => load.run(&contender.start(&folder, |it| Command::new(it))?, &run),
+            (Setup::SlowFlush, _) => {
+                load.run(&contender.start(&folder, Some(&slow_flush(&load.folder)?))?, &run)
+            }
+            _ => load.run(&contender.start(&folder, None)?, &run),
         }
     }
 }
 
-/// Runs a program whose flushes return 2 ms late. Other system calls are not intercepted, and the process that is started
-/// is the program itself (`-D`), so the tracer's CPU time is not counted.
-fn slow_flush(program: &Path) -> Command {
-    let mut command = Command::new("strace");
-    command.args(["-D", "-f", "--seccomp-bpf", "-qq", "-o", "/dev/null"]);
-    command.args(["-e", "trace=fsync,fdatasync", "-e", "inject=fsync,fdatasync:delay_exit=2000"]);
-    command.arg(program);
-    command
+/// Compiles the library that delays flushes. A tracer would stop the server's other system calls too.
+fn slow_flush(folder: &Path) -> Result<PathBuf, String> {
+    if !cfg!(target_os = "linux") {
+        return Err("delaying flushes needs Linux".to_owned());
+    }
+    let library = folder.join("slow_flush.so");
+    let mut rustc = Command::new("rustc");
+    rustc.current_dir(workspace::root()).args([
+        "--edition",
+        "2024",
+        "--crate-type",
+        "cdylib",
+        "-O",
+    ]);
+    shell::run_quietly(rustc.args(["crates/xtask/examples/slow_flush.rs", "-o"]).arg(&library))?;
+    Ok(library)
 }
