@@ -13,7 +13,7 @@ use super::load::{Load, Run};
 use super::system::Instance;
 use crate::http::Http;
 use crate::keycloak::{self, Keycloak};
-use crate::server::{Ports, Server};
+use crate::server::Ports;
 use crate::shell::run_quietly;
 
 /// Measurements of each ratio, on new servers.
@@ -167,8 +167,7 @@ impl Bench<'_> {
 
 fn start(binary: &Path, data: &Path, flags: &[&str]) -> Result<(Instance, Ports), String> {
     let (log, ports) = (data.with_extension("log"), Ports::free()?);
-    let server = Server::start(binary, data, &log, ports, flags)?;
-    Ok((Instance::of(server, data, &log, ports), ports))
+    Ok((Instance::launch(Command::new(binary), data, &log, ports, flags)?, ports))
 }
 
 /// Grants a permission, and returns the time from the request that revokes it until it has no effect.

@@ -1,13 +1,15 @@
 //! The three broker processes of `--sizing` and of a comparison.
 
 use std::path::{Path, PathBuf};
+use std::process::Command;
 use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
 use crate::bench::system::Instance;
 use crate::http::Http;
-use crate::server::{Ports, Server};
+use crate::package::files;
+use crate::server::Ports;
 
 /// Brokers, and the replication factor.
 pub(super) const COUNT: u16 = 3;
@@ -59,8 +61,7 @@ impl Settings {
         let arguments: Vec<&str> = arguments.split(' ').collect();
         let data = self.folder.join(format!("broker-{id}"));
         let (log, ports) = (data.with_extension("log"), self.ports(id).0);
-        let server = Server::start(&self.binary, &data, &log, ports, &arguments)?;
-        Ok(Instance::of(server, &data, &log, ports))
+        Instance::launch(Command::new(&self.binary), &data, &log, ports, &arguments)
     }
 }
 
@@ -72,10 +73,7 @@ impl Brokers {
         first_port: u16,
         partitions: u32,
     ) -> Result<Self, String> {
-        let emptied = if folder.exists() { std::fs::remove_dir_all(folder) } else { Ok(()) };
-        emptied
-            .and_then(|()| std::fs::create_dir_all(folder))
-            .map_err(|error| format!("cannot empty {}: {error}", folder.display()))?;
+        files::empty_folder(folder)?;
         let settings = Settings {
             binary: binary.to_owned(),
             folder: folder.to_owned(),

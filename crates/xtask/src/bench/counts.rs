@@ -14,7 +14,7 @@ use super::load::{Load, Run};
 use super::system::Instance;
 use crate::http::Http;
 use crate::package::files;
-use crate::server::{Ports, Server};
+use crate::server::Ports;
 use crate::shell;
 
 /// Name, workload, payload and the instances of the shorter run. The longer one has three times as many.
@@ -69,15 +69,13 @@ pub(super) fn run(
 
 fn count(binary: &Path, load: &Load, run: &Run) -> Result<Counts, String> {
     let folder = load.folder.join("counts");
-    files::remove(&folder)?;
-    files::create_folder(&folder)?;
+    files::empty_folder(&folder)?;
     let (data, log, ports) = (folder.join("data"), folder.join("server.log"), Ports::free()?);
     let profile = folder.join("callgrind.out");
     let mut valgrind = Command::new("valgrind");
     valgrind.args(["--tool=callgrind", "--fair-sched=yes", "--compress-strings=no"]);
     valgrind.arg(format!("--callgrind-out-file={}", profile.display())).arg(binary);
-    let server = Server::launch(valgrind, &data, &log, ports, &[])?;
-    let mut instance = Instance::of(server, &data, &log, ports);
+    let mut instance = Instance::launch(valgrind, &data, &log, ports, &[])?;
     let report = load.run(&instance, run)?;
     if report.has_rejections() || Some(report.number("completed")? as u64) != run.instances {
         return Err(format!("not all instances completed; see {}", log.display()));

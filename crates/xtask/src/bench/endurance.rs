@@ -1,12 +1,13 @@
 //! Open-loop loads relative to the server's capacity: `--overload` at ten times that, and `--drift` at half of it.
 
 use std::path::Path;
+use std::process::Command;
 
 use super::Build;
 use super::load::{Load, Run};
 use super::system::Instance;
 use crate::package::files;
-use crate::server::{Ports, Server};
+use crate::server::Ports;
 
 /// Offered load of `--overload`, as a multiple of the capacity.
 const OVERLOAD: f64 = 10.0;
@@ -77,8 +78,7 @@ pub(super) fn drift(binary: &Path, load: &Load, minutes: u32) -> Result<String, 
 /// A server with an empty data directory.
 fn start(binary: &Path, folder: &Path, arguments: &[&str]) -> Result<Instance, String> {
     let folder = folder.join("endurance");
-    files::remove(&folder)?;
-    files::create_folder(&folder)?;
+    files::empty_folder(&folder)?;
     let (data, log, ports) = (folder.join("data"), folder.join("server.log"), Ports::free()?);
-    Ok(Instance::of(Server::start(binary, &data, &log, ports, arguments)?, &data, &log, ports))
+    Instance::launch(Command::new(binary), &data, &log, ports, arguments)
 }

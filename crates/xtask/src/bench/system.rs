@@ -3,6 +3,7 @@
 use super::load::Load;
 use crate::server::{Ports, Server};
 use std::path::{Path, PathBuf};
+use std::process::Command;
 use std::time::{Duration, Instant};
 
 /// How long a killed server may take until it creates again.
@@ -113,10 +114,19 @@ impl System {
 }
 
 impl Instance {
-    /// A server that somebody else has started.
-    pub(super) fn of(server: Server, data: &Path, log: &Path, ports: Ports) -> Self {
+    /// Starts a server; see [`Server::launch`].
+    pub(super) fn launch(
+        command: Command,
+        data: &Path,
+        log: &Path,
+        ports: Ports,
+        arguments: &[&str],
+    ) -> Result<Self, String> {
+        let server = Server::launch(command, data, log, ports, arguments)?;
         let (data, log) = (data.to_owned(), log.to_owned());
-        Self { kind: Kind::Own { server, settings: Settings { data, log, ports, partitions: 1 } } }
+        Ok(Self {
+            kind: Kind::Own { server, settings: Settings { data, log, ports, partitions: 1 } },
+        })
     }
 
     /// Another engine's server.

@@ -4,7 +4,7 @@
 use super::load::{Load, Run};
 use super::system::Instance;
 use crate::http::Http;
-use crate::server::{Ports, Server};
+use crate::server::Ports;
 use crate::shell;
 use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
@@ -105,8 +105,10 @@ impl Measured<'_> {
     fn start(&self, data: &Path, view: &str) -> Result<(Instance, Ports), String> {
         let ports = Ports::free()?;
         let log = self.load.folder.join("server.log");
-        let server = Server::start(self.binary, data, &log, ports, &["--view", view])?;
-        Ok((Instance::of(server, data, &log, ports), ports))
+        Ok((
+            Instance::launch(Command::new(self.binary), data, &log, ports, &["--view", view])?,
+            ports,
+        ))
     }
 
     fn cost(&self, has_view: bool) -> Result<Cost, String> {

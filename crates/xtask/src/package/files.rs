@@ -52,6 +52,12 @@ pub(crate) fn remove(path: &Path) -> Outcome {
     if path.exists() { fs::remove_dir_all(path).map_err(failed(path)) } else { Ok(()) }
 }
 
+/// Creates a folder, or replaces it by an empty one.
+pub(crate) fn empty_folder(path: &Path) -> Outcome {
+    remove(path)?;
+    create_folder(path)
+}
+
 /// The entries of a folder, sorted.
 pub(crate) fn list(folder: &Path) -> Result<Vec<PathBuf>, String> {
     let entries = fs::read_dir(folder).map_err(failed(folder))?.map(|it| Ok(it?.path()));

@@ -40,8 +40,7 @@ impl Contender {
             Self::Skep { binary, .. } => {
                 let mut command = Command::new(binary);
                 command.envs(preload);
-                let server = Server::launch(command, &data, &log, ports, &[])?;
-                Instance::of(server, &data, &log, ports)
+                Instance::launch(command, &data, &log, ports, &[])?
             }
             Self::Nano(nano) => {
                 let mut command = nano.command(&data, ports.rest);

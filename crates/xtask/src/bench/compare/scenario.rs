@@ -76,8 +76,7 @@ impl Scenario {
         options: &Options,
     ) -> Result<Report, String> {
         let folder = load.folder.join("compare");
-        files::remove(&folder)?;
-        files::create_folder(&folder)?;
+        files::empty_folder(&folder)?;
         // The previous server's dirty pages would be written back at this one's expense.
         shell::run_quietly(&mut Command::new("sync"))?;
         let mut run = Run {
