@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use skep_engine::{Effect, Outcome, RequestId, Response};
-use skep_protocol::{Command, JobBatchIntent, JobBatchRecord, NO_KEY, Payload};
+use skep_protocol::{Caller, Command, JobBatchIntent, JobBatchRecord, NO_KEY, Payload};
 
 use crate::jobs::{Parked, StreamSlot};
 use crate::partition::processor::{Partition, Round, Slot};
@@ -50,15 +50,10 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             let Parked { caller, request, .. } = *parked;
             let is_restricted = caller.rights().is_some() || !request.tenant_ids.is_empty();
             let jobs_max = request.jobs_max;
-            let command =
-                Command::new(NO_KEY, Payload::JobBatch(JobBatchIntent::Activate, request));
             let (id, effects_before) = (self.add_slot(Slot::Caller(reply)), round.effects.len());
-            self.process(Command { caller, ..command }, Some(id), now_ms, &mut outcome, round);
-            let is_short = round.effects[effects_before..].iter().any(|effect| {
-                matches!(effect, Effect::Respond { response: Response::Jobs { jobs, truncated: false }, .. }
-                    if jobs.len() < jobs_max as usize)
-            });
-            if is_short {
+            self.process(activation(caller, request), Some(id), now_ms, &mut outcome, round);
+            let mut answers = round.effects[effects_before..].iter().filter_map(jobs_in);
+            if answers.any(|(count, truncated)| count < jobs_max && !truncated) {
                 return !is_restricted;
             }
         }
@@ -118,8 +113,20 @@ fn activate(stream: &StreamSlot, jobs_max: u32) -> Command {
         tenant_ids: stream.spec.tenant_ids.clone(),
         ..JobBatchRecord::default()
     };
-    let command = Command::new(NO_KEY, Payload::JobBatch(JobBatchIntent::Activate, value));
-    Command { caller: stream.spec.caller.clone(), ..command }
+    activation(stream.spec.caller.clone(), value)
+}
+
+fn activation(caller: Caller, request: JobBatchRecord) -> Command {
+    let command = Command::new(NO_KEY, Payload::JobBatch(JobBatchIntent::Activate, request));
+    Command { caller, ..command }
+}
+
+/// How many jobs a response holds, and whether there are more; `None` for any other effect.
+fn jobs_in(effect: &Effect) -> Option<(u32, bool)> {
+    let Effect::Respond { response: Response::Jobs { jobs, truncated }, .. } = effect else {
+        return None;
+    };
+    Some((u32::try_from(jobs.len()).unwrap_or(u32::MAX), *truncated))
 }
 
 /// How many jobs the answer to `id` holds, and whether there are more; an answer without jobs is taken out.
@@ -128,12 +135,7 @@ fn jobs_for(id: RequestId, effects: &mut Vec<Effect>, from: usize) -> (u32, bool
         |effect: &Effect| matches!(effect, Effect::Respond { request, .. } if *request == id);
     let Some(at) = effects.iter().skip(from).position(is_answer) else { return (0, false) };
     let at = from + at;
-    let (count, truncated) = match &effects[at] {
-        Effect::Respond { response: Response::Jobs { jobs, truncated }, .. } => {
-            (u32::try_from(jobs.len()).unwrap_or(u32::MAX), *truncated)
-        }
-        _ => (0, false),
-    };
+    let (count, truncated) = jobs_in(&effects[at]).unwrap_or((0, false));
     if count == 0 {
         effects.remove(at);
     }
