@@ -255,6 +255,13 @@ pub(crate) struct RestTarget {
     activate_body: Bytes,
 }
 
+/// The body that creates an instance over REST. `more` is further members, each with a leading comma.
+fn creation_body(process_definition_key: i64, variables: &str, more: &str) -> String {
+    format!(
+        r#"{{"processDefinitionKey":"{process_definition_key}","variables":{variables}{more}}}"#
+    )
+}
+
 impl RestTarget {
     pub(crate) fn new(calls: RestPool, polls: RestPool, plan: &Plan) -> Self {
         let variables = &plan.variables;
@@ -268,10 +275,8 @@ impl RestTarget {
             }
             _ => String::new(),
         };
-        let start_body = format!(
-            r#"{{"processDefinitionKey":"{}","variables":{variables}{awaiting}{tenant}}}"#,
-            plan.process_definition_key
-        );
+        let start_body =
+            creation_body(plan.process_definition_key, variables, &(awaiting + &tenant));
         let timeout_ms = JOB_TIMEOUT.as_millis();
         let activate = |wait_ms: i64| {
             Bytes::from(format!(
@@ -305,10 +310,8 @@ impl RestTarget {
             return Ok(sequence);
         }
         if self.start == Start::CreateNumbered {
-            let (key, tenant) = (self.process_definition_key, &self.tenant);
             let variables = numbered(&self.variables, sequence);
-            let body =
-                format!(r#"{{"processDefinitionKey":"{key}","variables":{variables}{tenant}}}"#);
+            let body = creation_body(self.process_definition_key, &variables, &self.tenant);
             self.calls.post("/v2/process-instances", body.into()).await?;
             return Ok(sequence);
         }
