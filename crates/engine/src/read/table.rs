@@ -12,6 +12,7 @@ use super::lookup::Lookup;
 use super::page::{Draft, Page};
 use super::variables::json_of;
 use super::walk::Walk;
+use crate::behavior::variables;
 use crate::limits::LIKE_BYTES_PER_ROW;
 use crate::state::{ElementInstance, State, Table, TableValue};
 use skep_search::{Cell, Kind};
@@ -242,8 +243,9 @@ fn holds<T: Entity>(condition: &Condition, row: &T, lookup: &mut Lookup<'_>) -> 
         return condition.holds(row.cell(condition.field));
     }
     let is_match = condition.variable_names().any(|name| {
-        let id = (row.scope(condition.field), name.into());
-        let Some(variable) = lookup.state.variables.get(&id) else { return false };
+        let Some(variable) = variables::get(lookup.state, row.scope(condition.field), name) else {
+            return false;
+        };
         let value = json_of(variable.value);
         let compared = value.len() + condition.bytes_compared(Cell::Missing);
         lookup.spend(1 + compared / LIKE_BYTES_PER_ROW);

@@ -10,7 +10,7 @@ use skep_protocol::{Key, NO_KEY};
 
 use super::lookup::Lookup;
 use super::page::{Draft, Page};
-use crate::behavior::variables::scopes;
+use crate::behavior::variables::{self, scopes};
 use crate::limits::VALUE_SORTED_BYTES_MAX;
 use crate::state::{Name, State};
 use skep_search::Cell;
@@ -148,7 +148,7 @@ impl Seeing {
         }
         while !lookup.is_over() {
             let Some(row) = self.draft.next() else { return Some(self.draft.page()) };
-            let stored = lookup.state.variables.get(&(row.scope_key, Name::new(&row.name)));
+            let stored = variables::get(lookup.state, row.scope_key, &row.name);
             // One that has gone since shows what is left of it.
             row.value = json_of(stored.map(|stored| stored.value).unwrap_or_default());
             lookup.spend(1 + row.value.len() / BYTES_PER_ROW);

@@ -118,7 +118,7 @@ mod tests {
         let mut state = State::new(&backing).unwrap();
         state.element_instances.insert(1, ElementInstance { started_ms, ..Default::default() });
         let variable = Variable { key: 2, value: Bytes::from_static(value) };
-        state.variables.insert((1, "amount".into()), variable);
+        state.variables.insert((1, crate::state::Name::new("amount")), variable);
         state.digest()
     }
 

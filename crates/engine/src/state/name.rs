@@ -15,12 +15,6 @@ impl Name {
     }
 }
 
-impl From<&str> for Name {
-    fn from(text: &str) -> Self {
-        Self::new(text)
-    }
-}
-
 impl From<String> for Name {
     fn from(text: String) -> Self {
         Self(text.into())

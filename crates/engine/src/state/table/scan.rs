@@ -1,0 +1,177 @@
+//! Reads a range of a table: the frozen layer and the backing in pages, merged with the recent changes.
+
+use std::collections::BTreeMap;
+use std::ops::{Bound, ControlFlow};
+
+use super::{Slot, Table, TableValue};
+use crate::state::TableKey;
+use crate::state::backing::BackingError;
+
+impl<K: TableKey, V: TableValue> Table<K, V> {
+    /// Visits the entries in `from..to` (to the end without `to`), ascending.
+    pub(crate) fn scan(
+        &self,
+        from: &K,
+        to: Option<&K>,
+        visit: &mut dyn FnMut(&K, &V) -> ControlFlow<()>,
+    ) {
+        let upper = to.map_or(Bound::Unbounded, Bound::Excluded);
+        if self.frozen.is_none() && self.is_above_backing(from) {
+            // One descent instead of the two of a bounded range.
+            let rows =
+                self.recent.range(from..).take_while(|(key, _)| to.is_none_or(|to| *key < to));
+            let _ = rows
+                .filter_map(|(key, slot)| Some((key, slot.value.as_ref()?)))
+                .try_for_each(|(key, value)| visit(key, value));
+            return;
+        }
+        let mut lower = Bound::Included(from.clone());
+        let mut rows_max = Self::PAGE_ROWS_MIN;
+        loop {
+            if is_empty_range(lower.as_ref(), upper) {
+                return;
+            }
+            let page = self.rows_below(lower.as_ref(), to, rows_max);
+            let page_upper = page.next.as_ref().map_or(upper, Bound::Included);
+            let above = self.recent.range((lower.as_ref(), page_upper));
+            if merge(above, &page.rows, visit).is_break() {
+                return;
+            }
+            match page.next {
+                Some(last) => lower = Bound::Excluded(last),
+                None => return,
+            }
+            rows_max = (rows_max * 4).min(Self::PAGE_ROWS_MAX);
+        }
+    }
+
+    /// Rows that a scan reads from below at first, and at most, before it looks at them: most scans
+    /// stop early or find little.
+    const PAGE_ROWS_MIN: usize = 16;
+    const PAGE_ROWS_MAX: usize = 4096;
+    /// Bytes of values after which a page ends: large variables are read a few at a time.
+    const PAGE_BYTES_MAX: usize = 1024 * 1024;
+
+    /// Live rows of the frozen layer and the backing, merged, at most so many of each. Empty at no cost for ranges above
+    /// everything that was ever checkpointed.
+    pub(super) fn rows_below(
+        &self,
+        lower: Bound<&K>,
+        to: Option<&K>,
+        rows_max: usize,
+    ) -> Page<K, V> {
+        let upper = to.map_or(Bound::Unbounded, Bound::Excluded);
+        let mut page = self.rows_of_backing(lower, to, rows_max);
+        let Some(frozen) = &self.frozen else { return page };
+        let upper = page.next.as_ref().map_or(upper, Bound::Included);
+        let mut frozen = frozen.range((lower, upper)).peekable();
+        if frozen.peek().is_none() {
+            return page;
+        }
+        let mut merged: BTreeMap<K, V> = page.rows.into_iter().collect();
+        let mut last = None;
+        for (key, slot) in frozen.by_ref().take(rows_max) {
+            last = Some(key);
+            match &slot.value {
+                Some(value) => merged.insert(key.clone(), value.clone()),
+                None => merged.remove(key),
+            };
+        }
+        if let (Some(last), Some(_)) = (last, frozen.peek()) {
+            // What is behind belongs to the next page, whichever layer it is in.
+            merged.retain(|key, _| key <= last);
+            page.next = Some(last.clone());
+        }
+        page.rows = merged.into_iter().collect();
+        page
+    }
+
+    fn rows_of_backing(&self, lower: Bound<&K>, to: Option<&K>, rows_max: usize) -> Page<K, V> {
+        let mut page = Page { rows: Vec::new(), next: None };
+        let Some(last) = &self.backing_last else { return page };
+        let from = match lower {
+            Bound::Included(key) => key.bytes(),
+            Bound::Excluded(key) => {
+                let mut bytes = key.bytes();
+                bytes.push(0);
+                bytes
+            }
+            Bound::Unbounded => Vec::new(),
+        };
+        if from > last.bytes {
+            return page;
+        }
+        let to_bytes = to.map(TableKey::bytes);
+        let (mut seen, mut bytes) = (0, 0);
+        let result = self.backing.scan(self.id, &from, to_bytes.as_deref(), &mut |key, value| {
+            let mut rest = key;
+            let Some(key) = K::decode(&mut rest) else {
+                self.fail(BackingError(format!(
+                    "table {} contains a key that cannot be decoded",
+                    self.id
+                )));
+                return ControlFlow::Break(());
+            };
+            seen += 1;
+            bytes += value.len();
+            let stop = seen >= rows_max || bytes >= Self::PAGE_BYTES_MAX;
+            if stop {
+                page.next = Some(key.clone());
+            }
+            if let Some(value) = self.decode(value) {
+                page.rows.push((key, value));
+            }
+            if stop { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+        });
+        if let Err(error) = result {
+            self.fail(error);
+        }
+        page
+    }
+}
+
+/// Rows from below, up to and including `next` when there may be more.
+pub(super) struct Page<K, V> {
+    pub(super) rows: Vec<(K, V)>,
+    next: Option<K>,
+}
+
+fn is_empty_range<K: Ord>(lower: Bound<&K>, upper: Bound<&K>) -> bool {
+    match (lower, upper) {
+        (Bound::Included(lower), Bound::Excluded(upper)) => lower >= upper,
+        (Bound::Excluded(lower), Bound::Excluded(upper)) => lower >= upper,
+        _ => false,
+    }
+}
+
+/// Visits two sorted sequences as one; `above` wins, and its empty slots hide rows below.
+fn merge<'a, K: Ord + 'a, V: 'a>(
+    above: impl Iterator<Item = (&'a K, &'a Slot<V>)>,
+    below: &[(K, V)],
+    visit: &mut dyn FnMut(&K, &V) -> ControlFlow<()>,
+) -> ControlFlow<()> {
+    let mut above = above.peekable();
+    let mut below = below.iter().peekable();
+    loop {
+        let take_above = match (above.peek(), below.peek()) {
+            (None, None) => return ControlFlow::Continue(()),
+            (Some(_), None) => true,
+            (None, Some(_)) => false,
+            (Some((key, _)), Some((other, _))) => {
+                if *key == other {
+                    below.next();
+                    true
+                } else {
+                    *key < other
+                }
+            }
+        };
+        if take_above {
+            if let Some((key, Slot { value: Some(value), .. })) = above.next() {
+                visit(key, value)?;
+            }
+        } else if let Some((key, value)) = below.next() {
+            visit(key, value)?;
+        }
+    }
+}
