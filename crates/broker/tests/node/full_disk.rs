@@ -58,8 +58,18 @@ async fn low_space_refuses_before_anything_has_to_wait() {
     };
     assert!(refusal.to_string().contains("disk is full"), "{refusal}");
     disk.set_capacity(None);
+    // The health does not tell when: it is published after the first rejection, and changes with the rounds in flight.
+    let resumed = async {
+        loop {
+            match create(&broker, "one_task").await {
+                Ok(key) => break key,
+                Err(refusal) => assert!(refusal.to_string().contains("disk is full"), "{refusal}"),
+            }
+            broker.quiesce().await;
+        }
+    };
+    acknowledged.insert(tokio::time::timeout(TIMEOUT, resumed).await.unwrap());
     wait_until(&broker, true).await;
-    acknowledged.insert(create(&broker, "one_task").await.unwrap());
     broker.shutdown().await;
     assert_open(config, disk, &acknowledged).await;
 }
