@@ -72,7 +72,7 @@ pub(crate) trait Processing {
     fn incidents(&self) -> Option<Vec<(ErrorType, u64)>> {
         None
     }
-    fn replay(&mut self, records: &[Record]) -> Result<(), ReplayError>;
+    fn replay(&mut self, records: impl Iterator<Item = Record>) -> Result<(), ReplayError>;
     fn due(&mut self, now_ms: i64, effects: &mut Vec<Effect>) -> Vec<Command>;
     fn next_due_ms(&mut self) -> Option<i64>;
     fn last_position(&self) -> Processed;
@@ -165,7 +165,7 @@ impl Processing for Engine {
         Self::incidents(self)
     }
 
-    fn replay(&mut self, records: &[Record]) -> Result<(), ReplayError> {
+    fn replay(&mut self, records: impl Iterator<Item = Record>) -> Result<(), ReplayError> {
         Self::replay(self, records)
     }
 

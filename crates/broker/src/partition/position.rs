@@ -4,8 +4,6 @@
 //! distinct types without a conversion: a [`Committed`] comes only from the store or from a
 //! committed entry, and checkpoints, log readers and the status accept nothing else.
 
-use skep_protocol::Record;
-
 use crate::partition::Processing;
 use crate::partition::processor::Round;
 
@@ -36,8 +34,8 @@ impl Committed {
 
     /// Position after the records of a committed entry. It never decreases: a checkpoint of an
     /// earlier release may already contain them.
-    pub(super) fn after_records(self, records: &[Record]) -> Self {
-        records.last().map_or(self, |last| self.max(Self(last.position)))
+    pub(super) fn after_records(self, last_position: u64) -> Self {
+        self.max(Self(last_position))
     }
 
     /// Whether everything up to `processed` is committed.

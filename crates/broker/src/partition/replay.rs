@@ -1,7 +1,7 @@
 //! State from the log: entries of other leaders and of earlier lives are applied, not decided.
 
 use bytes::Bytes;
-use skep_protocol::codec;
+use skep_protocol::codec::Unread;
 
 use crate::limits;
 use crate::partition::processor::{Applied, Partition, Step};
@@ -37,13 +37,21 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             index: entry.index,
             reason: error.to_string(),
         };
-        let records = codec::decode_entries(batch).map_err(|error| refused(&error))?;
-        self.metrics.replayed.increment(records.len() as u64);
-        if let Err(error) = self.engine.replay(&records) {
+        // Each record is applied while it is in the CPU's cache. Either error stops the replica.
+        let mut unread = Unread::of(batch);
+        let (mut count, mut last_position, mut decoded) = (0, 0, Ok(()));
+        let records = std::iter::from_fn(|| {
+            let record = unread.next(|_| true).map_err(|error| decoded = Err(error)).ok()??;
+            (count, last_position) = (count + 1, record.position);
+            Some(record)
+        });
+        if let Err(error) = self.engine.replay(records) {
             self.parts.status.set_broken(entry.index, error.to_string());
             return Err(refused(&error).into());
         }
-        self.applied.position = self.applied.position.after_records(&records);
+        decoded.map_err(|error| refused(&error))?;
+        self.metrics.replayed.increment(count);
+        self.applied.position = self.applied.position.after_records(last_position);
         Ok(())
     }
 

@@ -1,8 +1,9 @@
 //! Records that were committed before: followers and restarts apply them and never decide.
 
+use std::borrow::Borrow;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use skep_protocol::{Payload, PurgeIntent, Record, RecordType};
+use skep_protocol::{Key, Payload, PurgeIntent, Record, RecordType, ValueType};
 
 use super::{Engine, panic_message};
 use crate::apply;
@@ -26,11 +27,20 @@ impl Engine {
     /// # Errors
     /// When a record contradicts the state, which is then as it was before all of these records; the replica
     /// must stop.
-    pub fn replay(&mut self, records: &[Record]) -> Result<(), ReplayError> {
+    pub fn replay(
+        &mut self,
+        records: impl IntoIterator<Item: Borrow<Record>>,
+    ) -> Result<(), ReplayError> {
         #[cfg(feature = "mutation")]
         crate::mutation::set_replaying(true);
         let mut current = None;
-        let replayed = catch_unwind(AssertUnwindSafe(|| self.replay_all(records, &mut current)));
+        let replayed = catch_unwind(AssertUnwindSafe(|| {
+            records.into_iter().try_for_each(|record| {
+                let record: &Record = record.borrow();
+                current = Some(Label::of(record));
+                self.replay_one(record)
+            })
+        }));
         #[cfg(feature = "mutation")]
         crate::mutation::set_replaying(false);
         let replayed = match (self.state.take_failure(), replayed) {
@@ -47,30 +57,22 @@ impl Engine {
         replayed
     }
 
-    /// `current` is the record that is being applied.
-    fn replay_all<'a>(
-        &mut self,
-        records: &'a [Record],
-        current: &mut Option<&'a Record>,
-    ) -> Result<(), ReplayError> {
-        for record in records {
-            *current = Some(record);
-            let last = self.state.meta.last_position;
-            if record.position <= self.stored_position && record.position <= last {
-                continue;
-            }
-            if record.position != last + 1 {
-                return Err(ReplayError(format!(
-                    "the log continues at position {}, but the state is at {last}: the log has a gap or does not \
-                     belong to this state; stop this replica and rebuild it from another one or a backup",
-                    record.position
-                )));
-            }
-            if record.record_type == RecordType::Event {
-                self.forget_parsed(&record.payload);
-            }
-            apply::apply(&mut self.state, self.settings.partition_id, record);
+    fn replay_one(&mut self, record: &Record) -> Result<(), ReplayError> {
+        let last = self.state.meta.last_position;
+        if record.position <= self.stored_position && record.position <= last {
+            return Ok(());
         }
+        if record.position != last + 1 {
+            return Err(ReplayError(format!(
+                "the log continues at position {}, but the state is at {last}: the log has a gap or does not \
+                 belong to this state; stop this replica and rebuild it from another one or a backup",
+                record.position
+            )));
+        }
+        if record.record_type == RecordType::Event {
+            self.forget_parsed(&record.payload);
+        }
+        apply::apply(&mut self.state, self.settings.partition_id, record);
         Ok(())
     }
 
@@ -86,12 +88,25 @@ impl Engine {
     }
 }
 
+/// Names a record in an error.
+struct Label {
+    position: u64,
+    value_type: ValueType,
+    intent: &'static str,
+    key: Key,
+}
+
+impl Label {
+    fn of(record: &Record) -> Self {
+        let Record { position, key, ref payload, .. } = *record;
+        Self { position, value_type: payload.value_type(), intent: payload.intent_name(), key }
+    }
+}
+
 /// A committed record that cannot be applied.
-fn unfit(record: Option<&Record>, message: &str) -> ReplayError {
-    let record = record.map_or_else(String::new, |record| {
-        let (value_type, intent) =
-            (record.payload.value_type().name(), record.payload.intent_name());
-        format!("record {} ({value_type} {intent} of key {}) ", record.position, record.key)
+fn unfit(record: Option<Label>, message: &str) -> ReplayError {
+    let record = record.map_or_else(String::new, |Label { position, value_type, intent, key }| {
+        format!("record {position} ({} {intent} of key {key}) ", value_type.name())
     });
     ReplayError(format!(
         "{record}is inconsistent with the state: {message}; stop this replica and rebuild it from another one or \

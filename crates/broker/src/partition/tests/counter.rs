@@ -189,9 +189,9 @@ impl Processing for Counter {
         }
     }
 
-    fn replay(&mut self, records: &[Record]) -> Result<(), ReplayError> {
+    fn replay(&mut self, records: impl Iterator<Item = Record>) -> Result<(), ReplayError> {
         for record in records {
-            self.apply(record);
+            self.apply(&record);
         }
         Ok(())
     }
