@@ -198,6 +198,11 @@ pub const SNAPSHOT_PIECE_ATTEMPTS: u32 = 5;
 /// trip of 60 ms, and is all that a leader holds in memory for a slow follower.
 pub const RAFT_WINDOW_BYTES: usize = 8 * 1024 * 1024;
 
+/// How long a busy leader waits for the next entry to carry its commit index to a follower. A search on that follower may
+/// wait this much longer for a write.
+pub(crate) const RAFT_COMMIT_NOTICE_DELAY: std::time::Duration =
+    std::time::Duration::from_millis(20);
+
 /// Appends to one follower that have no reply yet: small ones are bounded by their number.
 pub const RAFT_WINDOW_REQUESTS: usize = 256;
 

@@ -6,12 +6,13 @@
 
 use std::collections::VecDeque;
 
-use futures::future::BoxFuture;
+use futures::future::{BoxFuture, OptionFuture};
 use futures::{FutureExt, Stream, StreamExt};
 use openraft::errors::{NetworkError, RPCError, Unreachable};
 use openraft::raft::{AppendEntriesRequest, StreamAppendError, StreamAppendResult};
 
 use crate::limits;
+use crate::replication::raft::commit_notices::CommitNotices;
 use crate::replication::raft::network::{Target, unusable};
 use crate::replication::raft::types::{LogId, TypeConfig};
 use crate::replication::raft::wire::{AppendReply, Reply, Request};
@@ -33,6 +34,7 @@ struct Pipeline<S> {
     in_flight: VecDeque<InFlight>,
     bytes: usize,
     ended: bool,
+    notices: CommitNotices<AppendEntriesRequest<TypeConfig>>,
 }
 
 /// The replies to the appends of `input`.
@@ -40,8 +42,14 @@ pub(super) fn pipeline<S>(target: Target, input: S) -> impl Stream<Item = Outcom
 where
     S: Stream<Item = AppendEntriesRequest<TypeConfig>> + Send + Unpin + 'static,
 {
-    let pipeline =
-        Pipeline { target, input: Some(input), in_flight: VecDeque::new(), bytes: 0, ended: false };
+    let pipeline = Pipeline {
+        target,
+        input: Some(input),
+        in_flight: VecDeque::new(),
+        bytes: 0,
+        ended: false,
+        notices: CommitNotices::new(),
+    };
     futures::stream::unfold(pipeline, |mut pipeline| async move {
         let outcome = pipeline.next().await?;
         pipeline.ended = !matches!(outcome, Ok(Ok(_)));
@@ -67,7 +75,10 @@ where
             match self.step().await? {
                 Step::Send(None) => self.input = None,
                 Step::Send(Some(request)) => {
-                    if let Err(error) = self.send(request) {
+                    let has_entries = !request.entries.is_empty();
+                    if let Some(request) = self.notices.pass(request, has_entries)
+                        && let Err(error) = self.send(request)
+                    {
                         return Some(Err(error));
                     }
                 }
@@ -90,18 +101,14 @@ where
     async fn step(&mut self) -> Option<Step> {
         let has_room = self.has_room();
         let input = self.input.as_mut().filter(|_| has_room);
-        match (input, self.in_flight.front_mut()) {
-            (None, None) => None,
-            (Some(input), None) => Some(Step::Send(input.next().await)),
-            (None, Some(first)) => Some(Step::Replied((&mut first.reply).await)),
-            (Some(input), Some(first)) => {
-                // Replies first: they are what commits entries.
-                tokio::select! {
-                    biased;
-                    reply = &mut first.reply => Some(Step::Replied(reply)),
-                    request = input.next() => Some(Step::Send(request)),
-                }
-            }
+        let reply = self.in_flight.front_mut().map(|first| &mut first.reply);
+        // Replies first: they are what commits entries.
+        tokio::select! {
+            biased;
+            Some(reply) = OptionFuture::from(reply) => Some(Step::Replied(reply)),
+            Some(request) = OptionFuture::from(input.map(StreamExt::next)) => Some(Step::Send(request)),
+            Some(notice) = self.notices.overdue() => Some(Step::Send(Some(notice))),
+            else => None,
         }
     }
 

@@ -16,6 +16,7 @@ mod appender;
 mod applied;
 mod bootstrap;
 mod campaign;
+mod commit_notices;
 mod core;
 mod deadline;
 mod election_hold;
