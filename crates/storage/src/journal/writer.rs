@@ -1,19 +1,22 @@
 //! Writes the journal: on its own thread, or on that of a caller who has nothing else to do.
 
-use std::collections::{BTreeMap, VecDeque};
+mod hard_states;
+mod space;
+
+use std::collections::VecDeque;
 use std::io;
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use parking_lot::Mutex;
 use skep_env::{DirectWriter, descriptors};
 
+use self::hard_states::HardStates;
 use super::error::{copy, is_full, not_opened};
 use super::format::{FRAME_HEADER_BYTES, FrameEncoder, FrameKind, SegmentHeader, StreamBounds};
 use super::mark::Mark;
 use super::segments::{ActiveSegment, Reserves};
-use super::stream::{Done, FramePlace, Operation, Stream, poisoned};
+use super::stream::{FramePlace, Operation, poisoned};
 use super::{JournalHealth, Shared};
 use crate::limits::{
     CONTROL_RESERVE_BYTES, GROUP_BYTES_MAX, INLINE_FLUSH_US_MAX, SPACE_RECHECK_MS, ZERO_AHEAD_BYTES,
@@ -38,33 +41,6 @@ pub(super) struct Writer {
     folder_is_behind: bool,
     /// Nothing was written to the segment yet.
     segment_is_fresh: bool,
-}
-
-/// Hard states to write: of several of a stream the last one counts.
-#[derive(Default)]
-struct HardStates {
-    latest: BTreeMap<u32, (Arc<Stream>, bytes::Bytes)>,
-    dones: Vec<(u32, Done)>,
-}
-
-impl HardStates {
-    /// Takes them out of the operations.
-    fn take(operations: &mut VecDeque<Operation>) -> Self {
-        let mut states = Self::default();
-        if !operations.iter().any(|it| matches!(it, Operation::HardState { .. })) {
-            return states;
-        }
-        for operation in std::mem::take(operations) {
-            match operation {
-                Operation::HardState { stream, value, done } => {
-                    states.dones.extend(done.map(|done| (stream.id, done)));
-                    states.latest.insert(stream.id, (stream, value));
-                }
-                other => operations.push_back(other),
-            }
-        }
-        states
-    }
 }
 
 /// What the writer's thread does next.
@@ -167,12 +143,6 @@ impl Writer {
         Next::Look
     }
 
-    fn has_reserves(&self) -> bool {
-        self.reserves.complete()
-            && self.owed.is_empty()
-            && self.shared.health() == JournalHealth::Ok
-    }
-
     /// Writes the only queued operation, an append to this stream, on the caller's thread. False if it is left to the
     /// writer's thread, because more is queued or it may take long.
     pub(super) fn write_inline(&mut self, id: u32) -> bool {
@@ -251,53 +221,6 @@ impl Writer {
         self.shared.set_health(JournalHealth::Poisoned);
         self.fail(operations, error);
         self.owed.clear();
-    }
-
-    /// Makes the last hard state of each stream durable; fails when that broke the journal.
-    fn write_hard_states(&mut self, states: HardStates) -> io::Result<()> {
-        let was_poisoned = self.shared.health() == JournalHealth::Poisoned;
-        let mut broken = was_poisoned.then(poisoned);
-        let mut failures = BTreeMap::new();
-        for (id, (stream, value)) in states.latest {
-            if broken.is_none()
-                && let Err(error) = self.write_hard_state(&stream, value)
-            {
-                match error {
-                    WriteError::Passing(error) => _ = failures.insert(id, error),
-                    WriteError::Broken(error) => broken = Some(error),
-                }
-            }
-        }
-        if broken.is_some() {
-            self.shared.set_health(JournalHealth::Poisoned);
-        }
-        for (id, done) in states.dones {
-            match broken.as_ref().or_else(|| failures.get(&id)) {
-                Some(error) => done(Err(copy(error))),
-                None => done(Ok(())),
-            }
-        }
-        broken.filter(|_| !was_poisoned).map_or(Ok(()), Err)
-    }
-
-    fn write_hard_state(
-        &mut self,
-        stream: &Arc<Stream>,
-        value: bytes::Bytes,
-    ) -> Result<(), WriteError> {
-        let shared = self.shared.clone();
-        let (disk, folder) = (shared.disk.as_ref(), &shared.folder);
-        let mut hard = stream.hard.lock();
-        let is_new = hard
-            .open(disk, folder, stream.id)
-            .map_err(|error| WriteError::Passing(not_opened(error)))?;
-        self.folder_is_behind |= is_new;
-        let file = hard.write(value).map_err(|error| {
-            if is_full(&error) { WriteError::Passing(error) } else { WriteError::Broken(error) }
-        })?;
-        skep_env::crash_point!("vote.before-sync");
-        file.sync_data().map_err(WriteError::Broken)?;
-        self.flush_folder()
     }
 
     /// Makes the names of files durable, if any have changed.
@@ -507,81 +430,6 @@ impl Writer {
                 done(Err(copy(error)));
             }
         }
-    }
-
-    /// Frees segments that no stream needs and takes the reserves that are missing.
-    fn look_after_space(&mut self) {
-        if self.shared.health() == JournalHealth::Poisoned {
-            return;
-        }
-        match self.free_segments() {
-            Ok(()) => {}
-            Err(WriteError::Passing(error)) => {
-                tracing::debug!(%error, "a segment of the journal is not freed yet");
-            }
-            Err(WriteError::Broken(error)) => return self.poison(VecDeque::new(), &error),
-        }
-        let had_spare = self.reserves.has_spare();
-        let disk = self.shared.disk.as_ref();
-        if let Err(error) = self.reserves.take_spare(disk) {
-            tracing::debug!(%error, "no spare segment for the journal");
-        } else if let Err(error) = self.reserves.take_ballast(disk) {
-            tracing::debug!(%error, "no ballast for the journal");
-        }
-        if !had_spare && self.reserves.has_spare() {
-            self.stalled = false;
-        }
-        if !self.owed.is_empty() {
-            self.write_owed();
-            if self.shared.health() == JournalHealth::Poisoned {
-                return;
-            }
-        }
-        self.publish();
-    }
-
-    /// Tells others how much more can be taken, and how well.
-    fn publish(&self) {
-        let shared = &self.shared;
-        let left = u64::from(self.active.segment_bytes - self.active.end);
-        shared.room_bytes.store(left + self.reserves.spare_bytes(), Ordering::Release);
-        shared.ballast_bytes.store(self.reserves.ballast_bytes(), Ordering::Release);
-        let (before, health) = (shared.health(), self.health());
-        if before != health {
-            tracing::info!(?before, ?health, "the health of the journal changed");
-            shared.set_health(health);
-        }
-    }
-
-    fn health(&self) -> JournalHealth {
-        match (self.shared.health(), self.stalled, self.reserves.has_spare()) {
-            (JournalHealth::Poisoned, ..) => JournalHealth::Poisoned,
-            (_, true, _) => JournalHealth::Stalled,
-            (_, _, false) => JournalHealth::SpaceLow,
-            _ => JournalHealth::Ok,
-        }
-    }
-
-    fn free_segments(&mut self) -> Result<(), WriteError> {
-        let oldest_number = self.shared.files.lock().keys().next().copied();
-        if oldest_number.is_none_or(|it| it >= self.active.number) {
-            return Ok(());
-        }
-        let streams = self.shared.streams.lock().values().cloned().collect::<Vec<_>>();
-        let needed = streams
-            .iter()
-            .filter_map(|stream| stream.state.lock().frames.front().map(|frame| frame.segment));
-        let needed = needed.min().unwrap_or(self.active.number);
-        loop {
-            // Oldest first, so that the numbers that are left stay without gaps.
-            let oldest = self.shared.files.lock().iter().next().map(|(k, v)| (*k, v.clone()));
-            let Some((number, file)) = oldest.filter(|(number, _)| *number < needed) else { break };
-            let disk = self.shared.disk.as_ref();
-            self.reserves.recycle(disk, number, file).map_err(WriteError::Passing)?;
-            self.shared.files.lock().remove(&number);
-            self.folder_is_behind = true;
-        }
-        self.flush_folder()
     }
 }
 
