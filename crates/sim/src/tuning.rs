@@ -52,6 +52,7 @@ pub(crate) const KNOBS: &[(&str, &[u64])] = &[
     ("WRITE_PAUSE", &[50, 600]),
     ("ACKNOWLEDGE_PAUSE", &[100, 300, 1_000]),
     ("ROWS_WAITING_MAX", &[8, 64]),
+    ("ROWS_DEFERRED_MIN", &[1, 4]),
     // Whole pages only.
     ("COPY_PIECE_BYTES", &[32_768, 131_072]),
     ("COPY_PAUSE", &[20, 2_000, 3_000]),

@@ -23,7 +23,7 @@ use crate::fold::{fold, is_told};
 use crate::lag::Lag;
 use crate::limits::{
     ACKNOWLEDGE_PAUSE, BYTES_WAITING_MAX, LINGER, LINGER_BYTES_MAX, RECORD_BYTES_MIN,
-    ROWS_WAITING_MAX, SPACE_TIGHT_BYTES, WRITE_PAUSE,
+    ROWS_DEFERRED_MIN, ROWS_WAITING_MAX, SPACE_TIGHT_BYTES, WRITE_PAUSE, WRITE_PAUSE_DEFERRED,
 };
 use crate::partition::Partition;
 use crate::repair::{Donor, Repair};
@@ -43,6 +43,8 @@ pub(crate) struct Filling<'a> {
     entry_after: Option<u64>,
     /// When the first entry came that is not written.
     since: Option<Instant>,
+    /// The batch is older than [`WRITE_PAUSE`], and waits because nobody searches.
+    is_deferred: bool,
     /// When the log heard last what it may forget, and of which place.
     acknowledged: (Instant, Place),
     chores: Chores,
@@ -88,6 +90,7 @@ impl<'a> Filling<'a> {
             batch: Batch::default(),
             place,
             since: None,
+            is_deferred: false,
             acknowledged: (Instant::now(), Place::default()),
             chores,
             lag,
@@ -109,7 +112,8 @@ impl<'a> Filling<'a> {
             if self.is_due() {
                 self.write()?;
             }
-            let write_at = self.since.map_or_else(far, |since| since + knob!(WRITE_PAUSE));
+            let pause = if self.is_deferred { WRITE_PAUSE_DEFERRED } else { knob!(WRITE_PAUSE) };
+            let write_at = self.since.map_or_else(far, |since| since + pause);
             let acknowledge_at = match self.acknowledged {
                 (_, place) if place == self.place => far(),
                 (last, _) => last + self.acknowledge_pause,
@@ -229,11 +233,16 @@ impl<'a> Filling<'a> {
         Ok(None)
     }
 
-    fn is_due(&self) -> bool {
-        let is_late = self.since.is_some_and(|since| since.elapsed() >= knob!(WRITE_PAUSE));
+    fn is_due(&mut self) -> bool {
+        let age = self.since.map(|since| since.elapsed());
+        let is_late = age.is_some_and(|age| age >= knob!(WRITE_PAUSE));
+        self.is_deferred = is_late
+            && age.is_some_and(|age| age < WRITE_PAUSE_DEFERRED)
+            && self.batch.len() >= knob!(ROWS_DEFERRED_MIN)
+            && self.partition.defer(self.place.position);
         let is_large =
             self.batch.len() > knob!(ROWS_WAITING_MAX) || self.batch.bytes > BYTES_WAITING_MAX;
-        is_late || is_large || self.partition.is_awaited()
+        (is_late && !self.is_deferred) || is_large || self.partition.is_awaited()
     }
 
     fn take(&mut self, entry: &Entry) -> Result<(), ViewError> {
@@ -338,7 +347,7 @@ impl<'a> Filling<'a> {
     }
 
     fn take_batch(&mut self) -> (Batch, Written) {
-        self.since = None;
+        (self.since, self.is_deferred) = (None, false);
         let batch = std::mem::take(&mut self.batch);
         self.chores.written(&batch);
         let Place { next: next_entry, position } = self.place;

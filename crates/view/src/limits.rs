@@ -6,6 +6,15 @@ use std::time::Duration;
 /// once, and a search that nobody hurries sees nothing older.
 pub(crate) const WRITE_PAUSE: Duration = Duration::from_millis(200);
 
+/// The same while nobody searches. A transaction rewrites the last pages of every table and index, so larger ones are cheaper.
+pub(crate) const WRITE_PAUSE_DEFERRED: Duration = Duration::from_secs(1);
+
+/// Rows that must wait after [`WRITE_PAUSE`] for the write to be deferred: below that the view uses little CPU anyway.
+pub(crate) const ROWS_DEFERRED_MIN: usize = 200;
+
+/// Time after a search in which no write is deferred, because the next search would have to wait for it.
+pub(crate) const SEARCHED_LATELY: Duration = Duration::from_secs(10);
+
 /// Pause after the view has reached the end of the log, unless a search waits. Without it every commit would wake its thread.
 pub(crate) const LINGER: Duration = Duration::from_millis(20);
 

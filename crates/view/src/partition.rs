@@ -16,7 +16,7 @@ use crate::changes::Changes;
 use crate::coverage::{Coverage, Gap, Inventory};
 use crate::database::{Database, Written};
 use crate::error::ViewError;
-use crate::limits::{SNAPSHOT_KEPT, WAL_BYTES_KEPT};
+use crate::limits::{SEARCHED_LATELY, SNAPSHOT_KEPT, WAL_BYTES_KEPT};
 use crate::question::{Answer, Asked, Copying, Question};
 use crate::report::{Phase, Progress, Report};
 use crate::sending::Sending;
@@ -32,6 +32,9 @@ pub(crate) struct Partition {
     written: watch::Sender<Option<u64>>,
     /// What was committed when the first search came.
     first_seen: OnceLock<u64>,
+    last_search: Mutex<Option<Instant>>,
+    /// Up to this position the log would have been written, had anybody searched lately.
+    deferred: AtomicU64,
     /// A copy of what the database says, which is read without waiting for the writer.
     coverage: Mutex<Coverage>,
     /// Another replica has history that this one lacks.
@@ -75,6 +78,8 @@ impl Partition {
             database,
             written: watch::Sender::new(searchable(written)),
             first_seen: OnceLock::new(),
+            last_search: Mutex::default(),
+            deferred: AtomicU64::new(0),
             is_outdone: AtomicBool::new(false),
             shared_gaps: Mutex::default(),
             is_blocked: AtomicBool::new(false),
@@ -278,9 +283,21 @@ impl Partition {
         Ok(Answer { copied: Some(copied), ..Answer::default() })
     }
 
-    /// What was committed when the first search came.
-    pub(crate) fn first_seen(&self, committed: u64) -> u64 {
-        *self.first_seen.get_or_init(|| committed)
+    /// Notes a search, and returns the position that it must see: what was committed when the first search came, and
+    /// what was deferred.
+    pub(crate) fn begin_search(&self, committed: u64) -> u64 {
+        *self.last_search.lock() = Some(Instant::now());
+        let deferred = if self.is_blocked() { 0 } else { self.deferred.load(Ordering::SeqCst) };
+        deferred.max(*self.first_seen.get_or_init(|| committed))
+    }
+
+    /// Whether the write of the log up to this position may wait for the next search.
+    pub(crate) fn defer(&self, position: u64) -> bool {
+        let is_idle = self.last_search.lock().is_none_or(|last| last.elapsed() > SEARCHED_LATELY);
+        if is_idle {
+            self.deferred.store(position, Ordering::SeqCst);
+        }
+        is_idle
     }
 
     /// Tells when a search waits for a position.
@@ -404,5 +421,18 @@ mod tests {
         let written = Written { next_entry: 1, position: 5, is_seeding: false };
         partition.write(&Batch::default(), written).unwrap();
         assert!(!partition.is_awaited());
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_search_sees_what_was_deferred_and_ends_deferring_for_a_while() {
+        let partition = Partition::new(1, Database::in_memory().unwrap()).unwrap();
+        assert_eq!(partition.begin_search(3), 3);
+        assert!(!partition.defer(7));
+        assert_eq!(partition.begin_search(7), 3);
+        tokio::time::advance(2 * SEARCHED_LATELY).await;
+        assert!(partition.defer(9));
+        assert_eq!(partition.begin_search(12), 9);
+        partition.block(12);
+        assert_eq!(partition.begin_search(12), 3, "a full disk still serves what is written");
     }
 }

@@ -382,7 +382,7 @@ impl View {
             }
             Some(Question::Usage(_)) => asked.position,
             _ if partition.is_outdone() => return Err(ViewError::Incomplete(number)),
-            _ => asked.position.max(partition.first_seen(committed)),
+            _ => asked.position.max(partition.begin_search(committed)),
         };
         partition.reach(position, patience).await?;
         let steps = self.0.steps.get().cloned();
