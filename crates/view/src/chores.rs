@@ -13,8 +13,8 @@ use crate::erase;
 use crate::error::ViewError;
 use crate::fetching::has_room;
 use crate::limits::{
-    CHORES_PAUSE, GIVE_BACK_STEPS, INSTANCES_EXPIRED_MAX, MORE_CHORES_PAUSE, ROWS_COUNTED,
-    ROWS_REMOVED_MIN, SPACE_LOW_BYTES, TERMS_COMPACTED_MIN, WAL_BYTES_KEPT,
+    CHORES_PAUSE, GIVE_BACK_STEPS, INSTANCES_EXPIRED_MIN, MORE_CHORES_PAUSE, ROWS_COUNTED,
+    ROWS_REMOVED_MIN, ROWS_WAITING_MAX, SPACE_LOW_BYTES, TERMS_COMPACTED_MIN, WAL_BYTES_KEPT,
 };
 use crate::partition::Partition;
 use crate::retention::{History, Retention};
@@ -32,6 +32,10 @@ pub(crate) struct Chores {
     due: Instant,
     /// Rows that were written since the last time.
     rows_written: usize,
+    /// The process instances among them.
+    instances_written: usize,
+    /// The last pass removed rows.
+    has_removed: bool,
     cleaner: Cleaner,
     compactor: Compactor,
     /// No index is left to be added.
@@ -58,6 +62,8 @@ impl Chores {
             view: view.clone(),
             due: Instant::now(),
             rows_written: 0,
+            instances_written: 0,
+            has_removed: false,
             cleaner: Cleaner::default(),
             compactor: Compactor::default(),
             is_indexed: false,
@@ -75,6 +81,11 @@ impl Chores {
     /// So much is new.
     pub(crate) fn written(&mut self, batch: &Batch) {
         self.rows_written += batch.len();
+        self.instances_written += batch.process_instances.len();
+        // Searches wait for a pass, so it removes about one large batch at a time.
+        if self.has_removed && self.rows_written >= ROWS_WAITING_MAX {
+            self.due = Instant::now();
+        }
         if let Some((_, last)) = batch.times {
             self.clock.observe(last);
         }
@@ -104,13 +115,14 @@ impl Chores {
     fn maintain(&mut self) -> Result<bool, ViewError> {
         // As much as came, and a little more: so it never falls behind.
         let rows_max = ROWS_REMOVED_MIN + std::mem::take(&mut self.rows_written);
+        let instances_max = INSTANCES_EXPIRED_MIN + std::mem::take(&mut self.instances_written);
         let partition = self.partition.clone();
         let database = partition.database();
         let (is_expiring, removed) = database.change(|transaction| {
             let Some(now) = self.clock.now(transaction)? else {
                 return Ok((false, erase::sweep(transaction, rows_max)?));
             };
-            let is_more = self.retention.expire(transaction, now)?;
+            let is_more = self.retention.expire(transaction, now, instances_max)?;
             let old = History::begins(self.retention.usual(), now);
             let removed = erase::expire_others(transaction, old, rows_max)?;
             let old = History::begins(self.view.kept().audit_retention, now);
@@ -118,6 +130,7 @@ impl Chores {
             let is_more = self.retention.expire_decisions(transaction, now, rows_max)? || is_more;
             Ok((is_more, removed + erase::sweep(transaction, rows_max)?))
         })?;
+        self.has_removed = removed > 0;
         database.change(|it| self.cleaner.run(it, removed))?;
         let is_removing = is_expiring || removed >= rows_max;
         let is_freeing = self.free_space(is_removing)?;
@@ -169,7 +182,7 @@ impl Chores {
         if is_removing || has_free_pages || !self.view.must_evict() {
             return Ok(has_free_pages);
         }
-        let has_evicted = database.change(|it| erase::evict(it, INSTANCES_EXPIRED_MAX))? > 0;
+        let has_evicted = database.change(|it| erase::evict(it, INSTANCES_EXPIRED_MIN))? > 0;
         if has_evicted && !std::mem::replace(&mut self.is_warned, true) {
             tracing::warn!(
                 least_mb = SPACE_LOW_BYTES / 1_000_000,
@@ -197,5 +210,53 @@ impl Chores {
             progress.bytes = bytes;
         });
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use skep_protocol::Key;
+
+    use super::*;
+    use crate::database::{Database, Written};
+    use crate::limits::HISTORY_DEFAULT;
+    use crate::row::{ElementInstance, ProcessInstance};
+    use crate::variables::Identity;
+    use crate::view::Place;
+
+    fn ended_instances(keys: impl Iterator<Item = Key>, time: i64) -> Batch {
+        let (mut batch, at) = (Batch::default(), Some(time));
+        batch.note_time(time);
+        for key in keys {
+            let row = ProcessInstance { started: at, ended: at, ..Default::default() };
+            batch.process_instances.insert(key, row);
+            let row = ElementInstance { instance: Some(key), started: at, ..Default::default() };
+            batch.element_instances.insert(key + 1, row);
+            let identity = Identity { key: key + 2, instance: key, scope: key, is_update: false };
+            batch.variables.add(identity, "amount", |text| text.push('1'));
+        }
+        batch
+    }
+
+    #[tokio::test]
+    async fn one_pass_removes_as_much_as_was_written_since_the_last() {
+        let count = 8 * INSTANCES_EXPIRED_MIN as u64;
+        let partition = Arc::new(Partition::new(1, Database::in_memory().unwrap()).unwrap());
+        let mut chores = Chores::new(partition.clone(), 1, &View::new(Place::Memory)).unwrap();
+        let period_ms = 2 * i64::try_from(HISTORY_DEFAULT.as_millis()).unwrap();
+        for pass in 1..=3 {
+            let keys = (pass * count..(pass + 1) * count).map(|number| 3 * number);
+            let batch = ended_instances(keys, pass.cast_signed() * period_ms);
+            let written = Written { next_entry: pass, position: pass, is_seeding: false };
+            partition.write(&batch, written).unwrap();
+            chores.written(&batch);
+            chores.run().unwrap();
+            for table in ["process_instance", "element_instance", "variable_row", "variable_span"] {
+                let sql = format!("SELECT count(*) FROM {table}");
+                let rows =
+                    partition.database().change(|it| it.query_row(&sql, [], |row| row.get(0)));
+                assert_eq!(rows.ok(), Some(count), "{table} after pass {pass}");
+            }
+        }
     }
 }

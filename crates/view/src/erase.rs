@@ -3,10 +3,11 @@
 //! Retention deletes an instance with those that it called; a delete command deletes it alone. Its row is removed at once.
 //! Its other rows are then reachable only by key, and are removed in small batches so that the log does not wait.
 
-use rusqlite::{Connection, OptionalExtension, Transaction};
+use rusqlite::{Connection, Transaction};
 use skep_protocol::Key;
 
 use crate::entity::state::DefinitionState;
+use crate::limits::INSTANCES_SWEPT_AT_ONCE;
 
 /// Tables with rows of process instances, and the column that says whose. Rows of what belongs to them (scopes of
 /// variables, troubles) go by triggers.
@@ -22,8 +23,9 @@ const OF_INSTANCES: &[(&str, &str)] = &[
 ];
 
 /// Variables are found by their spans, and these go last.
-const VARIABLES: &str = "DELETE FROM variable_row WHERE key IN (SELECT v.key FROM variable_span s JOIN variable_row v
-  ON v.key BETWEEN s.first AND s.first + s.more WHERE s.owner = ?1 AND v.key - v.distance = ?1 LIMIT ?2)";
+const VARIABLES: &str = "DELETE FROM variable_row WHERE key IN (SELECT v.key FROM doomed d
+  CROSS JOIN variable_span s ON s.owner = d.instance CROSS JOIN variable_row v ON v.key BETWEEN s.first AND s.first + s.more
+  WHERE d.instance <= ?1 AND v.key - v.distance = d.instance LIMIT ?2)";
 
 /// Rows that belong to no process instance and have the default retention: batch operations with their items, and job
 /// counts. `?1` is the time in milliseconds, `?2` how many go at most.
@@ -72,18 +74,17 @@ const OTHERS: &[&str] = &[
 
 /// An instance is gone, with those that it called.
 pub(crate) fn doom(transaction: &Transaction<'_>, instance: Key) -> rusqlite::Result<()> {
-    let mut called = transaction.prepare_cached(
-        "WITH RECURSIVE called (key) AS (
-           SELECT ?1 UNION SELECT p.key FROM called JOIN process_instance p ON p.parent = called.key AND p.parent != 0)
-         SELECT key FROM called",
-    )?;
-    let called = called.query_map([instance], |row| row.get(0))?;
-    let called: Vec<Key> = called.collect::<rusqlite::Result<_>>()?;
+    let mut called = transaction
+        .prepare_cached("SELECT key FROM process_instance WHERE parent = ? AND parent != 0")?;
     let mut note = transaction.prepare_cached("INSERT OR IGNORE INTO doomed VALUES (?)")?;
     let mut forget = transaction.prepare_cached("DELETE FROM process_instance WHERE key = ?")?;
-    for instance in called {
+    let mut pending = vec![instance];
+    while let Some(instance) = pending.pop() {
         note.execute([instance])?;
         forget.execute([instance])?;
+        for child in called.query_map([instance], |row| row.get(0))? {
+            pending.push(child?);
+        }
     }
     Ok(())
 }
@@ -154,29 +155,31 @@ pub(crate) fn expire_audit_log(
 /// Removes about so many rows of instances that are gone; gives how many it did.
 pub(crate) fn sweep(transaction: &Transaction<'_>, rows_max: usize) -> rusqlite::Result<usize> {
     let mut removed = 0;
-    let mut next = transaction.prepare_cached("SELECT instance FROM doomed LIMIT 1")?;
-    while let Some(instance) = next.query_row([], |row| row.get::<_, Key>(0)).optional()? {
+    let mut next = transaction.prepare_cached(
+        "SELECT max(instance) FROM (SELECT instance FROM doomed ORDER BY instance LIMIT ?)",
+    )?;
+    while removed < rows_max {
+        let count = INSTANCES_SWEPT_AT_ONCE.min(rows_max - removed);
+        let Some(last) = next.query_row([count], |row| row.get::<_, Option<Key>>(0))? else {
+            break;
+        };
         let of_tables = OF_INSTANCES.iter().map(|(table, column)| {
             format!(
-                "DELETE FROM {table} WHERE rowid IN (SELECT rowid FROM {table} WHERE {column} = ?1 AND {column} != 0 LIMIT ?2)"
+                "DELETE FROM {table} WHERE rowid IN (SELECT t.rowid FROM doomed d CROSS JOIN {table} t
+                   ON t.{column} = d.instance AND t.{column} != 0 WHERE d.instance <= ?1 LIMIT ?2)"
             )
         });
         for sql in of_tables.chain([VARIABLES.to_owned()]) {
-            let mut delete = transaction.prepare_cached(&sql)?;
-            removed += delete.execute((instance, rows_max - removed))?;
+            removed += transaction.prepare_cached(&sql)?.execute((last, rows_max - removed))?;
             if removed >= rows_max {
                 return Ok(removed);
             }
         }
-        for sql in
-            ["DELETE FROM variable_span WHERE owner = ?", "DELETE FROM doomed WHERE instance = ?"]
-        {
-            transaction.prepare_cached(sql)?.execute([instance])?;
-        }
-        removed += 1;
-        if removed >= rows_max {
-            break;
-        }
+        let spans = "DELETE FROM variable_span WHERE owner IN (SELECT instance FROM doomed WHERE instance <= ?)";
+        transaction.prepare_cached(spans)?.execute([last])?;
+        removed += transaction
+            .prepare_cached("DELETE FROM doomed WHERE instance <= ?")?
+            .execute([last])?;
     }
     Ok(removed)
 }

@@ -73,8 +73,11 @@ pub(crate) const MORE_CHORES_PAUSE: Duration = Duration::from_millis(100);
 /// Rows that are removed at a time, some ten milliseconds; and as many as were written since.
 pub(crate) const ROWS_REMOVED_MIN: usize = 2_000;
 
-/// Process instances whose time is over that are taken at a time.
-pub(crate) const INSTANCES_EXPIRED_MAX: usize = 500;
+/// Process instances that one pass expires in addition to as many as were written since the last one, or evicts: about 10 ms.
+pub(crate) const INSTANCES_EXPIRED_MIN: usize = 500;
+
+/// Deleted instances whose rows one statement removes. More are hardly quicker, and hold more row ids in memory.
+pub(crate) const INSTANCES_SWEPT_AT_ONCE: usize = 256;
 
 /// Bytes on the disk, beside what the engine is about to need, below which it is nearly full: free pages go back to it, and
 /// the policy `delete` evicts. A new journal segment and the reserve still fit.

@@ -7,7 +7,7 @@ use rusqlite::Transaction;
 use skep_protocol::Key;
 
 use crate::erase;
-use crate::limits::{HISTORY_DEFAULT, INSTANCES_EXPIRED_MAX, RETENTION_RESCAN_MS};
+use crate::limits::{HISTORY_DEFAULT, RETENTION_RESCAN_MS};
 use crate::tally::MINUTE_MS;
 use crate::tenant::tenant_of;
 
@@ -107,6 +107,7 @@ impl Retention {
         &mut self,
         transaction: &Transaction<'_>,
         now_ms: i64,
+        instances_max: usize,
     ) -> rusqlite::Result<bool> {
         // Instances may end before the cursors: after the clock was set back, or when their caller is deleted.
         let is_set_back =
@@ -121,8 +122,7 @@ impl Retention {
             transaction.prepare_cached("UPDATE place SET evicted = NULL WHERE evicted < ?")?;
         forget.execute([History::begins(longest, now_ms)])?;
         let periods = self.history.overrides().chain([self.usual()]).collect();
-        let expired =
-            self.scan(transaction, ROOT_INSTANCES, periods, now_ms, INSTANCES_EXPIRED_MAX)?;
+        let expired = self.scan(transaction, ROOT_INSTANCES, periods, now_ms, instances_max)?;
         for (_, key) in &expired.rows {
             erase::doom(transaction, *key)?;
         }
@@ -187,6 +187,7 @@ mod tests {
     use crate::database::Database;
 
     const SECOND: Duration = Duration::from_secs(1);
+    const AT_ONCE: usize = 500;
 
     fn left(database: &Database) -> Vec<Key> {
         let keys = database.read(|connection| {
@@ -207,7 +208,8 @@ mod tests {
         let of_processes =
             BTreeMap::from([("order".to_owned(), 90 * SECOND), ("ping".to_owned(), SECOND)]);
         let mut retention = Retention::new(History { of_processes, ..(10 * SECOND).into() });
-        let mut expire = |now_ms| database.change(|it| retention.expire(it, now_ms)).unwrap();
+        let mut expire =
+            |now_ms| database.change(|it| retention.expire(it, now_ms, AT_ONCE)).unwrap();
         assert!(!expire(5_000));
         assert_eq!(left(&database), [10, 12, 13, 14, 15, 16], "only a ping is too old");
         assert!(!expire(62_000));
@@ -239,7 +241,7 @@ mod tests {
         ] {
             let found: String = database
                 .change(|it| {
-                    retention.expire(it, now_ms)?;
+                    retention.expire(it, now_ms, AT_ONCE)?;
                     retention.expire_decisions(it, now_ms, 10)?;
                     let keys = "SELECT coalesce(group_concat(key), '') FROM decision_instance";
                     it.query_row(keys, [], |row| row.get(0))
@@ -252,7 +254,7 @@ mod tests {
     #[test]
     fn what_stays_longer_is_passed_once() {
         let database = Database::in_memory().unwrap();
-        let count = i64::try_from(INSTANCES_EXPIRED_MAX).unwrap() * 2;
+        let count = i64::try_from(AT_ONCE).unwrap() * 2;
         let rows = format!(
             "INSERT INTO process_definition (key, id) VALUES (1, 'order'), (2, 'other');
              WITH RECURSIVE n (n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM n WHERE n < {count})
@@ -263,10 +265,10 @@ mod tests {
         let of_processes = BTreeMap::from([("order".to_owned(), 1_000 * SECOND)]);
         let mut retention = Retention::new(History { of_processes, ..SECOND.into() });
         let mut rounds = 1;
-        while database.change(|it| retention.expire(it, 2_000)).unwrap() {
+        while database.change(|it| retention.expire(it, 2_000, AT_ONCE)).unwrap() {
             rounds += 1;
         }
         assert_eq!(rounds, 3);
-        assert_eq!(left(&database).len(), 2 * INSTANCES_EXPIRED_MAX, "only the other one went");
+        assert_eq!(left(&database).len(), 2 * AT_ONCE, "only the other one went");
     }
 }
