@@ -61,8 +61,8 @@ pub(super) fn drift(binary: &Path, load: &Load, minutes: u32) -> Result<String, 
         let sizes = files::walk(&load.folder.join("endurance/data"))?;
         let bytes: u64 = sizes.iter().filter_map(|file| files::size(file).ok()).sum();
         let row = format!(
-            "| {:.0} | {} | {} | {:.0} us | {} | {} MB |\n",
-            f64::from(interval * seconds) / 60.0,
+            "| {} | {} | {} | {:.0} us | {} | {} MB |\n",
+            (f64::from(interval * seconds) / 6.0).round() / 10.0,
             report.throughput(),
             report.server_cpu(),
             report.number("generator.cpuUsPerInstance")?,
