@@ -1,6 +1,8 @@
 //! Why a call of the generator did not succeed, short enough to count.
 
 use http::{HeaderMap, StatusCode};
+use skep_client::AccessProblem;
+use skep_terminal::access;
 use skep_terminal::failure::Failure;
 
 /// A call that did not succeed.
@@ -67,9 +69,16 @@ impl Refusal {
     /// The failure of a REST request that the run depends on.
     pub(crate) fn into_failure(self, what: &str) -> Failure {
         let message = format!("{what} failed ({}): {}", self.code, self.message);
-        match self.code.starts_with('4') {
-            true => Failure::Answer(message),
-            false => Failure::Unreachable(message),
+        let advice = |problem| access::advice(problem).unwrap_or_default();
+        match self.code.as_str() {
+            "401" => Failure::guided(3, message, advice(AccessProblem::Unauthenticated)),
+            "403" => Failure::guided(3, message, advice(AccessProblem::PermissionDenied)),
+            code if code.starts_with('4') => Failure::guided(
+                3,
+                message,
+                "Check --rest-address and --tenant, or try another --workload.",
+            ),
+            _ => Failure::Unreachable(message),
         }
     }
 
@@ -123,6 +132,14 @@ mod tests {
         headers.insert("grpc-status", status.parse().expect("a value"));
         headers.insert("grpc-message", message.parse().expect("a value"));
         headers
+    }
+
+    #[test]
+    fn a_failed_request_has_the_advice_for_its_cause() {
+        let failure =
+            |status| Refusal::http(StatusCode::from_u16(status).unwrap()).into_failure("it");
+        assert_eq!([401, 403, 400, 503].map(|status| failure(status).exit_code()), [3, 3, 3, 7]);
+        assert!(failure(401).advice().contains("--username"));
     }
 
     #[test]
