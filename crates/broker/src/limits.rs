@@ -7,6 +7,10 @@ pub const ROUND_COMMANDS_MAX: usize = 128;
 /// Bytes of records after which a round ends early, so that one append stays small.
 pub const ROUND_BYTES_MAX: usize = 1024 * 1024;
 
+/// Bytes of variable values after which a round ends early. An entry stores a value once for all scopes that get it, but
+/// exporters and the view expand a whole entry in memory.
+pub(crate) const ROUND_VALUE_BYTES_MAX: usize = ROUND_BYTES_MAX;
+
 /// Bytes that are reserved for the records of a round: a few commands.
 pub(crate) const ROUND_BYTES_USUAL: usize = 4 * 1024;
 

@@ -71,6 +71,8 @@ pub(super) struct Round {
     pub(super) effects: Vec<Effect>,
     /// Encoded records; empty once they are proposed.
     pub(super) batch: Vec<u8>,
+    /// Bytes of the values in its variable records.
+    pub(super) value_bytes: usize,
     /// Whether it has to wait for a commit of its own.
     pub(super) proposed: bool,
     pub(super) bytes: usize,

@@ -143,6 +143,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
     pub(super) fn is_full(&self, round: &Round) -> bool {
         round.commands >= skep_env::knob!(limits::ROUND_COMMANDS_MAX)
             || round.batch.len() >= self.parts.round_bytes_max
+            || round.value_bytes >= limits::ROUND_VALUE_BYTES_MAX
             || round.at_us.saturating_sub(round.began_us) >= limits::ROUND_TIME_US
     }
 
@@ -247,6 +248,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
                     Payload::ProcessInstance(intent, element) => {
                         self.metrics.element_event(intent, element.element_type());
                     }
+                    Payload::Variable(_, variable) => round.value_bytes += variable.value.len(),
                     Payload::Purge(PurgeIntent::Purged, purge) => {
                         let (partition, id) = (self.parts.id, purge.purge_id);
                         tracing::info!(partition, id, "purging: all data is deleted");

@@ -12,6 +12,7 @@ use skep_engine::{
 use skep_env::Clock;
 use skep_protocol::{
     Caller, Command, JobIntent, JobRecord, MessageIntent, NO_KEY, Payload, Record, RecordType,
+    VariableIntent, VariableRecord,
 };
 
 use crate::partition::tests::group::Look;
@@ -34,6 +35,9 @@ pub(super) const HEAVY: &str = "heavy";
 
 /// Name of messages while which others have the processor for as long.
 pub(super) const HELD_UP: &str = "held up";
+
+/// Scopes that get the variables of a message, if it has any.
+pub(super) const SCOPES: usize = 100;
 
 /// How long, in microseconds.
 const HEAVY_US: u64 = 200_000;
@@ -156,10 +160,17 @@ impl Processing for Counter {
             rejection: None,
             payload: Payload::Message(intent, value.clone()),
         };
-        let records = [
+        let mut records = vec![
             record(self.position + 1, RecordType::Command, MessageIntent::Publish),
             record(self.position + 2, RecordType::Event, MessageIntent::Published),
         ];
+        if !value.variables.is_empty() {
+            let variable = VariableRecord { value: value.variables.clone(), ..Default::default() };
+            let payload = Payload::Variable(VariableIntent::Created, variable);
+            let event = Record { payload, ..records[1].clone() };
+            let positions = (self.position + 3..).take(SCOPES);
+            records.extend(positions.map(|position| Record { position, ..event.clone() }));
+        }
         for record in records {
             self.apply(&record);
             outcome.records.push(record);

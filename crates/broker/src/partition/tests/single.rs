@@ -17,7 +17,8 @@ use tokio::sync::oneshot;
 use crate::error::BrokerError;
 use crate::feed::Feeds;
 use crate::jobs::JobHub;
-use crate::partition::tests::counter::{Counter, HEAVY, HELD_UP, Time};
+use crate::limits::{ROUND_BYTES_MAX, ROUND_VALUE_BYTES_MAX};
+use crate::partition::tests::counter::{Counter, HEAVY, HELD_UP, SCOPES, Time};
 use crate::partition::{
     Answer, CheckpointError, CheckpointJob, CheckpointSettings, Control, Inbox, Limiter, Partition,
     Parts, Request, Room, Status, Store, StoredMeta,
@@ -53,6 +54,10 @@ type Receiver = oneshot::Receiver<Result<Answer, BrokerError>>;
 impl Bench {
     /// Must run inside a `LocalSet`.
     fn start(checkpoint_log_bytes: u64) -> Self {
+        Self::start_with(checkpoint_log_bytes, 10_000)
+    }
+
+    fn start_with(checkpoint_log_bytes: u64, round_bytes_max: usize) -> Self {
         let inbox = Inbox::new();
         let replication = Arc::new(MemoryReplication::held(inbox.wake.clone()));
         let time = Arc::new(Time::default());
@@ -92,7 +97,7 @@ impl Bench {
             },
             checkpoint: None,
             backup: None,
-            round_bytes_max: 10_000,
+            round_bytes_max,
             feeds: Feeds::none(),
             feature_level: Box::new(|| crate::FeatureLevel::LATEST),
             room: Box::new(|_| Room::default()),
@@ -102,7 +107,10 @@ impl Bench {
     }
 
     fn publish(&self, name: &str) -> Receiver {
-        let value = MessageRecord { name: name.to_owned(), ..MessageRecord::default() };
+        self.publish_record(MessageRecord { name: name.to_owned(), ..MessageRecord::default() })
+    }
+
+    fn publish_record(&self, value: MessageRecord) -> Receiver {
         let payload = Payload::Message(MessageIntent::Publish, value);
         self.limiter.accept(&payload, 1).unwrap();
         let (reply, receiver) = oneshot::channel();
@@ -386,6 +394,21 @@ async fn a_membership_entry_does_not_commit_the_rounds_in_flight() {
         bench.settle().await;
         let store = bench.stop().await;
         assert_eq!(["kept", "lost", "after"].map(|name| count_of(&store, name)), [1, 0, 1]);
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn a_value_counts_towards_the_size_of_a_round_for_each_scope_that_gets_it() {
+    with_local(async {
+        let bench = Bench::start_with(u64::MAX, ROUND_BYTES_MAX);
+        bench.settle().await;
+        let variables = vec![0; ROUND_VALUE_BYTES_MAX.div_ceil(2 * SCOPES)].into();
+        let message = MessageRecord { name: "m".to_owned(), variables, ..Default::default() };
+        let _responses: Vec<_> = (0..6).map(|_| bench.publish_record(message.clone())).collect();
+        bench.settle().await;
+        assert_eq!(bench.replication.proposals_held(), 3);
+        assert_eq!(count_of(&bench.stop().await, "m"), 6);
     })
     .await;
 }
