@@ -46,6 +46,10 @@ pub const HEAVY_LINES_MAX: usize = 64;
 /// Requests that wait in all lines of heavy commands: at 20 ms each more than anybody waits for.
 pub const HEAVY_REQUESTS_MAX: usize = 1_024;
 
+/// A heavy command is an outlier if none preceded it for so many times its duration: such commands take a fifth of the
+/// time at most.
+pub(crate) const HEAVY_OUTLIER_FACTOR: u64 = 4;
+
 /// Time that heavy commands may have had before others make up for it, in microseconds: longer than nearly
 /// every command, short enough that heavy ones go on, too.
 pub const HEAVY_AHEAD_US_MAX: u64 = 1_000_000;

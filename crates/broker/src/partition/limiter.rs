@@ -8,7 +8,6 @@ use skep_protocol::{DeploymentIntent, JobIntent, Payload, ProcessInstanceIntent}
 
 use crate::error::BrokerError;
 use crate::limits;
-use crate::metrics::seconds;
 use crate::partition::Admits;
 
 /// Counts the requests and bytes of one partition that were accepted and are not committed yet.
@@ -102,11 +101,11 @@ impl Limiter {
         let mut state = self.0.lock();
         if state.aside >= limits::HEAVY_REQUESTS_MAX {
             return Err(BrokerError::exhausted(format!(
-                "backpressure: {} requests are waiting for commands that take about {:.1} s each \
+                "backpressure: {} requests are waiting for commands that take about {} ms each \
                  on this partition; make the commands cheaper, or try again later, with \
                  exponential backoff",
                 state.aside,
-                seconds(cost_us)
+                cost_us / 1_000
             )));
         }
         state.aside += 1;

@@ -145,10 +145,16 @@ impl Turns {
             return false;
         }
         self.ahead_us = (self.ahead_us + us).min(limits::HEAVY_AHEAD_US_MAX);
+        let gap_us = now_us.saturating_sub(us).saturating_sub(self.heavy_at_us);
         self.heavy_at_us = now_us;
         let Some(name) = current.as_deref().or(subject) else { return false };
         let is_new = !self.lines.contains_key(name);
         if is_new {
+            // Page faults or the allocator can stall any command. That is no reason to reject a backlog.
+            let may_overflow = self.limiter.usage().0 + self.aside > limits::HEAVY_REQUESTS_MAX;
+            if may_overflow && gap_us > us * limits::HEAVY_OUTLIER_FACTOR {
+                return false;
+            }
             if self.lines.len() >= limits::HEAVY_LINES_MAX && !self.forget_one() {
                 return false;
             }
@@ -356,13 +362,29 @@ mod tests {
     }
 
     #[test]
+    fn a_backlog_is_rejected_after_repeated_heavy_commands_but_not_after_an_outlier() {
+        let mut turns = waiting([]);
+        turns.limiter.set_limit(Some(limits::REQUESTS_MAX));
+        for _ in 0..limits::HEAVY_REQUESTS_MAX + 7 {
+            turns.limiter.accept(&request("a", 0).command.payload, 1).unwrap();
+            assert!(turns.add(request("a", 0), &name_of).is_ok());
+        }
+        for now_us in [10 * HEAVY_US, 20 * HEAVY_US] {
+            assert!(!turns.spent(HEAVY_US, Some("a"), now_us));
+            assert!(turns.sort(&name_of).is_empty());
+        }
+        assert!(turns.spent(HEAVY_US, Some("a"), 22 * HEAVY_US));
+        assert_eq!(turns.sort(&name_of).len(), 7);
+    }
+
+    #[test]
     fn lines_are_bounded_and_forgotten() {
         let mut turns = waiting(["a"; 2]);
         run(&mut turns, &[("a", HEAVY_US)], 1);
         while turns.limiter.accept(&request("a", 0).command.payload, 1).is_ok() {
             if let Err((_, error)) = turns.add(request("a", 0), &name_of) {
                 let reason = error.to_string();
-                assert!(reason.contains("0.2 s"), "{reason}");
+                assert!(reason.contains("200 ms"), "{reason}");
                 assert_eq!(turns.aside, limits::HEAVY_REQUESTS_MAX);
                 turns.take_all();
                 turns.forget(limits::HEAVY_REMEMBERED_US);
