@@ -204,7 +204,11 @@ impl Context<'_> {
             self.resolve_incident_of(key);
         }
         self.write(&current, ProcessInstanceIntent::ElementCompleting);
-        let entries = variables::entries(&event_variables)?;
+        let mut entries = variables::entries(&event_variables)?;
+        if matches!(current.element().kind, ElementKind::CallActivity(_)) {
+            // A slice would keep all of the child's variables in memory, where no limit counts them.
+            entries.iter_mut().for_each(|(_, value)| *value = Bytes::copy_from_slice(value));
+        }
         if current.element().outputs.is_empty() {
             self.propagate(&current, entries);
         } else {

@@ -230,3 +230,32 @@ fn many_processes_in_a_large_file_are_refused_before_any_is_made() {
     );
     assert_eq!(run.log.len() - before, 2, "the command and its rejection");
 }
+
+#[test]
+fn a_result_of_a_call_does_not_keep_the_childs_other_variables_in_memory() {
+    let mut run = Run::of(
+        r#"<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:zeebe="http://camunda.org/schema/zeebe/1.0" targetNamespace="t">
+  <process id="p" isExecutable="true">
+    <startEvent id="start"/>
+    <sequenceFlow id="f1" sourceRef="start" targetRef="call"/>
+    <callActivity id="call"><extensionElements><zeebe:calledElement processId="child" propagateAllChildVariables="true"/></extensionElements></callActivity>
+  </process>
+  <process id="child" isExecutable="true">
+    <startEvent id="begin"/>
+    <sequenceFlow id="f2" sourceRef="begin" targetRef="approve"/>
+    <scriptTask id="approve"><extensionElements><zeebe:script expression="=true" resultVariable="approved"/></extensionElements></scriptTask>
+  </process>
+</definitions>"#
+            .to_owned(),
+    );
+    run.create();
+    run.run_due();
+    let result = run.log.iter().find_map(|record| match &record.payload {
+        Payload::Variable(_, it) if it.name == "approved" && it.bpmn_process_id == "p" => {
+            Some(it.value.clone())
+        }
+        _ => None,
+    });
+    drop(run);
+    assert_eq!(result.unwrap().try_into_mut().unwrap().capacity(), 1);
+}
