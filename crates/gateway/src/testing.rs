@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::task::{Context, Poll};
 use std::time::Duration;
 
@@ -64,6 +64,8 @@ pub(crate) struct FakeBroker {
     pub(crate) found: Mutex<BTreeMap<PartitionId, Answer>>,
     /// Activations that were asked for.
     pub(crate) activations: Mutex<Vec<(PartitionId, JobBatchRecord)>>,
+    /// An activation is pending once before it responds.
+    pub(crate) activations_yield: AtomicBool,
     pub(crate) announcements: Arc<Notify>,
     /// Jobs that were confirmed and handed back.
     pub(crate) fate: Arc<Fate>,
@@ -97,6 +99,7 @@ impl FakeBroker {
             jobs: Mutex::default(),
             found: Mutex::default(),
             activations: Mutex::default(),
+            activations_yield: AtomicBool::new(false),
             announcements: Arc::default(),
             fate: Arc::default(),
             health: Mutex::new(PartitionHealth::Healthy),
@@ -309,6 +312,9 @@ impl Backend for FakeBroker {
         _: Duration,
     ) -> Result<Box<dyn Delivery>, SubmitError> {
         self.activations.lock().push((partition, request));
+        if self.activations_yield.load(Ordering::Relaxed) {
+            tokio::task::yield_now().await;
+        }
         let mut scripted = self.jobs.lock();
         let jobs = match scripted.iter().position(|(of, _)| *of == partition) {
             Some(at) => scripted.remove(at).expect("it is there").1?,

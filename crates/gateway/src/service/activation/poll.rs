@@ -181,8 +181,8 @@ impl Poll {
             let response = self.access.scope.activate_jobs(partition, self.record.clone());
             let response = self.access.scope.gateway().response(response).await;
             if self.renew()? {
-                // Dropping the response hands back its jobs.
-                round.visited -= 1;
+                // Dropping the response hands back its jobs. Partitions that had none may have some under the new rights.
+                round.visited = if self.found { round.visited - 1 } else { 0 };
                 continue;
             }
             match response {

@@ -7,7 +7,8 @@ use std::time::Duration;
 use async_trait::async_trait;
 use futures::stream::FuturesUnordered;
 use futures::{FutureExt, StreamExt};
-use skep_protocol::access::Rights;
+use skep_protocol::access::{Ids, Rights};
+use skep_protocol::permission;
 use tokio::sync::Notify;
 
 use super::login::log_in;
@@ -97,6 +98,29 @@ async fn a_long_poll_fails_at_a_logout_between_two_partitions() {
     worker.log_out().await;
     assert_eq!(poll.next().await.err().unwrap().kind, ErrorKind::Unauthenticated);
     assert_eq!(broker.activations.lock().len(), 1);
+}
+
+#[tokio::test]
+async fn a_long_poll_queries_every_partition_again_when_its_rights_change() {
+    let broker = Arc::new(FakeBroker::echo(2));
+    broker.activations_yield.store(true, Ordering::Relaxed);
+    let worker = Worker::log_in(broker.clone(), Operation::ActivateJobs).await;
+    let request = ActivationRequest { request_timeout_ms: -1, ..activation() };
+    let mut poll = worker.scope.clone().poll_jobs(request).unwrap();
+    let mut next = pin!(poll.next());
+    for queried in 1..=2 {
+        assert!(next.as_mut().now_or_never().is_none());
+        assert_eq!(broker.activations.lock().len(), queried);
+    }
+    let first = broker.activations.lock()[0].0;
+    broker.jobs.lock().extend([(first, Ok(vec![job(1)]))]);
+    let update = (permission!(ProcessDefinition: UpdateProcessInstance), Ids::from_iter(["order"]));
+    let permissions = [update].into_iter().collect();
+    worker
+        .server
+        .identity
+        .grant("ada", Rights { tenants: Ids::All, permissions, ..Rights::default() });
+    assert!(next.await.unwrap().is_some());
 }
 
 /// A pull exporter whose record arrives when the test says so.
