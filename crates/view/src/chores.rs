@@ -78,6 +78,11 @@ impl Chores {
         self.due
     }
 
+    /// Whether no index is left to be built.
+    pub(crate) fn is_indexed(&self) -> bool {
+        self.is_indexed
+    }
+
     /// So much is new.
     pub(crate) fn written(&mut self, batch: &Batch) {
         self.rows_written += batch.len();

@@ -239,6 +239,8 @@ impl<'a> Filling<'a> {
         self.is_deferred = is_late
             && age.is_some_and(|age| age < WRITE_PAUSE_DEFERRED)
             && self.batch.len() >= knob!(ROWS_DEFERRED_MIN)
+            // A search waits for deferred rows, and none is written while an index is built.
+            && self.chores.is_indexed()
             && self.partition.defer(self.place.position);
         let is_large =
             self.batch.len() > knob!(ROWS_WAITING_MAX) || self.batch.bytes > BYTES_WAITING_MAX;
