@@ -18,10 +18,11 @@ const OVERLOAD_CONNECTIONS: u32 = 10;
 /// The rows of `--drift`.
 const INTERVALS: u32 = 12;
 
-/// Measures goodput, the completed instances per second, of each build.
+/// Measures goodput, the completed instances per second, of each build. Fewer creations are sent than are due while the
+/// generator is at its limit of unfinished instances.
 pub(super) fn overload(builds: &[Build<'_>], load: &Load, seconds: u32) -> Result<String, String> {
-    let mut table = "| build | capacity | offered | goodput | relative to capacity |\n\
-                     |---|---|---|---|---|\n"
+    let mut table = "| build | capacity | due | sent | goodput | relative to capacity |\n\
+                     |---|---|---|---|---|---|\n"
         .to_owned();
     for (build, binary) in builds {
         let run = || Run { in_flight: 128, seconds, ..Run::default() };
@@ -36,8 +37,9 @@ pub(super) fn overload(builds: &[Build<'_>], load: &Load, seconds: u32) -> Resul
         let capacity = before.midpoint(measure(&run())?.number("instancesPerS")?);
         let goodput = report.number("instancesPerS")?;
         table += &format!(
-            "| {build} | {capacity:.0} PI/s | {:.0} PI/s | {goodput:.0} PI/s | {:.0} % |\n",
+            "| {build} | {capacity:.0} PI/s | {:.0} PI/s | {:.0} PI/s | {goodput:.0} PI/s | {:.0} % |\n",
             before * OVERLOAD,
+            report.sent_rate()?,
             100.0 * goodput / capacity
         );
     }

@@ -155,6 +155,14 @@ impl Report {
         self.0["refusals"].as_object().is_some_and(|refusals| !refusals.is_empty())
     }
 
+    /// Creations per second that got a response, accepted or rejected.
+    pub(super) fn sent_rate(&self) -> Result<f64, String> {
+        let refusals = self.0["refusals"].as_object().into_iter().flatten();
+        let rejected = refusals.filter(|(name, _)| name.starts_with("start "));
+        let rejected: f64 = rejected.filter_map(|(_, count)| count.as_f64()).sum();
+        Ok((self.number("started")? + rejected) / self.number("measuredS")?)
+    }
+
     pub(super) fn throughput(&self) -> String {
         let refused = if self.has_rejections() { ", with refusals" } else { "" };
         self.shown("instancesPerS", |rate| format!("{rate:.0} PI/s{refused}"))
@@ -181,6 +189,15 @@ impl Report {
 #[cfg(test)]
 mod tests {
     use super::Report;
+
+    #[test]
+    fn sent_creations_include_rejected_ones_but_no_other_requests() {
+        let report = Report(serde_json::json!({
+            "started": 900, "measuredS": 2.0,
+            "refusals": { "start RESOURCE_EXHAUSTED": 100, "complete RESOURCE_EXHAUSTED": 7 }
+        }));
+        assert_eq!(report.sent_rate(), Ok(500.0));
+    }
 
     #[test]
     fn shows_what_the_report_has_and_a_dash_for_the_rest() {
