@@ -101,6 +101,8 @@ impl Feed for Made {
     }
 
     async fn next(&mut self, _after: Place) -> Option<News> {
+        // Timers fire only when the task yields, and without them the view would never compact its index.
+        tokio::task::yield_now().await;
         if self.next == self.count {
             return None;
         }
