@@ -31,8 +31,11 @@ pub const TLS_REQUIRED: &[u8; HEAD_BYTES] = b"NEED TLS";
 /// lie, because a copy would cost more than a system call.
 const GATHERED_BYTES_MAX: usize = 64 * 1024;
 
-/// Room that one read is given at least.
+/// Size of a receive buffer. Frames are slices of it, so one retained log entry keeps all of it allocated.
 const READ_BYTES: usize = 64 * 1024;
+
+/// A receive buffer is used until less than this is left.
+const READ_BYTES_MIN: usize = 4 * 1024;
 
 /// How long a connection may take. On a local network it takes a millisecond; the kernel's own second
 /// before it repeats a lost SYN is too long for a cluster that wants its leader back.
@@ -223,7 +226,7 @@ impl<R> Receiver<R> {
             return Err(io::Error::new(io::ErrorKind::InvalidData, text));
         }
         if rest.len() < length {
-            self.buffer.reserve(HEAD_BYTES + length - self.buffer.len());
+            self.buffer.reserve(length - rest.len() + READ_BYTES_MIN);
             return Ok(None);
         }
         self.buffer.advance(HEAD_BYTES);
@@ -246,7 +249,9 @@ impl<R: AsyncRead + Send + Unpin> FrameReceiver for Receiver<R> {
             if frames.len() > before {
                 return Ok(());
             }
-            self.buffer.reserve(READ_BYTES);
+            if self.buffer.capacity() - self.buffer.len() < READ_BYTES_MIN {
+                self.buffer.reserve(READ_BYTES);
+            }
             if self.read.read_buf(&mut self.buffer).await? == 0 {
                 return Err(io::ErrorKind::UnexpectedEof.into());
             }
@@ -288,6 +293,18 @@ mod tests {
         drop(here);
         let ended = there.receiver.receive(&mut received).await.unwrap_err();
         assert_eq!(ended.kind(), io::ErrorKind::UnexpectedEof);
+    }
+
+    #[tokio::test]
+    async fn small_frames_that_arrive_separately_share_a_buffer() {
+        let (mut here, mut there) = pair().await;
+        let mut received = Vec::new();
+        for _ in 0..100 {
+            here.sender.send(&mut vec![Bytes::from_static(b"entry")]).await.unwrap();
+            there.receiver.receive(&mut received).await.unwrap();
+        }
+        let span = received[99].as_ptr().addr().abs_diff(received[0].as_ptr().addr());
+        assert_eq!(span, 99 * (HEAD_BYTES + 5));
     }
 
     #[tokio::test]
