@@ -22,8 +22,9 @@ use crate::files::{StagedFile, UPGRADED};
 use crate::fold::{fold, is_told};
 use crate::lag::Lag;
 use crate::limits::{
-    ACKNOWLEDGE_PAUSE, BYTES_WAITING_MAX, LINGER, LINGER_BYTES_MAX, RECORD_BYTES_MIN,
-    ROWS_DEFERRED_MIN, ROWS_WAITING_MAX, SPACE_TIGHT_BYTES, WRITE_PAUSE, WRITE_PAUSE_DEFERRED,
+    ACKNOWLEDGE_PAUSE, BYTES_WAITING_MAX, LINGER, LINGER_BYTES_MAX, LINGER_DEFERRED,
+    RECORD_BYTES_MIN, ROWS_DEFERRED_MIN, ROWS_WAITING_MAX, SPACE_TIGHT_BYTES, WRITE_PAUSE,
+    WRITE_PAUSE_DEFERRED,
 };
 use crate::partition::Partition;
 use crate::repair::{Donor, Repair};
@@ -221,7 +222,8 @@ impl<'a> Filling<'a> {
                 }
                 let bytes: usize = entries.iter().map(|entry| entry.batch.len()).sum();
                 let is_current = bytes < LINGER_BYTES_MAX && self.feed.committed() <= self.place;
-                self.linger_until = is_current.then(|| Instant::now() + LINGER);
+                let linger = if self.is_deferred { LINGER_DEFERRED } else { LINGER };
+                self.linger_until = is_current.then(|| Instant::now() + linger);
             }
             // Entries without records are gone, and nobody lacks them.
             News::Gap(place) if place.position <= self.place.position => {

@@ -18,6 +18,9 @@ pub(crate) const SEARCHED_LATELY: Duration = Duration::from_secs(10);
 /// Pause after the view has reached the end of the log, unless a search waits. Without it every commit would wake its thread.
 pub(crate) const LINGER: Duration = Duration::from_millis(20);
 
+/// The same while writes are deferred: fewer reads start with a cold CPU cache.
+pub(crate) const LINGER_DEFERRED: Duration = Duration::from_millis(100);
+
 /// Bytes of one read from which the view does not linger: the broker keeps only a few times as much in memory.
 pub(crate) const LINGER_BYTES_MAX: usize = 512 * 1024;
 
