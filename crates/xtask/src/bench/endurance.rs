@@ -1,4 +1,4 @@
-//! Open-loop loads relative to the server's capacity: `--overload` at ten times that, and `--drift` at half of it.
+//! Loads relative to the server's capacity: `--overload` at ten times that, and `--drift` at half of it.
 
 use std::path::Path;
 use std::process::Command;
@@ -10,7 +10,10 @@ use crate::package::files;
 use crate::server::Ports;
 
 /// Offered load of `--overload`, as a multiple of the capacity.
-const OVERLOAD: f64 = 10.0;
+const OVERLOAD: u32 = 10;
+
+/// Instances in flight at which the capacity is measured.
+const IN_FLIGHT: u32 = 128;
 
 /// Enough HTTP/2 streams for all 20 000 instances that the generator keeps in flight, so that they queue in the server.
 const OVERLOAD_CONNECTIONS: u32 = 10;
@@ -18,37 +21,42 @@ const OVERLOAD_CONNECTIONS: u32 = 10;
 /// The rows of `--drift`.
 const INTERVALS: u32 = 12;
 
-/// Measures goodput, the completed instances per second, of each build. Fewer creations are sent than are due while the
-/// generator is at its limit of unfinished instances.
+/// Measures goodput, the completed instances per second, of each build: in a closed loop with more clients, and in an open
+/// loop. The open loop sends fewer creations than are due while the generator is at its limit of unfinished instances.
 pub(super) fn overload(builds: &[Build<'_>], load: &Load, seconds: u32) -> Result<String, String> {
-    let mut table = "| build | capacity | due | sent | goodput | relative to capacity |\n\
+    let mut table = "| build | load | capacity | sent | goodput | relative to capacity |\n\
                      |---|---|---|---|---|---|\n"
         .to_owned();
     for (build, binary) in builds {
-        let run = || Run { in_flight: 128, seconds, ..Run::default() };
+        let run = || Run { in_flight: IN_FLIGHT, seconds, ..Run::default() };
         let measure = |run: &Run| load.run(&start(binary, &load.folder, &[])?, run);
         let before = measure(&run())?.number("instancesPerS")?;
-        let report = measure(&Run {
-            rate: Some(before * OVERLOAD),
-            connections: Some(OVERLOAD_CONNECTIONS),
-            ..run()
-        })?;
+        let (in_flight, rate) = (IN_FLIGHT * OVERLOAD, before * f64::from(OVERLOAD));
+        let connections = Some(OVERLOAD_CONNECTIONS);
+        let reports = [
+            (format!("{in_flight} in flight"), measure(&Run { in_flight, ..run() })?),
+            (
+                format!("{rate:.0} PI/s due"),
+                measure(&Run { rate: Some(rate), connections, ..run() })?,
+            ),
+        ];
         // Measured on both sides, in case the machine's speed changes.
         let capacity = before.midpoint(measure(&run())?.number("instancesPerS")?);
-        let goodput = report.number("instancesPerS")?;
-        table += &format!(
-            "| {build} | {capacity:.0} PI/s | {:.0} PI/s | {:.0} PI/s | {goodput:.0} PI/s | {:.0} % |\n",
-            before * OVERLOAD,
-            report.sent_rate()?,
-            100.0 * goodput / capacity
-        );
+        for (name, report) in reports {
+            let goodput = report.number("instancesPerS")?;
+            table += &format!(
+                "| {build} | {name} | {capacity:.0} PI/s | {:.0} PI/s | {goodput:.0} PI/s | {:.0} % |\n",
+                report.sent_rate()?,
+                100.0 * goodput / capacity
+            );
+        }
     }
     Ok(table)
 }
 
 /// Runs at half the capacity with a history retention of one interval, and reports each interval.
 pub(super) fn drift(binary: &Path, load: &Load, minutes: u32) -> Result<String, String> {
-    let probe = Run { in_flight: 128, ..Run::default() };
+    let probe = Run { in_flight: IN_FLIGHT, ..Run::default() };
     let capacity = load.run(&start(binary, &load.folder, &[])?, &probe)?.number("instancesPerS")?;
     let seconds = minutes * 60 / INTERVALS;
     let instance = start(binary, &load.folder, &["--history", &format!("{seconds}s")])?;
