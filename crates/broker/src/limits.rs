@@ -24,6 +24,24 @@ pub(crate) const BATCHING_REQUESTS: usize = 32;
 /// network.
 pub(crate) const BATCHING_DELAY_MAX: std::time::Duration = std::time::Duration::from_millis(4);
 
+/// Requests in flight from which a partition lingers while the CPUs are saturated: with fewer, no more are coming.
+pub(crate) const LINGER_IN_FLIGHT_MIN: usize = 12;
+
+/// Waiting requests that end a linger: the fixed cost of a replicated round is small beside theirs.
+pub(crate) const LINGER_REQUESTS: usize = 64;
+
+/// Commit latency from which a partition lingers: faster commits are cheap, and timers tick by the millisecond.
+pub(crate) const LINGER_COMMIT_MIN: std::time::Duration = std::time::Duration::from_millis(2);
+
+/// A linger after a commit, as a multiple of its latency: the responses and the next requests wait for the same CPUs.
+pub(crate) const LINGER_FACTOR: u32 = 3;
+
+/// Longest time from a proposal to the end of its linger: what it can add to the latency of a request.
+pub(crate) const LINGER_MAX: std::time::Duration = std::time::Duration::from_millis(30);
+
+/// Time between two samples of CPU contention, in microseconds: several rounds, and each sample reads a file in `/proc`.
+pub(crate) const CONTENTION_SAMPLE_US: u64 = 250_000;
+
 /// Age of the reading of a thread's CPU time at which a round takes a new one, in microseconds. That is a system call, and
 /// an older reading underestimates a heavy command by its age at most.
 pub(crate) const THREAD_TIME_AGE_US_MAX: u64 = 4_000;
@@ -205,6 +223,13 @@ pub const SNAPSHOT_PIECE_ATTEMPTS: u32 = 5;
 /// Appends to one follower that have no reply yet, in bytes: fills a link of 1 Gbit/s with a round
 /// trip of 60 ms, and is all that a leader holds in memory for a slow follower.
 pub const RAFT_WINDOW_BYTES: usize = 8 * 1024 * 1024;
+
+/// Bytes of an append from which the leader counts as saturated: some fifteen usual commands.
+pub(crate) const RAFT_APPEND_LARGE_BYTES: usize = 12 * 1024;
+
+/// [`RAFT_COMMIT_NOTICE_DELAY`] between such appends, which may be a linger and a round apart.
+pub(crate) const RAFT_COMMIT_NOTICE_DELAY_LARGE: std::time::Duration =
+    std::time::Duration::from_millis(60);
 
 /// How long a busy leader waits for the next entry to carry its commit index to a follower. A search on that follower may
 /// wait this much longer for a write.

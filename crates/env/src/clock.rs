@@ -29,6 +29,11 @@ pub trait Clock: Send + Sync + fmt::Debug {
         self.monotonic_us()
     }
 
+    /// Microseconds for which the calling thread was runnable but had no processor. A clock that cannot tell stays at 0.
+    fn thread_wait_us(&self) -> u64 {
+        0
+    }
+
     /// Counts the changes made by hand, so that a waiter can tell "time passed" from "time was
     /// moved". A clock that nobody can move stays at 0.
     fn generation(&self) -> u64 {
@@ -76,6 +81,10 @@ impl Clock for SystemClock {
 
     fn thread_us(&self) -> u64 {
         system::thread_us()
+    }
+
+    fn thread_wait_us(&self) -> u64 {
+        crate::platform::thread_wait_us().unwrap_or(0)
     }
 }
 
@@ -186,6 +195,10 @@ impl Clock for ControlledClock {
 
     fn thread_us(&self) -> u64 {
         self.base.thread_us()
+    }
+
+    fn thread_wait_us(&self) -> u64 {
+        self.base.thread_wait_us()
     }
 
     fn generation(&self) -> u64 {

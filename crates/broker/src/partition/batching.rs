@@ -1,4 +1,4 @@
-//! Lets requests accumulate while a round is in flight (`docs/adr/0036-fewer-thread-handovers.md`).
+//! Lets requests accumulate behind a round (`docs/adr/0036-fewer-thread-handovers.md`).
 //!
 //! A round has a fixed cost of a dozen commands or more: a Raft entry, a flush, and the threads that it wakes. A partition
 //! that is faster than its clients would pay that for every few requests. A lone request is never delayed.
@@ -12,21 +12,69 @@ use crate::partition::Processing;
 use crate::partition::processor::Partition;
 use crate::replication::Replication;
 
-impl<E: Processing, R: Replication> Partition<E, R> {
-    /// Starts the delay behind a round that is about to be proposed, unless it was long enough to be worth its cost.
-    pub(super) fn begin_batching(&mut self, round_us: u64) {
-        let is_short = round_us < limits::ROUND_SHORT_US;
-        self.batching_until = is_short.then(|| Instant::now() + limits::BATCHING_DELAY_MAX);
+/// How the next round waits for more requests.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Batching {
+    /// It does not.
+    Off,
+    /// For the commit of the rounds in flight, at most until this time.
+    BehindCommit(Instant),
+    /// Beyond that commit, until this time. With saturated CPUs, requests would only queue somewhere else.
+    Linger(Instant),
+}
+
+impl Batching {
+    /// Waiting requests that end the delay.
+    pub(super) fn requests(self) -> usize {
+        match self {
+            Self::Off | Self::BehindCommit(_) => limits::BATCHING_REQUESTS,
+            Self::Linger(_) => limits::LINGER_REQUESTS,
+        }
     }
 
-    /// How long the next round waits at most, if it does. The commit of the rounds in flight ends the wait too.
+    /// The last round in flight is committed after this time. The linger scales with it, so a fast machine does not idle.
+    pub(super) fn committed(&mut self, latency: Duration) {
+        *self = match *self {
+            Self::Linger(until) if latency >= limits::LINGER_COMMIT_MIN => {
+                Self::Linger(until.min(Instant::now() + latency * limits::LINGER_FACTOR))
+            }
+            _ => Self::Off,
+        };
+    }
+
+    fn delay(self, has_round_in_flight: bool, waiting: usize) -> Option<Duration> {
+        let until = match self {
+            Self::BehindCommit(until) if has_round_in_flight => until,
+            Self::Linger(until) => until,
+            Self::Off | Self::BehindCommit(_) => return None,
+        };
+        let left = until.saturating_duration_since(Instant::now());
+        (waiting < self.requests() && !left.is_zero()).then_some(left)
+    }
+}
+
+impl<E: Processing, R: Replication> Partition<E, R> {
+    /// Starts the delay behind a round that is about to be proposed, unless it was long enough to be worth its cost.
+    pub(super) fn begin_batching(&mut self, round_us: u64, now_us: u64) {
+        let is_saturated = self.parts.limiter.usage().0 >= limits::LINGER_IN_FLIGHT_MIN
+            && round_us < limits::ROUND_TIME_US
+            && self.contention.is_high(&*self.parts.clock, now_us);
+        self.batching = if is_saturated {
+            Batching::Linger(Instant::now() + limits::LINGER_MAX)
+        } else if round_us < limits::ROUND_SHORT_US {
+            Batching::BehindCommit(Instant::now() + limits::BATCHING_DELAY_MAX)
+        } else {
+            Batching::Off
+        };
+    }
+
+    /// How long the next round waits at most, if it does.
     pub(super) fn batching_delay(&self) -> Option<Duration> {
-        let until = self.batching_until.filter(|_| !self.held.is_empty() && !self.is_stopping())?;
         let has_backlog =
             !(self.turns.is_empty() && self.due.is_empty() && self.commands.is_empty());
-        if has_backlog || self.parts.inbox.len() >= limits::BATCHING_REQUESTS {
+        if has_backlog || self.is_stopping() || self.leading.is_none() {
             return None;
         }
-        until.checked_duration_since(Instant::now()).filter(|left| !left.is_zero())
+        self.batching.delay(!self.held.is_empty(), self.parts.inbox.len())
     }
 }

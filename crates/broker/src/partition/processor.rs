@@ -17,8 +17,10 @@ use crate::inspection::{Inspection, Inspector, StateSummary};
 use crate::jobs::{JobHub, StreamSlot};
 use crate::limits;
 use crate::metrics::{PartitionMetrics, figure, seconds};
+use crate::partition::batching::Batching;
 use crate::partition::captures::Captures;
 use crate::partition::checkpoint::{CheckpointSettings, Checkpoints};
+use crate::partition::contention::CpuContention;
 use crate::partition::distributions::Distributions;
 use crate::partition::incident_log::IncidentLog;
 use crate::partition::reads::Reads;
@@ -122,8 +124,8 @@ pub(crate) struct Partition<E, R> {
     pub(super) due: DueQueue,
     /// The engine had nothing due at this time, and nothing has changed since.
     pub(super) nothing_due_at_ms: Option<i64>,
-    /// Until when requests may accumulate behind the last round.
-    pub(super) batching_until: Option<tokio::time::Instant>,
+    pub(super) batching: Batching,
+    pub(super) contention: CpuContention,
     /// A recent reading of this thread's CPU time, and the monotonic time of it; microseconds.
     pub(super) thread_time: (u64, u64),
     /// Job types whose streams have room again.
@@ -197,7 +199,8 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             commands: VecDeque::new(),
             due: DueQueue::default(),
             nothing_due_at_ms: None,
-            batching_until: None,
+            batching: Batching::Off,
+            contention: CpuContention::default(),
             thread_time: (0, 0),
             stream_room: Vec::new(),
             checkpoints,
@@ -274,7 +277,10 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             // The replication runs on this thread too.
             tokio::task::yield_now().await;
         } else {
-            self.answer_quiesce();
+            // During a delay, requests and due work may be waiting.
+            if delay.is_none() {
+                self.answer_quiesce();
+            }
             self.wait(delay).await;
         }
         Ok(())
@@ -536,7 +542,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         }
         let (inbox, timeout) = (self.parts.inbox.clone(), Duration::from_millis(wait_ms));
         if let Some(delay) = batching_delay {
-            inbox.set_wake_threshold(limits::BATCHING_REQUESTS);
+            inbox.set_wake_threshold(self.batching.requests());
             let _ = tokio::time::timeout(timeout.min(delay), inbox.wake.notified()).await;
             inbox.set_wake_threshold(0);
         } else {

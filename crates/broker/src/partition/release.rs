@@ -1,5 +1,7 @@
 //! What is committed takes effect: answers, pushes, commands to other partitions.
 
+use std::time::Duration;
+
 use skep_engine::{Effect, Response};
 use skep_protocol::{Command, Payload};
 
@@ -43,7 +45,11 @@ impl<E: Processing, R: Replication> Partition<E, R> {
                 );
                 self.applied.position = Committed::after_round(&round);
                 self.parts.status.set_position(self.applied.position);
-                self.metrics.commit.record(seconds(now_us.saturating_sub(round.proposed_us)));
+                let latency_us = now_us.saturating_sub(round.proposed_us);
+                self.metrics.commit.record(seconds(latency_us));
+                if self.held_bytes == 0 {
+                    self.batching.committed(Duration::from_micros(latency_us));
+                }
             }
             self.release(round, now_us);
             if proposed {

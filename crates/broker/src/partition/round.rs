@@ -299,7 +299,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         round.proposed = true;
         self.metrics.append_bytes.record(figure(round.bytes as u64));
         let batch = Bytes::from(std::mem::take(&mut round.batch));
-        self.begin_batching(now_us.saturating_sub(round.began_us));
+        self.begin_batching(now_us.saturating_sub(round.began_us), now_us);
         self.held_bytes += round.bytes;
         self.held.push_back(round);
         skep_env::simulation::probe("rounds.in-flight", self.parts.id, self.held_bytes as u64);

@@ -91,6 +91,10 @@ impl Clock for ChaosClock {
         self.base.thread_us()
     }
 
+    fn thread_wait_us(&self) -> u64 {
+        self.base.thread_wait_us()
+    }
+
     fn generation(&self) -> u64 {
         self.base.generation() + self.generation.load(Ordering::Acquire)
     }

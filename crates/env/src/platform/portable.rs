@@ -9,6 +9,11 @@ use socket2::SockRef;
 /// Does nothing: POSIX has a priority per process, not per thread.
 pub fn give_way() {}
 
+/// Always `None`: POSIX has no scheduler statistics.
+pub(crate) fn thread_wait_us() -> Option<u64> {
+    None
+}
+
 /// Always `false`: the caller writes zeros instead.
 pub(crate) fn allocate(_: &File, _: u64) -> io::Result<bool> {
     Ok(false)

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::group::{Group, with_local};
-use crate::limits::{BATCHING_DELAY_MAX, BATCHING_REQUESTS};
+use crate::limits::{BATCHING_DELAY_MAX, BATCHING_REQUESTS, LINGER_IN_FLIGHT_MIN, LINGER_REQUESTS};
 
 #[tokio::test(start_paused = true)]
 async fn few_requests_wait_behind_a_slow_commit_for_a_limited_time_and_many_do_not() {
@@ -33,6 +33,50 @@ async fn few_requests_wait_behind_a_slow_commit_for_a_limited_time_and_many_do_n
             assert!(answer.await.unwrap().is_ok());
         }
         group.kill(1).await;
+    })
+    .await;
+}
+
+/// Commits `first` requests, then submits `next`. Returns the milliseconds after which those are appended, rounded up.
+async fn delay_ms(is_saturated: bool, flush_ms: u64, first: usize, next: usize) -> u64 {
+    let mut group = Group::start(1).await;
+    group.publish("before").await;
+    group.machine(1).clock.set_saturated(is_saturated);
+    group.machine(1).disk.faults().sync_latency(Duration::from_millis(flush_ms));
+    group.sleep_ms(1_000).await;
+    let node = group.node(1);
+    let submit = |count| (0..count).map(|_| node.submit("m")).collect::<Vec<_>>();
+    for answer in submit(first) {
+        assert!(answer.await.unwrap().is_ok());
+    }
+    let (before, answers) = (node.look().last_index, submit(next));
+    let mut delay_ms = 0;
+    while node.look().last_index == before && delay_ms < 1_000 {
+        group.sleep_ms(1).await;
+        delay_ms += 1;
+    }
+    for answer in answers {
+        assert!(answer.await.unwrap().is_ok());
+    }
+    group.kill(1).await;
+    delay_ms
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_busy_partition_lingers_after_a_slow_commit_only_while_the_cpus_are_saturated() {
+    with_local(async {
+        let busy = LINGER_IN_FLIGHT_MIN;
+        for (case, is_saturated, flush_ms, first, next, expected) in [
+            ("three times the commit", true, 5, busy, 1, 15..=16),
+            ("30 ms after the proposal", true, 20, busy, 1, 10..=11),
+            ("idle CPUs", false, 5, busy, 1, 1..=1),
+            ("a fast commit", true, 1, busy, 1, 1..=1),
+            ("few clients", true, 5, busy - 1, 1, 1..=1),
+            ("a full batch", true, 5, busy, LINGER_REQUESTS, 1..=1),
+        ] {
+            let delay_ms = delay_ms(is_saturated, flush_ms, first, next).await;
+            assert!(expected.contains(&delay_ms), "{case}: {delay_ms} ms");
+        }
     })
     .await;
 }

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 use skep_env::task::{LocalTasks, spawn_locally};
-use skep_env::{Clock, ControlledClock, Disk, FaultyDisk, MemoryDisk, SeededRandom};
+use skep_env::{Clock, Disk, FaultyDisk, MemoryDisk, SeededRandom};
 use skep_protocol::{Command, MessageIntent, MessageRecord, NO_KEY, PartitionId, Payload};
 use skep_storage::{Journal, JournalOptions, MemoryStore, StreamHandle};
 use tokio::sync::oneshot;
@@ -18,6 +18,7 @@ use tokio::time::Instant;
 use crate::error::BrokerError;
 use crate::feed::Feeds;
 use crate::jobs::JobHub;
+use crate::partition::tests::clock::VirtualClock;
 use crate::partition::tests::counter::Counter;
 use crate::partition::{
     Answer, CheckpointError, CheckpointJob, CheckpointSettings, Control, Inbox, Limiter, Partition,
@@ -33,6 +34,7 @@ pub(super) type Answered = Result<Answer, BrokerError>;
 #[derive(Clone)]
 pub(super) struct Machine {
     pub(super) disk: FaultyDisk,
+    pub(super) clock: Arc<VirtualClock>,
     memory: MemoryDisk,
     tables: Arc<MemoryStore>,
 }
@@ -44,7 +46,7 @@ impl Machine {
 
     fn with(memory: MemoryDisk, tables: Arc<MemoryStore>) -> Self {
         let disk = FaultyDisk::new(Arc::new(memory.clone()));
-        Self { disk, memory, tables }
+        Self { disk, clock: Arc::new(VirtualClock::new()), memory, tables }
     }
 }
 
@@ -368,9 +370,7 @@ struct Start {
 
 async fn start_node(start: Start) -> Node {
     let disk: Arc<dyn Disk> = Arc::new(start.machine.disk.clone());
-    let clock = ControlledClock::default();
-    clock.pin(1_700_000_000_000);
-    let clock: Arc<dyn Clock> = Arc::new(clock);
+    let clock: Arc<dyn Clock> = start.machine.clock.clone();
     disk.create_dir(Path::new("/data")).unwrap();
     disk.create_dir(Path::new("/data/journal")).unwrap();
     let options = JournalOptions {

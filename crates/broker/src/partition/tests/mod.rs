@@ -1,6 +1,7 @@
 //! The stream processor with an engine that only counts: alone, and as a group of replicas.
 
 mod batching;
+mod clock;
 mod counter;
 mod faults;
 mod group;

@@ -122,6 +122,9 @@ where
             .encode()
             .map_err(|error| RPCError::Network(NetworkError::new(&error)))?;
         let length = bytes.len();
+        if last != previous {
+            self.notices.sent(length);
+        }
         let timeout = self.target.network.timeouts.flush;
         let reply = self.target.send(bytes, timeout).boxed();
         self.bytes += length;

@@ -25,6 +25,12 @@ pub fn give_way() {
     let _ = unsafe { libc::setpriority(libc::PRIO_PROCESS, 0, NICE) };
 }
 
+/// The time that the calling thread has spent in the scheduler's run queue, in microseconds.
+pub(crate) fn thread_wait_us() -> Option<u64> {
+    let statistics = std::fs::read_to_string("/proc/thread-self/schedstat").ok()?;
+    Some(statistics.split(' ').nth(1)?.parse::<u64>().ok()? / 1_000)
+}
+
 /// Allocates disk space for a file of this length. `false` if the file system cannot, as some network ones.
 pub(crate) fn allocate(file: &File, len_bytes: u64) -> io::Result<bool> {
     let len = libc::off_t::try_from(len_bytes)
