@@ -143,7 +143,8 @@ pub fn framed(
     Connection {
         peer,
         sender: Box::new(Sender { write, buffer: BytesMut::new() }),
-        receiver: Box::new(Receiver { read, buffer: BytesMut::new() }),
+        // `BytesMut` makes each later buffer at least as large as its first.
+        receiver: Box::new(Receiver { read, buffer: BytesMut::with_capacity(READ_BYTES) }),
     }
 }
 
