@@ -56,10 +56,13 @@ impl Batching {
 impl<E: Processing, R: Replication> Partition<E, R> {
     /// Starts the delay behind a round that is about to be proposed, unless it was long enough to be worth its cost.
     pub(super) fn begin_batching(&mut self, round_us: u64, now_us: u64) {
-        let is_saturated = self.parts.limiter.usage().0 >= limits::LINGER_IN_FLIGHT_MIN
+        let (in_flight, limit) = self.parts.limiter.usage();
+        let should_linger = in_flight >= limits::LINGER_IN_FLIGHT_MIN
+            // Otherwise backpressure would reject the requests that it waits for.
+            && limit >= limits::LINGER_REQUESTS
             && round_us < limits::ROUND_TIME_US
             && self.contention.is_high(&*self.parts.clock, now_us);
-        self.batching = if is_saturated {
+        self.batching = if should_linger {
             Batching::Linger(Instant::now() + limits::LINGER_MAX)
         } else if round_us < limits::ROUND_SHORT_US {
             Batching::BehindCommit(Instant::now() + limits::BATCHING_DELAY_MAX)

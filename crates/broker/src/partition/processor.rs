@@ -281,6 +281,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             if delay.is_none() {
                 self.answer_quiesce();
             }
+            self.answer_inspections();
             self.wait(delay).await;
         }
         Ok(())
@@ -499,6 +500,9 @@ impl<E: Processing, R: Replication> Partition<E, R> {
                 let _ = reply.send(self.activity);
             }
         }
+    }
+
+    fn answer_inspections(&mut self) {
         if self.held.is_empty() && !self.needs_rebuild {
             for inspector in std::mem::take(&mut self.inspections) {
                 self.show(inspector);
