@@ -4,6 +4,8 @@ use std::time::Duration;
 
 use super::group::{Group, with_local};
 use crate::limits::{BATCHING_DELAY_MAX, BATCHING_REQUESTS, LINGER_IN_FLIGHT_MIN, LINGER_REQUESTS};
+use crate::partition::Answer;
+use crate::replication::Replication;
 
 #[tokio::test(start_paused = true)]
 async fn few_requests_wait_behind_a_slow_commit_for_a_limited_time_and_many_do_not() {
@@ -77,6 +79,39 @@ async fn a_busy_partition_lingers_after_a_slow_commit_only_while_the_cpus_are_sa
             let delay_ms = delay_ms(is_saturated, flush_ms, first, next).await;
             assert!(expected.contains(&delay_ms), "{case}: {delay_ms} ms");
         }
+    })
+    .await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_request_in_a_linger_is_awaited_by_a_quiesce_and_returned_by_a_transfer() {
+    with_local(async {
+        let mut group = Group::start(3).await;
+        let (leader, other) = group.until_one_of_two_leads().await;
+        group.until_all_vote().await;
+        for id in group.ids() {
+            group.machine(id).clock.set_saturated(true);
+            group.machine(id).disk.faults().sync_latency(Duration::from_millis(5));
+        }
+        let node = group.node(leader);
+        #[expect(clippy::async_yields_async, reason = "the request has to stay pending")]
+        let submit_in_linger = async || {
+            group.sleep_ms(1_000).await;
+            let busy = (0..LINGER_IN_FLIGHT_MIN).map(|_| node.submit("busy"));
+            futures::future::try_join_all(busy).await.unwrap();
+            let (before, answer) = (node.look().last_index, node.submit("m"));
+            group.sleep_ms(1).await;
+            assert_eq!(node.look().last_index, before, "it lingers");
+            answer
+        };
+
+        let _answer = submit_in_linger().await;
+        assert_eq!(node.state().await.0["m"], 1);
+
+        let answer = submit_in_linger().await;
+        node.replica.transfer_leader(other).await.unwrap();
+        assert!(matches!(answer.await.unwrap(), Ok(Answer::Returned(_))));
+        assert_eq!(group.until_equal().await.0["m"], 1);
     })
     .await;
 }
