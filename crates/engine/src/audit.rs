@@ -5,10 +5,10 @@
 
 use skep_protocol::fields::Field;
 use skep_protocol::{
-    AuditIntent, AuditRecord, BatchOperationLifecycleIntent, Command, EntityType,
-    GlobalListenerIntent, IdentityIntent, IdentityRecord, IdentitySetupIntent, JobIntent, Key,
-    NO_KEY, Payload, ProcessInstanceIntent, RecordType, RejectionType, UserTaskIntent,
-    tenant_or_default,
+    AuditIntent, AuditRecord, BatchOperationLifecycleIntent, ClusterVariableIntent, Command,
+    EntityType, GlobalListenerIntent, IdentityIntent, IdentityRecord, IdentitySetupIntent,
+    JobIntent, Key, NO_KEY, Payload, ProcessInstanceIntent, RecordType, RejectionType,
+    UserTaskIntent, tenant_or_default,
 };
 
 use crate::context::Context;
@@ -75,7 +75,9 @@ fn begin(context: &Context<'_>, command: &Command) -> Begun {
     entry.entity_type = entity_type.to_owned();
     entry.category = match payload {
         Payload::UserTask(..) => "USER_TASKS",
-        Payload::IdentitySetup(..) | Payload::GlobalListener(..) => "ADMIN",
+        Payload::IdentitySetup(..) | Payload::GlobalListener(..) | Payload::ClusterVariable(..) => {
+            "ADMIN"
+        }
         _ => "DEPLOYED_RESOURCES",
     }
     .to_owned();
@@ -149,6 +151,7 @@ fn classify(payload: &Payload) -> (&'static str, &'static str, &'static str) {
         Payload::ProcessInstanceModification(..) => ("modify_instance", INSTANCE, "MODIFY"),
         Payload::ProcessInstanceMigration(..) => ("migrate_instance", INSTANCE, "MIGRATE"),
         Payload::ProcessInstanceBusinessId(..) => ("assign_business_id", INSTANCE, "UPDATE"),
+        Payload::HistoryDeletion(_, it) if it.is_of_decision() => ("delete_decision_instance", "DECISION", "DELETE"),
         Payload::HistoryDeletion(..) => ("delete_instance", INSTANCE, "DELETE"),
         Payload::AdHocSubProcessInstruction(..) => ("activate_ad_hoc_elements", INSTANCE, "MODIFY"),
         Payload::VariableDocument(..) => ("set_variables", "VARIABLE", "UPDATE"),
@@ -170,6 +173,9 @@ fn classify(payload: &Payload) -> (&'static str, &'static str, &'static str) {
         Payload::GlobalListener(GlobalListenerIntent::Create, _) => ("create_global_listener", "RESOURCE", "CREATE"),
         Payload::GlobalListener(GlobalListenerIntent::Delete, _) => ("delete_global_listener", "RESOURCE", "DELETE"),
         Payload::GlobalListener(..) => ("update_global_listener", "RESOURCE", "UPDATE"),
+        Payload::ClusterVariable(ClusterVariableIntent::Create, _) => ("create_cluster_variable", "RESOURCE", "CREATE"),
+        Payload::ClusterVariable(ClusterVariableIntent::Delete, _) => ("delete_cluster_variable", "RESOURCE", "DELETE"),
+        Payload::ClusterVariable(..) => ("update_cluster_variable", "RESOURCE", "UPDATE"),
         Payload::BatchOperationCreation(..) => ("create_batch_operation", "BATCH", "CREATE"),
         Payload::BatchOperationLifecycle(Batch::Suspend, _) => ("suspend_batch_operation", "BATCH", "SUSPEND"),
         Payload::BatchOperationLifecycle(Batch::Resume, _) => ("resume_batch_operation", "BATCH", "RESUME"),
@@ -210,6 +216,10 @@ fn describe(entry: &mut AuditRecord, payload: &Payload) {
         Payload::Message(_, value) => value.name.clone(),
         Payload::MessageCorrelation(_, value) => value.name.clone(),
         Payload::Signal(_, value) => value.signal_name.clone(),
+        Payload::ClusterVariable(_, value) => {
+            entry.tenant_id.clone_from(&value.tenant_id);
+            value.name.clone()
+        }
         Payload::GlobalListener(_, value) => value.id.clone(),
         Payload::BatchOperationCreation(_, value) => {
             entry.batch_operation_type = value.batch_operation_type().name().to_owned();

@@ -300,3 +300,12 @@ impl Default for RunawayLimits {
         }
     }
 }
+
+/// Cluster variables of all scopes. A new partition gets them in one command.
+pub const CLUSTER_VARIABLES_MAX: usize = 10_000;
+
+/// Bytes of all cluster variables together. The leader of every partition holds them in memory.
+pub const CLUSTER_VARIABLES_BYTES_MAX: usize = 4 * 1024 * 1024;
+
+/// Tenants whose merged cluster variables are cached. Each can take about 40 bytes for every global variable.
+pub const CLUSTER_VARIABLE_TENANTS_CACHED: usize = 128;

@@ -256,7 +256,7 @@ pub const SEARCH_PAGE_DEFAULT: usize = 100;
 pub const SEARCH_WINDOW_MAX: usize = 10_000;
 
 /// Characters of a variable's value that searches show, unless all of it is asked for.
-pub const VARIABLE_CHARS_MAX: u32 = 8_191;
+pub const VARIABLE_CHARS_MAX: u32 = skep_protocol::limits::VALUE_PREVIEW_CHARS_MAX;
 
 /// Bytes of the rows of one page, before they are written as JSON; what is behind them is on the next page.
 /// The texts of 10 000 incidents can have hundreds of megabytes.
@@ -380,3 +380,6 @@ pub const CSV_PAGE_VALUES: usize = 4_000;
 /// How many times as long as it took a count of all open jobs is used: so pages that ask for it keep a twentieth of a
 /// processor busy, however many jobs there are.
 pub const OPEN_JOBS_CACHE_FACTOR: u32 = 20;
+
+/// Entries of a cluster variable's metadata, as the contract has it.
+pub const CLUSTER_VARIABLE_METADATA_MAX: usize = 100;

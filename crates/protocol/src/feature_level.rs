@@ -5,9 +5,9 @@
 use std::fmt;
 
 use crate::{
-    Command, DEFAULT_TENANT, MessageStartEventSubscriptionIntent, MessageSubscriptionIntent,
-    Payload, ProcessMessageSubscriptionIntent, Rejection, RejectionType, identity_payload,
-    tenant_or_default,
+    BatchOperationType, Command, DEFAULT_TENANT, MessageStartEventSubscriptionIntent,
+    MessageSubscriptionIntent, Payload, ProcessMessageSubscriptionIntent, Rejection, RejectionType,
+    identity_payload, tenant_or_default,
 };
 
 /// A set of record types and features. Each level includes the ones below it.
@@ -17,7 +17,8 @@ pub struct FeatureLevel(u8);
 impl FeatureLevel {
     /// The releases that have no feature levels, up to commit 11899db.
     pub const V1: Self = Self(1);
-    /// Access control, tenants, the audit log, purges, the migration of message subscriptions, and compact log entries.
+    /// Access control, tenants, the audit log, purges, cluster variables, the migration of message subscriptions,
+    /// and compact log entries.
     pub const V2: Self = Self(2);
     /// The highest level that this release supports.
     pub const LATEST: Self = Self::V2;
@@ -71,6 +72,10 @@ impl Feature {
     pub const RESOLUTION_VARIABLES: Self = Self::v2("resolving an incident with variables");
     /// A leader at level 1 would skip the check.
     pub const EXPECTED_ASSIGNEE: Self = Self::v2("expectedAssignee");
+    /// CLUSTER_VARIABLE records.
+    pub const CLUSTER_VARIABLES: Self = Self::v2("a cluster variable");
+    /// A replica at level 1 would keep the instance.
+    pub const DECISION_DELETION: Self = Self::v2("deleting decision instances");
 
     /// A feature of level 2.
     #[must_use]
@@ -106,6 +111,7 @@ impl Payload {
         match self {
             identity_payload!() | Self::IdentitySetup(..) => Some(Feature::ACCESS_CONTROL),
             Self::Audit(..) => Some(Feature::AUDIT_LOG),
+            Self::ClusterVariable(..) => Some(Feature::CLUSTER_VARIABLES),
             Self::Purge(..) => Some(Feature::PURGE),
             Self::MessageSubscription(
                 MessageSubscriptionIntent::Migrate | MessageSubscriptionIntent::Migrated,
@@ -138,6 +144,14 @@ impl Command {
             }
             Payload::Incident(_, it) if !it.variables.is_empty() => {
                 Some(Feature::RESOLUTION_VARIABLES)
+            }
+            Payload::HistoryDeletion(_, it) if it.is_of_decision() => {
+                Some(Feature::DECISION_DELETION)
+            }
+            Payload::BatchOperationCreation(_, it)
+                if it.batch_operation_type() == BatchOperationType::DeleteDecisionInstance =>
+            {
+                Some(Feature::DECISION_DELETION)
             }
             Payload::BatchOperationCreation(_, it) if !it.variables.is_empty() => {
                 Some(Feature::RESOLUTION_VARIABLES)

@@ -151,6 +151,11 @@ intents! {
     ProcessInstanceModificationIntent { Modify = 0 "MODIFY", Modified = 1 "MODIFIED", }
     /// Intents of PROCESS_INSTANCE_MIGRATION.
     ProcessInstanceMigrationIntent { Migrate = 0 "MIGRATE", Migrated = 1 "MIGRATED", }
+    /// Intents of CLUSTER_VARIABLE.
+    ClusterVariableIntent {
+        Create = 0 "CREATE", Created = 1 "CREATED", Update = 2 "UPDATE", Updated = 3 "UPDATED",
+        Delete = 4 "DELETE", Deleted = 5 "DELETED",
+    }
     /// Intents of GLOBAL_LISTENER.
     GlobalListenerIntent {
         Create = 0 "CREATE", Created = 1 "CREATED", Update = 2 "UPDATE", Updated = 3 "UPDATED",

@@ -27,3 +27,9 @@ pub const VARIABLES_MAX: usize = 10_000;
 
 /// Characters of a text in an audit log entry that a request can choose: enough for a reason, and no store for documents.
 pub const AUDIT_TEXT_CHARS_MAX: usize = 512;
+
+/// Characters of a cluster variable's name, as the REST contract has it.
+pub const CLUSTER_VARIABLE_NAME_CHARS_MAX: usize = 256;
+
+/// Characters of a variable's JSON in a search result, beyond which it counts as truncated; clients expect this number.
+pub const VALUE_PREVIEW_CHARS_MAX: u32 = 8_191;

@@ -143,6 +143,7 @@ payloads! {
     53 AdHocSubProcessInstruction "AD_HOC_SUB_PROCESS_INSTRUCTION" AdHocSubProcessInstructionIntent AdHocSubProcessInstructionRecord,
     54 BatchOperationLifecycle "BATCH_OPERATION_LIFECYCLE_MANAGEMENT" BatchOperationLifecycleIntent BatchOperationRecord,
     58 MultiInstance "MULTI_INSTANCE" MultiInstanceIntent MultiInstanceRecord,
+    61 ClusterVariable "CLUSTER_VARIABLE" ClusterVariableIntent ClusterVariableRecord,
     62 HistoryDeletion "HISTORY_DELETION" HistoryDeletionIntent HistoryDeletionRecord,
     63 ConditionalSubscription "CONDITIONAL_SUBSCRIPTION" ConditionalSubscriptionIntent ConditionalSubscriptionRecord,
     64 ConditionalEvaluation "CONDITIONAL_EVALUATION" ConditionalEvaluationIntent ConditionalEvaluationRecord,
@@ -266,6 +267,7 @@ impl Payload {
             }
             Self::ProcessInstanceBusinessId(_, value) => value.business_id.len(),
             identity_payload!() | Self::IdentitySetup(..) | Self::Audit(..) => self.encoded_len(),
+            Self::ClusterVariable(_, value) => value.encoded_len(),
             Self::Error(_, value) => value.exception_message.len(),
             Self::Decision(..)
             | Self::Timer(..)

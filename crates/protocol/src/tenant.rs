@@ -36,6 +36,6 @@ tenants! {
         Signal SignalSubscription ConditionalSubscription ConditionalEvaluation;
     shared:
         JobBatch MessageBatch BatchOperationCreation BatchOperationExecution BatchOperationLifecycle
-        GlobalListener CommandDistribution Error Purge Reader Scale Checkpoint Audit
+        GlobalListener ClusterVariable CommandDistribution Error Purge Reader Scale Checkpoint Audit
         User Group Role MappingRule Tenant Authorization IdentitySetup;
 }

@@ -41,6 +41,8 @@ pub(crate) struct Batch {
     pub(crate) user_tasks: Rows<UserTask>,
     /// Process instances that somebody deleted.
     pub(crate) deleted: BTreeSet<Key>,
+    /// Decision evaluations that somebody deleted.
+    pub(crate) deleted_evaluations: Vec<Key>,
     /// It ends in the middle of the entry that follows this position.
     pub(crate) entry_after: Option<u64>,
     /// Times of its first record and of its last.
@@ -141,6 +143,9 @@ impl Batch {
         self.write_elements(transaction)?;
         self.variables.write(transaction)?;
         self.write_troubles(transaction)?;
+        for evaluation in &self.deleted_evaluations {
+            erase::delete_evaluation(transaction, *evaluation)?;
+        }
         for instance in &self.deleted {
             erase::delete(transaction, *instance)?;
         }

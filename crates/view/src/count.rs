@@ -115,7 +115,12 @@ pub(crate) fn keys(
     caller: Option<&Caller<'_>>,
 ) -> Result<Answer, ViewError> {
     let entity = Entity::named(entity).ok_or(ViewError::Unknown)?;
-    let key = entity.columns.first().ok_or(ViewError::Unknown)?.sql;
+    // The key of a decision instance is text. Commands name its evaluation.
+    let key = if entity.name == crate::entity::DECISION_INSTANCES.name {
+        "DISTINCT +i.evaluation"
+    } else {
+        entity.columns.first().ok_or(ViewError::Unknown)?.sql
+    };
     let mut query = Query::new(connection, caller);
     query.sql = format!("SELECT {key} FROM {} WHERE ", entity.from);
     query.conditions(entity, search)?;

@@ -103,6 +103,12 @@ pub(crate) fn delete(transaction: &Transaction<'_>, instance: Key) -> rusqlite::
     Ok(())
 }
 
+/// Deletes the decision instances of one evaluation.
+pub(crate) fn delete_evaluation(transaction: &Transaction<'_>, key: Key) -> rusqlite::Result<()> {
+    let sql = "DELETE FROM decision_instance WHERE evaluation = ?";
+    transaction.prepare_cached(sql)?.execute([key]).map(drop)
+}
+
 /// Deletes the oldest ended instances before their time, at most so many, and records the loss. Gives how many.
 pub(crate) fn evict(transaction: &Transaction<'_>, count: usize) -> rusqlite::Result<usize> {
     let mut oldest = transaction.prepare_cached(

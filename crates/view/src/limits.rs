@@ -185,7 +185,7 @@ pub(crate) const VARIABLES_LISTED_MAX: usize = 1_000;
 pub(crate) const ROWS_COUNTED: usize = 5_000;
 
 /// Characters of a value in a list; the whole is there by its key.
-pub(crate) const VALUE_CHARS_MAX: u32 = 8_191;
+pub(crate) const VALUE_CHARS_MAX: u32 = skep_protocol::limits::VALUE_PREVIEW_CHARS_MAX;
 
 /// Bytes of a database that one answer has for a replica which copies it: both sides hold one piece in memory, and what
 /// else travels between them does not wait long behind it.

@@ -41,13 +41,15 @@ pub(crate) fn write(transaction: &Transaction<'_>, batch: &Batch) -> rusqlite::R
     Ok(())
 }
 
-/// An item is a process instance, an incident or a job.
+/// An item is a process instance, an incident, a job or a decision evaluation.
 const OF_ITEMS: &str = concat!(
     "UPDATE batch_item SET tenant = coalesce((SELECT ",
     tenant_of!("d.key"),
     " FROM process_definition d WHERE d.key = coalesce(
         (SELECT definition FROM process_instance WHERE key = item), (SELECT definition FROM incident WHERE key = item),
-        (SELECT definition FROM job WHERE key = item))), '')
+        (SELECT definition FROM job WHERE key = item))), (SELECT ",
+    tenant_of!("i.decision"),
+    " FROM decision_instance i WHERE i.evaluation = item), '')
     WHERE operation = ? AND tenant IS NULL"
 );
 

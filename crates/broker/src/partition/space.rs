@@ -48,6 +48,7 @@ impl Admits {
             | Payload::CommandDistribution(..) => Self::Freeing,
             Payload::BatchOperationCreation(_, batch) => match batch.batch_operation_type() {
                 BatchOperationType::CancelProcessInstance
+                | BatchOperationType::DeleteDecisionInstance
                 | BatchOperationType::DeleteProcessInstance => Self::Freeing,
                 BatchOperationType::ResolveIncident | BatchOperationType::UpdateJob => Self::Finishing,
                 _ => Self::Everything,

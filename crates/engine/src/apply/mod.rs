@@ -9,6 +9,7 @@
 
 mod batch_operation;
 mod checkpoint;
+mod cluster_variable;
 mod decision;
 mod deployment;
 mod distribution;
@@ -115,6 +116,7 @@ pub(crate) fn apply(state: &mut State, partition_id: PartitionId, record: &Recor
             process_instance::apply_instruction(state, *intent, value);
         }
         Payload::MultiInstance(intent, value) => multi_instance::apply(state, *intent, value),
+        Payload::ClusterVariable(intent, value) => cluster_variable::apply(state, *intent, value),
         Payload::GlobalListener(intent, value) => user_task::apply_listener(state, *intent, value),
         skep_protocol::identity_payload!() => identity::apply(state, record),
         Payload::IdentitySetup(_, value) => identity::apply_setup(state, value),

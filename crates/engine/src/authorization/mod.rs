@@ -12,13 +12,13 @@ mod triggers;
 use skep_protocol::access::{Ids, Permission, Rights};
 use skep_protocol::{
     AdHocSubProcessInstructionIntent, BatchOperationCreationIntent, BatchOperationLifecycleIntent,
-    Command, ConditionalEvaluationIntent, DecisionEvaluationIntent, DeploymentIntent,
-    GlobalListenerIntent, HistoryDeletionIntent, IdentitySetupIntent, IncidentIntent,
-    JobBatchIntent, JobIntent, MessageCorrelationIntent, MessageIntent, NO_KEY, Payload,
-    ProcessInstanceBusinessIdIntent, ProcessInstanceCreationIntent, ProcessInstanceIntent,
-    ProcessInstanceMigrationIntent, ProcessInstanceModificationIntent, Rejection, RejectionType,
-    ResourceDeletionIntent, SignalIntent, UserTaskIntent, VariableDocumentIntent, permission,
-    tenant_or_default,
+    ClusterVariableIntent, ClusterVariableRecord, Command, ConditionalEvaluationIntent,
+    DecisionEvaluationIntent, DeploymentIntent, GlobalListenerIntent, HistoryDeletionIntent,
+    IdentitySetupIntent, IncidentIntent, JobBatchIntent, JobIntent, MessageCorrelationIntent,
+    MessageIntent, NO_KEY, Payload, ProcessInstanceBusinessIdIntent, ProcessInstanceCreationIntent,
+    ProcessInstanceIntent, ProcessInstanceMigrationIntent, ProcessInstanceModificationIntent,
+    Rejection, RejectionType, ResourceDeletionIntent, SignalIntent, UserTaskIntent,
+    VariableDocumentIntent, permission, tenant_or_default,
 };
 
 use self::owner::Owner;
@@ -75,6 +75,10 @@ impl Check<'_, '_> {
                     (id, _) => self.member_of(&value.tenant_id).and_then(|()| self.on_named(CREATE, id)),
                 }
             }
+            // Only the view knows the decisions of an evaluation, so the gateway checks them.
+            Payload::HistoryDeletion(HistoryDeletionIntent::Delete, value) if value.is_of_decision() => {
+                self.on_any(permission!(DecisionDefinition: DeleteDecisionInstance))
+            }
             Payload::ProcessInstance(..) | Payload::ProcessInstanceBusinessId(..)
             | Payload::ProcessInstanceModification(..) | Payload::ProcessInstanceMigration(..)
             | Payload::HistoryDeletion(..) | Payload::VariableDocument(..) | Payload::AdHocSubProcessInstruction(..)
@@ -130,6 +134,7 @@ impl Check<'_, '_> {
             Payload::GlobalListener(GlobalListenerIntent::Delete, _) => {
                 self.on_all(permission!(GlobalListener: DeleteTaskListener))
             }
+            Payload::ClusterVariable(intent, value) => self.on_cluster_variable(*intent, value),
             // The gateway checks the kind of a batch, and selects its items with the caller's rights.
             Payload::BatchOperationCreation(BatchOperationCreationIntent::Create, _) => Ok(()),
             Payload::BatchOperationLifecycle(
@@ -223,6 +228,23 @@ impl Check<'_, '_> {
             }
             _ => self.internal(),
         }
+    }
+
+    fn on_cluster_variable(
+        &self,
+        intent: ClusterVariableIntent,
+        value: &ClusterVariableRecord,
+    ) -> Verdict {
+        let permission = match (intent, self.command.key) {
+            (ClusterVariableIntent::Create, NO_KEY) => permission!(ClusterVariable: Create),
+            (ClusterVariableIntent::Update, NO_KEY) => permission!(ClusterVariable: Update),
+            (ClusterVariableIntent::Delete, NO_KEY) => permission!(ClusterVariable: Delete),
+            _ => return self.internal(),
+        };
+        if !value.tenant_id.is_empty() {
+            self.member_of(&value.tenant_id)?;
+        }
+        self.on_named(permission, &value.name)
     }
 
     fn internal(&self) -> Verdict {

@@ -17,7 +17,7 @@ use super::{explain, expression};
 use crate::context::Context;
 use crate::decision_graphs::DecisionGraph;
 use crate::document;
-use crate::state::State;
+use crate::state::{State, is_cluster_variables};
 
 /// Notes what is read, so that the record of an evaluation shows its inputs and no more.
 pub(crate) struct Noted<'a> {
@@ -51,7 +51,9 @@ impl<'a> Noted<'a> {
 impl Variables for Noted<'_> {
     fn get(&self, name: &str) -> Option<Value> {
         let value = self.variables.get(name)?;
-        self.read.borrow_mut().insert(name.to_owned(), value.clone());
+        if !is_cluster_variables(name, &value) {
+            self.read.borrow_mut().insert(name.to_owned(), value.clone());
+        }
         Some(value)
     }
 }

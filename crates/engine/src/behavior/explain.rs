@@ -8,6 +8,7 @@ use std::fmt::Write;
 use skep_feel::{Expression, Value, Variables, Warning, WarningKind, part_of};
 
 use crate::limits::{INCIDENT_VALUE_CHARS_MAX, INCIDENT_VARIABLES_MAX};
+use crate::state::is_cluster_variables;
 
 /// The warnings of an evaluation; nothing when there are none.
 pub(crate) fn warnings(expression: &Expression, warnings: &[Warning]) -> String {
@@ -42,7 +43,7 @@ pub(crate) fn inputs<'a>(
 
 /// Names with their values; nothing when there are none.
 pub(crate) fn values<'a>(values: impl Iterator<Item = (&'a str, Value)>) -> String {
-    let mut values = values;
+    let mut values = values.filter(|(name, value)| !is_cluster_variables(name, value));
     let mut text = String::new();
     for (name, value) in values.by_ref().take(INCIDENT_VARIABLES_MAX) {
         let separator = if text.is_empty() { "\nVariables: " } else { ", " };

@@ -26,12 +26,18 @@ pub(crate) struct ScopeVariables<'a> {
     hidden: BTreeSet<&'a str>,
     /// A variable that is not stored, and hides those of its name.
     overlay: Option<(String, Bytes)>,
+    /// The tenant whose cluster variables are visible if there is no scope.
+    tenant_id: Option<&'a str>,
 }
 
 impl<'a> ScopeVariables<'a> {
     pub(crate) fn new(state: &'a State, scope_key: Key) -> Self {
         let scopes = variables::scopes(state, scope_key);
-        Self { state, scopes, hidden: BTreeSet::new(), overlay: None }
+        Self { state, scopes, hidden: BTreeSet::new(), overlay: None, tenant_id: None }
+    }
+
+    pub(crate) fn or_in_tenant(self, tenant_id: Option<&'a str>) -> Self {
+        Self { tenant_id, ..self }
     }
 
     /// Without what the innermost scope has under these names.
@@ -55,7 +61,27 @@ impl<'a> ScopeVariables<'a> {
 
 impl Variables for ScopeVariables<'_> {
     fn get(&self, name: &str) -> Option<Value> {
-        Value::from_msgpack_shared(self.stored(name)?).ok()
+        let tenant_id = || match self.scopes.last() {
+            Some(root) => self.state.element_instances.read(root, |it| it.record.tenant_id.clone()),
+            None => self.tenant_id.map(str::to_owned),
+        };
+        match self.stored(name) {
+            Some(bytes) => Value::from_msgpack_shared(bytes).ok(),
+            None => self.state.cluster_value(name, tenant_id),
+        }
+    }
+}
+
+/// Where an expression is evaluated. A start event has no scope, but it has a tenant.
+#[derive(Clone, Copy)]
+pub(crate) struct Site<'a> {
+    pub(crate) scope_key: Key,
+    pub(crate) tenant_id: Option<&'a str>,
+}
+
+impl From<Key> for Site<'_> {
+    fn from(scope_key: Key) -> Self {
+        Self { scope_key, tenant_id: None }
     }
 }
 
@@ -166,16 +192,16 @@ impl Context<'_> {
         expression: &'a Expression,
         scope_key: Key,
     ) -> Outcome<Evaluated<'a>> {
-        self.evaluate_with_warnings_at(expression, scope_key, self.now_ms)
+        self.evaluate_with_warnings_at(expression, scope_key.into(), self.now_ms)
     }
 
     fn evaluate_with_warnings_at<'a>(
         &self,
         expression: &'a Expression,
-        scope_key: Key,
+        Site { scope_key, tenant_id }: Site<'_>,
         now_ms: i64,
     ) -> Outcome<Evaluated<'a>> {
-        let variables = ScopeVariables::new(&self.state, scope_key);
+        let variables = ScopeVariables::new(&self.state, scope_key).or_in_tenant(tenant_id);
         let environment = self.environment().at(now_ms);
         let Evaluation { value, warnings } =
             evaluate(expression, &variables, &environment, ErrorType::ExtractValueError)?;
@@ -370,14 +396,14 @@ impl Context<'_> {
     pub(crate) fn evaluate_temporal_text(
         &self,
         value: &ModelValue,
-        scope_key: Key,
+        site: Site<'_>,
         now_ms: i64,
     ) -> Outcome<String> {
         let expression = match value {
             ModelValue::Static(text) => return Ok(text.to_string()),
             ModelValue::Expression(expression) => expression,
         };
-        let evaluated = self.evaluate_with_warnings_at(expression, scope_key, now_ms)?;
+        let evaluated = self.evaluate_with_warnings_at(expression, site, now_ms)?;
         match &evaluated.value {
             Value::String(text) => Ok(text.to_string()),
             Value::Date(_)
@@ -392,7 +418,7 @@ impl Context<'_> {
 
     /// A due date of a user task, as clients read it.
     pub(crate) fn evaluate_date_text(&self, value: &ModelValue, scope_key: Key) -> Outcome<String> {
-        let text = self.evaluate_temporal_text(value, scope_key, self.now_ms)?;
+        let text = self.evaluate_temporal_text(value, scope_key.into(), self.now_ms)?;
         skep_bpmn::timer::Date::text_for_clients(&text).map_err(|error| {
             Problem::new(ErrorType::ExtractValueError, error.to_string()).at_scope(scope_key)
         })

@@ -52,6 +52,7 @@ fn refusal(value: &BatchOperationRecord) -> Option<String> {
         BatchOperationType::ModifyProcessInstance => value.modification.is_none(),
         BatchOperationType::UpdateJob => value.job.is_none(),
         BatchOperationType::CancelProcessInstance
+        | BatchOperationType::DeleteDecisionInstance
         | BatchOperationType::DeleteProcessInstance
         | BatchOperationType::SuspendProcessInstance
         | BatchOperationType::ResumeProcessInstance
@@ -97,6 +98,7 @@ pub(super) fn execute(context: &mut Context<'_>, command: &Command) {
     for item in items {
         let refused = match operation.record.batch_operation_type() {
             BatchOperationType::DeleteProcessInstance => still_runs(context, item),
+            BatchOperationType::DeleteDecisionInstance => None,
             BatchOperationType::ResolveIncident => resolve_all(context, &operation.record, item),
             BatchOperationType::ModifyProcessInstance => modify(context, &operation.record, item),
             _ => context.process_inside(&command_for(&operation.record, item)),
@@ -271,6 +273,7 @@ fn command_for(operation: &BatchOperationRecord, item: Key) -> Command {
         BatchOperationType::SuspendProcessInstance => of_instance(ProcessInstanceIntent::Suspend),
         BatchOperationType::ResumeProcessInstance => of_instance(ProcessInstanceIntent::Resume),
         BatchOperationType::CancelProcessInstance
+        | BatchOperationType::DeleteDecisionInstance
         | BatchOperationType::DeleteProcessInstance
         | BatchOperationType::Unspecified => of_instance(ProcessInstanceIntent::Cancel),
     };

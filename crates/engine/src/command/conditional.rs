@@ -31,7 +31,7 @@ pub(super) fn evaluate(
         );
         return context.reject(command, RejectionType::NotFound, reason);
     }
-    let Some(seen) = read(&value.variables).map(Document) else {
+    let Some(given) = read(&value.variables) else {
         let reason = "Expected the variables to be a valid document, but they are corrupt";
         return context.reject(command, RejectionType::InvalidArgument, reason);
     };
@@ -46,6 +46,8 @@ pub(super) fn evaluate(
             continue;
         };
         let Some(EventDefinition::Conditional(event)) = element.kind.event() else { continue };
+        let seen =
+            Document { variables: &given, state: &context.state, tenant_id: &value.tenant_id };
         // One that knows nothing of these variables does not hold.
         if context.evaluate_boolean_over(&event.condition, &seen, NO_KEY) == Ok(true) {
             starts.push((definition, start));

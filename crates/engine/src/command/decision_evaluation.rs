@@ -9,14 +9,20 @@ use skep_protocol::{
 };
 
 use crate::context::Context;
-use crate::state::TenantName;
+use crate::state::{State, TenantName};
 
-/// Variables of a command.
-pub(super) struct Document(pub(super) FeelContext);
+/// Variables of a command, over the cluster variables of its tenant.
+pub(super) struct Document<'a> {
+    pub(super) variables: &'a FeelContext,
+    pub(super) state: &'a State,
+    pub(super) tenant_id: &'a str,
+}
 
-impl Variables for Document {
+impl Variables for Document<'_> {
     fn get(&self, name: &str) -> Option<Value> {
-        self.0.get(name)
+        self.variables
+            .get(name)
+            .or_else(|| self.state.cluster_value(name, || Some(self.tenant_id.to_owned())))
     }
 }
 
@@ -33,9 +39,14 @@ pub(super) fn evaluate(
         let reason = "Expected the variables to be a valid document, but they are corrupt";
         return context.reject(command, RejectionType::InvalidArgument, reason);
     };
-    let record = context
-        .decision_graph(&decision)
-        .and_then(|graph| context.evaluate_decision(&graph, &decision, &Document(variables)));
+    let record = context.decision_graph(&decision).and_then(|graph| {
+        let seen = Document {
+            variables: &variables,
+            state: &context.state,
+            tenant_id: &decision.tenant_id,
+        };
+        context.evaluate_decision(&graph, &decision, &seen)
+    });
     let Some(record) = record else {
         let reason = format!(
             "Expected to evaluate version {} of the decision '{}', but its model cannot be read; deploy it again",

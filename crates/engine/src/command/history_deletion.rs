@@ -1,9 +1,9 @@
-//! HISTORY_DELETION DELETE: what is kept of a process instance that has ended is forgotten. State keeps nothing of it;
-//! the record tells those who do.
+//! HISTORY_DELETION DELETE: deletes an ended process instance or a decision evaluation. The state has neither, so the
+//! event is only for the view and exporters.
 
 use skep_protocol::{
-    Command, HistoryDeletionIntent, HistoryDeletionRecord, HistoryType, Key, Payload,
-    RejectionType, key::counter_of,
+    Command, HistoryDeletionIntent, HistoryDeletionRecord, Key, Payload, RejectionType,
+    key::counter_of,
 };
 
 use crate::context::Context;
@@ -21,7 +21,7 @@ pub(super) fn delete(context: &mut Context<'_>, command: &Command, value: &Histo
     }
     let record = HistoryDeletionRecord {
         resource_key: key,
-        resource_type: HistoryType::ProcessInstance as i32,
+        resource_type: value.resource_type,
         // The state has nothing of an ended instance: the gateway found the tenant in its history.
         tenant_id: value.tenant_id.clone(),
     };

@@ -5,6 +5,7 @@ mod batch;
 pub(crate) mod batch_operation;
 mod business_id;
 pub(crate) mod checkpoint;
+mod cluster_variable;
 mod conditional;
 mod creation;
 mod decision_evaluation;
@@ -83,6 +84,9 @@ pub(crate) fn process(context: &mut Context<'_>, command: &Command) {
         }
         Payload::HistoryDeletion(HistoryDeletionIntent::Delete, value) => {
             history_deletion::delete(context, command, value);
+        }
+        Payload::ClusterVariable(intent, value) => {
+            cluster_variable::change(context, command, *intent, value);
         }
         Payload::GlobalListener(intent, value) => {
             global_listener::change(context, command, *intent, value);

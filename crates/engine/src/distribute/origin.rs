@@ -9,9 +9,9 @@ use skep_protocol::{
 };
 
 use crate::command::scale;
-use crate::context::Context;
+use crate::context::{Context, DistributionWaiter};
 use crate::limits::ACKNOWLEDGED_MAX;
-use crate::outcome::Effect;
+use crate::outcome::{Effect, Response};
 use crate::state::State;
 
 /// Begins to distribute a command to other partitions under its own key, which has to be newer than
@@ -48,6 +48,28 @@ pub(crate) fn start(
         context.event(key, event(CommandDistributionIntent::Distributing, pending));
         context.distribute_to(*partition_id);
     }
+}
+
+/// Responds once the other partitions have the distribution, so that the client's next command sees it on each. One that
+/// is unreachable is not waited for, and one that becomes so only briefly, unless the client asked to wait for all.
+pub(crate) fn respond(context: &mut Context<'_>, key: Key, payload: Payload, awaits_all: bool) {
+    let mut on = context.pending_of_others();
+    if !awaits_all {
+        on.retain(|(partition, last)| *last == key && !context.receivers.is_away(*partition));
+    }
+    if on.is_empty() {
+        return context.respond_accepted(key, payload);
+    }
+    let Some(request) = context.request.take() else { return };
+    let position = context.state.meta.last_position;
+    let response = Response::Accepted { key, position, payload: Box::new(payload) };
+    let until_ms = if awaits_all {
+        i64::MAX
+    } else {
+        let partitions: Vec<PartitionId> = on.iter().map(|(partition, _)| *partition).collect();
+        context.now_ms.saturating_add(context.receivers.answer_wait_ms(&partitions))
+    };
+    context.waiting.distributions.push(DistributionWaiter { request, response, on, until_ms });
 }
 
 /// The command that a pending distribution sends.

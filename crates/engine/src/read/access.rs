@@ -9,6 +9,7 @@ use crate::state::State;
 
 pub(super) const READ_INSTANCE: Permission = permission!(ProcessDefinition: ReadProcessInstance);
 pub(super) const READ_TASK: Permission = permission!(ProcessDefinition: ReadUserTask);
+pub(super) const READ_CLUSTER_VARIABLE: Permission = permission!(ClusterVariable: Read);
 const READ_DEFINITION: Permission = permission!(ProcessDefinition: ReadProcessDefinition);
 const CREATE_INSTANCE: Permission = permission!(ProcessDefinition: CreateProcessInstance);
 const READ_RESOURCE: Permission = permission!(Resource: Read);
@@ -20,7 +21,7 @@ pub struct Restricted {
     /// A query that has [`Question::permissions`]; any other is forbidden.
     #[prost(
         oneof = "Question",
-        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17"
+        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18"
     )]
     pub question: Option<Question>,
     /// The caller's rights.
@@ -43,6 +44,7 @@ impl Question {
             Self::Awaited(_) => Some(&[CREATE_INSTANCE, READ_INSTANCE]),
             Self::Form(_) | Self::Resource(_) => Some(&[READ_RESOURCE]),
             Self::StartForm(_) => Some(&[READ_DEFINITION]),
+            Self::ClusterVariables(_) => Some(&[READ_CLUSTER_VARIABLE]),
             Self::GlobalListeners(_) => Some(&[READ_LISTENER]),
             Self::ProcessInstance(_)
             | Self::Variables(_)
@@ -81,6 +83,7 @@ pub(super) fn denial(state: &State, rights: &Rights, progress: &Progress) -> Opt
         | Progress::UserTasks(_)
         | Progress::ProcessInstances(_)
         | Progress::WaitStates(_)
+        | Progress::ClusterVariables(_)
         | Progress::Awaited(..) => None,
         Progress::Form(key) => {
             let form = state.forms.get(key)?;

@@ -31,6 +31,9 @@ pub struct Evaluation {
     /// What random values come from.
     #[prost(uint64, tag = "5")]
     pub random_seed: u64,
+    /// The tenant whose cluster variables it sees if it has no scope.
+    #[prost(string, optional, tag = "6")]
+    pub tenant_id: Option<String>,
 }
 
 /// What an [`Evaluation`] gave.
@@ -53,14 +56,14 @@ pub struct Evaluated {
 /// The variables that came with the request, before those of the scope.
 struct Seen<'a> {
     given: BTreeMap<String, Bytes>,
-    scope: Option<ScopeVariables<'a>>,
+    scope: ScopeVariables<'a>,
 }
 
 impl Variables for Seen<'_> {
     fn get(&self, name: &str) -> Option<Value> {
         match self.given.get(name) {
             Some(value) => Value::from_msgpack_shared(value.clone()).ok(),
-            None => self.scope.as_ref()?.get(name),
+            None => self.scope.get(name),
         }
     }
 }
@@ -84,7 +87,7 @@ pub(super) fn run(state: &State, evaluation: &Evaluation) -> Evaluated {
     };
     let variables = Seen {
         given: document::entries(&evaluation.variables).unwrap_or_default().into_iter().collect(),
-        scope: (scope_key != NO_KEY).then(|| ScopeVariables::new(state, scope_key)),
+        scope: ScopeVariables::new(state, scope_key).or_in_tenant(evaluation.tenant_id.as_deref()),
     };
     let environment =
         Environment { random_seed: evaluation.random_seed, ..Environment::at(evaluation.now_ms) };

@@ -8,6 +8,7 @@ mod access;
 mod awaited;
 mod batch_items;
 mod batch_operations;
+mod cluster_variables;
 mod deployed;
 mod elements;
 mod evaluation;
@@ -37,6 +38,7 @@ pub use access::Restricted;
 pub use awaited::Awaited;
 pub use batch_items::{BatchItem, BatchItemField};
 pub use batch_operations::{BatchOperation, BatchOperationField};
+pub use cluster_variables::{ClusterVariable, ClusterVariableField};
 pub use deployed::StartForm;
 pub use elements::{Element, ElementField};
 pub use evaluation::{Evaluated, Evaluation};
@@ -118,6 +120,9 @@ pub enum Question {
     /// Another query, for a caller who may not read everything. Earlier releases reject this variant; they would ignore a field.
     #[prost(message, tag = "17")]
     Restricted(Box<Restricted>),
+    /// A search of cluster variables.
+    #[prost(message, tag = "18")]
+    ClusterVariables(Search),
 }
 
 /// The answer to a [`Question`], of the same name.
@@ -177,13 +182,16 @@ pub enum Finding {
     /// The caller of a restricted query lacks the permission.
     #[prost(message, tag = "17")]
     Forbidden(()),
+    /// A page of cluster variables.
+    #[prost(message, tag = "18")]
+    ClusterVariables(Page<ClusterVariable>),
 }
 
 #[derive(Clone, PartialEq, Message)]
 struct Asked {
     #[prost(
         oneof = "Question",
-        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 30"
+        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 30"
     )]
     question: Option<Question>,
 }
@@ -192,7 +200,7 @@ struct Asked {
 struct Told {
     #[prost(
         oneof = "Finding",
-        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 30"
+        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 30"
     )]
     finding: Option<Finding>,
 }
@@ -221,6 +229,7 @@ impl Question {
             Self::BatchItems(search) => search.is_known::<BatchItemField>(),
             Self::ProcessInstances(search) => search.is_known::<ProcessInstanceField>(),
             Self::GlobalListeners(search) => search.is_known::<GlobalListenerField>(),
+            Self::ClusterVariables(search) => search.is_known::<ClusterVariableField>(),
             Self::WaitStates(search) => search.is_known::<WaitStateField>(),
             Self::Awaited(_)
             | Self::ProcessInstance(_)
@@ -270,6 +279,7 @@ enum Progress {
     BatchItems(Box<Items>),
     ProcessInstances(Box<Searching<ProcessInstance>>),
     GlobalListeners(Box<Listeners>),
+    ClusterVariables(Box<cluster_variables::Scan>),
     Identity(Box<IdentityQuery>),
     WaitStates(Box<Searching<WaitState>>),
     WaitCounts(Key, Counting),
@@ -306,6 +316,9 @@ impl Reading {
             }
             Question::GlobalListeners(search) => {
                 Progress::GlobalListeners(Box::new(Listeners::new(search)))
+            }
+            Question::ClusterVariables(search) => {
+                Progress::ClusterVariables(Box::new(cluster_variables::Scan::new(search)))
             }
             Question::Identity(query) => Progress::Identity(query),
             Question::WaitStates(search) => Progress::WaitStates(Box::new(Searching::new(search))),
@@ -368,6 +381,7 @@ impl Engine {
             Progress::GlobalListeners(listeners) => {
                 listeners.advance(lookup).map(Finding::GlobalListeners)
             }
+            Progress::ClusterVariables(scan) => scan.advance(lookup).map(Finding::ClusterVariables),
             Progress::Identity(query) => Some(Finding::Identity(identity::page(state, query))),
             Progress::WaitStates(searching) => searching.advance(lookup).map(Finding::WaitStates),
             Progress::WaitCounts(_, counting) => counting.advance(lookup).map(Finding::WaitCounts),

@@ -4,6 +4,7 @@
 //! checkpoints and snapshots: they are never reused.
 
 mod backing;
+mod cluster_variables;
 mod compensations;
 mod conditions;
 mod counts;
@@ -31,15 +32,17 @@ use std::sync::Arc;
 use bytes::Bytes;
 use prost::Message;
 use skep_protocol::{
-    CommandDistributionRecord, CompensationSubscriptionRecord, ConditionalSubscriptionRecord,
-    DecisionRecord, DecisionRequirementsRecord, DeployedResourceRecord, FormRecord,
-    GlobalListenerRecord, IdentityKey, IdentityRecord, IncidentRecord, Key, MessageRecord,
-    MessageStartEventSubscriptionRecord, NO_KEY, PartitionId, ProcessEventRecord,
-    ProcessInstanceBatchRecord, ProcessMessageSubscriptionRecord, ProcessRecord, ReaderRecord,
-    SignalSubscriptionRecord, TimerRecord, key::counter_of, key::partition_of,
+    ClusterVariableRecord, CommandDistributionRecord, CompensationSubscriptionRecord,
+    ConditionalSubscriptionRecord, DecisionRecord, DecisionRequirementsRecord,
+    DeployedResourceRecord, FormRecord, GlobalListenerRecord, IdentityKey, IdentityRecord,
+    IncidentRecord, Key, MessageRecord, MessageStartEventSubscriptionRecord, NO_KEY, PartitionId,
+    ProcessEventRecord, ProcessInstanceBatchRecord, ProcessMessageSubscriptionRecord,
+    ProcessRecord, ReaderRecord, SignalSubscriptionRecord, TimerRecord, key::counter_of,
+    key::partition_of,
 };
 
 pub use backing::{Backing, BackingError, Checkpoint, NoBacking};
+pub(crate) use cluster_variables::{CLUSTER_VARIABLES_ROOT, is_cluster_variables};
 pub(crate) use compensations::Compensations;
 pub(crate) use counts::Count;
 pub use digest::{DIGEST_VERSION, StateDigest};
@@ -78,6 +81,7 @@ macro_rules! tables {
             /// How many incidents there are. Derived, never stored.
             pub(crate) incident_counts: IncidentCounts,
             incident_counts_undo: IncidentCounts,
+            cluster_variable_cache: RefCell<cluster_variables::Cache>,
             counts: RefCell<counts::Counts>,
             compensation_indexes: RefCell<compensations::Indexes>,
             condition_indexes: RefCell<conditions::Indexes>,
@@ -98,6 +102,7 @@ macro_rules! tables {
                     meta,
                     job_heads: JobHeads::default(),
                     jobs_by_process: RefCell::default(),
+                    cluster_variable_cache: RefCell::default(),
                     counts: RefCell::default(),
                     lanes: RefCell::default(),
                     compensation_indexes: RefCell::default(),
@@ -130,6 +135,7 @@ macro_rules! tables {
             fn forget_derived(&mut self) {
                 self.job_heads.forget();
                 self.jobs_by_process.take();
+                self.cluster_variable_cache.take();
                 self.counts.take();
                 self.lanes.take();
                 self.compensation_indexes.take();
@@ -366,6 +372,8 @@ tables! {
     79 identity_changes: u64 => IdentityChange,
     /// One row after the first change of `identities`.
     80 identity_summary: u8 => IdentitySummary,
+    /// (tenant, name); the tenant of a global variable is empty.
+    81 cluster_variables: (String, String) => ClusterVariableRecord,
     /// One row after the first purge. Not in the meta bytes: an earlier release would drop it there.
     90 last_purge: u8 => LastPurge,
 }

@@ -8,6 +8,7 @@ use skep_bpmn::timer::{self, Cycle, Fired, Schedule, TimerError};
 use skep_protocol::{ErrorType, Key, NO_KEY, Payload, TimerIntent, TimerRecord};
 
 use super::Place;
+use crate::behavior::expression::Site;
 use crate::context::Context;
 use crate::element::Current;
 use crate::problem::{Outcome, Problem};
@@ -56,7 +57,7 @@ impl Context<'_> {
         place: &Place<'_>,
     ) -> Outcome<Option<Wait>> {
         let element_id = place.element.id.to_string();
-        let firing = self.first_firing(timer, place.scope_key)?;
+        let firing = self.first_firing(timer, place.scope_key.into())?;
         Ok(firing.map(|firing| Wait { element_id, firing }))
     }
 
@@ -103,12 +104,12 @@ impl Context<'_> {
     pub(crate) fn first_firing(
         &self,
         event: &TimerEvent,
-        scope_key: Key,
+        site: Site<'_>,
     ) -> Outcome<Option<Firing>> {
         let zone = TimeZone::UTC;
         let once =
             |due_date_ms| Some(Firing { due_date_ms, repetitions: 1, counted_from_ms: None });
-        let text = self.evaluate_temporal_text(&event.value, scope_key, self.now_ms)?;
+        let text = self.evaluate_temporal_text(&event.value, site, self.now_ms)?;
         match event.kind {
             TimerKind::Date => timer::parse_date(&text).map(once),
             TimerKind::Duration => timer::parse_duration_due(&text, self.now_ms, &zone).map(once),
@@ -122,7 +123,7 @@ impl Context<'_> {
                 })
             }),
         }
-        .map_err(|error| problem(&error, scope_key))
+        .map_err(|error| problem(&error, site.scope_key))
     }
 
     /// When a cycle fires again after `timer`; the expression is evaluated anew. What was missed
@@ -130,15 +131,15 @@ impl Context<'_> {
     fn next_firing(
         &self,
         event: &TimerEvent,
-        scope_key: Key,
+        site: Site<'_>,
         timer: &TimerRecord,
     ) -> Outcome<Option<Firing>> {
         if event.kind != TimerKind::Cycle || !(timer.repetitions == -1 || timer.repetitions > 1) {
             return Ok(None);
         }
-        let cycle = self.cycle_at(event, scope_key, self.now_ms)?;
+        let cycle = self.cycle_at(event, site, self.now_ms)?;
         let mut fired = fired(timer);
-        if self.is_interval_of_now(event, scope_key, &cycle, fired.due_ms) {
+        if self.is_interval_of_now(event, site, &cycle, fired.due_ms) {
             fired = Fired { due_ms: self.now_ms, counted_from_ms: self.now_ms };
         }
         let zone = TimeZone::UTC;
@@ -149,9 +150,9 @@ impl Context<'_> {
     }
 
     /// The cycle that an event has at a time.
-    fn cycle_at(&self, event: &TimerEvent, scope_key: Key, now_ms: i64) -> Outcome<Cycle> {
-        let text = self.evaluate_temporal_text(&event.value, scope_key, now_ms)?;
-        Cycle::parse(&text).map_err(|error| problem(&error, scope_key))
+    fn cycle_at(&self, event: &TimerEvent, site: Site<'_>, now_ms: i64) -> Outcome<Cycle> {
+        let text = self.evaluate_temporal_text(&event.value, site, now_ms)?;
+        Cycle::parse(&text).map_err(|error| problem(&error, site.scope_key))
     }
 
     /// Whether the interval of a cycle is computed from `now()`, as "until the tenth of the month": then
@@ -159,7 +160,7 @@ impl Context<'_> {
     fn is_interval_of_now(
         &self,
         event: &TimerEvent,
-        scope_key: Key,
+        site: Site<'_>,
         cycle: &Cycle,
         due_ms: i64,
     ) -> bool {
@@ -167,7 +168,7 @@ impl Context<'_> {
         if matches!(event.value, ModelValue::Static(_)) || due_ms == self.now_ms {
             return false;
         }
-        match self.cycle_at(event, scope_key, due_ms).map(|cycle| cycle.schedule) {
+        match self.cycle_at(event, site, due_ms).map(|cycle| cycle.schedule) {
             Ok(Schedule::Every { interval: other, .. }) => other != *interval,
             _ => true,
         }
@@ -181,14 +182,15 @@ impl Context<'_> {
         };
         let Some(event) = timer_event(element) else { return Ok(()) };
         let scope_key = fired.element_instance_key;
+        let site = Site { scope_key, tenant_id: Some(&fired.tenant_id) };
         let firing = match (fired.incident_key, fired.repetitions) {
-            (NO_KEY, _) => self.next_firing(event, scope_key, fired),
-            (_, NOT_BEGUN) => self.first_firing(event, scope_key),
+            (NO_KEY, _) => self.next_firing(event, site, fired),
+            (_, NOT_BEGUN) => self.first_firing(event, site),
             // Its last time failed.
             (_, 1) => self
-                .first_firing(event, scope_key)
+                .first_firing(event, site)
                 .map(|firing| firing.map(|firing| Firing { repetitions: 1, ..firing })),
-            _ => self.next_firing(event, scope_key, fired),
+            _ => self.next_firing(event, site, fired),
         };
         let firing = firing.map_err(|problem| {
             problem.retry_with(Step::RepeatTimer {

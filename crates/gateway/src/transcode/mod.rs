@@ -17,6 +17,17 @@ pub use write::{append_json, append_json_string, msgpack_to_json};
 /// An empty MessagePack map.
 pub const EMPTY_DOCUMENT: &[u8] = skep_feel::msgpack::EMPTY_MAP;
 
+/// Transcodes one valid JSON value, with the limits of a variable.
+pub(crate) fn value_to_msgpack(json: &str) -> Result<bytes::Bytes, TranscodeError> {
+    /// The head of a map with one entry, and its key.
+    const PREFIX: &[u8] = b"\x81\xa5value";
+    let document = bytes::Bytes::from(document_to_msgpack(&format!(r#"{{"value":{json}}}"#))?);
+    let value = document
+        .strip_prefix(PREFIX)
+        .ok_or_else(|| TranscodeError("expected one JSON value".to_owned()))?;
+    Ok(document.slice_ref(value))
+}
+
 /// Why a text or document cannot be transcoded. The message is meant for the client.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]

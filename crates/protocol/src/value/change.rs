@@ -161,6 +161,14 @@ pub struct HistoryDeletionRecord {
     pub tenant_id: String,
 }
 
+impl HistoryDeletionRecord {
+    /// Whether its key is that of a decision evaluation.
+    #[must_use]
+    pub fn is_of_decision(&self) -> bool {
+        self.resource_type() == HistoryType::DecisionInstance
+    }
+}
+
 /// What is done to many process instances; names and numbers are those of the contract.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, prost::Enumeration)]
 #[repr(i32)]
@@ -172,6 +180,7 @@ pub enum BatchOperationType {
     MigrateProcessInstance = 5,
     ModifyProcessInstance = 6,
     ResolveIncident = 7,
+    DeleteDecisionInstance = 9,
     UpdateJob = 10,
     // The contract has no numbers for these.
     SuspendProcessInstance = 11,
@@ -189,6 +198,7 @@ impl BatchOperationType {
             Self::MigrateProcessInstance => "MIGRATE_PROCESS_INSTANCE",
             Self::ModifyProcessInstance => "MODIFY_PROCESS_INSTANCE",
             Self::ResolveIncident => "RESOLVE_INCIDENT",
+            Self::DeleteDecisionInstance => "DELETE_DECISION_INSTANCE",
             Self::UpdateJob => "UPDATE_JOB",
             Self::SuspendProcessInstance => "SUSPEND_PROCESS_INSTANCE",
             Self::ResumeProcessInstance => "RESUME_PROCESS_INSTANCE",

@@ -65,9 +65,9 @@ pub const BATCH_ITEMS: Entity = Entity {
     has_alternatives: false,
 };
 
-/// An item is a process instance, or an incident or a job of one.
+/// An item is a process instance, or an incident or a job of one. A deleted decision evaluation (type 9) has none.
 const PROCESS_INSTANCE: &str = "coalesce((SELECT instance FROM incident WHERE key = t.item), \
-                                (SELECT instance FROM job WHERE key = t.item), t.item)";
+                                (SELECT instance FROM job WHERE key = t.item), iif(b.kind = 9, NULL, t.item))";
 
 const STATES: &[&str] = &["ACTIVE", "COMPLETED", "SKIPPED", "CANCELED", "FAILED"];
 

@@ -1,4 +1,4 @@
-//! Process instances that somebody deletes, one by one or by an operation on many.
+//! Deletions of process instances and decision evaluations, by a command or by a batch operation.
 
 use skep_protocol::{
     BatchOperationExecutionIntent, BatchOperationType, HistoryDeletionIntent, HistoryType, Key,
@@ -8,16 +8,26 @@ use skep_protocol::{
 use crate::batch::Batch;
 
 pub(super) fn fold(batch: &mut Batch, key: Key, payload: &Payload) {
-    if let Payload::HistoryDeletion(HistoryDeletionIntent::Deleted, value) = payload
-        && value.resource_type == HistoryType::ProcessInstance as i32
-    {
-        batch.deleted.insert(key);
-    }
-    if let Payload::BatchOperationExecution(BatchOperationExecutionIntent::Executed, value) = payload
-        && value.batch_operation_type() == BatchOperationType::DeleteProcessInstance
-        // One that is refused has a reason.
-        && value.error_message.is_empty()
-    {
-        batch.deleted.extend(&value.item_keys);
+    match payload {
+        Payload::HistoryDeletion(HistoryDeletionIntent::Deleted, value) => {
+            match value.resource_type.try_into() {
+                Ok(HistoryType::ProcessInstance) => _ = batch.deleted.insert(key),
+                Ok(HistoryType::DecisionInstance) => batch.deleted_evaluations.push(key),
+                _ => {}
+            }
+        }
+        // A rejected item has an error message.
+        Payload::BatchOperationExecution(BatchOperationExecutionIntent::Executed, value)
+            if value.error_message.is_empty() =>
+        {
+            match value.batch_operation_type() {
+                BatchOperationType::DeleteProcessInstance => batch.deleted.extend(&value.item_keys),
+                BatchOperationType::DeleteDecisionInstance => {
+                    batch.deleted_evaluations.extend(&value.item_keys)
+                }
+                _ => {}
+            }
+        }
+        _ => {}
     }
 }

@@ -114,6 +114,7 @@ pub(crate) fn fold(batch: &mut Batch, record: &Record) {
         | Payload::ConditionalSubscription(..)
         | Payload::ConditionalEvaluation(..)
         | Payload::GlobalListener(..)
+        | Payload::ClusterVariable(..)
         | skep_protocol::identity_payload!()
         | Payload::IdentitySetup(..)
         | Payload::Scale(..)

@@ -16,9 +16,8 @@ use skep_protocol::{
     ResourceIntent, ResourceRecord,
 };
 
-use crate::context::{Context, DistributionWaiter};
+use crate::context::Context;
 use crate::distribute;
-use crate::outcome::Response;
 
 use refusal::Refusal;
 use resources::Resources;
@@ -66,7 +65,7 @@ pub(super) fn create(context: &mut Context<'_>, command: &Command, value: &Deplo
             &others,
         );
     }
-    answer(context, deployment_key, payload, value.awaits_all_partitions);
+    distribute::respond(context, deployment_key, payload, value.awaits_all_partitions);
 }
 
 /// What was read to check it is what runs: nobody has to read it again.
@@ -82,29 +81,6 @@ fn keep_new(context: &mut Context<'_>, resources: Resources<'_>, record: &Deploy
     for (file, processes) in files {
         context.definitions.keep_deployed(&file.content, processes);
     }
-}
-
-/// Answers when other partitions have the deployment, so that a create right after it finds the
-/// process on each. One that is away is not waited for, and one that becomes so only shortly; unless
-/// the client asked to wait for all, however long that takes.
-fn answer(context: &mut Context<'_>, key: Key, payload: Payload, awaits_all: bool) {
-    let mut on = context.pending_of_others();
-    if !awaits_all {
-        on.retain(|(partition, last)| *last == key && !context.receivers.is_away(*partition));
-    }
-    if on.is_empty() {
-        return context.respond_accepted(key, payload);
-    }
-    let Some(request) = context.request.take() else { return };
-    let position = context.state.meta.last_position;
-    let response = Response::Accepted { key, position, payload: Box::new(payload) };
-    let until_ms = if awaits_all {
-        i64::MAX
-    } else {
-        let partitions: Vec<PartitionId> = on.iter().map(|(partition, _)| *partition).collect();
-        context.now_ms.saturating_add(context.receivers.answer_wait_ms(&partitions))
-    };
-    context.waiting.distributions.push(DistributionWaiter { request, response, on, until_ms });
 }
 
 /// Whether a deployment has nothing that is new.

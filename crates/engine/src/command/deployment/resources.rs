@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use skep_bpmn::model::Value as ModelValue;
 use skep_bpmn::{Process, Violation};
 use skep_feel::Value;
 use skep_protocol::limits::NAME_BYTES_MAX;
@@ -13,6 +14,7 @@ use super::start_events::start_timers;
 use crate::context::Context;
 use crate::limits::{DEPLOYMENT_WARNINGS_BYTES_MAX, OUTCOME_BYTES_MAX};
 use crate::parsed::text_of;
+use crate::state::CLUSTER_VARIABLES_ROOT;
 
 /// What the files of a deployment define, in their order.
 pub(super) struct Resources<'a> {
@@ -226,7 +228,15 @@ fn read_processes<'a>(
             text,
         };
         for (element, timer) in start_timers(process) {
-            context.first_firing(timer, NO_KEY).map_err(|problem| at(element, problem.message))?;
+            // A cluster variable may be created later. Until then the start event has an incident.
+            if let ModelValue::Expression(expression) = &timer.value
+                && expression.variables().iter().any(|name| &**name == CLUSTER_VARIABLES_ROOT)
+            {
+                continue;
+            }
+            context
+                .first_firing(timer, NO_KEY.into())
+                .map_err(|problem| at(element, problem.message))?;
         }
         if let Some(construct) = &process.newer_construct
             && let Some(text) = Feature::v2(construct.name).unavailable_at(context.feature_level)

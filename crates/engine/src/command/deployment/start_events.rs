@@ -10,6 +10,7 @@ use skep_protocol::{
 };
 
 use super::DEPLOYMENT_PARTITION;
+use crate::behavior::expression::Site;
 use crate::command::conditional;
 use crate::context::Context;
 use crate::definitions::Definition;
@@ -130,7 +131,8 @@ pub(in crate::command) fn open_start_events(context: &mut Context<'_>, definitio
             tenant_id: definition.tenant_id.clone(),
             ..TimerRecord::default()
         };
-        match context.first_firing(event, NO_KEY) {
+        let site = Site { scope_key: NO_KEY, tenant_id: Some(&definition.tenant_id) };
+        match context.first_firing(event, site) {
             Ok(Some(firing)) => context.create_timer(TimerRecord {
                 due_date_ms: firing.due_date_ms,
                 repetitions: firing.repetitions,

@@ -8,10 +8,10 @@
 use std::ops::ControlFlow;
 
 use skep_protocol::{
-    Command, DecisionMetadata, DecisionRequirementsMetadata, DecisionRequirementsRecord,
-    DeploymentIntent, DeploymentRecord, FormMetadata, GlobalListenerIntent, Key, NO_KEY,
-    PartitionId, Payload, ProcessMetadata, ProcessRecord, RejectionType, ResourceMetadata,
-    ResourceRecord, ScaleIntent, ScaleRecord,
+    ClusterVariableIntent, Command, DecisionMetadata, DecisionRequirementsMetadata,
+    DecisionRequirementsRecord, DeploymentIntent, DeploymentRecord, FormMetadata,
+    GlobalListenerIntent, Key, NO_KEY, PartitionId, Payload, ProcessMetadata, ProcessRecord,
+    RejectionType, ResourceMetadata, ResourceRecord, ScaleIntent, ScaleRecord,
 };
 
 use crate::context::Context;
@@ -34,7 +34,7 @@ pub(super) fn go_on(context: &mut Context<'_>, command: &Command, partition_id: 
         }
         let Some((deployment, last)) = next_deployment(context, row.definitions_up_to) else {
             row.last_distribution_key =
-                send_listeners(context, partition_id).unwrap_or(row.last_distribution_key);
+                send_globals(context, partition_id).unwrap_or(row.last_distribution_key);
             row.complete = true;
             break;
         };
@@ -64,17 +64,20 @@ pub(super) fn go_on(context: &mut Context<'_>, command: &Command, partition_id: 
     }
 }
 
-/// The task listeners of all processes follow when all definitions are on their way: the key of the last one.
-fn send_listeners(context: &mut Context<'_>, partition_id: PartitionId) -> Option<Key> {
-    let mut listeners = Vec::new();
+/// Global task listeners and cluster variables follow the definitions. Returns the key of the last distribution.
+fn send_globals(context: &mut Context<'_>, partition_id: PartitionId) -> Option<Key> {
+    let mut payloads = Vec::new();
     context.state.global_listeners.scan(&String::new(), None, &mut |_, listener| {
-        listeners.push(listener.clone());
+        payloads.push(Payload::GlobalListener(GlobalListenerIntent::Update, listener.clone()));
+        ControlFlow::Continue(())
+    });
+    context.state.cluster_variables.scan(&Default::default(), None, &mut |_, variable| {
+        payloads.push(Payload::ClusterVariable(ClusterVariableIntent::Update, variable.clone()));
         ControlFlow::Continue(())
     });
     let mut last = None;
-    for listener in listeners {
+    for payload in payloads {
         let key = context.next_key();
-        let payload = Payload::GlobalListener(GlobalListenerIntent::Update, listener);
         distribute::start(context, key, &payload, &[partition_id]);
         last = Some(key);
     }

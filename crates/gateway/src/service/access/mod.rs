@@ -90,6 +90,16 @@ impl Call {
         self
     }
 
+    /// Sets the tenant whose settings the request is about. Like the tenant itself, they can be prepared while
+    /// multi-tenancy is off.
+    pub(crate) fn for_tenant_settings(self, tenant_id: &str) -> Self {
+        if self.gateway.policy().has_tenants {
+            self.for_tenants([tenant_id.to_owned()])
+        } else {
+            self
+        }
+    }
+
     /// Authorizes the call, runs `request` in its scope, and records latency and errors.
     pub(crate) async fn run<T, F: Future<Output = Result<T, GatewayError>>>(
         self,

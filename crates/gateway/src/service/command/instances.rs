@@ -200,7 +200,7 @@ impl Scope {
 }
 
 /// The tenant of a row of the view, unless it is the default one.
-fn tenant_of_row(json: &str) -> Option<String> {
+pub(super) fn tenant_of_row(json: &str) -> Option<String> {
     let row: serde_json::Value = serde_json::from_str(json).ok()?;
     row.get("tenantId")?
         .as_str()

@@ -27,6 +27,10 @@ fn permissions(kind: BatchOperationType) -> (Permission, Permission) {
             permission!(Batch: CreateBatchOperationDeleteProcessInstance),
             permission!(ProcessDefinition: DeleteProcessInstance),
         ),
+        BatchOperationType::DeleteDecisionInstance => (
+            permission!(Batch: CreateBatchOperationDeleteDecisionInstance),
+            permission!(DecisionDefinition: DeleteDecisionInstance),
+        ),
         BatchOperationType::ModifyProcessInstance => (
             permission!(Batch: CreateBatchOperationModifyProcessInstance),
             permission!(ProcessDefinition: ModifyProcessInstance),
@@ -57,13 +61,19 @@ impl Scope {
         if self.ids(permission!(Batch: Create)) != Ids::All && self.ids(of_kind) != Ids::All {
             return Err(forbidden(of_kind));
         }
-        let processes = match (self.ids(of_item), self.ids(READ)) {
+        let read = match kind {
+            BatchOperationType::DeleteDecisionInstance => {
+                permission!(DecisionDefinition: ReadDecisionInstance)
+            }
+            _ => READ,
+        };
+        let definitions = match (self.ids(of_item), self.ids(read)) {
             (Ids::None, _) => return Err(forbidden(of_item)),
-            (_, Ids::None) => return Err(forbidden(READ)),
+            (_, Ids::None) => return Err(forbidden(read)),
             (Ids::All, ids) | (ids, Ids::All) => ids,
             (Ids::Only(one), Ids::Only(other)) => one.intersection(&other).cloned().collect(),
         };
-        Ok(self.with_permission(READ, processes))
+        Ok(self.with_permission(read, definitions))
     }
 
     /// Checks the right to migrate to a process definition, and returns its tenant; `None` if the caller is unrestricted.

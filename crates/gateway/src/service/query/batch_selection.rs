@@ -30,6 +30,7 @@ impl Scope {
         };
         let given: Vec<_> = fields.iter().filter(|(_, value)| is_set(value)).collect();
         let in_tenant = ViewSearch::of_filter(entity, &json!({"tenantId": tenant}))?;
+        let is_of_decisions = kind == BatchOperationType::DeleteDecisionInstance;
         let mut incidents = Vec::new();
         let cause = fields.get("incidentCauseHashCode").filter(|it| is_set(it));
         if let Some(cause) = cause.filter(|_| kind == BatchOperationType::ResolveIncident) {
@@ -50,7 +51,8 @@ impl Scope {
                     && let Some(keys) = explicit_keys(condition) =>
             {
                 let keys = keys.into_iter().map(key_of).collect::<Result<Vec<_>, _>>()?;
-                if scope.restriction(entity.access).is_none() {
+                // The engine cannot tell whether a key is that of an evaluation.
+                if scope.restriction(entity.access).is_none() && !is_of_decisions {
                     return Ok(keys);
                 }
                 // The engine also takes the key of an incident here.
@@ -69,7 +71,7 @@ impl Scope {
             items = scope.resolvable(items).await?;
             items.extend(incidents);
         }
-        Ok(items)
+        if is_of_decisions { scope.deletable_evaluations(items).await } else { Ok(items) }
     }
 
     /// The open incidents of these instances whose `causeHashCode` meets a condition.
@@ -97,6 +99,9 @@ fn eligible(kind: BatchOperationType) -> (&'static Entity, &'static str, Value) 
         }
         BatchOperationType::ResumeProcessInstance => json!({"state": "SUSPENDED"}),
         BatchOperationType::ResolveIncident => json!({"state": "ACTIVE", "hasIncident": true}),
+        BatchOperationType::DeleteDecisionInstance => {
+            return (&entity::DECISION_INSTANCES, "decisionEvaluationKey", json!({}));
+        }
         BatchOperationType::UpdateJob => {
             return (&entity::JOBS, "jobKey", json!({"endTime": {"$exists": false}}));
         }

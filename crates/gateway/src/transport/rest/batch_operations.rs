@@ -124,6 +124,7 @@ macro_rules! of_selection {
 of_selection! {
     cancel_instances CancelProcessInstance,
     delete_instances DeleteProcessInstance,
+    delete_decision_instances DeleteDecisionInstance,
     suspend_instances SuspendProcessInstance,
     resume_instances ResumeProcessInstance,
 }

@@ -1,5 +1,6 @@
 //! The evaluation of decisions.
 
+use http::StatusCode;
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::value::RawValue;
@@ -11,7 +12,9 @@ use crate::error::{ErrorKind, GatewayError};
 use crate::json::Json;
 use crate::service::command::{Evaluated, value_out};
 use crate::service::{Call, Operation};
-use crate::transport::http::{Body, KeyText, Object, document};
+use crate::transport::http::{
+    Body, KeyText, Object, OnlyReference, OptionalBody, PathKey, document,
+};
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
@@ -89,4 +92,17 @@ fn evaluated_decision(
     json.key("decisionDefinitionKey", decision.decision_key);
     json.string("decisionEvaluationInstanceKey", instance_key);
     Ok(json.end())
+}
+
+pub(super) async fn delete_instance(
+    call: Call,
+    PathKey(key): PathKey,
+    OptionalBody(request): OptionalBody<Option<OnlyReference>>,
+) -> Result<StatusCode, GatewayError> {
+    let reference = request.unwrap_or_default().operation_reference.0;
+    call.run(Operation::DeleteDecisionInstance, async |scope| {
+        scope.delete_decision_evaluation(key, reference).await
+    })
+    .await?;
+    Ok(StatusCode::NO_CONTENT)
 }

@@ -24,7 +24,7 @@ pub(super) async fn evaluate(
     call: Call,
     Body(request): Body<Evaluation>,
 ) -> Result<Json, GatewayError> {
-    // An expression reads nothing of a tenant but its scope, which has its own check.
+    // Without a tenant it reads global cluster variables, and its scope, which has its own check.
     let call = match request.tenant_id {
         Some(tenant_id) => call.for_tenants([tenant_id]),
         None => call,

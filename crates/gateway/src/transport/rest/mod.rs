@@ -7,6 +7,7 @@ mod ad_hoc;
 mod analytics;
 mod batch_operations;
 mod cluster;
+mod cluster_variables;
 mod conditionals;
 mod csv;
 mod csv_variables;

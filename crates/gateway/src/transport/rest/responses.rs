@@ -261,3 +261,9 @@ pub(super) const LISTENER: Schema = Named("GlobalTaskListener", &Object(&[
     ("id", Text), ("type", Text), ("eventTypes", List(&Text)), ("retries", Integer), ("afterNonGlobal", Boolean),
     ("priority", Integer), ("source", Text),
 ]));
+
+#[rustfmt::skip]
+pub(super) const CLUSTER_VARIABLE: Schema = Named("ClusterVariable", &Object(&[
+    ("name", Text), ("value", Text), ("scope", Choice(skep_protocol::ClusterVariableRecord::SCOPES)),
+    ("tenantId", Nullable(&Text)), ("kind", Text), ("metadata", Map(&Any)), ("isTruncated", Optional(&Boolean)),
+]));

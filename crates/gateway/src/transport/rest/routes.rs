@@ -1,14 +1,15 @@
 //! Every route of the REST API. The router and the OpenAPI document are both built from this table.
 
-use skep_broker::read::{GlobalListener, WaitState};
+use skep_broker::read::{ClusterVariable, GlobalListener, WaitState};
 use skep_view::{Values, entity};
 
 use super::search::{listing, lookup, search, xml};
 use super::statistics::report;
 use super::{
-    ad_hoc, analytics, batch_operations as batches, cluster, conditionals, decisions, expression,
-    forms, global_listeners as listeners, identity, incidents, instances, jobs, messages,
-    modification, resources, responses, search, statistics, unimplemented, user_tasks,
+    ad_hoc, analytics, batch_operations as batches, cluster, cluster_variables as globals,
+    conditionals, decisions, expression, forms, global_listeners as listeners, identity, incidents,
+    instances, jobs, messages, modification, resources, responses, search, statistics,
+    unimplemented, user_tasks,
 };
 use crate::service::Operation as Op;
 use crate::service::command::WAIT_FOR;
@@ -33,6 +34,7 @@ pub(crate) fn routes() -> Vec<Route> {
         ("Decisions and expressions", decisions()),
         ("Batch operations", batches()),
         ("Global task listeners", listeners()),
+        ("Cluster variables", cluster_variables()),
         ("Version 1", version_1()),
         ("Not implemented", unimplemented::routes()),
     ]);
@@ -265,6 +267,8 @@ fn decisions() -> Vec<Route> {
         route("GET /v2/decision-instances/{decisionEvaluationInstanceKey}",
             "Get an evaluated decision with its inputs and rules", search::decision_instance)
             .returns(Schema::Row(&entity::DECISION_INSTANCES, Values::Alone)),
+        route("POST /v2/decision-instances/{decisionEvaluationKey}/deletion", "Delete an evaluation from the history",
+            decisions::delete_instance),
     ]
 }
 
@@ -284,6 +288,8 @@ fn batches() -> Vec<Route> {
     on_instances.into_iter().chain([
         route("POST /v2/process-instances/{processInstanceKey}/incident-resolution",
             "Resolve all incidents of an instance", batches::resolve_incidents_of).returns(responses::CREATED_BATCH),
+        route("POST /v2/decision-instances/deletion", "Delete the evaluations of matching decision instances",
+            batches::delete_decision_instances).selects(&entity::DECISION_INSTANCES).returns(responses::CREATED_BATCH),
         route("POST /v2/jobs/batch-update", "Update matching jobs", batches::update_jobs)
             .selects(&entity::JOBS).returns(responses::CREATED_BATCH),
         route("POST /v2/batch-operations/search", "Search batch operations", search::batch_operations)
@@ -307,6 +313,25 @@ fn listeners() -> Vec<Route> {
         route("GET /v2/global-task-listeners/{id}", "Get a listener", listeners::get).returns(responses::LISTENER),
         route("PUT /v2/global-task-listeners/{id}", "Replace a listener", listeners::update).returns(responses::LISTENER),
         route("DELETE /v2/global-task-listeners/{id}", "Delete a listener", listeners::delete),
+    ]
+}
+
+#[rustfmt::skip]
+fn cluster_variables() -> Vec<Route> {
+    const ONE: Schema = responses::CLUSTER_VARIABLE;
+    vec![
+        route("POST /v2/cluster-variables/global", "Create a global variable", globals::create).returns(ONE).errors(&[501]),
+        route("GET /v2/cluster-variables/global/{name}", "Get a global variable", globals::get).returns(ONE),
+        route("PUT /v2/cluster-variables/global/{name}", "Update a global variable", globals::update).returns(ONE),
+        route("DELETE /v2/cluster-variables/global/{name}", "Delete a global variable", globals::delete),
+        route("POST /v2/cluster-variables/tenants/{tenantId}", "Create a tenant's variable", globals::create)
+            .returns(ONE).errors(&[501]),
+        route("GET /v2/cluster-variables/tenants/{tenantId}/{name}", "Get a tenant's variable", globals::get).returns(ONE),
+        route("PUT /v2/cluster-variables/tenants/{tenantId}/{name}", "Update a tenant's variable", globals::update)
+            .returns(ONE),
+        route("DELETE /v2/cluster-variables/tenants/{tenantId}/{name}", "Delete a tenant's variable", globals::delete),
+        route("POST /v2/cluster-variables/search", "Search cluster variables", globals::search)
+            .searches(Searchable::Fields(ClusterVariable::fields), ONE),
     ]
 }
 

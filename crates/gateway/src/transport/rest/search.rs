@@ -174,7 +174,7 @@ pub(super) struct Truncation {
 }
 
 impl Truncation {
-    fn values(&self) -> Values {
+    pub(super) fn values(&self) -> Values {
         if self.truncate_values == Some(false) { Values::Whole } else { Values::Cut }
     }
 }

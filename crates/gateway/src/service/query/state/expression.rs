@@ -32,6 +32,7 @@ impl Scope {
             variables,
             now_ms: self.gateway().node().now_ms(),
             random_seed,
+            tenant_id: self.tenant_ids().first().cloned(),
         });
         let result = self.read_state(partition, query, REQUEST_TIMEOUT_DEFAULT).await?;
         let Finding::Evaluation(evaluated) = result else {

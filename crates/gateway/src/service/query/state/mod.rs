@@ -1,5 +1,6 @@
 //! Queries of the engine's state. It needs no view, but has only what is still active.
 
+pub(crate) mod cluster_variables;
 pub(crate) mod deployed;
 mod elements;
 mod expression;
@@ -112,6 +113,15 @@ impl Scope {
         &self,
         body: &Value,
     ) -> Result<Page, GatewayError> {
+        self.search_state_as(body, E::json).await
+    }
+
+    /// Like [`Scope::search_state`], with another form of the rows.
+    async fn search_state_as<E: StateEntity>(
+        &self,
+        body: &Value,
+        json: fn(&E) -> Json,
+    ) -> Result<Page, GatewayError> {
         let fields = E::fields();
         let mut query = Query::read(body, &fields, E::KEYS)?;
         reject_ended::<E>(&query, &fields)?;
@@ -126,7 +136,7 @@ impl Scope {
                 field.is_some_and(|field| E::partition_local().contains(&field.name))
             })
         };
-        let fetch = |partition, search| self.state_chunk::<E>(partition, search);
+        let fetch = |partition, search| self.state_chunk(partition, search, json);
         Page::merged(&query, partitions, fetch).await
     }
 
@@ -134,12 +144,13 @@ impl Scope {
         &self,
         partition: PartitionId,
         search: Search,
+        json: fn(&E) -> Json,
     ) -> Result<Chunk, GatewayError> {
         let (order, limit) = (search.order.clone(), search.limit as usize);
         let result = self.read_state(partition, E::query(search), REQUEST_TIMEOUT_DEFAULT).await?;
         let page = E::rows(result).ok_or_else(|| GatewayError::unexpected_response("a search"))?;
         Ok(Chunk {
-            rows: page.rows.iter().map(|row| keyed(&order, row, row.json())).collect(),
+            rows: page.rows.iter().map(|row| keyed(&order, row, json(row))).collect(),
             total: page.total,
             bytes: page.rows.iter().map(Message::encoded_len).sum(),
             truncated: page.more && page.rows.len() < limit,

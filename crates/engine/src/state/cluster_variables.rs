@@ -1,0 +1,131 @@
+//! Cluster variables, and the FEEL value `camunda` that is derived from them.
+
+use std::collections::BTreeMap;
+use std::ops::ControlFlow;
+use std::sync::Arc;
+
+use prost::Message;
+use skep_feel::{Context, Value};
+use skep_protocol::{ClusterVariableRecord, tenant_or_default};
+
+use super::State;
+use crate::limits::CLUSTER_VARIABLE_TENANTS_CACHED;
+
+/// The FEEL variable that has the cluster variables.
+pub(crate) const CLUSTER_VARIABLES_ROOT: &str = "camunda";
+
+/// Whether a FEEL variable holds all cluster variables. Incidents and decision records must not copy it: their readers
+/// may lack the permission.
+pub(crate) fn is_cluster_variables(name: &str, value: &Value) -> bool {
+    name == CLUSTER_VARIABLES_ROOT && value.as_context().is_some_and(|it| it.contains_key("vars"))
+}
+
+/// Derived on demand, and never stored.
+#[derive(Default)]
+pub(super) struct Cache {
+    global: Option<Context>,
+    roots: BTreeMap<Option<String>, Option<Value>>,
+    /// Count and bytes.
+    totals: Option<(usize, usize)>,
+}
+
+fn key_of(record: &ClusterVariableRecord) -> (String, String) {
+    (record.tenant_id.clone(), record.name.clone())
+}
+
+fn context<const N: usize>(entries: [(&str, Context); N]) -> Context {
+    entries.into_iter().map(|(name, value)| (Arc::from(name), value.into())).collect()
+}
+
+impl State {
+    /// The stored variable with the scope and name of this one.
+    pub(crate) fn cluster_variable(
+        &self,
+        like: &ClusterVariableRecord,
+    ) -> Option<ClusterVariableRecord> {
+        self.cluster_variables.get(&key_of(like))
+    }
+
+    pub(crate) fn put_cluster_variable(&mut self, record: &ClusterVariableRecord) {
+        self.remove_cluster_variable(record);
+        self.cluster_variables.insert(key_of(record), record.clone());
+        if let Some((count, bytes)) = &mut self.cluster_variable_cache.get_mut().totals {
+            *count += 1;
+            *bytes += record.encoded_len();
+        }
+    }
+
+    pub(crate) fn remove_cluster_variable(&mut self, record: &ClusterVariableRecord) {
+        let mut totals = self.cluster_variable_cache.take().totals;
+        if let Some(stored) = self.cluster_variable(record) {
+            self.cluster_variables.remove(&key_of(record));
+            totals = totals.map(|(count, bytes)| (count - 1, bytes - stored.encoded_len()));
+        }
+        self.cluster_variable_cache.get_mut().totals = totals;
+    }
+
+    /// The number of cluster variables, and their bytes.
+    pub(crate) fn cluster_variable_totals(&self) -> (usize, usize) {
+        *self.cluster_variable_cache.borrow_mut().totals.get_or_insert_with(|| {
+            let (mut count, mut bytes) = (0, 0);
+            self.cluster_variables.scan(&Default::default(), None, &mut |_, record| {
+                count += 1;
+                bytes += record.encoded_len();
+                ControlFlow::Continue(())
+            });
+            (count, bytes)
+        })
+    }
+
+    /// The value of a name that no variable has: only `camunda` has one, and only if a cluster variable is visible.
+    /// Without a tenant, only global ones are.
+    pub(crate) fn cluster_value(
+        &self,
+        name: &str,
+        tenant_id: impl FnOnce() -> Option<String>,
+    ) -> Option<Value> {
+        if name != CLUSTER_VARIABLES_ROOT {
+            return None;
+        }
+        let tenant_id = tenant_id();
+        let mut cache = self.cluster_variable_cache.borrow_mut();
+        if let Some(root) = cache.roots.get(&tenant_id) {
+            return root.clone();
+        }
+        let global = cache.global.get_or_insert_with(|| self.cluster_scope("")).clone();
+        let own = tenant_id
+            .as_deref()
+            .map_or_else(Context::empty, |id| self.cluster_scope(tenant_or_default(id)));
+        let env = if own.is_empty() {
+            global.clone()
+        } else {
+            let inherited = global.entries().iter().filter(|(name, _)| !own.contains_key(name));
+            inherited.chain(own.entries()).cloned().collect()
+        };
+        let root = (!env.is_empty()).then(|| {
+            context([("vars", context([("cluster", global), ("tenant", own), ("env", env)]))])
+                .into()
+        });
+        if cache.roots.len() >= CLUSTER_VARIABLE_TENANTS_CACHED {
+            cache.roots.pop_last();
+        }
+        cache.roots.entry(tenant_id).or_insert(root).clone()
+    }
+
+    fn cluster_scope(&self, tenant_id: &str) -> Context {
+        let mut entries = Vec::new();
+        self.cluster_variables.scan(
+            &(tenant_id.to_owned(), String::new()),
+            None,
+            &mut |_, record| {
+                if record.tenant_id != tenant_id {
+                    return ControlFlow::Break(());
+                }
+                let value = Value::from_msgpack_shared(record.value.clone()).unwrap_or(Value::Null);
+                entries.push((Arc::from(&*record.name), value));
+                ControlFlow::Continue(())
+            },
+        );
+        entries.into()
+    }
+}

@@ -1,0 +1,114 @@
+//! Cluster variables. Only the engine's state has them.
+
+use serde_json::{Value, json};
+use skep_broker::read::{
+    self, Cell, ClusterVariable, ClusterVariableField as Of, Finding, Question, Search,
+};
+use skep_protocol::{ClusterVariableRecord, permission};
+use skep_search::{Field, FieldKind as Kind};
+use skep_view::Values;
+
+use super::StateEntity;
+use crate::error::{ErrorKind, GatewayError};
+use crate::json::Json;
+use crate::service::Scope;
+use crate::service::query::Page;
+use crate::transcode::msgpack_to_json;
+
+/// The only kind of variable that Skep has.
+pub(crate) const KIND: &str = "JSON";
+
+const FIELDS: &[Field] = &[
+    Field::new("name", Of::Name as i32, Kind::Text),
+    Field::new("tenantId", Of::TenantId as i32, Kind::Text),
+    Field::new("scope", Of::Scope as i32, Kind::Choice(ClusterVariableRecord::SCOPES)),
+    Field::new("value", Of::Value as i32, Kind::Text),
+    Field::new("isTruncated", Of::IsTruncated as i32, Kind::Boolean).only_filters(),
+    Field::new("kind", -1, Kind::Choice(&[KIND, "SECRET_REFERENCE"])).only_filters(),
+];
+
+impl StateEntity for ClusterVariable {
+    const KEYS: usize = 2;
+    const CONSTANTS: &'static [(&'static str, Cell<'static>)] = &[("kind", Cell::Text(KIND))];
+    const IS_REPLICATED: bool = true;
+
+    fn fields() -> Vec<Field> {
+        FIELDS.to_vec()
+    }
+
+    fn partition_local() -> &'static [&'static str] {
+        &[]
+    }
+
+    fn query(search: Search) -> Question {
+        Question::ClusterVariables(search)
+    }
+
+    fn rows(result: Finding) -> Option<read::Page<Self>> {
+        match result {
+            Finding::ClusterVariables(page) => Some(page),
+            _ => None,
+        }
+    }
+
+    fn json(&self) -> Json {
+        json_with(&self.record, &self.json)
+    }
+}
+
+fn json_with(record: &ClusterVariableRecord, value: &str) -> Json {
+    let mut json = Json::object();
+    json.string("name", &record.name);
+    json.string("value", value);
+    json.string("scope", record.scope());
+    json.string_or_null("tenantId", &record.tenant_id);
+    json.string("kind", KIND);
+    json.raw("metadata", msgpack_to_json(&record.metadata).as_deref().unwrap_or("{}"));
+    json
+}
+
+fn item(variable: &ClusterVariable, preview: Option<&str>) -> Json {
+    let mut json = json_with(&variable.record, preview.unwrap_or(&variable.json));
+    json.boolean("isTruncated", preview.is_some());
+    json
+}
+
+impl Scope {
+    pub(crate) async fn search_cluster_variables(
+        &self,
+        mut request: Value,
+        values: Values,
+    ) -> Result<Page, GatewayError> {
+        // Generated clients send this filter empty.
+        if let Some(metadata) =
+            request.pointer_mut("/filter/metadata").filter(|it| **it == json!({}))
+        {
+            *metadata = Value::Null;
+        }
+        let json: fn(&ClusterVariable) -> Json = match values {
+            Values::Cut => |it| item(it, it.preview()),
+            _ => |it| item(it, None),
+        };
+        self.search_state_as(&request, json).await?.complete()
+    }
+
+    /// The JSON of the variable with the name and scope of this record.
+    pub(crate) async fn cluster_variable(
+        &self,
+        like: &ClusterVariableRecord,
+    ) -> Result<String, GatewayError> {
+        self.require(permission!(ClusterVariable: Read), &like.name)?;
+        let tenant = match &*like.tenant_id {
+            "" => json!({"$exists": false}),
+            id => json!(id),
+        };
+        let request = json!({"filter": {"name": like.name, "tenantId": tenant}});
+        let found = self.search_state::<ClusterVariable>(&request).await?.complete()?.rows.pop();
+        found.map(|row| row.json).ok_or_else(|| {
+            GatewayError::new(
+                ErrorKind::NotFound,
+                format!("Expected a {}, but there is none", like.description()),
+            )
+        })
+    }
+}

@@ -1,0 +1,148 @@
+//! Cluster variables. Each handler serves both the global route and that of a tenant.
+
+use axum::extract::Path;
+use axum::response::Response;
+use bytes::Bytes;
+use http::StatusCode;
+use schemars::JsonSchema;
+use serde::Deserialize;
+use serde_json::Value;
+use serde_json::value::RawValue;
+use skep_protocol::{ClusterVariableIntent as Intent, ClusterVariableRecord};
+
+use super::search::Truncation;
+use crate::error::GatewayError;
+use crate::json::Json;
+use crate::limits::CLUSTER_VARIABLE_METADATA_MAX;
+use crate::service::query::state::StateEntity;
+use crate::service::query::state::cluster_variables::KIND;
+use crate::service::{Call, Operation, validate};
+use crate::transcode::value_to_msgpack;
+use crate::transport::http::{Body, Object, OptionalBody, Query, json_response};
+
+/// The path parameters that a route has.
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(super) struct Target {
+    tenant_id: Option<String>,
+    #[serde(default)]
+    name: String,
+}
+
+impl Target {
+    fn resolve(self, call: Call) -> Result<(Call, ClusterVariableRecord), GatewayError> {
+        let call = match &self.tenant_id {
+            Some(id) => validate::name("tenantId", id).map(|()| call.for_tenant_settings(id))?,
+            None => call,
+        };
+        let (name, tenant_id) = (self.name, self.tenant_id.unwrap_or_default());
+        Ok((call, ClusterVariableRecord { name, tenant_id, ..Default::default() }))
+    }
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Creation {
+    name: String,
+    /// Any JSON value but null.
+    #[schemars(with = "Value")]
+    value: Box<RawValue>,
+    /// Labels whose values are strings or numbers.
+    metadata: Option<Object>,
+    /// Only `JSON` is implemented.
+    kind: Option<String>,
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Update {
+    /// Any JSON value but null.
+    #[schemars(with = "Value")]
+    value: Box<RawValue>,
+    /// Replaces the labels; without it they are kept.
+    metadata: Option<Object>,
+}
+
+impl Update {
+    fn fill(self, record: ClusterVariableRecord) -> Result<ClusterVariableRecord, GatewayError> {
+        if self.value.get() == "null" {
+            return Err(GatewayError::invalid(
+                "Expected a value, but it is null: delete the variable instead",
+            ));
+        }
+        let is_valid = |labels: &Object| {
+            labels.len() <= CLUSTER_VARIABLE_METADATA_MAX
+                && labels.values().all(|it| it.is_string() || it.is_number())
+        };
+        let metadata = match self.metadata {
+            None => Bytes::new(),
+            Some(labels) if is_valid(&labels) => {
+                value_to_msgpack(&Value::Object(labels).to_string())?
+            }
+            Some(_) => {
+                return Err(GatewayError::invalid(format!(
+                    "Expected metadata with at most {CLUSTER_VARIABLE_METADATA_MAX} entries, each a string or a number"
+                )));
+            }
+        };
+        Ok(ClusterVariableRecord { value: value_to_msgpack(self.value.get())?, metadata, ..record })
+    }
+}
+
+pub(super) async fn create(
+    call: Call,
+    Path(target): Path<Target>,
+    Body(request): Body<Creation>,
+) -> Result<Json, GatewayError> {
+    let Creation { name, value, metadata, kind } = request;
+    let (call, record) = Target { name, ..target }.resolve(call)?;
+    call.run(Operation::CreateClusterVariable, async |scope| {
+        let is_other = kind.is_some_and(|it| !it.eq_ignore_ascii_case(KIND));
+        validate::unsupported(is_other, "a cluster variable of another kind than JSON")?;
+        let record = Update { value, metadata }.fill(record)?;
+        Ok(scope.change_cluster_variable(Intent::Create, record).await?.json())
+    })
+    .await
+}
+
+pub(super) async fn update(
+    call: Call,
+    Path(target): Path<Target>,
+    Body(request): Body<Update>,
+) -> Result<Json, GatewayError> {
+    let (call, record) = target.resolve(call)?;
+    call.run(Operation::UpdateClusterVariable, async |scope| {
+        Ok(scope.change_cluster_variable(Intent::Update, request.fill(record)?).await?.json())
+    })
+    .await
+}
+
+pub(super) async fn delete(
+    call: Call,
+    Path(target): Path<Target>,
+) -> Result<StatusCode, GatewayError> {
+    let (call, record) = target.resolve(call)?;
+    call.run(Operation::DeleteClusterVariable, async |scope| {
+        scope.change_cluster_variable(Intent::Delete, record).await
+    })
+    .await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+pub(super) async fn get(call: Call, Path(target): Path<Target>) -> Result<Response, GatewayError> {
+    let (call, record) = target.resolve(call)?;
+    let found = call
+        .run(Operation::GetClusterVariable, async |scope| scope.cluster_variable(&record).await);
+    found.await.map(json_response)
+}
+
+pub(super) async fn search(
+    call: Call,
+    Query(truncation): Query<Truncation>,
+    OptionalBody(request): OptionalBody<Value>,
+) -> Result<Json, GatewayError> {
+    call.run(Operation::SearchClusterVariables, async |scope| {
+        Ok(scope.search_cluster_variables(request, truncation.values()).await?.json())
+    })
+    .await
+}

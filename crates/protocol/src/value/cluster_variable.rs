@@ -1,0 +1,56 @@
+//! Variables that the expressions of all processes can read.
+
+use bytes::Bytes;
+
+use crate::fields::Field;
+
+/// Value of CLUSTER_VARIABLE.
+#[derive(Clone, PartialEq, prost::Message)]
+pub struct ClusterVariableRecord {
+    /// Name; unique in its scope.
+    #[prost(string, tag = "1")]
+    pub name: String,
+    /// Value in MessagePack.
+    #[prost(bytes = "bytes", tag = "2")]
+    pub value: Bytes,
+    /// Empty for a global variable. The default tenant is `<default>`, unlike in other records.
+    #[prost(string, tag = "3")]
+    pub tenant_id: String,
+    /// Labels, as a MessagePack map. An update without any bytes keeps the stored ones.
+    #[prost(bytes = "bytes", tag = "4")]
+    pub metadata: Bytes,
+}
+
+impl ClusterVariableRecord {
+    /// The names of the two scopes.
+    pub const SCOPES: &[&str] = &[scope_of(""), scope_of(crate::DEFAULT_TENANT)];
+
+    /// `GLOBAL` or `TENANT`.
+    #[must_use]
+    pub fn scope(&self) -> &'static str {
+        scope_of(&self.tenant_id)
+    }
+
+    /// Its name and scope, for messages.
+    #[must_use]
+    pub fn description(&self) -> String {
+        match &*self.tenant_id {
+            "" => format!("global cluster variable '{}'", self.name),
+            tenant => format!("cluster variable '{}' of tenant '{tenant}'", self.name),
+        }
+    }
+}
+
+const fn scope_of(tenant_id: &str) -> &'static str {
+    if tenant_id.is_empty() { "GLOBAL" } else { "TENANT" }
+}
+
+crate::fields::fields! {
+    ClusterVariableRecord {
+        name "name",
+        value "value": Value,
+        tenant_id "tenantId",
+        metadata "metadata": Value,
+        + "scope" Field::Text(scope_of(tenant_id)),
+    }
+}
