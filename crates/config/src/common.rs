@@ -8,6 +8,7 @@ use skep_gateway::server::{BasePath, CorsOrigins, TrustedHosts};
 use skep_terminal::variables;
 
 use crate::access::AccessConfig;
+use crate::documents::DocumentConfig;
 use crate::identity::IdentityConfig;
 use crate::limits::CHAOS_TOKEN_BYTES_MIN;
 use crate::report::Problem;
@@ -48,6 +49,8 @@ pub struct CommonConfig {
     pub identity: IdentityConfig,
     /// Authentication and the access policy.
     pub access: AccessConfig,
+    /// The document store.
+    pub documents: DocumentConfig,
     /// The token for fault injection, if that is enabled.
     pub chaos_token: Option<Secret>,
     /// See [`LOG_FORMAT`].
@@ -85,6 +88,7 @@ impl CommonConfig {
                 resolver.reject(&[&RECOVERY_TOKEN_FILE], error);
                 None
             }),
+            documents: DocumentConfig::read(resolver),
             tenant_rate_limits: resolver.get(&TENANT_RATE_LIMIT),
             chaos_token: chaos_token(resolver).unwrap_or_else(|error| {
                 resolver.reject(&[&CHAOS_TOKEN_FILE, &CHAOS_TOKEN, &CHAOS], error);

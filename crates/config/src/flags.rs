@@ -9,6 +9,7 @@ use clap::{Arg, ArgMatches, Args, Command, FromArgMatches, ValueHint};
 
 use crate::backup::STORE_SETTINGS;
 use crate::declaration::{BOTH, Declaration, Role};
+use crate::documents::DOCUMENT_STORE_SETTINGS;
 use crate::settings::ALL;
 use crate::values::Kind;
 
@@ -24,6 +25,12 @@ pub type StoreOptions = Options<STORE>;
 
 /// In place of a set of roles: only [`STORE_SETTINGS`].
 const STORE: u8 = 0;
+
+/// The flags that locate a document store.
+pub type DocumentOptions = Options<DOCUMENTS>;
+
+/// In place of a set of roles: only [`DOCUMENT_STORE_SETTINGS`].
+const DOCUMENTS: u8 = 4;
 
 /// Flag values by key.
 pub(crate) type Flags = BTreeMap<&'static str, OsString>;
@@ -55,6 +62,7 @@ impl<const ROLES: u8> Options<ROLES> {
     fn declarations() -> impl Iterator<Item = &'static Declaration> {
         ALL.iter().filter(|setting| match ROLES {
             STORE => STORE_SETTINGS.iter().any(|it| it.key == setting.key),
+            DOCUMENTS => DOCUMENT_STORE_SETTINGS.iter().any(|it| it.key == setting.key),
             _ => setting.roles & ROLES != 0 && !setting.is_secret(),
         })
     }

@@ -15,6 +15,7 @@
 //! | `node_id` | the node ID, also from the host name of a StatefulSet pod |
 //! | `access` | authentication and the access policy, also from Camunda's properties |
 //! | `backup` | the backup store, schedule and retention, also from Zeebe's properties |
+//! | `documents` | the document store |
 //! | `protection`, `contact_points` | Zeebe settings that would be dangerous to ignore |
 //! | `tls` | the TLS of each port and between nodes, and the TLS settings that Skep lacks |
 //! | `traces` | trace export, from the standard `OTEL_` variables |
@@ -31,6 +32,7 @@ mod broker;
 mod common;
 mod contact_points;
 mod declaration;
+mod documents;
 mod exporters;
 mod file;
 mod flags;
@@ -60,8 +62,11 @@ pub use backup::{BackupConfig, BackupLocation, BackupSchedule};
 pub use broker::ServerConfig;
 pub use common::CommonConfig;
 pub use declaration::{Declaration, Role, Setting};
+pub use documents::{DocumentConfig, DocumentLocation, DocumentsUrl};
 pub use exporters::ExporterSettings;
-pub use flags::{AnyOptions, GatewayOptions, Options, ServerOptions, StoreOptions};
+pub use flags::{
+    AnyOptions, DocumentOptions, GatewayOptions, Options, ServerOptions, StoreOptions,
+};
 pub use gateway::GatewaySettings;
 pub use identity::IdentityConfig;
 pub use management::ManagementPort;

@@ -27,3 +27,6 @@ pub(crate) const CHAOS_TOKEN_BYTES_MIN: usize = 16;
 
 /// Maximum edit distance of a suggested name, characters: beyond it, unrelated names match.
 pub(crate) const SUGGESTION_DISTANCE_MAX: usize = 2;
+
+/// Timeout of a small request to the document store, for which a client waits. Transfers get 20 times as long.
+pub(crate) const DOCUMENT_STORE_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(6);

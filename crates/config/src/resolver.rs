@@ -123,6 +123,20 @@ impl Resolver {
         this
     }
 
+    /// Reads some settings of a broker for another command. Errors of the other settings do not matter.
+    pub(crate) fn read_part<T>(
+        settings: &[&Declaration],
+        (flags, environment, file): (&Flags, &BTreeMap<String, String>, Option<&Path>),
+        read: impl FnOnce(&mut Self) -> T,
+    ) -> Result<T, skep_terminal::failure::Failure> {
+        let mut this = Self::load(Role::Broker, flags, environment, file);
+        if this.are_valid(settings) {
+            this.report.errors.clear();
+        }
+        let value = read(&mut this);
+        this.report.result().map(|()| value)
+    }
+
     fn declarations(&self) -> impl Iterator<Item = &'static Declaration> + use<> {
         let role = self.role;
         ALL.iter().filter(move |setting| setting.applies_to(role))

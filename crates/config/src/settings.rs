@@ -18,6 +18,7 @@ use skep_view::History;
 use crate::access::{Auth, ClientAuthentication, ClockSkew};
 use crate::backup::BackupSchedule;
 use crate::declaration::{both, broker, declare, gateway};
+use crate::documents::DocumentsUrl;
 use crate::node_id::NodeId;
 use crate::tls::{ClientAuthMode, ClusterTlsMode, PemFile};
 use crate::values::{ByteSize, HostPort, LogFormat, Peers, Secret, WhenFull};
@@ -374,6 +375,37 @@ declare! {
         BACKUP_RETENTION: Option<Retention> = broker("backup-retention", "RETENTION")
             .default_help("all")
             .aliases(&["CAMUNDA_DATA_PRIMARYSTORAGE_BACKUP_RETENTION_WINDOW"]);
+    }
+
+    "Documents" {
+        /// Folder of the documents; all nodes of a cluster need the same shared one
+        DOCUMENTS_DIR: Option<PathBuf> =
+            both("documents-dir", "FOLDER").default_help("in the data folder of a standalone broker");
+
+        /// Object storage instead of a folder, written like --backup-url; all nodes need the same
+        DOCUMENTS_URL: Option<DocumentsUrl> = both("documents-url", "URL");
+
+        /// Server of the object storage
+        DOCUMENTS_ENDPOINT: Option<String> =
+            both("documents-endpoint", "URL").default_help("AWS_ENDPOINT_URL for S3, else the provider's");
+
+        /// Region of the S3 bucket
+        DOCUMENTS_REGION: Option<String> = both("documents-region", "REGION").default_help("AWS_REGION, else us-east-1");
+
+        /// Put the S3 bucket in the path instead of the host name
+        DOCUMENTS_PATH_STYLE: Option<bool> = both("documents-path-style", "BOOL").default_help("true with an endpoint");
+
+        /// PEM file with CA certificates of the object storage, besides the system's
+        DOCUMENTS_CA_FILE: Option<PathBuf> = both("documents-ca-file", "FILE").default_help("AWS_CA_BUNDLE");
+
+        /// Size limit of a document
+        DOCUMENTS_MAX_SIZE: ByteSize = both("documents-max-size", "SIZE").default("100MB");
+
+        /// Time to live of a document that is uploaded without `expiresAt`
+        DOCUMENTS_TTL: Option<Duration> = both("documents-ttl", "DURATION").default_help("until it is deleted");
+
+        /// Copy all documents into each backup
+        DOCUMENTS_BACKUP: bool = broker("documents-backup", "BOOL").default("true");
     }
 
     "History" {

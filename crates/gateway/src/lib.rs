@@ -57,7 +57,8 @@ pub use backend::{
 };
 pub use error::{ErrorKind, GatewayError};
 pub use service::{
-    Accepted, AccessPolicy, Address, Gateway, TenantRateLimits, authentication, identity, metrics,
+    Accepted, AccessPolicy, Address, DocumentSettings, Gateway, TenantRateLimits, authentication,
+    identity, metrics,
 };
 pub use transport::{console, grpc, management, rest};
 

@@ -383,3 +383,24 @@ pub const OPEN_JOBS_CACHE_FACTOR: u32 = 20;
 
 /// Entries of a cluster variable's metadata, as the contract has it.
 pub const CLUSTER_VARIABLE_METADATA_MAX: usize = 100;
+
+/// Files of one upload request. Each costs a durable write while the client waits.
+pub const UPLOAD_FILES_MAX: usize = 100;
+
+/// Size of a batch upload, in documents of the largest size. All of it is on a local disk at once.
+pub const UPLOAD_BATCH_FACTOR: u64 = 10;
+
+/// Bytes of an upload's metadata, and of the headers before a part. Unlike content, they are held in memory.
+pub const UPLOAD_OVERHEAD_BYTES_MAX: usize = 1024 * 1024;
+
+/// Concurrent calls to the document store. Each blocks a thread, and a store that hangs must leave some for logins.
+pub const DOCUMENT_CALLS_MAX: usize = 64;
+
+/// Pause between sweeps. An expired document cannot be read, so this delays only the release of its space.
+pub const DOCUMENT_SWEEP_INTERVAL: Duration = Duration::from_secs(60);
+
+/// Lifetime of a document link in milliseconds, by default, as the contract has it.
+pub const DOCUMENT_LINK_MS_DEFAULT: i64 = 3_600_000;
+
+/// Longest lifetime of a document link in milliseconds. It outlives its creator's rights; S3 allows the same week.
+pub const DOCUMENT_LINK_MS_MAX: i64 = 7 * 24 * 3_600_000;

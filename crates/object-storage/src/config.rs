@@ -8,9 +8,33 @@ use std::time::Duration;
 use crate::location::StoreUrl;
 use crate::provider::{self, Traffic};
 
+/// What a store holds.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Purpose {
+    /// Its flags begin with `--backup-`.
+    Backups,
+    /// Its flags begin with `--documents-`.
+    Documents,
+}
+
+impl Purpose {
+    /// An error of this crate, with the names of this store's settings.
+    #[must_use]
+    pub fn reword(self, message: &str) -> String {
+        match self {
+            Self::Backups => message.to_owned(),
+            Self::Documents => {
+                message.replace("--backup-", "--documents-").replace(" backup ", " document ")
+            }
+        }
+    }
+}
+
 /// Where a store is and how it is reached. A setting overrides the provider's variable for it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StoreConfig {
+    /// What it holds.
+    pub purpose: Purpose,
     /// The bucket and prefix.
     pub url: StoreUrl,
     /// The server, if it is not the provider's.
@@ -33,7 +57,7 @@ impl StoreConfig {
     /// # Errors
     /// With cause and remedy.
     pub fn check(&self) -> Result<(), String> {
-        provider::client(self, Traffic::Metadata).map(drop)
+        provider::client(self, Traffic::Metadata).map(drop).map_err(|it| self.purpose.reword(&it))
     }
 }
 
@@ -109,6 +133,7 @@ impl StoreConfig {
         let environment =
             variables.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
         Self {
+            purpose: Purpose::Backups,
             url: url.parse().unwrap(),
             endpoint: None,
             region: None,

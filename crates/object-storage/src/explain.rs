@@ -9,12 +9,13 @@ use std::io::{self, ErrorKind};
 use skep_broker::backup::RemoteError;
 use skep_http::tls::Tls;
 
-use crate::config::StoreConfig;
+use crate::config::{Purpose, StoreConfig};
 use crate::location::{Provider, StoreUrl};
 use crate::{limits, transport};
 
 /// Explains the errors of one store.
 pub(crate) struct Explainer {
+    purpose: Purpose,
     url: StoreUrl,
     tls: Tls,
     secrets: Vec<String>,
@@ -23,7 +24,12 @@ pub(crate) struct Explainer {
 impl Explainer {
     pub(crate) fn new(config: &StoreConfig) -> Self {
         let secrets = config.variables.secrets().map(str::to_owned).collect();
-        Self { url: config.url.clone(), tls: transport::tls(config), secrets }
+        Self {
+            purpose: config.purpose,
+            url: config.url.clone(),
+            tls: transport::tls(config),
+            secrets,
+        }
     }
 
     fn credentials(&self) -> &'static str {
@@ -58,7 +64,7 @@ impl Explainer {
     }
 
     pub(crate) fn error(&self, kind: ErrorKind, message: &str) -> io::Error {
-        io::Error::new(kind, RemoteError(format!("{}: {message}", self.url)))
+        io::Error::new(kind, RemoteError(format!("{}: {}", self.url, self.purpose.reword(message))))
     }
 
     /// `response` is `403 Forbidden: BODY`.

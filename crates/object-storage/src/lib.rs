@@ -1,5 +1,6 @@
 //! A [`BackupStore`](skep_broker::backup::BackupStore) in S3, Google Cloud Storage or Azure Blob Storage, on the
 //! `object_store` crate. Keys are `PREFIX/ID/NAME`, the layout of a backup folder. See ADR 31.
+//! A bucket is also the [`Objects`](skep_documents::Objects) of a document store.
 //!
 //! | module | job |
 //! |---|---|
@@ -12,7 +13,7 @@
 //! | `explain` | turns errors into cause and remedy |
 //!
 //! *Never:* a credential in an error or in `Debug`; a whole file in memory; the deletion of a key that is not part of
-//! a Skep backup.
+//! a Skep backup or document store.
 #![forbid(unsafe_code)]
 
 mod config;
@@ -24,6 +25,6 @@ mod provider;
 mod store;
 mod transport;
 
-pub use config::{StoreConfig, Variables};
+pub use config::{Purpose, StoreConfig, Variables};
 pub use location::{Provider, StoreUrl};
 pub use store::Bucket;

@@ -3,7 +3,7 @@
 //! | module | job |
 //! |---|---|
 //! | `node` | opens the ports and the data, starts broker and gateway, and shuts them down |
-//! | `backups` | opens the backup store |
+//! | `backups`, `documents` | open the backup store and the document store |
 //! | `exporters` | builds the configured exporters and applies pause and resume to them |
 //! | `identity` | applies the configured identity data and creates the first administrator |
 //! | `resources` | applies and logs the CPU and memory limits, and finds a temporary folder |
@@ -21,6 +21,7 @@
 
 mod backups;
 mod console;
+mod documents;
 #[cfg(feature = "evidence")]
 mod evidence;
 mod exporters;
@@ -33,5 +34,6 @@ mod resources;
 mod tls;
 mod traces;
 
+pub use documents::open_documents;
 pub use node::{NO_EVIDENCE, Server, broker_runtime, reachable, runtime};
 pub use resources::provide_temporary_folder;

@@ -16,7 +16,7 @@ use skep_gateway::management::{Chaos, LogControl, Management, MetricsHandle, ins
 use skep_gateway::server::{
     BoundAddresses, ListenAddresses, Listeners, RunningServers, TrustedHosts,
 };
-use skep_gateway::{AccessPolicy, Address, Gateway};
+use skep_gateway::{AccessPolicy, Address, DocumentSettings, Gateway};
 use skep_view::{Keeping, Place, RetentionTime, VIEW_FOLDER, View};
 use tokio::task::JoinHandle;
 
@@ -26,7 +26,7 @@ use crate::identity::{Identity, Initialized};
 use crate::limits::{DESCRIPTORS_FEW, IDENTITY_START_WAIT};
 use crate::tls::Certificates;
 use crate::traces::Traces;
-use crate::{process_metrics, resources};
+use crate::{documents, process_metrics, resources};
 use skep_config::{CommonConfig, GatewaySettings, Secret, ServerConfig, TraceConfig, WhenFull};
 use skep_terminal::failure::Failure;
 
@@ -76,14 +76,21 @@ impl Server {
             Some(config.node_id),
             has_disk,
         );
-        let node =
-            RunningNode::start(broker_config(config, &opened.addresses, &exporters)?, environment)
-                .await
-                .map_err(start_failure)?;
+        let documents = documents::of_node(&config.common, Some(config))?;
+        let mut broker = broker_config(config, &opened.addresses, &exporters)?;
+        broker.backups.documents = documents
+            .as_ref()
+            .filter(|_| config.common.documents.is_backed_up)
+            .map(|it| it.store.clone());
+        let node = RunningNode::start(broker, environment).await.map_err(start_failure)?;
         let records = exporters.records();
         let steering = tokio::spawn(exporters.follow(node.clone()));
-        let extras =
-            Extras { chaos, records: Some(records), identity: Identity::of_broker(config) };
+        let extras = Extras {
+            chaos,
+            documents,
+            records: Some(records),
+            identity: Identity::of_broker(config),
+        };
         let mut server = opened.serve(node, logs, extras)?;
         server.tasks.push(steering);
         if config.cluster.is_none() {
@@ -107,12 +114,17 @@ impl Server {
             brokers: settings.brokers.clone(),
             client_address: reachable(opened.addresses.grpc).to_string(),
         };
+        let documents = documents::of_node(&settings.common, None)?;
         let token = settings.common.chaos_token.as_ref();
         let environment = opened.certificates.secure(Environment::system());
         let (environment, chaos) = with_chaos(environment, token, None, false);
         let node = RunningNode::start_gateway(config, environment).await.map_err(start_failure)?;
-        let extras =
-            Extras { chaos, records: None, identity: Identity::of_gateway(&settings.common) };
+        let extras = Extras {
+            chaos,
+            documents,
+            records: None,
+            identity: Identity::of_gateway(&settings.common),
+        };
         opened.serve(node, logs, extras)
     }
 
@@ -144,6 +156,7 @@ struct Extras {
     identity: Identity,
     chaos: Option<Chaos>,
     records: Option<Pull>,
+    documents: Option<DocumentSettings>,
 }
 
 /// Bound ports that serve only probes so far.
@@ -232,6 +245,7 @@ impl Opened {
         if let Some(limits) = rate_limits {
             gateway.limit_tenant_rates(limits);
         }
+        tasks.extend(extras.documents.map(|it| tokio::spawn(gateway.serve_documents(it))));
         let console = console::built_in();
         let has_console = console.is_there();
         let running = listeners.showing(console).serve(&gateway, management);

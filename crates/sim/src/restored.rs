@@ -119,6 +119,7 @@ fn settings(cluster: &SimCluster, id: u64, node: NodeId) -> RestoreSettings {
         journal_segment_bytes: config.segment_bytes,
         state: None,
         without_history: false,
+        documents: Default::default(),
     }
 }
 

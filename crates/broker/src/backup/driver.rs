@@ -47,6 +47,8 @@ pub(crate) struct DriverSettings {
     /// This life of the node.
     pub(crate) incarnation: u64,
     pub(crate) submit: Submit,
+    pub(crate) tasks: Arc<dyn skep_env::Tasks>,
+    pub(crate) documents: Option<skep_documents::Documents>,
     pub(crate) cluster: Box<dyn Fn() -> Option<ClusterFacts> + Send + Sync>,
     pub(crate) features: Arc<Features>,
     pub(crate) local: ReadLocal,

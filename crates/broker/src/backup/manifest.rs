@@ -93,6 +93,9 @@ pub struct Manifest {
     pub replication_factor: u32,
     /// A part for each partition, in order.
     pub partitions: Vec<Part>,
+    /// The archive of the documents, if there were any.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub documents: Option<StoredFile>,
     /// crc32c of all the rest, in hexadecimal.
     pub checksum: String,
 }
@@ -296,6 +299,7 @@ pub(crate) mod tests {
             created_at_ms: 2,
         };
         Manifest {
+            documents: None,
             format_version: 1,
             backup_id: id,
             cluster_id: "skep".to_owned(),

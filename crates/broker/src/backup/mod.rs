@@ -18,15 +18,18 @@
 //! # Layout of a backup
 //! - `request.json`: who takes it, until when it is believed to be alive, why it failed.
 //! - `partition-P/node-N.snapshot`, `.log`, `.part.json`, `.failed.json`: what node N wrote.
+//! - `documents.archive`: the documents, if there are any.
 //! - `manifest.json`: see [`Manifest`].
 
 mod catalog;
+mod documents;
 mod driver;
 mod failures;
 mod handle;
 mod log_file;
 mod manage;
 mod manifest;
+mod measured;
 mod part;
 mod request;
 mod restore;
@@ -45,6 +48,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 use skep_protocol::PartitionId;
 
+pub use documents::{DOCUMENTS, DocumentTarget};
 pub(crate) use driver::{ClusterFacts, Driver, DriverSettings, Submit};
 pub use handle::Backups;
 pub use manage::BackupCall;
@@ -68,6 +72,8 @@ pub type BackupId = u64;
 pub struct BackupSettings {
     /// A store that replaces the folder.
     pub store: Option<Arc<dyn BackupStore>>,
+    /// The documents that backups include.
+    pub documents: Option<skep_documents::Documents>,
     /// When backups are taken automatically.
     pub schedule: Option<Schedule>,
     /// Which backups are kept; all by default.

@@ -13,9 +13,9 @@ use skep_storage::snapshot;
 use skep_storage::{StateError, StateView};
 use skep_view::{Snapshot, View, ViewError};
 
-use crate::backup::manifest::{MANIFEST, checksum_text};
+use crate::backup::manifest::MANIFEST;
+use crate::backup::measured::MeasuredFile;
 use crate::backup::request::BackupRequest;
-use crate::backup::store::NewFile;
 use crate::backup::{BackupId, BackupStore, Part, StoredFile, log_file, part_folder};
 use crate::feed::Backlog;
 use crate::limits;
@@ -291,39 +291,6 @@ impl Place {
     }
 
     fn create(&self, suffix: &str) -> Result<MeasuredFile, PartFailure> {
-        let name = self.name(suffix);
-        let file =
-            self.store.create(self.id, &name).map_err(|error| store_failed(&name, &error))?;
-        Ok(MeasuredFile {
-            file,
-            stored: StoredFile { name, bytes: 0, checksum: String::new() },
-            crc: 0,
-        })
-    }
-}
-
-fn store_failed(name: &str, error: &io::Error) -> PartFailure {
-    PartFailure::new(format!("the backup store cannot be used: {name}: {error}"))
-}
-
-/// A file that is measured while it is written.
-struct MeasuredFile {
-    file: Box<dyn NewFile>,
-    stored: StoredFile,
-    crc: u32,
-}
-
-impl MeasuredFile {
-    fn append(&mut self, bytes: &[u8]) -> Result<(), PartFailure> {
-        self.file.append(bytes).map_err(|error| store_failed(&self.stored.name, &error))?;
-        self.stored.bytes += bytes.len() as u64;
-        self.crc = crc32c::crc32c_append(self.crc, bytes);
-        Ok(())
-    }
-
-    fn finish(mut self) -> Result<StoredFile, PartFailure> {
-        self.file.finish().map_err(|error| store_failed(&self.stored.name, &error))?;
-        self.stored.checksum = checksum_text(self.crc);
-        Ok(self.stored)
+        MeasuredFile::create(&*self.store, self.id, self.name(suffix))
     }
 }

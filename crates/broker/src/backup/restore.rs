@@ -22,6 +22,7 @@ use skep_storage::{
 use skep_view::{RestoredHistory, VIEW_FOLDER, ViewError, adopt_restored, database_name};
 use tokio::sync::oneshot;
 
+use crate::backup::documents::{self, DocumentTarget};
 use crate::backup::log_file::LogReader;
 use crate::backup::manifest::verify_file;
 use crate::backup::retained_log::retain;
@@ -63,6 +64,8 @@ pub struct RestoreSettings {
     pub state: Option<OpenState>,
     /// Leaves out what the view had: it is made anew from the state, without what has ended.
     pub without_history: bool,
+    /// Where the documents go.
+    pub documents: DocumentTarget,
 }
 
 /// A data folder that is complete.
@@ -76,6 +79,8 @@ pub struct Restored {
     pub partitions: BTreeMap<PartitionId, u64>,
     /// Those of them that have a history.
     pub histories: BTreeMap<PartitionId, RestoredHistory>,
+    /// The number of documents.
+    pub documents: u64,
 }
 
 /// Makes a data folder from a backup.
@@ -90,6 +95,10 @@ pub async fn restore(
 ) -> Result<Restored, BackupError> {
     let manifest = read_manifest(store, settings.backup_id)?;
     let shape = shape_of(&manifest, settings)?;
+    let archive = documents::plan(&manifest, settings)?;
+    if let Some((file, _)) = &archive {
+        verify_file(store, manifest.backup_id, file)?;
+    }
     for part in &manifest.partitions {
         let history = part.history.iter().filter(|_| !settings.without_history);
         for file in part.snapshot.iter().chain([&part.log]).chain(history) {
@@ -101,13 +110,24 @@ pub async fn restore(
         .map_err(BackupError::target)?;
     let replication_factor = shape.replication_factor();
     let target = Target { store, settings, env, manifest, shape };
-    let filled = target.fill(&folder).await;
-    match filled.and_then(|it| Ok((target.adopt_views(folder.path(), &it)?, it))) {
-        Ok((histories, partitions)) => {
+    let filled = target.fill(&folder).await.and_then(|partitions| {
+        let histories = target.adopt_views(folder.path(), &partitions)?;
+        let documents =
+            archive.map_or(Ok(0), |it| documents::restore(store, settings.backup_id, it))?;
+        Ok((histories, partitions, documents))
+    });
+    match filled {
+        Ok((histories, partitions, documents)) => {
             folder
                 .finish(&*env.disk, target.manifest.folder_level())
                 .map_err(BackupError::target)?;
-            Ok(Restored { manifest: target.manifest, replication_factor, partitions, histories })
+            Ok(Restored {
+                manifest: target.manifest,
+                replication_factor,
+                partitions,
+                histories,
+                documents,
+            })
         }
         Err(error) => {
             folder.abandon(&*env.disk);

@@ -8,6 +8,7 @@ use futures::stream::{FuturesUnordered, StreamExt};
 use skep_engine::Response;
 use skep_protocol::{CheckpointIntent, PartitionId, Payload};
 
+use crate::backup::documents::{self, Archived};
 use crate::backup::driver::{ClusterFacts, DriverSettings, create_command};
 use crate::backup::failures::Failure;
 use crate::backup::manifest::{MANIFEST, Manifest, format_of};
@@ -15,10 +16,10 @@ use crate::backup::request::{BackupRequest, REQUEST};
 use crate::backup::status::{last_from, part_of, unfinished};
 use crate::backup::store::Listing;
 use crate::backup::{
-    BackupId, BackupState, BackupStatus, BackupStore, Part, RemoteError, part_folder,
+    BackupId, BackupState, BackupStatus, BackupStore, Part, RemoteError, StoredFile, part_folder,
 };
 use crate::error::BrokerError;
-use crate::limits;
+use crate::{FeatureLevel, limits};
 
 /// What became of a backup.
 pub(crate) enum Progress {
@@ -44,6 +45,14 @@ pub(crate) type PartFailures = Vec<(PartitionId, String)>;
 enum Answer {
     Checkpoint(PartitionId, Result<Response, BrokerError>),
     Failures(PartFailures),
+    Archived(Archived),
+}
+
+/// The progress of the documents.
+enum Archive {
+    Due(skep_documents::Documents),
+    Writing,
+    Done(Archived),
 }
 
 fn is_new(response: &Response) -> bool {
@@ -59,6 +68,7 @@ pub(crate) struct Running {
     partitions: BTreeMap<PartitionId, Asked>,
     answers: FuturesUnordered<BoxFuture<'static, Answer>>,
     heard: Vec<Answer>,
+    archive: Archive,
     reported: PartFailures,
     /// When the brokers last reported their failures, monotonic microseconds; none while a request is open.
     reported_us: Option<u64>,
@@ -91,6 +101,7 @@ impl Running {
             partitions,
             answers: FuturesUnordered::new(),
             heard: Vec::new(),
+            archive: settings.documents.clone().map_or(Archive::Done(Ok(None)), Archive::Due),
             reported: Vec::new(),
             reported_us: Some(now_us),
             started_us: now_us,
@@ -191,13 +202,10 @@ impl Running {
             }
         }
         if self.partitions.values().all(|asked| asked.part.is_some()) {
-            if let Some(name) = self.missing_file(store)? {
-                return Ok(Progress::Failed(format!("its file {name} was deleted")));
+            if let Some(progress) = self.complete(settings)? {
+                return Ok(progress);
             }
-            self.write_manifest(settings)?;
-            return Ok(Progress::Completed);
-        }
-        if overtaken {
+        } else if overtaken {
             let reason = "a backup with a higher id has started";
             return Ok(Progress::Failed(reason.to_owned()));
         }
@@ -207,6 +215,28 @@ impl Running {
         self.ask(settings, now_us);
         self.renew(store, settings.clock.now_ms(), now_us)?;
         Ok(Progress::Going)
+    }
+
+    /// Follows the parts with the documents and the manifest; `None` while the documents are written.
+    fn complete(&mut self, settings: &DriverSettings) -> io::Result<Option<Progress>> {
+        let documents = match &self.archive {
+            Archive::Due(documents) => {
+                let archived = documents::archive(settings, documents.clone(), self.id);
+                self.answers.push(Box::pin(async move { Answer::Archived(archived.await) }));
+                self.archive = Archive::Writing;
+                return Ok(None);
+            }
+            Archive::Writing => return Ok(None),
+            Archive::Done(Err(failure)) => {
+                return Ok(Some(Progress::Failed(format!("documents: {failure}"))));
+            }
+            Archive::Done(Ok(file)) => file.clone(),
+        };
+        if let Some(name) = self.missing_file(&*settings.store)? {
+            return Ok(Some(Progress::Failed(format!("its file {name} was deleted"))));
+        }
+        self.write_manifest(settings, documents)?;
+        Ok(Some(Progress::Completed))
     }
 
     /// Why the backup's id in the store is no longer this coordinator's.
@@ -250,6 +280,10 @@ impl Running {
         for answer in self.heard.drain(..) {
             let (partition, answer) = match answer {
                 Answer::Checkpoint(partition, answer) => (partition, answer),
+                Answer::Archived(archived) => {
+                    self.archive = Archive::Done(archived);
+                    continue;
+                }
                 Answer::Failures(failures) => {
                     (self.reported, self.reported_us) = (failures, Some(now_us));
                     continue;
@@ -314,11 +348,17 @@ impl Running {
         Ok(())
     }
 
-    fn write_manifest(&self, settings: &DriverSettings) -> io::Result<()> {
+    fn write_manifest(
+        &self,
+        settings: &DriverSettings,
+        documents: Option<StoredFile>,
+    ) -> io::Result<()> {
         let partitions: Vec<_> =
             self.partitions.values().filter_map(|it| it.part.clone()).collect();
+        // A release that cannot restore documents has to refuse the backup.
+        let least = if documents.is_some() { FeatureLevel::V2 } else { FeatureLevel::V1 };
         let manifest = Manifest {
-            format_version: format_of(&partitions, settings.features.effective()),
+            format_version: format_of(&partitions, settings.features.effective().max(least)),
             backup_id: self.id,
             cluster_id: self.cluster.cluster_id.clone(),
             skep_version: self.request.skep_version.clone(),
@@ -328,6 +368,7 @@ impl Running {
             message_partitions: self.cluster.message_partitions,
             replication_factor: self.cluster.replication_factor,
             partitions,
+            documents,
             checksum: String::new(),
         };
         settings.store.put(self.id, MANIFEST, &manifest.encode()?)

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use crate::backup::documents::{DocumentTarget, in_data_folder};
 use crate::backup::{BackupError, BackupId, BackupStore, RestoreSettings, Restored, restore};
 use crate::config::Environment;
 use crate::limits;
@@ -30,6 +31,7 @@ pub async fn verify(
         journal_segment_bytes: limits::SMALL_SEGMENT_BYTES.into(),
         state: None,
         without_history: false,
+        documents: DocumentTarget::Store(in_data_folder(scratch)),
     };
     restore(store, &settings, env).await
 }

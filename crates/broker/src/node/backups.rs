@@ -76,7 +76,7 @@ impl RunningNode {
     pub(super) fn start_backups(
         &self,
         store: Option<Arc<dyn BackupStore>>,
-        BackupSettings { schedule, retention, .. }: BackupSettings,
+        BackupSettings { documents, schedule, retention, .. }: BackupSettings,
         env: &Environment,
     ) -> Result<(), BrokerError> {
         let Some(store) = store else { return Ok(()) };
@@ -92,6 +92,8 @@ impl RunningNode {
             node_id: self.0.shape.node_id.unwrap_or(0),
             incarnation: env.random.next_u64(),
             submit: submit(node),
+            tasks: env.tasks.clone(),
+            documents,
             cluster: Box::new(move || facts.upgrade()?.facts()),
             features: self.0.features.clone(),
             local: local.clone(),

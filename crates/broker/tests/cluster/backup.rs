@@ -138,6 +138,7 @@ fn restore_settings(
         journal_segment_bytes: 1024 * 1024,
         state: None,
         without_history: false,
+        documents: Default::default(),
     }
 }
 

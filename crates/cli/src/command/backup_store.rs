@@ -15,7 +15,7 @@ use crate::failure::Failure;
 #[derive(Debug, Args)]
 pub(super) struct StoreArgs {
     #[command(flatten)]
-    file: ConfigFile,
+    pub(super) file: ConfigFile,
 
     #[command(flatten)]
     options: StoreOptions,

@@ -74,6 +74,7 @@ impl VerifyArgs {
                 " Partition {partition} had lost a part of its history before the backup."
             );
         }
+        sentence += &super::restore::documents_of(&restored);
         format.done(&sentence, &outcome(&restored))
     }
 
@@ -121,7 +122,11 @@ fn outcome(restored: &Restored) -> Value {
             "historyComplete": history.is_some_and(|it| it.is_complete),
         })
     });
-    json!({ "backupId": restored.manifest.backup_id, "partitions": partitions.collect::<Value>() })
+    json!({
+        "backupId": restored.manifest.backup_id,
+        "partitions": partitions.collect::<Value>(),
+        "documents": restored.documents,
+    })
 }
 
 fn failed(error: BackupError) -> Failure {

@@ -4,13 +4,15 @@ use std::path::PathBuf;
 
 use clap::Args;
 use serde_json::json;
-use skep_broker::backup::{BackupError, RestoreSettings, Restored, read_manifest, restore};
+use skep_broker::backup::{
+    BackupError, DocumentTarget, RestoreSettings, Restored, read_manifest, restore,
+};
 use skep_broker::{BrokerConfig, Environment};
 
 use super::backup_store::StoreArgs;
 use crate::failure::Failure;
 use crate::output::Format;
-use skep_config::{HOST_NAME_VARIABLE, NodeId, Peers};
+use skep_config::{DocumentLocation, DocumentOptions, HOST_NAME_VARIABLE, NodeId, Peers};
 use skep_server as server;
 
 #[derive(Debug, Args)]
@@ -52,19 +54,26 @@ pub(crate) struct RestoreArgs {
     #[arg(long)]
     without_history: bool,
 
+    /// Skip the documents, for example because their store still has them
+    #[arg(long)]
+    without_documents: bool,
+
     /// Print the backup's manifest without restoring it
     #[arg(long)]
     check: bool,
 
     #[command(flatten)]
     store: StoreArgs,
+
+    #[command(flatten)]
+    documents: DocumentOptions,
 }
 
 const AFTER_HELP: &str = "\
 The backup is validated before anything is written. A broker does not start on an incomplete folder:
 after an interruption, run the restore again. Restore all brokers of a cluster from the same backup
 before starting any. The folder stores the cluster's shape, but not settings such as --auth and --zone.
-The backup store is set as for a broker: by flags, environment variables or --config.
+The backup and document stores are set as for a broker: by flags, environment variables or --config.
 
 Examples:
   skep restore --backup-dir /share --backup-id 42 --data-dir /data
@@ -91,6 +100,13 @@ impl RestoreArgs {
         };
         let host_name = super::serve::environment().remove(HOST_NAME_VARIABLE);
         let node_id = self.node_id.resolve(host_name.as_deref()).map_err(Failure::Usage)?;
+        let has_documents =
+            read_manifest(&*store, self.backup_id).map_err(refused)?.documents.is_some();
+        let documents = if has_documents && !self.without_documents {
+            self.document_target()?
+        } else {
+            DocumentTarget::Skip
+        };
         let settings = RestoreSettings {
             backup_id: self.backup_id,
             data_dir: data_dir.clone(),
@@ -103,6 +119,7 @@ impl RestoreArgs {
             journal_segment_bytes: BrokerConfig::default().journal_segment_bytes,
             state: None,
             without_history: self.without_history,
+            documents,
         };
         server::provide_temporary_folder(&data_dir);
         let machine = Environment::system();
@@ -117,7 +134,26 @@ impl RestoreArgs {
             node_id,
             restored.replication_factor
         );
-        format.done(&sentence, &outcome(&restored, node_id))
+        format.done(&(sentence + &documents_of(&restored)), &outcome(&restored, node_id))
+    }
+
+    fn document_target(&self) -> Result<DocumentTarget, Failure> {
+        let location = DocumentLocation::resolve(
+            &self.documents,
+            &super::serve::environment(),
+            self.store.file.path(),
+        )?;
+        location.map_or(Ok(DocumentTarget::DataFolder), |it| {
+            server::open_documents(&it).map(DocumentTarget::Store)
+        })
+    }
+}
+
+/// A sentence to append, if the backup has documents.
+pub(super) fn documents_of(restored: &Restored) -> String {
+    match restored.documents {
+        0 => String::new(),
+        count => format!(" It includes {count} document(s)."),
     }
 }
 
@@ -133,6 +169,7 @@ fn outcome(restored: &Restored, node_id: u32) -> serde_json::Value {
         "nodeId": node_id,
         "replicationFactor": restored.replication_factor,
         "partitions": partitions,
+        "documents": restored.documents,
     })
 }
 

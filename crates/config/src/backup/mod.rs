@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use skep_broker::backup::{Retention, Schedule};
-use skep_object_storage::{Provider, StoreConfig};
+use skep_object_storage::{Provider, Purpose, StoreConfig};
 use skep_terminal::failure::Failure;
 
 use crate::declaration::{Declaration, Role};
@@ -190,6 +190,7 @@ impl BackupLocation {
             }
         };
         let config = StoreConfig {
+            purpose: Purpose::Backups,
             url,
             endpoint: resolver.get(&BACKUP_ENDPOINT),
             region: resolver.get(&BACKUP_REGION),

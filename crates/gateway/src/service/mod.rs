@@ -6,6 +6,7 @@ mod audit;
 pub mod authentication;
 mod clock;
 pub(crate) mod command;
+pub(crate) mod documents;
 pub mod identity;
 pub mod metrics;
 pub(crate) mod query;
@@ -27,6 +28,7 @@ pub use self::access::TenantRateLimits;
 pub(crate) use self::access::{Call, Operation, Protocol, Scope};
 use self::access::{IdentitySource, Node};
 pub use self::command::Accepted;
+pub use self::documents::DocumentSettings;
 use self::identity::IdentityReplica;
 use self::metrics::Metrics;
 use crate::backend::Backend;
@@ -43,6 +45,7 @@ struct Inner {
     clock: Arc<dyn Clock>,
     metrics: Metrics,
     rate_limiter: OnceLock<access::RateLimiter>,
+    documents: OnceLock<Arc<documents::Store>>,
     next_partition: AtomicU32,
     /// Per partition, the highest log position that a client of this gateway has seen.
     acknowledged: Mutex<BTreeMap<PartitionId, u64>>,
@@ -96,6 +99,7 @@ impl Gateway {
             clock,
             metrics: Metrics::new(),
             rate_limiter: OnceLock::new(),
+            documents: OnceLock::new(),
             next_partition: AtomicU32::new(0),
             acknowledged: Mutex::default(),
             stop: CancellationToken::new(),

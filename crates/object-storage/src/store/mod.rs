@@ -1,5 +1,6 @@
 //! Backups in a bucket.
 
+mod documents;
 mod download;
 mod listing;
 #[cfg(test)]
@@ -27,7 +28,7 @@ use download::Download;
 use listing::{Cache, Snapshot};
 use upload::Upload;
 
-/// Backups under a prefix of a bucket.
+/// Backups or documents under a prefix of a bucket.
 pub struct Bucket {
     url: StoreUrl,
     executor: Arc<Executor>,
@@ -54,7 +55,7 @@ impl Bucket {
         transfer: Arc<dyn ObjectStore>,
     ) -> Result<Self, String> {
         let executor = Executor::new(Explainer::new(config))
-            .map_err(|error| format!("cannot start the thread of the backup store: {error}"))?;
+            .map_err(|error| format!("cannot start the thread of the store: {error}"))?;
         Ok(Self {
             url: config.url.clone(),
             executor: Arc::new(executor),

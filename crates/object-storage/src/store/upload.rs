@@ -45,6 +45,14 @@ impl Upload {
         }
     }
 
+    /// Sends the last part.
+    pub(super) fn flush(&mut self) -> io::Result<()> {
+        if !self.buffer.is_empty() {
+            self.send_part()?;
+        }
+        self.wait_for_part()
+    }
+
     fn wait_for_part(&mut self) -> io::Result<()> {
         self.in_flight.take().map_or(Ok(()), Pending::wait)
     }
@@ -110,10 +118,7 @@ impl NewFile for Upload {
                 .executor
                 .run(async move { client.put(&key, bytes.into()).await.map(drop) });
         };
-        if !self.buffer.is_empty() {
-            self.send_part()?;
-        }
-        self.wait_for_part()?;
+        self.flush()?;
         self.executor.run(async move { multipart.lock().await.complete().await })?;
         self.multipart = None;
         Ok(())

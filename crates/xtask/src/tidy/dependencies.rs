@@ -6,7 +6,7 @@ use super::Tree;
 /// What each crate may depend on among the crates of the workspace.
 ///
 /// Changing this table needs a decision record in `docs/adr/`.
-const LAW: [(&str, &[&str]); 31] = [
+const LAW: [(&str, &[&str]); 32] = [
     ("testing", &[]),
     ("yaml", &[]),
     ("http", &["text", "env"]),
@@ -21,18 +21,42 @@ const LAW: [(&str, &[&str]); 31] = [
     ("engine", &["text", "protocol", "search", "feel", "dmn", "bpmn"]),
     ("env", &[]),
     ("storage", &["env"]),
+    ("documents", &["env"]),
     ("feed", &["protocol"]),
     ("exporter", &["protocol", "feel", "feed", "env", "http"]),
     ("view", &["text", "protocol", "search", "feel", "bpmn", "feed", "exporter", "env"]),
     (
         "broker",
         &[
-            "protocol", "feel", "dmn", "bpmn", "engine", "env", "storage", "feed", "exporter",
+            "protocol",
+            "feel",
+            "dmn",
+            "bpmn",
+            "engine",
+            "env",
+            "storage",
+            "feed",
+            "exporter",
             "view",
+            "documents",
         ],
     ),
-    ("object-storage", &["broker", "http"]),
-    ("gateway", &["text", "feel", "broker", "view", "search", "protocol", "env", "http", "tls"]),
+    ("object-storage", &["broker", "documents", "http"]),
+    (
+        "gateway",
+        &[
+            "text",
+            "feel",
+            "broker",
+            "view",
+            "search",
+            "protocol",
+            "env",
+            "http",
+            "tls",
+            "documents",
+        ],
+    ),
     ("client", &["http"]),
     ("chaos", &["text", "yaml", "http", "client", "env"]),
     ("check", &["protocol", "engine"]),
@@ -67,6 +91,7 @@ const LAW: [(&str, &[&str]); 31] = [
             "broker",
             "gateway",
             "check",
+            "documents",
             "terminal",
             "config",
             "tls",

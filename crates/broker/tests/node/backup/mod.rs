@@ -43,6 +43,7 @@ pub(crate) fn settings(id: u64, folder: impl Into<PathBuf>) -> RestoreSettings {
         journal_segment_bytes: 1024 * 1024,
         state: None,
         without_history: false,
+        documents: Default::default(),
     }
 }
 

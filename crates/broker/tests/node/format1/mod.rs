@@ -326,6 +326,7 @@ async fn a_backup_of_format_1_is_restored() {
         journal_segment_bytes: 1024 * 1024,
         state: None,
         without_history: false,
+        documents: Default::default(),
     };
     let store = FolderStore::new(Arc::new(disk.clone()), "/backups");
     restore(&store, &settings, &env(Arc::new(disk.clone()))).await.unwrap();

@@ -30,7 +30,10 @@ impl Scope {
         Ok(())
     }
 
-    fn require_on_all(&self, permission: Permission) -> Result<(), GatewayError> {
+    pub(in crate::service) fn require_on_all(
+        &self,
+        permission: Permission,
+    ) -> Result<(), GatewayError> {
         if self.rights().is_none_or(|rights| *rights.ids(permission) == Ids::All) {
             return Ok(());
         }

@@ -138,6 +138,12 @@ operations! {
     DeleteResource "delete_resource" PerResource(Resource: DeleteProcess, Resource: DeleteDrd, Resource: DeleteForm, Resource: DeleteResource),
     EvaluateDecision "evaluate_decision" PerResource(DecisionDefinition: CreateDecisionInstance),
 
+    // Documents.
+    CreateDocument "create_document" Global(Document: Create),
+    CreateDocumentLink "create_document_link" Global(Document: Create),
+    GetDocument "get_document" Global(Document: Read),
+    DeleteDocument "delete_document" Global(Document: Delete),
+
     // Queries.
     SearchAuditLog "search_audit_log" PerResource(AuditLog: Read),
     GetAuditEntry "get_audit_entry" PerResource(AuditLog: Read),

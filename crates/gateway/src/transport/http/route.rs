@@ -36,7 +36,7 @@ pub(crate) const CSV_VARIABLE: Parameter = (
 /// A handler with its method, path and documentation.
 pub(crate) struct Route {
     pub(super) method: &'static str,
-    pub(super) path: &'static str,
+    pub(crate) path: &'static str,
     pub(super) summary: &'static str,
     pub(super) tag: &'static str,
     pub(super) description: Option<&'static str>,
@@ -118,6 +118,11 @@ impl Route {
     /// Whether it needs neither the CSV export nor the body limit of a multipart form.
     pub(crate) fn is_plain(&self) -> bool {
         !self.path.ends_with("/search") && !matches!(self.body, Some(RequestBody::Multipart(_)))
+    }
+
+    /// Whether it responds with a file, so that a request need not accept JSON.
+    pub(crate) fn serves_file(&self) -> bool {
+        self.responses.iter().any(|(_, body)| matches!(body, Some((_, Schema::File))))
     }
 
     /// Adds a response.
@@ -286,4 +291,4 @@ macro_rules! tuples {
     )*};
 }
 
-tuples! { () (A) (A B) (A B C) (A B C D) }
+tuples! { () (A) (A B) (A B C) (A B C D) (A B C D E) }

@@ -12,6 +12,7 @@ mod conditionals;
 mod csv;
 mod csv_variables;
 mod decisions;
+mod documents;
 mod expression;
 mod forms;
 mod global_listeners;
@@ -42,9 +43,17 @@ use crate::transport::http::route::{self, Route};
 
 /// The router of the REST API.
 pub fn router(gateway: Gateway) -> Router {
-    route::router(routes().into_iter().filter(Route::is_plain).collect())
+    let plain: Vec<Route> = routes().into_iter().filter(Route::is_plain).collect();
+    // All methods of a path have to be in one router.
+    let paths: Vec<_> = plain.iter().filter(|it| it.serves_file()).map(|it| it.path).collect();
+    let (files, others) = plain.into_iter().partition(|route| paths.contains(&route.path));
+    let files = route::router(files)
+        .method_not_allowed_fallback(problem::method_not_allowed)
+        .layer(axum::middleware::from_fn(problem::complete_any));
+    route::router(others)
         .method_not_allowed_fallback(problem::method_not_allowed)
         .layer(layer_fn(problem::Complete))
+        .merge(files)
         .with_state(gateway.clone())
         .merge(layered_router(gateway))
 }

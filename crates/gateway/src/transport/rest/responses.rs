@@ -267,3 +267,20 @@ pub(super) const CLUSTER_VARIABLE: Schema = Named("ClusterVariable", &Object(&[
     ("name", Text), ("value", Text), ("scope", Choice(skep_protocol::ClusterVariableRecord::SCOPES)),
     ("tenantId", Nullable(&Text)), ("kind", Text), ("metadata", Map(&Any)), ("isTruncated", Optional(&Boolean)),
 ]));
+
+#[rustfmt::skip]
+pub(super) const DOCUMENT: Schema = Named("DocumentReference", &Object(&[
+    ("camunda.document.type", Choice(&["camunda"])), ("storeId", Text), ("documentId", Text), ("contentHash", Text),
+    ("metadata", Object(&[
+        ("contentType", Text), ("fileName", Text), ("expiresAt", Nullable(&Time)), ("size", Integer),
+        ("processDefinitionId", Nullable(&Text)), ("processInstanceKey", Nullable(&Key)), ("customProperties", Map(&Any)),
+    ])),
+]));
+
+#[rustfmt::skip]
+pub(super) const DOCUMENT_BATCH: Schema = Object(&[
+    ("createdDocuments", List(&DOCUMENT)),
+    ("failedDocuments", List(&Object(&[("fileName", Text), ("status", Integer), ("title", Text), ("detail", Text)]))),
+]);
+
+pub(super) const DOCUMENT_LINK: Schema = Object(&[("url", Text), ("expiresAt", Time)]);

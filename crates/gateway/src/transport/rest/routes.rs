@@ -7,8 +7,8 @@ use super::search::{listing, lookup, search, xml};
 use super::statistics::report;
 use super::{
     ad_hoc, analytics, batch_operations as batches, cluster, cluster_variables as globals,
-    conditionals, decisions, expression, forms, global_listeners as listeners, identity, incidents,
-    instances, jobs, messages, modification, resources, responses, search, statistics,
+    conditionals, decisions, documents, expression, forms, global_listeners as listeners, identity,
+    incidents, instances, jobs, messages, modification, resources, responses, search, statistics,
     unimplemented, user_tasks,
 };
 use crate::service::Operation as Op;
@@ -35,6 +35,7 @@ pub(crate) fn routes() -> Vec<Route> {
         ("Batch operations", batches()),
         ("Global task listeners", listeners()),
         ("Cluster variables", cluster_variables()),
+        ("Documents", documents()),
         ("Version 1", version_1()),
         ("Not implemented", unimplemented::routes()),
     ]);
@@ -333,6 +334,26 @@ fn cluster_variables() -> Vec<Route> {
         route("POST /v2/cluster-variables/search", "Search cluster variables", globals::search)
             .searches(Searchable::Fields(ClusterVariable::fields), ONE),
     ]
+}
+
+#[rustfmt::skip]
+fn documents() -> Vec<Route> {
+    use Schema::{Any, File, List, Map, Object, Optional};
+    const BATCH: Option<(&str, Schema)> = Some((JSON, responses::DOCUMENT_BATCH));
+    [
+        route("POST /v2/documents", "Upload a document", documents::create)
+            .multipart(Object(&[("file", File), ("metadata", Optional(&Map(&Any)))]))
+            .responds(201, Some((JSON, responses::DOCUMENT))),
+        route("POST /v2/documents/batch", "Upload several documents", documents::create_batch)
+            .multipart(Object(&[("files", List(&File)), ("metadataList", Optional(&List(&Map(&Any))))]))
+            .responds(201, BATCH).responds(207, BATCH),
+        route("GET /v2/documents/{documentId}", "Download a document", documents::get).serves("*/*"),
+        route("DELETE /v2/documents/{documentId}", "Delete a document", documents::delete),
+        route("POST /v2/documents/{documentId}/links", "Create a link that needs no login", documents::link)
+            .responds(201, Some((JSON, responses::DOCUMENT_LINK))),
+        route("GET /v2/documents/{documentId}/shared", "Follow a link", documents::get_linked).serves("*/*").public()
+            .note("A Skep extension: the target of the links that it creates."),
+    ].map(|it| it.errors(&[404, 500, 501])).into()
 }
 
 /// The paths that clients of 8.5 use.

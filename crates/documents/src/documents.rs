@@ -1,0 +1,193 @@
+//! Creation, reading and deletion of documents.
+
+use std::io::{self, BufReader, ErrorKind, Read};
+use std::sync::Arc;
+
+use data_encoding::HEXLOWER;
+use parking_lot::Mutex;
+use ring::digest::{SHA256, digest};
+use ring::rand::{SecureRandom, SystemRandom};
+
+use crate::format::{Header, Metadata, Stored};
+use crate::limits::{ID_BYTES_MAX, METADATA_BYTES_MAX};
+use crate::objects::{Objects, if_found};
+use crate::spool::{Content, Spool};
+
+/// The folder of the documents themselves.
+pub(crate) const CONTENT: &str = "content";
+
+/// Why an operation on a document failed.
+#[derive(Debug, thiserror::Error)]
+pub enum Error {
+    /// The request is wrong.
+    #[error("{0}")]
+    Invalid(String),
+    /// No document has this id.
+    #[error("Expected a document '{0}', but there is none: it may have expired or been deleted")]
+    NotFound(String),
+    /// A document has this id.
+    #[error("Expected a new document id, but '{0}' exists: choose another, or omit it")]
+    AlreadyExists(String),
+    /// The store failed.
+    #[error("The document store failed: {0}")]
+    Store(#[from] io::Error),
+}
+
+/// A document store; cheap to clone.
+#[derive(Clone, Debug)]
+pub struct Documents {
+    pub(crate) objects: Arc<dyn Objects>,
+    /// Held between reading an expired header and deleting its document, whose id may be reused.
+    pub(crate) expiring: Arc<Mutex<()>>,
+}
+
+/// Checks an id that a client has chosen.
+///
+/// # Errors
+/// When it cannot be a segment of a URL's path.
+pub fn check_id(id: &str) -> Result<(), Error> {
+    // `batch` is a route, and clients remove dots from a path.
+    if id.len() <= ID_BYTES_MAX
+        && !["", ".", "..", "batch"].contains(&id)
+        && !id.contains(|it: char| it.is_control() || it == '/' || it == '\\')
+    {
+        return Ok(());
+    }
+    Err(Error::Invalid(format!(
+        "Expected a document id of 1 to {ID_BYTES_MAX} bytes without slashes and control characters, other than \
+         '.', '..' and 'batch'"
+    )))
+}
+
+/// The object name of an id. A hash suits every file system and bucket.
+pub(crate) fn name_of(id: &str) -> String {
+    HEXLOWER.encode(digest(&SHA256, id.as_bytes()).as_ref())
+}
+
+/// Whether a listed name is one of [`name_of`], and not that of a stray file.
+pub(crate) fn is_name(name: &str) -> bool {
+    HEXLOWER.decode(name.as_bytes()).is_ok_and(|it| it.len() == SHA256.output_len())
+}
+
+pub(crate) fn key_of(name: &str) -> String {
+    format!("{CONTENT}/{name}")
+}
+
+fn random<const N: usize>() -> io::Result<[u8; N]> {
+    let mut bytes = [0; N];
+    SystemRandom::new()
+        .fill(&mut bytes)
+        .map_err(|_| io::Error::other("the system has no randomness"))?;
+    Ok(bytes)
+}
+
+impl Documents {
+    /// The documents in this storage.
+    pub fn new(objects: impl Objects + 'static) -> Self {
+        Self { objects: Arc::new(objects), expiring: Arc::default() }
+    }
+
+    /// Begins an upload.
+    ///
+    /// # Errors
+    /// When no temporary file can be created.
+    pub fn spool(&self) -> Result<Spool, Error> {
+        Ok(Spool::new(self.objects.spool_folder()?)?)
+    }
+
+    /// Stores a document durably, under a random id unless one is given.
+    ///
+    /// # Errors
+    /// When the id is taken, the metadata is invalid, or the store fails.
+    pub fn create(
+        &self,
+        id: Option<String>,
+        mut metadata: Metadata,
+        (spool, content): (&mut Spool, Content),
+        now_ms: i64,
+    ) -> Result<Header, Error> {
+        let id = match id {
+            Some(id) => {
+                check_id(&id)?;
+                if self.delete_if_expired(&name_of(&id), now_ms)? {
+                    return Err(Error::AlreadyExists(id));
+                }
+                id
+            }
+            None => uuid::Builder::from_random_bytes(random()?).into_uuid().to_string(),
+        };
+        if metadata.file_name.is_empty() {
+            metadata.file_name.clone_from(&id);
+        }
+        if serde_json::to_vec(&metadata).map_err(io::Error::from)?.len() > METADATA_BYTES_MAX {
+            return Err(Error::Invalid(format!(
+                "Expected metadata of at most {METADATA_BYTES_MAX} bytes: shorten it"
+            )));
+        }
+        let (size, content_hash) = (content.size, content.hash.clone());
+        let header = Header {
+            id,
+            size,
+            content_hash,
+            metadata,
+            link_key: HEXLOWER.encode(&random::<32>()?),
+        };
+        if header.is_expired(now_ms) {
+            let now = skep_env::rfc3339(now_ms);
+            return Err(Error::Invalid(format!(
+                "Expected expiresAt to be in the future, but it is not after {now}"
+            )));
+        }
+        if self.write(&header, spool.read(&content)?)? {
+            return Ok(header);
+        }
+        // The retry of a request whose response was lost finds its own object.
+        match self.read(&name_of(&header.id))? {
+            Some(stored) if stored.header.link_key == header.link_key => Ok(header),
+            _ => Err(Error::AlreadyExists(header.id)),
+        }
+    }
+
+    /// False if the id is taken.
+    pub(crate) fn write(&self, header: &Header, content: impl Read) -> io::Result<bool> {
+        let (name, line) = (name_of(&header.id), header.line()?);
+        // First, so that no crash leaves a document that never expires.
+        self.schedule_expiry(&name, header)?;
+        let size = line.len() as u64 + header.size;
+        match self.objects.create(&key_of(&name), size, &mut line.as_slice().chain(content)) {
+            Err(error) if error.kind() == ErrorKind::AlreadyExists => Ok(false),
+            other => other.map(|()| true),
+        }
+    }
+
+    pub(crate) fn read(&self, name: &str) -> io::Result<Option<Stored>> {
+        if_found(self.objects.open(&key_of(name)))?.map(BufReader::new).map(Stored::new).transpose()
+    }
+
+    /// Opens a document that has not expired.
+    ///
+    /// # Errors
+    /// When there is none, or the store fails.
+    pub fn open(&self, id: &str, now_ms: i64) -> Result<Stored, Error> {
+        check_id(id)?;
+        let stored = self.read(&name_of(id))?.filter(|it| !it.header.is_expired(now_ms));
+        stored.ok_or_else(|| Error::NotFound(id.to_owned()))
+    }
+
+    /// Deletes a document, also a damaged one.
+    ///
+    /// # Errors
+    /// When there is none, or the store fails.
+    pub fn delete(&self, id: &str, now_ms: i64) -> Result<(), Error> {
+        match self.open(id, now_ms) {
+            Err(Error::Store(error)) if error.kind() == ErrorKind::InvalidData => {}
+            other => drop(other?),
+        }
+        Ok(self.objects.delete(&key_of(&name_of(id)))?)
+    }
+
+    /// Cancels pending and later requests to object storage.
+    pub fn close(&self) {
+        self.objects.close();
+    }
+}

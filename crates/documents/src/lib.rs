@@ -1,0 +1,33 @@
+//! Documents: files that variables refer to. They are stored beside the log, never in it. See ADR 37.
+//!
+//! | module | job |
+//! |---|---|
+//! | `documents` | creates, reads and deletes documents |
+//! | `format` | the stored form: a JSON header line, then the content; signatures of links |
+//! | `spool` | holds an upload until it is complete |
+//! | `expiry` | finds and deletes expired documents |
+//! | `archive` | all documents as one stream, for backups |
+//! | `objects` | the storage trait, with a folder and memory; `skep-object-storage` adds buckets |
+//!
+//! Every call may block.
+//!
+//! *Never:* a client's id or file name in a path; a whole document in memory, except in the memory store; access control.
+#![forbid(unsafe_code)]
+
+mod archive;
+mod documents;
+mod expiry;
+mod format;
+pub mod limits;
+mod objects;
+mod spool;
+#[cfg(test)]
+mod tests;
+
+pub use documents::{Documents, Error, check_id};
+pub use format::{Header, Metadata, Stored};
+pub use objects::{Folder, Memory, Objects, Visitor};
+pub use spool::{Content, Spool};
+
+/// The folder of the default store, in a data folder.
+pub const DOCUMENTS_FOLDER: &str = "documents";

@@ -1,0 +1,67 @@
+//! Immutable objects by name.
+
+mod folder;
+mod memory;
+
+use std::io::{self, Read};
+use std::path::PathBuf;
+
+pub use folder::Folder;
+pub use memory::Memory;
+
+/// Gets each name of a listing.
+pub type Visitor<'a> = dyn FnMut(&str) -> io::Result<()> + 'a;
+
+/// Where documents are stored. A key is `FOLDER/NAME`.
+pub trait Objects: Send + Sync + std::fmt::Debug {
+    /// Writes an object of about `size` bytes, atomically and durably.
+    ///
+    /// # Errors
+    /// `AlreadyExists` if the key is taken; any error of `content`.
+    fn create(&self, key: &str, size: u64, content: &mut dyn Read) -> io::Result<()>;
+
+    /// Reads an object.
+    ///
+    /// # Errors
+    /// `NotFound` if it does not exist.
+    fn open(&self, key: &str) -> io::Result<Box<dyn Read + Send>>;
+
+    /// Deletes an object, if it exists.
+    ///
+    /// # Errors
+    /// When the store cannot be written.
+    fn delete(&self, key: &str) -> io::Result<()>;
+
+    /// Visits the names in a folder that sort before `before`, in any order. The visitor may delete them.
+    ///
+    /// # Errors
+    /// When the store cannot be read, or the visitor fails.
+    fn list(&self, folder: &str, before: Option<&str>, visit: &mut Visitor<'_>) -> io::Result<()>;
+
+    /// A local folder for incomplete uploads.
+    ///
+    /// # Errors
+    /// When it cannot be created.
+    fn spool_folder(&self) -> io::Result<PathBuf> {
+        Ok(tempfile::env::temp_dir())
+    }
+
+    /// Removes what crashed writers have left behind.
+    ///
+    /// # Errors
+    /// When the store cannot be written.
+    fn clean(&self) -> io::Result<()> {
+        Ok(())
+    }
+
+    /// Makes pending and later calls fail where it can, so that they do not delay a shutdown.
+    fn close(&self) {}
+}
+
+/// `None` in place of `NotFound`.
+pub(crate) fn if_found<T>(result: io::Result<T>) -> io::Result<Option<T>> {
+    match result {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+        other => other.map(Some),
+    }
+}
