@@ -4,6 +4,7 @@
 //! that they run side by side and none sees what another does. The example job workers of `examples/` follow, see [`workers`].
 
 mod cluster;
+mod connector_runtime;
 pub(crate) mod login;
 mod options;
 mod process_test;
@@ -71,7 +72,7 @@ impl Suite {
 /// The folder of the programs for official clients.
 const CLIENTS: &str = "tests/compat";
 
-const SUITES: [Suite; 8] = [
+const SUITES: [Suite; 9] = [
     Suite {
         name: "java-8.5",
         tools: &[("java", "-version"), ("mvn", "-v")],
@@ -95,6 +96,7 @@ const SUITES: [Suite; 8] = [
         is_worker: false,
     },
     process_test::SUITE,
+    connector_runtime::SUITE,
     Suite {
         name: "node",
         tools: &[("node", "-v"), ("npm", "-v")],
@@ -285,6 +287,9 @@ fn run_suite(suite: &Suite, session: &Session<'_>) -> Verdict {
     if let Some(tool) = suite.missing_tool() {
         return skipped(&format!("{tool} is not installed"));
     }
+    if let Some(reason) = connector_runtime::missing_jdk(suite) {
+        return skipped(&reason);
+    }
     let outcome =
         suite.build(session.root, session.target).and_then(|places| match session.against {
             Some(against) => execute(suite, &places, session, against),
@@ -405,21 +410,21 @@ fn last_counts(text: &str) -> Option<(u64, u64)> {
 }
 
 fn report(verdicts: &[(&str, Verdict)]) -> Outcome {
-    println!("\n{:<13} {:>7} {:>7} {:>8}", "client", "passed", "failed", "seconds");
+    println!("\n{:<17} {:>7} {:>7} {:>8}", "client", "passed", "failed", "seconds");
     let mut wrong = Vec::new();
     for (name, verdict) in verdicts {
         match verdict {
             Verdict::Ran { passed, failed, time } => {
-                println!("{name:<13} {passed:>7} {failed:>7} {:>8.1}", time.as_secs_f64());
+                println!("{name:<17} {passed:>7} {failed:>7} {:>8.1}", time.as_secs_f64());
                 if *failed > 0 {
                     wrong.push(*name);
                 }
             }
             Verdict::Broken(message) => {
-                println!("{name:<13} BROKEN: {message}");
+                println!("{name:<17} BROKEN: {message}");
                 wrong.push(*name);
             }
-            Verdict::Skipped(reason) => println!("{name:<13} SKIPPED: {reason}"),
+            Verdict::Skipped(reason) => println!("{name:<17} SKIPPED: {reason}"),
         }
     }
     if wrong.is_empty() { Ok(()) } else { Err(format!("{} failed", wrong.join(", "))) }

@@ -1,0 +1,80 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0">
+  <modelVersion>4.0.0</modelVersion>
+  <groupId>skep.compat</groupId>
+  <artifactId>connector-runtime</artifactId>
+  <version>1</version>
+  <properties>
+    <!-- Before changing this or adding a dependency, read "Licences" in ../README.md. -->
+    <connectors.version>8.8.7</connectors.version>
+    <maven.compiler.release>21</maven.compiler.release>
+    <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
+    <!-- Set by `cargo xtask compat`, which keeps build output out of the sources. -->
+    <compat.directory>${project.basedir}/target</compat.directory>
+  </properties>
+  <dependencyManagement>
+    <dependencies>
+      <!-- The runtime's Scala module refuses the older Jackson that the client brings. -->
+      <dependency>
+        <groupId>com.fasterxml.jackson</groupId>
+        <artifactId>jackson-bom</artifactId>
+        <version>2.21.0</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+    </dependencies>
+  </dependencyManagement>
+  <dependencies>
+    <dependency>
+      <groupId>io.camunda.connector</groupId>
+      <artifactId>spring-boot-starter-camunda-connectors</artifactId>
+      <version>${connectors.version}</version>
+    </dependency>
+  </dependencies>
+  <build>
+    <directory>${compat.directory}</directory>
+    <resources>
+      <resource><directory>resources</directory></resource>
+    </resources>
+    <plugins>
+      <plugin>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <version>3.13.0</version>
+        <configuration>
+          <!-- Of the client suites' shared sources, only Checks.java is needed. -->
+          <compileSourceRoots>
+            <root>${project.basedir}/src</root>
+            <root>${project.basedir}/../java/src</root>
+          </compileSourceRoots>
+          <excludes>
+            <exclude>**/Decisions.java</exclude>
+            <exclude>**/Suite.java</exclude>
+          </excludes>
+          <proc>none</proc>
+          <compilerArgs>
+            <arg>-Xlint:all</arg>
+            <arg>-Werror</arg>
+          </compilerArgs>
+        </configuration>
+      </plugin>
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>exec-maven-plugin</artifactId>
+        <version>3.5.0</version>
+        <configuration>
+          <executable>${java.home}/bin/java</executable>
+          <arguments>
+            <!-- The run is too short for the optimising compiler to pay off. -->
+            <argument>-XX:TieredStopAtLevel=1</argument>
+            <argument>-classpath</argument>
+            <classpath/>
+            <argument>skep.compat.Main</argument>
+          </arguments>
+          <environmentVariables>
+            <SECRET_TOKEN>open-sesame</SECRET_TOKEN>
+          </environmentVariables>
+        </configuration>
+      </plugin>
+    </plugins>
+  </build>
+</project>
