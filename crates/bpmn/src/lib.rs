@@ -15,6 +15,7 @@
 #![deny(clippy::indexing_slicing)]
 #![cfg_attr(test, allow(clippy::indexing_slicing))]
 
+pub mod connectors;
 pub mod limits;
 pub mod model;
 mod properties;

@@ -16,7 +16,7 @@ const NO_BREAK_SPACE: char = '\u{a0}';
 
 /// The top-level commands by topic. clap has only one heading for all subcommands.
 const GROUPS: [(&str, &[&str]); 7] = [
-    ("Servers", &["demo", "serve", "gateway", "config"]),
+    ("Servers", &["demo", "serve", "gateway", "connectors", "config"]),
     ("Models", &["lint", "deploy", "evaluate", "delete"]),
     (
         "Process instances",

@@ -35,6 +35,11 @@ impl RestArgs {
         request: (&str, &str),
         body: Option<&str>,
     ) -> Result<Value, Failure> {
+        send(&self.server(connection)?, request, body, connection.options().request_timeout)
+    }
+
+    /// The REST port of the gateway.
+    pub(crate) fn server(&self, connection: &ConnectionArgs) -> Result<Server, Failure> {
         let timeout = connection.options().request_timeout;
         let server = match self.find(connection, timeout)? {
             Some(server) => server,
@@ -46,7 +51,7 @@ impl RestArgs {
                 connection.rest(&format!("{scheme}://{host}:{PORT_DEFAULT}"))?
             }
         };
-        send(&server, request, body, timeout)
+        Ok(server)
     }
 
     /// A public resource of this gateway, without credentials; `None` unless it can be read.

@@ -51,6 +51,8 @@ pub struct CommonConfig {
     pub access: AccessConfig,
     /// The document store.
     pub documents: DocumentConfig,
+    /// The built-in connectors, if they are on.
+    pub connectors: Option<skep_connectors::Settings>,
     /// The token for fault injection, if that is enabled.
     pub chaos_token: Option<Secret>,
     /// See [`LOG_FORMAT`].
@@ -89,6 +91,7 @@ impl CommonConfig {
                 None
             }),
             documents: DocumentConfig::read(resolver),
+            connectors: crate::connectors::embedded(resolver),
             tenant_rate_limits: resolver.get(&TENANT_RATE_LIMIT),
             chaos_token: chaos_token(resolver).unwrap_or_else(|error| {
                 resolver.reject(&[&CHAOS_TOKEN_FILE, &CHAOS_TOKEN, &CHAOS], error);

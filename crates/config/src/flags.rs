@@ -8,6 +8,7 @@ use clap::builder::{OsStringValueParser, PathBufValueParser, TypedValueParser};
 use clap::{Arg, ArgMatches, Args, Command, FromArgMatches, ValueHint};
 
 use crate::backup::STORE_SETTINGS;
+use crate::connectors::CONNECTOR_SETTINGS;
 use crate::declaration::{BOTH, Declaration, Role};
 use crate::documents::DOCUMENT_STORE_SETTINGS;
 use crate::settings::ALL;
@@ -31,6 +32,12 @@ pub type DocumentOptions = Options<DOCUMENTS>;
 
 /// In place of a set of roles: only [`DOCUMENT_STORE_SETTINGS`].
 const DOCUMENTS: u8 = 4;
+
+/// The flags that `skep connectors` shares with servers.
+pub type ConnectorOptions = Options<CONNECTORS>;
+
+/// In place of a set of roles: only [`CONNECTOR_SETTINGS`].
+const CONNECTORS: u8 = 8;
 
 /// Flag values by key.
 pub(crate) type Flags = BTreeMap<&'static str, OsString>;
@@ -63,6 +70,7 @@ impl<const ROLES: u8> Options<ROLES> {
         ALL.iter().filter(|setting| match ROLES {
             STORE => STORE_SETTINGS.iter().any(|it| it.key == setting.key),
             DOCUMENTS => DOCUMENT_STORE_SETTINGS.iter().any(|it| it.key == setting.key),
+            CONNECTORS => CONNECTOR_SETTINGS.iter().any(|it| it.key == setting.key),
             _ => setting.roles & ROLES != 0 && !setting.is_secret(),
         })
     }

@@ -15,7 +15,7 @@
 //! | `node_id` | the node ID, also from the host name of a StatefulSet pod |
 //! | `access` | authentication and the access policy, also from Camunda's properties |
 //! | `backup` | the backup store, schedule and retention, also from Zeebe's properties |
-//! | `documents` | the document store |
+//! | `documents`, `connectors` | the document store, and the built-in connectors |
 //! | `protection`, `contact_points` | Zeebe settings that would be dangerous to ignore |
 //! | `tls` | the TLS of each port and between nodes, and the TLS settings that Skep lacks |
 //! | `traces` | trace export, from the standard `OTEL_` variables |
@@ -30,6 +30,7 @@ mod access;
 mod backup;
 mod broker;
 mod common;
+mod connectors;
 mod contact_points;
 mod declaration;
 mod documents;
@@ -61,11 +62,13 @@ pub use access::{AccessConfig, Auth, ClientAuthentication, ClockSkew};
 pub use backup::{BackupConfig, BackupLocation, BackupSchedule};
 pub use broker::ServerConfig;
 pub use common::CommonConfig;
+pub use connectors::ConnectorConfig;
 pub use declaration::{Declaration, Role, Setting};
 pub use documents::{DocumentConfig, DocumentLocation, DocumentsUrl};
 pub use exporters::ExporterSettings;
 pub use flags::{
-    AnyOptions, DocumentOptions, GatewayOptions, Options, ServerOptions, StoreOptions,
+    AnyOptions, ConnectorOptions, DocumentOptions, GatewayOptions, Options, ServerOptions,
+    StoreOptions,
 };
 pub use gateway::GatewaySettings;
 pub use identity::IdentityConfig;

@@ -67,6 +67,8 @@ pub(crate) struct Resolver {
     pub(crate) properties: Properties,
     /// The variables of object storage providers.
     pub(crate) provider_variables: Variables,
+    /// The secrets of connectors in the environment.
+    pub(crate) secrets: skep_connectors::Secrets,
     /// The host name that the environment gives.
     pub(crate) host_name: Option<String>,
     pub(crate) report: Report,
@@ -82,9 +84,18 @@ impl Resolver {
     ) -> Self {
         let (values, invalid, properties, report) = Default::default();
         let provider_variables = Variables::of(environment);
+        let secrets = skep_connectors::Secrets::of_environment(environment);
         let host_name = environment.get(crate::HOST_NAME_VARIABLE).cloned();
-        let mut this =
-            Self { role, values, invalid, properties, provider_variables, host_name, report };
+        let mut this = Self {
+            role,
+            values,
+            invalid,
+            properties,
+            provider_variables,
+            secrets,
+            host_name,
+            report,
+        };
         this.read_flags(flags);
         let variables = Properties::of_environment(environment);
         this.read_properties(&variables);

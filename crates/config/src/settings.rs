@@ -8,6 +8,7 @@ use std::time::Duration;
 use skep_broker::CLUSTER_ID_DEFAULT;
 use skep_broker::backup::Retention;
 use skep_broker::metadata::Zone;
+use skep_connectors::Allowlist;
 use skep_gateway::TenantRateLimits;
 use skep_gateway::authentication::{Claim, HttpUrl, RedirectUri, SignatureAlgorithm};
 use skep_gateway::management::LogLevel;
@@ -406,6 +407,31 @@ declare! {
 
         /// Copy all documents into each backup
         DOCUMENTS_BACKUP: bool = broker("documents-backup", "BOOL").default("true");
+    }
+
+    "Connectors" {
+        /// Run the built-in connectors in this process, with their webhooks at /inbound/ on the REST port
+        CONNECTORS: bool = both("connectors", "BOOL").default("false");
+
+        /// Hosts that connectors may call, such as `api.example.com,*.example.org:443,billing.internal=10.0.0.0/8`
+        CONNECTORS_ALLOW: Option<Allowlist> = both("connectors-allow", "HOSTS").default_help("none");
+
+        /// Folder with one file per secret, NAME or TENANT/NAME, besides the variables `SECRET_NAME` and
+        /// `SECRET_TENANT__NAME`
+        CONNECTORS_SECRETS_DIR: Option<PathBuf> = both("connectors-secrets-dir", "FOLDER");
+
+        /// PEM file with CA certificates of the called hosts, besides the system's
+        CONNECTORS_CA_FILE: Option<PathBuf> = both("connectors-ca-file", "FILE");
+
+        /// Forward proxy for the calls; it resolves host names, so it has to restrict their addresses
+        CONNECTORS_PROXY: Option<String> = both("connectors-proxy", "URL");
+
+        /// Concurrent jobs of each connector; one host gets at most half
+        CONNECTORS_CONCURRENCY: NonZeroU32 = both("connectors-concurrency", "NUMBER").default("2048");
+
+        /// URL in front of /inbound/ as senders see it, for webhook signatures that cover the URL
+        CONNECTORS_PUBLIC_URL: Option<HttpUrl> =
+            both("connectors-public-url", "URL").default_help("--public-url, else that of the request");
     }
 
     "History" {

@@ -107,6 +107,26 @@ impl Expression {
         calls
     }
 
+    /// The source text of each entry of nested context literals, with its keys, in the order of the text. Any other
+    /// expression, and a constant context, is one such leaf.
+    pub fn leaves(&self) -> Vec<(Vec<&str>, &str)> {
+        let (mut leaves, mut open) = (Vec::new(), vec![(Vec::new(), &self.0.program.root)]);
+        while let Some((keys, node)) = open.pop() {
+            if let Kind::Context(entries) = &node.kind {
+                open.extend(
+                    entries
+                        .iter()
+                        .rev()
+                        .map(|it| ([keys.as_slice(), &[&*it.key]].concat(), &it.value)),
+                );
+            } else {
+                let span = node.span.start as usize..node.span.end as usize;
+                leaves.push((keys, self.text().get(span).unwrap_or_default()));
+            }
+        }
+        leaves
+    }
+
     /// The value, if it does not depend on anything.
     #[inline]
     pub fn as_literal(&self) -> Option<&Value> {

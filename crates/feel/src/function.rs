@@ -30,6 +30,11 @@ pub trait NativeFunction: Send + Sync {
     /// The names of the parameters.
     fn parameters(&self) -> &[Arc<str>];
 
+    /// How many positional arguments an expression has to pass. The remaining parameters are null.
+    fn required_parameters(&self) -> usize {
+        self.parameters().len()
+    }
+
     /// The types of the parameters, where they are declared; what is missing is any.
     fn parameter_types(&self) -> &[Type] {
         &[]

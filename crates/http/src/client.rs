@@ -7,14 +7,16 @@ use std::time::Duration;
 use bytes::Bytes;
 use reqwest::header::{AUTHORIZATION, CONTENT_LENGTH, HeaderMap, HeaderValue};
 use reqwest::{Method, StatusCode};
-use tokio::sync::watch;
+use rustls::sign::{CertifiedKey, SingleCertAndKey};
+use tokio::sync::{Semaphore, watch};
 use tower::util::MapFutureLayer;
 
 use crate::endpoint::Endpoint;
 use crate::error::{Error, ErrorKind, causes};
-use crate::limits::{BODY_BYTES_MAX, REDIRECTS_MAX, REQUEST_TIMEOUT};
+use crate::limits::{BODY_BYTES_MAX, LARGE_BODY_BYTES, REDIRECTS_MAX, REQUEST_TIMEOUT};
 use crate::proxy::Proxies;
 use crate::redirect::Redirects;
+use crate::resolver::{AddressCheck, Checked, Denied};
 use crate::response::Response;
 use crate::tls::{Problem, Tls};
 
@@ -23,10 +25,14 @@ use crate::tls::{Problem, Tls};
 pub struct Options {
     /// Trusted CAs and certificate verification.
     pub tls: Tls,
+    /// A client certificate in memory, in place of that of `tls`.
+    pub client_key: Option<Arc<CertifiedKey>>,
     /// By default those of the environment.
     pub proxies: Proxies,
     /// A host name, and the address that is used for it instead of DNS.
     pub resolve: Option<(String, SocketAddr)>,
+    /// Checks what host names resolve to. An IP address in a URL is not resolved.
+    pub address_check: Option<AddressCheck>,
     /// Which redirects are followed.
     pub redirects: Redirects,
     /// Deadline of the whole request, including redirects and the response body.
@@ -37,6 +43,8 @@ pub struct Options {
     pub read_timeout: Option<Duration>,
     /// Largest response body, in bytes.
     pub body_bytes_max: usize,
+    /// Limits how many response bodies above [`LARGE_BODY_BYTES`] are read at once.
+    pub large_bodies: Option<Arc<Semaphore>>,
     /// Sends header names as `Content-Type` instead of `content-type`.
     pub title_case_headers: bool,
 }
@@ -47,6 +55,9 @@ impl Default for Options {
             tls: Tls::default(),
             proxies: Proxies::from_env(),
             resolve: None,
+            address_check: None,
+            client_key: None,
+            large_bodies: None,
             redirects: Redirects::default(),
             timeout: Some(REQUEST_TIMEOUT),
             connect_timeout: None,
@@ -126,9 +137,13 @@ impl Options {
     /// redirects and has no timeout except that for connecting.
     pub fn reqwest_builder(&self) -> reqwest::ClientBuilder {
         let proxies = self.proxies.clone();
+        let mut tls = self.tls.client_config();
+        if let Some(key) = &self.client_key {
+            tls.client_auth_cert_resolver = Arc::new(SingleCertAndKey::from(key.clone()));
+        }
         let mut builder = reqwest::Client::builder()
             .user_agent(concat!("skep/", env!("CARGO_PKG_VERSION")))
-            .tls_backend_preconfigured(self.tls.client_config())
+            .tls_backend_preconfigured(tls)
             .proxy(reqwest::Proxy::custom(move |url| proxies.select(url).ok()?))
             .redirect(reqwest::redirect::Policy::none())
             .connector_layer(MapFutureLayer::new(report_connection));
@@ -142,6 +157,9 @@ impl Options {
         }
         if let Some((host, address)) = &self.resolve {
             builder = builder.resolve(host, *address);
+        }
+        if let Some(check) = &self.address_check {
+            builder = builder.dns_resolver(Arc::new(Checked(check.clone())));
         }
         if self.title_case_headers {
             builder = builder.http1_title_case_headers();
@@ -237,7 +255,7 @@ impl Client {
             }
             error
         })?;
-        let mut body = Vec::new();
+        let (mut body, mut permit) = (Vec::new(), None);
         while let Some(chunk) = within(*read_timeout, endpoint, head.chunk()).await?.transpose() {
             let chunk = chunk.map_err(|error| self.describe(&error, endpoint))?;
             if body.len() + chunk.len() > *body_bytes_max {
@@ -246,6 +264,12 @@ impl Client {
                 return Err(Error::new(ErrorKind::BodyTooLarge, message));
             }
             body.extend_from_slice(&chunk);
+            if let Some(large) = &self.options.large_bodies
+                && permit.is_none()
+                && body.len() > LARGE_BODY_BYTES
+            {
+                permit = large.acquire().await.ok();
+            }
         }
         let headers = std::mem::take(head.headers_mut());
         Ok(Response { status: head.status(), headers, body: body.into() })
@@ -281,6 +305,9 @@ impl Client {
     fn describe(&self, error: &reqwest::Error, endpoint: &Endpoint) -> Error {
         let host = endpoint.url.host_str().unwrap_or_default();
         let (kind, cause) = match (error.is_connect(), error.is_timeout()) {
+            _ if causes(error).any(|it| it.is::<Denied>()) => {
+                (ErrorKind::Invalid, root_cause(error))
+            }
             (true, true) => (ErrorKind::Connect, "connect timed out".to_owned()),
             (true, false) => (ErrorKind::Connect, root_cause(error)),
             (false, _) => (ErrorKind::Transport, root_cause(error)),

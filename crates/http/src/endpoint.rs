@@ -105,6 +105,12 @@ impl Endpoint {
         ends.chain([text.len()]).map(parse).collect()
     }
 
+    /// The URL, without its credentials.
+    #[must_use]
+    pub fn url(&self) -> &Url {
+        &self.url
+    }
+
     /// Whether the scheme is `https`.
     #[must_use]
     pub fn is_tls(&self) -> bool {

@@ -17,6 +17,7 @@
 //! | `endpoint` | parses URLs and URL lists, and keeps their credentials apart from the URL |
 //! | `proxy` | `HTTP_PROXY`, `HTTPS_PROXY`, `ALL_PROXY` and `NO_PROXY`; loopback is always direct |
 //! | `redirect` | decides which redirects are followed, and which headers survive them |
+//! | `resolver` | checks the addresses that a name resolves to |
 //! | `response` | the buffered response, and its `Retry-After` |
 //! | `error` | failures, classified by whether the server may have processed the request |
 //! | [`tls`] | root certificates, client certificates and the verifier, for HTTP and for other protocols |
@@ -33,6 +34,7 @@ mod error;
 pub mod limits;
 mod proxy;
 mod redirect;
+mod resolver;
 mod response;
 pub mod tls;
 
@@ -42,4 +44,5 @@ pub use error::{Error, ErrorKind};
 pub use proxy::Proxies;
 pub use redirect::Redirects;
 pub use reqwest::{Method, StatusCode, header};
+pub use resolver::AddressCheck;
 pub use response::Response;

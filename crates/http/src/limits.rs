@@ -13,3 +13,6 @@ pub const REDIRECTS_MAX: usize = 30;
 
 /// Longest `Retry-After` that is honoured: a wrong header must not suspend a caller for a day.
 pub const RETRY_AFTER_MAX: Duration = Duration::from_secs(300);
+
+/// Bytes from which a response body counts as large. A thousand smaller ones fit in memory at once.
+pub const LARGE_BODY_BYTES: usize = 128 * 1024;

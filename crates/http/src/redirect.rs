@@ -30,11 +30,19 @@ pub enum Redirects {
     SameMethod,
     /// All, as in a browser: 301 and 302 turn a POST into a GET, and 303 does so with every method but HEAD.
     All,
+    /// None: a redirect is a response like any other.
+    Manual,
 }
 
 impl Redirects {
     /// Rewrites the request for the response's `Location`. False when the response is not a redirect.
-    pub(crate) fn follow(self, request: &mut Request, response: &Response) -> Result<bool, Error> {
+    ///
+    /// # Errors
+    /// When the location is invalid, or the policy refuses it.
+    pub fn follow(self, request: &mut Request, response: &Response) -> Result<bool, Error> {
+        if self == Self::Manual {
+            return Ok(false);
+        }
         let status = response.status.as_u16();
         let (301..=303 | 307 | 308, Some(location)) =
             (status, response.headers.get(header::LOCATION))

@@ -15,7 +15,7 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 
-pub use files::{Identity, Roots};
+pub use files::{Identity, LoadedRoots, Roots, client_key};
 pub use problem::Problem;
 use verifier::Verifier;
 

@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `node` | opens the ports and the data, starts broker and gateway, and shuts them down |
 //! | `backups`, `documents` | open the backup store and the document store |
+//! | `connectors` | runs the built-in connectors on an in-process REST API |
 //! | `exporters` | builds the configured exporters and applies pause and resume to them |
 //! | `identity` | applies the configured identity data and creates the first administrator |
 //! | `resources` | applies and logs the CPU and memory limits, and finds a temporary folder |
@@ -20,6 +21,7 @@
 #![forbid(unsafe_code)]
 
 mod backups;
+mod connectors;
 mod console;
 mod documents;
 #[cfg(feature = "evidence")]
@@ -35,5 +37,5 @@ mod tls;
 mod traces;
 
 pub use documents::open_documents;
-pub use node::{NO_EVIDENCE, Server, broker_runtime, reachable, runtime};
+pub use node::{NO_EVIDENCE, Server, broker_runtime, provide_descriptors, reachable, runtime};
 pub use resources::provide_temporary_folder;

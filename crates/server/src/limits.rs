@@ -33,3 +33,6 @@ pub(crate) const TRACE_REASON_CHARS: usize = 300;
 /// File descriptor limit below which a server warns: every client, partition and peer needs some, and most systems
 /// allow half a million.
 pub(crate) const DESCRIPTORS_FEW: u64 = 1_024;
+
+/// Threads of the embedded connectors. They mostly wait; the second keeps one large response from delaying all calls.
+pub(crate) const CONNECTOR_THREADS: usize = 2;

@@ -24,12 +24,21 @@ use skep_terminal::failure::Failure;
 /// # Errors
 /// A subscriber is installed already.
 pub fn start(config: &CommonConfig) -> Result<LogControl, Failure> {
-    let level = config.log_level;
+    let logs = install(config.log_level, config.log_format)?;
+    config.warnings.iter().for_each(|warning| tracing::warn!("{warning}"));
+    Ok(logs)
+}
+
+/// Installs the global subscriber.
+///
+/// # Errors
+/// A subscriber is installed already.
+pub fn install(level: LogLevel, format: LogFormat) -> Result<LogControl, Failure> {
     let (filter, handle) = reload::Layer::new(EnvFilter::default());
     // A closed terminal must not make a logging thread panic.
     let output =
         tracing_subscriber::fmt::layer().with_writer(io::stderr).log_internal_errors(false);
-    let output = match config.log_format {
+    let output = match format {
         LogFormat::Text => output.with_ansi(io::stderr().is_terminal()).boxed(),
         LogFormat::Json => output.event_format(Stackdriver).boxed(),
     };
@@ -46,7 +55,6 @@ pub fn start(config: &CommonConfig) -> Result<LogControl, Failure> {
     // openraft is verbose above the error level, so it gets more only with debug or trace.
     let quiet = matches!(level, LogLevel::Info | LogLevel::Warn).then_some(LogLevel::Error);
     logs.set("openraft", quiet).map_err(Failure::Local)?;
-    config.warnings.iter().for_each(|warning| tracing::warn!("{warning}"));
     Ok(logs)
 }
 

@@ -14,12 +14,13 @@ use skep_env::{Clock, SystemClock, descriptors};
 use skep_feed::{Reader, Readers};
 use skep_gateway::management::{Chaos, LogControl, Management, MetricsHandle, install_metrics};
 use skep_gateway::server::{
-    BoundAddresses, ListenAddresses, Listeners, RunningServers, TrustedHosts,
+    BoundAddresses, ListenAddresses, Listeners, RunningServers, TrustedHosts, scheme,
 };
 use skep_gateway::{AccessPolicy, Address, DocumentSettings, Gateway};
 use skep_view::{Keeping, Place, RetentionTime, VIEW_FOLDER, View};
 use tokio::task::JoinHandle;
 
+use crate::connectors::Embedded;
 use crate::console;
 use crate::exporters::{Exporters, Pull};
 use crate::identity::{Identity, Initialized};
@@ -45,6 +46,7 @@ pub struct Server {
     tasks: Vec<JoinHandle<()>>,
     initialized: Initialized,
     traces: Option<Traces>,
+    connectors: Option<Embedded>,
     /// The bound addresses of its ports.
     pub addresses: BoundAddresses,
     /// Whether the binary has the web console.
@@ -141,8 +143,12 @@ impl Server {
     }
 
     /// Shuts down gracefully: drains requests in flight, then stops the node.
-    pub async fn stop(self) {
+    pub async fn stop(mut self) {
+        if let Some(embedded) = &mut self.connectors {
+            embedded.connectors.drain().await;
+        }
         self.running.shutdown().await;
+        drop(self.connectors);
         self.node.shutdown().await;
         self.tasks.iter().for_each(JoinHandle::abort);
         if let Some(traces) = self.traces {
@@ -168,6 +174,7 @@ struct Opened {
     rate_limits: Option<skep_gateway::TenantRateLimits>,
     metrics: MetricsHandle,
     traces: Option<TraceConfig>,
+    connectors: Option<skep_connectors::Settings>,
     policy: AccessPolicy,
 }
 
@@ -206,6 +213,7 @@ impl Opened {
             rate_limits,
             metrics,
             traces: config.traces.clone(),
+            connectors: config.connectors.clone(),
             policy,
         })
     }
@@ -219,6 +227,7 @@ impl Opened {
             rate_limits,
             metrics,
             traces,
+            connectors,
             policy,
         } = self;
         let traces = traces.map(|config| Traces::start(&config, &node.topology())).transpose()?;
@@ -246,17 +255,35 @@ impl Opened {
             gateway.limit_tenant_rates(limits);
         }
         tasks.extend(extras.documents.map(|it| tokio::spawn(gateway.serve_documents(it))));
+        let rest_url =
+            format!("{}://{}", scheme(addresses.has_tls.rest), reachable(addresses.rest));
+        let connectors =
+            connectors.map(|it| Embedded::start(it, &gateway, rest_url)).transpose()?;
+        let listeners = match &connectors {
+            Some(embedded) => listeners.with_webhooks(embedded.connectors.webhooks()),
+            None => listeners,
+        };
         let console = console::built_in();
         let has_console = console.is_there();
         let running = listeners.showing(console).serve(&gateway, management);
         tasks.push(tokio::spawn(metrics_upkeep(node.clone(), metrics.clone())));
         tasks.extend(certificates.watch());
-        Ok(Server { node, running, tasks, initialized, traces, addresses, has_console, metrics })
+        Ok(Server {
+            node,
+            running,
+            tasks,
+            initialized,
+            traces,
+            connectors,
+            addresses,
+            has_console,
+            metrics,
+        })
     }
 }
 
 /// Raises the soft limit of file descriptors to the hard limit.
-fn provide_descriptors() {
+pub fn provide_descriptors() {
     match descriptors::provide() {
         Ok(limit) if limit < DESCRIPTORS_FEW => tracing::warn!(
             limit,

@@ -91,20 +91,10 @@ impl Server {
         timeout: Duration,
     ) -> Result<Result<Response, NoResponse>, Failure> {
         let request = self.build(request, body).map_err(|it| Failure::Usage(it.to_string()))?;
-        let options = Options {
-            tls: self.tls.clone().unwrap_or_default(),
-            proxies: Proxies::none(),
-            resolve: self.ip.map(|ip| (self.host().to_owned(), SocketAddr::new(ip, self.port()))),
-            timeout: None,
-            connect_timeout: Some(timeout),
-            read_timeout: Some(timeout),
-            body_bytes_max: RESPONSE_BYTES_MAX,
-            ..Options::default()
-        };
         let local = |error: &dyn std::fmt::Display| {
             Failure::Local(format!("cannot send a request: {error}"))
         };
-        let client = Client::new(options).map_err(|error| local(&error))?;
+        let client = Client::new(self.http_options(timeout)).map_err(|error| local(&error))?;
         let credentials = self.credentials.clone();
         let thread = skep_env::task::spawn_thread("http", move || {
             let send = |authorization: Option<HeaderValue>| {
@@ -150,19 +140,37 @@ impl Server {
         Err(Failure::guided(7, format!("{self} requires TLS"), advice))
     }
 
+    /// The options of an HTTP client for this server.
+    pub fn http_options(&self, timeout: Duration) -> Options {
+        Options {
+            tls: self.tls.clone().unwrap_or_default(),
+            proxies: Proxies::none(),
+            resolve: self.ip.map(|ip| (self.host().to_owned(), SocketAddr::new(ip, self.port()))),
+            timeout: None,
+            connect_timeout: Some(timeout),
+            read_timeout: Some(timeout),
+            body_bytes_max: RESPONSE_BYTES_MAX,
+            ..Options::default()
+        }
+    }
+
+    /// The URL that paths are appended to.
+    pub fn url(&self) -> String {
+        // TLS needs the host name. Otherwise the IP address is sent, which needs no `trusted-hosts`.
+        match self.tls {
+            Some(_) => format!("https://{}:{}{}", self.host(), self.port(), self.path()),
+            None => format!("http://{self}{}", self.path()),
+        }
+    }
+
     fn build(
         &self,
         (method, path): (&str, &str),
         body: Option<&str>,
     ) -> Result<Request, Box<dyn std::error::Error>> {
         const JSON: HeaderValue = HeaderValue::from_static("application/json");
-        // TLS needs the host name. Otherwise the IP address is sent, which needs no `trusted-hosts`.
-        let url = match self.tls {
-            Some(_) => format!("https://{}:{}{}", self.host(), self.port(), self.path()),
-            None => format!("http://{self}{}", self.path()),
-        };
         let mut request =
-            Request::new(method.parse::<Method>()?, Endpoint::parse(&url)?.join(path));
+            Request::new(method.parse::<Method>()?, Endpoint::parse(&self.url())?.join(path));
         request.headers.insert(ACCEPT, JSON);
         if let Some(body) = body {
             request.headers.insert(CONTENT_TYPE, JSON);

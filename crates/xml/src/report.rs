@@ -106,6 +106,12 @@ impl Report {
         }
     }
 
+    /// The place of a node, as a finding without a reason.
+    #[must_use]
+    pub fn place_of(&self, node: Node<'_>) -> Violation {
+        self.finding(node, String::new())
+    }
+
     /// The warnings since the last call.
     pub fn take_warnings(&mut self) -> Vec<Violation> {
         std::mem::take(&mut self.warnings)

@@ -31,7 +31,8 @@ pub(crate) struct LintArgs {
 
 impl LintArgs {
     pub(crate) fn run(self, format: Format) -> Result<(), Failure> {
-        let files = models::read(&self.paths)?;
+        let mut files = models::read(&self.paths)?;
+        models::connectors::warn(&mut files, &Default::default());
         let errors: usize = files.iter().map(|file| file.trial.refusals.len()).sum();
         let warnings: usize = files.iter().map(|file| file.trial.warnings.len()).sum();
         match format {

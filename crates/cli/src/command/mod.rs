@@ -14,6 +14,7 @@ mod compat;
 mod complete;
 mod completion;
 mod config;
+mod connectors;
 mod create;
 mod delete;
 mod demo;
@@ -56,6 +57,8 @@ pub(crate) enum Command {
     Serve(Box<serve::ServeArgs>),
     /// Run a standalone gateway in front of a cluster
     Gateway(Box<gateway::GatewayArgs>),
+    /// Run the built-in connectors beside a cluster: REST, webhook and send message
+    Connectors(Box<connectors::ConnectorsArgs>),
     /// Validate or print the settings of a server
     #[command(subcommand)]
     Config(config::ConfigCommand),
@@ -177,7 +180,7 @@ impl Command {
             Self::Backup(command) => command.run(format),
             #[cfg(all(feature = "lab", target_os = "linux"))]
             Self::Lab(command) => command.run(connection, format),
-            worker @ (Self::Worker(_) | Self::Create(create::CreateCommand::Worker(_))) => {
+            worker @ (Self::Worker(_) | Self::Connectors(_) | Self::Create(create::CreateCommand::Worker(_))) => {
                 worker_runtime()?.block_on(worker.call(connection, format))
             }
             verb => client_runtime()?.block_on(verb.call(connection, format)),
@@ -211,6 +214,7 @@ impl Command {
             Self::Update(command) => command.run(connection, format).await,
             Self::Delete(command) => command.run(connection, format).await,
             Self::Worker(args) => args.run(connection, format).await,
+            Self::Connectors(args) => args.run(connection).await,
             Self::Bench(args) => args.run(connection, format).await,
             Self::Compat(command) => command.run(connection, format).await,
             Self::Serve(args) => args.run(),

@@ -1,5 +1,6 @@
 //! The files that a command is given: single ones, and all models of folders.
 
+pub(crate) mod connectors;
 mod folder;
 mod names;
 
@@ -22,6 +23,7 @@ pub(crate) struct ModelFile {
     /// What a server knows it by, and its bytes.
     pub(crate) resource: ResourceRecord,
     pub(crate) trial: Trial,
+    pub(crate) connectors: Vec<skep_bpmn::connectors::Usage>,
 }
 
 /// Reads these files and the models of these folders, each once. No two have the same name.
@@ -45,7 +47,12 @@ pub(crate) fn tried(files: Vec<(Vec<u8>, PathBuf, String)>) -> Vec<ModelFile> {
         .into_iter()
         .zip(resources)
         .zip(trials)
-        .map(|((path, resource), trial)| ModelFile { path, resource, trial })
+        .map(|((path, resource), trial)| ModelFile {
+            connectors: connectors::read(&resource.content),
+            path,
+            resource,
+            trial,
+        })
         .collect()
 }
 

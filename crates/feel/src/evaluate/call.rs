@@ -115,6 +115,11 @@ impl Evaluator<'_> {
                 None => return self.no_function(invoke, span),
             }
         }
+        if arguments.len() < function.parameters().len()
+            && function.as_native().is_some_and(|it| arguments.len() >= it.required_parameters())
+        {
+            arguments.resize(function.parameters().len(), Value::Null);
+        }
         if arguments.len() != function.parameters().len() {
             return self.no_function(invoke, span);
         }

@@ -9,6 +9,7 @@ mod accept;
 mod authenticate;
 mod client;
 mod connections;
+mod connectors;
 mod cors;
 mod drain;
 mod endpoint;
@@ -39,6 +40,7 @@ use tower::util::MapResponseLayer;
 
 use self::authenticate::Authentication;
 use self::connections::{Connections, Shares};
+pub use self::connectors::api_for_connectors;
 pub use self::cors::CorsOrigins;
 use self::endpoint::{Endpoint, Purpose};
 use self::origin::OriginPolicy;
@@ -94,6 +96,7 @@ pub struct Listeners {
     cors: Option<CorsOrigins>,
     trusted: TrustedHosts,
     console: Console,
+    webhooks: Router,
     authentication: AuthenticationSettings,
     tracer: Option<SdkTracer>,
 }
@@ -145,6 +148,7 @@ impl Listeners {
             cors,
             trusted,
             console,
+            webhooks: connectors::no_webhooks(),
             authentication,
             tracer,
         })
@@ -178,6 +182,12 @@ impl Listeners {
     #[must_use]
     pub fn with_tracer(self, tracer: Option<SdkTracer>) -> Self {
         Self { tracer, ..self }
+    }
+
+    /// Serves these routes on the REST port without authentication: a webhook checks its own credentials.
+    #[must_use]
+    pub fn with_webhooks(self, webhooks: Router) -> Self {
+        Self { webhooks, ..self }
     }
 
     /// Serves this console.
@@ -217,7 +227,7 @@ impl Listeners {
         let shares = Shares::of(OpenFiles::now());
         let Self { addresses, trusted, tls, .. } = self;
         gateway.listen_on([addresses.rest, addresses.grpc, addresses.management].map(|it| it.ip()));
-        let tracer = self.tracer;
+        let (tracer, webhooks) = (self.tracer, self.webhooks);
         let authentication = Authentication::start(gateway, self.authentication, &management);
         let probes = |router| new_endpoint(Purpose::Management, addresses, &trusted, &tls, router);
         let operators = self.management.open(probes, Connections::new(shares.management));
@@ -226,6 +236,9 @@ impl Listeners {
         let endpoint = move |purpose, router| {
             let router = authentication.around(purpose, router);
             let router = trace::around(tracer.as_ref(), purpose, router);
+            // Outside the traces too, because the path of a webhook may be a secret.
+            let router =
+                if purpose == Purpose::Rest { router.merge(webhooks.clone()) } else { router };
             new_endpoint(purpose, addresses, &trusted, &tls, router)
         };
         let stop = CancellationToken::new();

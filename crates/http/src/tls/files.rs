@@ -10,7 +10,7 @@ use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::sign::CertifiedKey;
 use rustls::{RootCertStore, SignatureScheme};
 
-/// The trusted certificate authorities. They are loaded for each handshake.
+/// The trusted certificate authorities. Files are loaded for each handshake.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum Roots {
     /// The system's trust store, or `SSL_CERT_FILE` and `SSL_CERT_DIR`.
@@ -20,20 +20,56 @@ pub enum Roots {
     File(PathBuf),
     /// The system's trust store and a PEM file.
     SystemAndFile(PathBuf),
+    /// Certificates in memory, for a client with many handshakes.
+    Loaded(Arc<LoadedRoots>),
+}
+
+/// Parsed CA certificates.
+#[derive(Clone, Debug)]
+pub struct LoadedRoots {
+    pub(super) store: RootCertStore,
+    pub(super) certificates: Vec<CertificateDer<'static>>,
+    advice: &'static str,
+}
+
+impl PartialEq for LoadedRoots {
+    fn eq(&self, other: &Self) -> bool {
+        self.certificates == other.certificates
+    }
+}
+
+impl Eq for LoadedRoots {}
+
+impl LoadedRoots {
+    fn new(certificates: Vec<CertificateDer<'static>>, advice: &'static str) -> Arc<Self> {
+        let mut store = RootCertStore::empty();
+        store.add_parsable_certificates(certificates.iter().map(|it| it.as_ref().into()));
+        Arc::new(Self { store, certificates, advice })
+    }
 }
 
 impl Roots {
+    /// These roots as they are now, and those of a PEM text. `advice` is the remedy for an untrusted server.
+    #[must_use]
+    pub fn loaded(&self, pem: &str, advice: &'static str) -> Self {
+        let mut certificates =
+            self.load_with_certificates().map(|it| it.certificates.clone()).unwrap_or_default();
+        certificates.extend(CertificateDer::pem_slice_iter(pem.as_bytes()).flatten());
+        Self::Loaded(LoadedRoots::new(certificates, advice))
+    }
+
     /// Loads the certificates.
     ///
     /// # Errors
     /// When there are none.
     pub fn load(&self) -> Result<RootCertStore, String> {
-        self.load_with_certificates().map(|(store, _)| store)
+        self.load_with_certificates().map(|it| it.store.clone())
     }
 
-    pub(super) fn load_with_certificates(
-        &self,
-    ) -> Result<(RootCertStore, Vec<CertificateDer<'static>>), String> {
+    pub(super) fn load_with_certificates(&self) -> Result<Arc<LoadedRoots>, String> {
+        if let Self::Loaded(loaded) = self {
+            return Ok(loaded.clone());
+        }
         let (mut certificates, mut cause) = (Vec::new(), None);
         if let Self::System | Self::SystemAndFile(_) = self {
             let found = rustls_native_certs::load_native_certs();
@@ -45,10 +81,9 @@ impl Roots {
                 Err(error) => cause = Some(error),
             }
         }
-        let mut store = RootCertStore::empty();
-        store.add_parsable_certificates(certificates.iter().map(|it| it.as_ref().into()));
-        if !store.is_empty() {
-            return Ok((store, certificates));
+        let loaded = LoadedRoots::new(certificates, "");
+        if !loaded.store.is_empty() {
+            return Ok(loaded);
         }
         let cause = cause.map(|cause| format!(" ({cause})")).unwrap_or_default();
         Err(format!("no CA certificates found{cause}; {}", self.advice()))
@@ -56,6 +91,7 @@ impl Roots {
 
     pub(super) fn advice(&self) -> String {
         match self {
+            Self::Loaded(loaded) => loaded.advice.to_owned(),
             Self::System => {
                 "set SSL_CERT_FILE, an exporter's ca-file or a client's CA file to the CA certificate"
                     .to_owned()
@@ -96,6 +132,14 @@ impl Identity {
             )
         })
     }
+}
+
+/// A client certificate and its unencrypted key, from PEM texts; `None` unless they are valid and match.
+#[must_use]
+pub fn client_key(certificate: &str, key: &str) -> Option<Arc<CertifiedKey>> {
+    let chain = CertificateDer::pem_slice_iter(certificate.as_bytes()).flatten().collect();
+    let key = PrivateKeyDer::from_pem_slice(key.as_bytes()).ok()?;
+    CertifiedKey::from_der(chain, key, &ring::default_provider()).ok().map(Arc::new)
 }
 
 impl ResolvesClientCert for Identity {

@@ -36,14 +36,14 @@ impl ServerCertVerifier for Verifier {
             return Ok(ServerCertVerified::assertion());
         }
         let certificate = ParsedCertificate::try_from(end_entity)?;
-        let (roots, trusted) = self.tls.roots.load_with_certificates().map_err(Error::General)?;
-        let pinned = if trusted.iter().any(|it| it.as_ref() == end_entity.as_ref()) {
+        let roots = self.tls.roots.load_with_certificates().map_err(Error::General)?;
+        let pinned = if roots.certificates.iter().any(|it| it.as_ref() == end_entity.as_ref()) {
             Some(verify_pinned(end_entity, now)?)
         } else {
             let all = self.algorithms.all;
             verify_server_cert_signed_by_trust_anchor(
                 &certificate,
-                &roots,
+                &roots.store,
                 intermediates,
                 now,
                 all,

@@ -6,11 +6,12 @@ use super::Tree;
 /// What each crate may depend on among the crates of the workspace.
 ///
 /// Changing this table needs a decision record in `docs/adr/`.
-const LAW: [(&str, &[&str]); 32] = [
+const LAW: [(&str, &[&str]); 34] = [
     ("testing", &[]),
     ("yaml", &[]),
     ("http", &["text", "env"]),
     ("tls", &["env", "text"]),
+    ("jwk", &[]),
     ("text", &[]),
     ("xml", &[]),
     ("protocol", &[]),
@@ -55,9 +56,12 @@ const LAW: [(&str, &[&str]); 32] = [
             "http",
             "tls",
             "documents",
+            "bpmn",
+            "jwk",
         ],
     ),
     ("client", &["http"]),
+    ("connectors", &["text", "feel", "bpmn", "env", "http", "jwk", "client"]),
     ("chaos", &["text", "yaml", "http", "client", "env"]),
     ("check", &["protocol", "engine"]),
     ("random", &["text", "feel", "dmn", "bpmn"]),
@@ -78,6 +82,7 @@ const LAW: [(&str, &[&str]); 32] = [
             "tls",
             "http",
             "object-storage",
+            "connectors",
         ],
     ),
     (
@@ -97,6 +102,7 @@ const LAW: [(&str, &[&str]); 32] = [
             "tls",
             "http",
             "object-storage",
+            "connectors",
         ],
     ),
     ("lab", &["http", "terminal", "protocol", "env", "broker", "client", "chaos", "check"]),
@@ -122,6 +128,7 @@ const LAW: [(&str, &[&str]); 32] = [
             "tls",
             "http",
             "object-storage",
+            "connectors",
         ],
     ),
     ("xtask", &["client"]),

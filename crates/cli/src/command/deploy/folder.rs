@@ -17,7 +17,7 @@ pub(super) async fn deploy(
     connection: &ConnectionArgs,
     format: Format,
 ) -> Result<(), Failure> {
-    let files = models::read(&args.files)?;
+    let mut files = models::read(&args.files)?;
     let mut refused = Refused::by_trial(&files);
     let mut report = Report::default();
     let parts = divided(&files, &mut refused);
@@ -30,6 +30,7 @@ pub(super) async fn deploy(
                 break;
             }
         }
+        models::connectors::warn_unserved(&client, &mut files, &report.resources()).await;
     }
     report.print(&files, &refused, format)?;
     outcome?;

@@ -66,10 +66,12 @@ impl DeployArgs {
         let read = |path: &PathBuf| {
             Ok((variables::read_file(path)?, path.clone(), models::plain_name(path)?))
         };
-        let files = models::tried(self.files.iter().map(read).collect::<Result<_, Failure>>()?);
+        let mut files = models::tried(self.files.iter().map(read).collect::<Result<_, Failure>>()?);
         let client = connection.connect().await?;
         let answer = self.send(&client, &files.iter().collect::<Vec<_>>()).await?;
-        let (resources, warnings) = (resources_of(&answer), warnings_of(&files));
+        let resources = resources_of(&answer);
+        models::connectors::warn_unserved(&client, &mut files, &resources).await;
+        let warnings = warnings_of(&files);
         match format {
             Format::Json => format.record(&json!({
                 "deploymentKey": answer.key.to_string(),

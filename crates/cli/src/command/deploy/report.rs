@@ -52,6 +52,10 @@ impl Report {
         }
     }
 
+    pub(super) fn resources(&self) -> Vec<Value> {
+        self.resources.iter().map(|(_, resource)| resource.clone()).collect()
+    }
+
     pub(super) fn print(
         mut self,
         files: &[ModelFile],

@@ -8,6 +8,7 @@ use skep_client::Client;
 use crate::failure::Failure;
 use crate::hints::placed;
 use crate::limits::SEARCH_PAGE_MAX;
+use crate::models::connectors;
 use crate::output::{Format, note, print_line, rows_as_cut_table, rows_as_table};
 use crate::search::{Found, named, search, search_history, search_joins};
 
@@ -18,6 +19,8 @@ pub(super) struct Instance {
     incidents: Found,
     variables: Found,
     called: Found,
+    /// The connectors that it waits for, and that nothing serves.
+    unserved: Vec<Value>,
 }
 
 impl Instance {
@@ -44,6 +47,7 @@ impl Instance {
         let mut variables = read(("variables", "variableKey"), [&own, &global]).await?;
         add_scopes(client, &mut variables.items).await?;
         Ok(Self {
+            unserved: unserved(client, &instance, &elements.items).await,
             elements,
             variables,
             joins: search_joins(client, key, max).await,
@@ -71,6 +75,7 @@ impl Instance {
             json[field] = found.items.clone().into();
             truncated.extend(found.is_truncated().then_some(field));
         }
+        json["unservedConnectors"] = self.unserved.clone().into();
         json["truncated"] = truncated.into();
         json
     }
@@ -90,6 +95,7 @@ impl Instance {
             let rows: Vec<Value> = self.variables.items.iter().map(variable_row).collect();
             print_line(&format!("\n{}", rows_as_cut_table(&["name", "scope", "value"], &rows)))?;
         }
+        super::print_unserved(&self.unserved)?;
         for incident in self.incidents.items.iter().filter(|it| it["state"] == "ACTIVE") {
             let key = text(incident, "incidentKey");
             print_line(&format!(
@@ -169,6 +175,16 @@ async fn section(
     }
     found.items = rows.into_values().collect();
     Ok(found.also_missing(preferred.missing))
+}
+
+async fn unserved(client: &Client, instance: &Value, elements: &[Value]) -> Vec<Value> {
+    let active = elements.iter().filter(|it| it["state"] == "ACTIVE");
+    // A boundary event is only a wait state of its activity.
+    let places = active.flat_map(|it| it["waitsFor"].as_array().into_iter().flatten().chain([it]));
+    let ids: BTreeSet<&str> = places.map(|it| text(it, "elementId")).collect();
+    let mut all = connectors::of_definition(client, &instance["processDefinitionKey"]).await;
+    all.retain(|it| it["isServed"] == false && ids.contains(text(it, "elementId")));
+    all
 }
 
 /// Wait states by element instance key; empty while the partition has no leader.

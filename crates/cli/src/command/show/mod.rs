@@ -85,6 +85,21 @@ impl ShowArgs {
                 print_line(&format!("{name} {key}\n"))?;
             }
             format.record(&entity)?;
+            if format == Format::Table
+                && ["process definition", "job"].contains(&name)
+                && entity["endTime"].is_null()
+            {
+                let mut all = crate::models::connectors::of_definition(
+                    &client,
+                    &entity["processDefinitionKey"],
+                )
+                .await;
+                all.retain(|it| {
+                    it["isServed"] == false
+                        && (name != "job" || it["elementId"] == entity["elementId"])
+                });
+                print_unserved(&all)?;
+            }
             report_truncated_values(&[entity]);
             return Ok(());
         }
@@ -104,6 +119,14 @@ impl ShowArgs {
         instance.report_omissions()?;
         matching.unless_missing("process instances")
     }
+}
+
+fn print_unserved(connectors: &[Value]) -> Result<(), Failure> {
+    connectors.iter().try_for_each(|connector| {
+        let [id, advice] =
+            ["elementId", "advice"].map(|name| connector[name].as_str().unwrap_or_default());
+        print_line(&format!("\n'{id}' needs a connector that is not connected. {advice}"))
+    })
 }
 
 /// The entity with this key, and its display name.

@@ -12,8 +12,8 @@ use skep_bpmn::Process;
 use skep_protocol::{
     Command, DecisionIntent, DecisionRecord, DecisionRequirementsIntent,
     DecisionRequirementsRecord, DeployedResourceRecord, DeploymentIntent, DeploymentRecord,
-    FormIntent, FormRecord, Key, PartitionId, Payload, ProcessIntent, ProcessRecord, RejectionType,
-    ResourceIntent, ResourceRecord,
+    FormIntent, FormRecord, Payload, ProcessIntent, ProcessRecord, RejectionType, ResourceIntent,
+    ResourceRecord,
 };
 
 use crate::context::Context;

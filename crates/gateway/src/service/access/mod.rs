@@ -148,6 +148,9 @@ impl Call {
             return Err(unauthenticated("The credentials have expired: authenticate again"));
         }
         let identity = self.gateway.identity()?;
+        if let Some(rights) = &principal.own_rights {
+            return Ok(Some(rights.clone()));
+        }
         if principal.conflicts_with_stored_user(&**identity)? {
             return Err(unauthenticated(match principal.password_hash {
                 Some(_) => "The password has changed, or the user was deleted: authenticate again",

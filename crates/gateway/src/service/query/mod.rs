@@ -5,6 +5,7 @@ mod batch_access;
 pub(crate) mod batch_operations;
 mod batch_selection;
 pub(crate) mod changes;
+mod connectors;
 mod decision_deletion;
 mod hierarchy;
 pub(crate) mod identity;

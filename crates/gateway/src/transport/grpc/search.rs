@@ -79,6 +79,19 @@ async fn search_state(scope: &Scope, request: &SearchRequest) -> Result<Page, Ga
     }
 }
 
+/// The connectors of one process definition, without pages.
+async fn connectors(
+    scope: &Scope,
+    request: &SearchRequest,
+) -> Result<SearchResponse, GatewayError> {
+    let key = body(&request.query)?["filter"]["processDefinitionKey"]
+        .as_str()
+        .and_then(|it| it.parse().ok());
+    let key = key
+        .ok_or_else(|| GatewayError::invalid("Expected a filter with one processDefinitionKey"))?;
+    Ok(SearchResponse { answer: scope.connectors(key).await?.end(), missing: Vec::new() })
+}
+
 fn body(query: &str) -> Result<Value, GatewayError> {
     match query.trim() {
         "" => Ok(Value::Null),
@@ -103,6 +116,12 @@ impl Search for SearchService {
     ) -> Result<Response<SearchResponse>, Status> {
         let call = Call::new(&self.gateway, Protocol::Grpc, request.extensions());
         let request = request.into_inner();
+        if request.entity == "connectors" {
+            let found = call.run(Operation::GetProcessDefinition, async |scope| {
+                connectors(&scope, &request).await
+            });
+            return Ok(Response::new(found.await?));
+        }
         // An unknown entity is rejected after authentication.
         let operation = operation(&request.entity).unwrap_or(Operation::SearchProcessDefinitions);
         let page = call.run(operation, async |scope| {

@@ -284,3 +284,9 @@ pub(super) const DOCUMENT_BATCH: Schema = Object(&[
 ]);
 
 pub(super) const DOCUMENT_LINK: Schema = Object(&[("url", Text), ("expiresAt", Time)]);
+
+#[rustfmt::skip]
+pub(super) const CONNECTORS: Schema = Object(&[("items", List(&Object(&[
+    ("elementId", Text), ("type", Text), ("direction", Choice(&["INBOUND", "OUTBOUND"])), ("isServed", Boolean),
+    ("advice", Text),
+])))]);

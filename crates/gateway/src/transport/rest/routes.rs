@@ -94,6 +94,8 @@ fn process_definitions() -> Vec<Route> {
             Op::GetProcessDefinition, definitions),
         route("GET /v2/process-definitions/{processDefinitionKey}/form", "Get the start form, if there is one",
             forms::of_process).returns(responses::FORM).responds(204, None),
+        route("GET /v2/process-definitions/{processDefinitionKey}/connectors", "List connectors, and whether they are served",
+            search::connectors).returns(responses::CONNECTORS).note("A Skep extension."),
         route("POST /v2/process-definitions/{processDefinitionKey}/statistics/element-instances",
             "Count element instances by state", statistics::elements_of_definition)
             .filters(Searchable::Report(&reports::ELEMENTS, &[])).returns(responses::ELEMENT_COUNTS),

@@ -179,6 +179,10 @@ impl Truncation {
     }
 }
 
+pub(super) async fn connectors(call: Call, PathKey(key): PathKey) -> Result<Json, GatewayError> {
+    call.run(Operation::GetProcessDefinition, async |scope| scope.connectors(key).await).await
+}
+
 pub(super) async fn user_task_audit_log(
     call: Call,
     PathKey(key): PathKey,

@@ -111,7 +111,10 @@ impl FromRequestParts<Gateway> for BaseUrl {
             GatewayError::invalid("Expected to know the host of the link: set --public-url")
         })?;
         let is_encrypted = request.extensions.get::<Peer>().is_some_and(|peer| peer.is_encrypted);
-        Ok(Self(format!("{}://{host}{path}", if is_encrypted { "https" } else { "http" })))
+        Ok(Self(format!(
+            "{}://{host}{path}",
+            if is_encrypted { "https" } else { request.uri.scheme_str().unwrap_or("http") }
+        )))
     }
 }
 

@@ -1,0 +1,73 @@
+//! `skep connectors`: the built-in connectors in a process of their own.
+
+use std::net::SocketAddr;
+use std::sync::Arc;
+
+use clap::Args;
+use skep_config::{ConnectorConfig, ConnectorOptions};
+use skep_connectors::{Connectors, Remote, listen};
+use skep_server::{logging, provide_descriptors};
+use tokio::net::TcpListener;
+
+use super::serve::{ConfigFile, environment};
+use crate::connection::ConnectionArgs;
+use crate::failure::Failure;
+use crate::output::print_line;
+use crate::rest::RestArgs;
+use crate::signals::StopSignals;
+
+#[derive(Debug, Args)]
+#[command(after_help = "\
+It serves all tenants that its credentials are assigned to, and keeps no state, so several can run.
+With --rest-address it waits for a cluster that is not up yet. `skep serve --connectors` runs the same
+inside a server. A model's {{secrets.NAME}} is the environment variable SECRET_NAME.
+
+Examples:
+  skep connectors --connectors-allow api.example.com
+  skep connectors --rest-address gateway:8080 --listen 0.0.0.0:8085 --connectors-secrets-dir /run/secrets")]
+pub(crate) struct ConnectorsArgs {
+    /// Address for webhooks and /actuator/health; it has no TLS, so put a proxy in front of a public one
+    #[arg(long, value_name = "IP:PORT", default_value = "127.0.0.1:8085")]
+    listen: SocketAddr,
+
+    #[command(flatten)]
+    file: ConfigFile,
+
+    #[command(flatten)]
+    options: ConnectorOptions,
+
+    #[command(flatten)]
+    rest: RestArgs,
+}
+
+impl ConnectorsArgs {
+    pub(crate) async fn run(self, connection: &ConnectionArgs) -> Result<(), Failure> {
+        let config = ConnectorConfig::resolve(&self.options, &environment(), self.file.path())?;
+        if connection.tenant().is_some_and(|it| it != skep_protocol::DEFAULT_TENANT) {
+            let reason = "connectors serve all tenants of their credentials; remove --tenant";
+            return Err(Failure::Usage(reason.to_owned()));
+        }
+        logging::install(config.log_level, config.log_format)?;
+        provide_descriptors();
+        let gateway = self.rest.server(connection)?;
+        let options = gateway.http_options(connection.options().request_timeout);
+        let remote = Remote::new(&gateway.url(), options, gateway.credentials().clone())
+            .map_err(|it| Failure::Usage(it.to_string()))?;
+        let bound = TcpListener::bind(self.listen).await.and_then(|it| Ok((it.local_addr()?, it)));
+        let (address, listener) = bound.map_err(|error| {
+            Failure::Start(format!(
+                "cannot listen on {}: {error}; choose another address with --listen",
+                self.listen
+            ))
+        })?;
+        let mut stop = StopSignals::new()?;
+        let mut connectors = Connectors::start(config.settings, Arc::new(remote));
+        print_line(&format!(
+            "Connectors are running for {}, with webhooks at http://{address}/inbound/",
+            gateway.url()
+        ))?;
+        listen(listener, connectors.webhooks(), stop.first()).await;
+        connectors.drain().await;
+        Ok(())
+    }
+}

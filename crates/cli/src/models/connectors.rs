@@ -1,0 +1,66 @@
+//! Warnings about connectors: without a runtime, their elements wait for ever.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde_json::{Value, json};
+use skep_bpmn::Violation;
+use skep_bpmn::connectors::usages;
+use skep_client::Client;
+
+use super::ModelFile;
+use crate::search::search_history;
+
+/// The connectors of a deployed process; none if the server does not report them.
+pub(crate) async fn of_definition(client: &Client, key: &Value) -> Vec<Value> {
+    let filter = json!({"processDefinitionKey": key});
+    search_history(client, "connectors", &filter, Value::Null, 1)
+        .await
+        .map(|it| it.items)
+        .unwrap_or_default()
+}
+
+/// Warns of invalid listeners, and of each type that is not `served`, at its first element in a file.
+pub(crate) fn warn(files: &mut [ModelFile], served: &BTreeSet<String>) {
+    for file in files.iter_mut().filter(|it| it.trial.refusals.is_empty()) {
+        let mut known = served.clone();
+        for usage in &file.connectors {
+            let advice = known.insert(usage.connector_type.clone()).then(|| usage.advice());
+            let invalid = skep_connectors::check(usage)
+                .err()
+                .map(|it| format!("The webhook cannot listen: {it}."));
+            file.trial.warnings.extend(
+                advice
+                    .into_iter()
+                    .chain(invalid)
+                    .map(|reason| Violation { reason, ..usage.place.clone() }),
+            );
+        }
+    }
+}
+
+/// Like [`warn`], after asking the server about the `resources` that were deployed.
+pub(crate) async fn warn_unserved(client: &Client, files: &mut [ModelFile], resources: &[Value]) {
+    let processes = resources.iter().filter(|it| it["kind"] == "process");
+    let keys: BTreeMap<_, _> =
+        processes.filter_map(|it| Some((it["id"].as_str()?, &it["key"]))).collect();
+    // One process for each type is enough.
+    let usages = files.iter().flat_map(|it| &it.connectors);
+    let samples: BTreeMap<_, _> = usages
+        .filter_map(|it| Some((it.connector_type.clone(), keys.get(&*it.process_id)?)))
+        .collect();
+    let mut served = BTreeSet::new();
+    for (name, key) in samples {
+        if of_definition(client, key)
+            .await
+            .iter()
+            .any(|it| it["type"] == name && it["isServed"] == true)
+        {
+            served.insert(name);
+        }
+    }
+    warn(files, &served);
+}
+
+pub(super) fn read(content: &[u8]) -> Vec<skep_bpmn::connectors::Usage> {
+    usages(&skep_text::xml(content).unwrap_or_default())
+}

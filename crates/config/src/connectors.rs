@@ -1,0 +1,100 @@
+//! The settings of the built-in connectors.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use skep_connectors::{Allowlist, Settings};
+use skep_gateway::management::LogLevel;
+use skep_http::Endpoint;
+use skep_http::tls::Roots;
+use skep_terminal::failure::Failure;
+
+use crate::declaration::Declaration;
+use crate::flags::ConnectorOptions;
+use crate::resolver::Resolver;
+use crate::settings::*;
+use crate::values::{LogFormat, Value};
+
+/// The settings that `skep connectors` shares with servers.
+pub(crate) const CONNECTOR_SETTINGS: [&Declaration; 8] = [
+    &CONNECTORS_ALLOW.declaration,
+    &CONNECTORS_SECRETS_DIR.declaration,
+    &CONNECTORS_CA_FILE.declaration,
+    &CONNECTORS_PROXY.declaration,
+    &CONNECTORS_CONCURRENCY.declaration,
+    &CONNECTORS_PUBLIC_URL.declaration,
+    &LOG_FORMAT.declaration,
+    &LOG_LEVEL.declaration,
+];
+
+impl Value for Allowlist {
+    fn parse(text: &str) -> Result<Self, String> {
+        text.parse()
+    }
+}
+
+/// The configuration of `skep connectors`.
+#[derive(Debug)]
+pub struct ConnectorConfig {
+    /// The connectors' own settings.
+    pub settings: Settings,
+    /// See [`LOG_FORMAT`].
+    pub log_format: LogFormat,
+    /// See [`LOG_LEVEL`].
+    pub log_level: LogLevel,
+}
+
+impl ConnectorConfig {
+    /// Resolves it from flags, environment, file and defaults.
+    ///
+    /// # Errors
+    /// Every invalid setting, with its origin.
+    pub fn resolve(
+        flags: &ConnectorOptions,
+        environment: &BTreeMap<String, String>,
+        file: Option<&Path>,
+    ) -> Result<Self, Failure> {
+        Resolver::read_part(&CONNECTOR_SETTINGS, (&flags.0, environment, file), |resolver| Self {
+            settings: read(resolver),
+            log_format: resolver.get(&LOG_FORMAT),
+            log_level: resolver.get(&LOG_LEVEL),
+        })
+    }
+}
+
+/// The connectors of a server, if they are on.
+pub(crate) fn embedded(resolver: &mut Resolver) -> Option<Settings> {
+    let settings = resolver.get(&CONNECTORS).then(|| read(resolver))?;
+    if !resolver.get(&VIEW) {
+        resolver.reject(
+            &[&CONNECTORS, &VIEW],
+            "connectors read models from the view; remove --view off",
+        );
+    }
+    Some(settings)
+}
+
+fn read(resolver: &mut Resolver) -> Settings {
+    let (folder, ca_file) =
+        (resolver.get(&CONNECTORS_SECRETS_DIR), resolver.get(&CONNECTORS_CA_FILE));
+    let proxy = resolver.get(&CONNECTORS_PROXY);
+    if let Some(Err(error)) = folder.as_ref().map(std::fs::read_dir) {
+        resolver
+            .reject(&[&CONNECTORS_SECRETS_DIR], format_args!("cannot read the folder: {error}"));
+    }
+    if let Some(Err(error)) = ca_file.clone().map(|it| Roots::File(it).load()) {
+        resolver.reject(&[&CONNECTORS_CA_FILE], error);
+    }
+    if let Some(Err(error)) = proxy.as_deref().map(Endpoint::parse) {
+        resolver.reject(&[&CONNECTORS_PROXY], error);
+    }
+    let public_url = resolver.get(&CONNECTORS_PUBLIC_URL).or(resolver.get(&PUBLIC_URL));
+    Settings {
+        allowlist: resolver.get(&CONNECTORS_ALLOW).unwrap_or_default(),
+        secrets: resolver.secrets.clone().with_folder(folder),
+        ca_file,
+        proxy,
+        concurrency: resolver.get(&CONNECTORS_CONCURRENCY),
+        public_url: public_url.map(|it| it.as_str().to_owned()),
+    }
+}

@@ -1,0 +1,134 @@
+//! FEEL over JSON, and ISO 8601 durations.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use serde_json::{Map, Value};
+use skep_env::{Clock, OsRandom, Random, SystemClock};
+use skep_feel::{Environment, Expression, Value as FeelValue, WarningKind};
+
+/// The variables of an expression.
+#[derive(Clone, Default)]
+pub(crate) struct Scope(BTreeMap<String, FeelValue>);
+
+impl Scope {
+    /// The entries of an object.
+    pub(crate) fn of(object: &Value) -> Self {
+        Self::of_context(&from_json(object))
+    }
+
+    /// The entries of a result, and the whole as `response`.
+    pub(crate) fn of_response(result: &Value) -> Self {
+        let result = from_json(result);
+        Self::of_context(&result).with("response", result)
+    }
+
+    fn of_context(context: &FeelValue) -> Self {
+        let entries = context.as_context().into_iter().flat_map(skep_feel::Context::entries);
+        Self(entries.map(|(name, value)| (name.to_string(), value.clone())).collect())
+    }
+
+    pub(crate) fn with(mut self, name: &str, value: FeelValue) -> Self {
+        self.0.insert(name.to_owned(), value);
+        self
+    }
+}
+
+pub(crate) fn from_json(json: &Value) -> FeelValue {
+    match json {
+        Value::Null => FeelValue::Null,
+        Value::Bool(value) => (*value).into(),
+        Value::Number(number) => FeelValue::from_json(&number.to_string()).into(),
+        Value::String(text) => text.as_str().into(),
+        Value::Array(items) => items.iter().map(from_json).collect::<Vec<_>>().into(),
+        Value::Object(entries) => FeelValue::Context(
+            entries.iter().map(|(name, it)| (name.as_str().into(), from_json(it))).collect(),
+        ),
+    }
+}
+
+/// An expression, with the name of its setting.
+pub(crate) struct Feel {
+    name: &'static str,
+    expression: Expression,
+}
+
+impl Feel {
+    /// `None` for an empty text. The leading `=` is optional.
+    pub(crate) fn parse(name: &'static str, text: &str) -> Result<Option<Self>, String> {
+        let text = text.trim();
+        let text = text.strip_prefix('=').unwrap_or(text);
+        if text.is_empty() {
+            return Ok(None);
+        }
+        let expression = Expression::parse(text)
+            .map_err(|error| format!("{name} is not valid FEEL: {error}"))?;
+        if text.contains("camunda.vars")
+            && expression.variables().iter().any(|it| &**it == "camunda")
+        {
+            return Err(format!(
+                "{name} cannot read cluster variables: use an input or output mapping"
+            ));
+        }
+        Ok(Some(Self { name, expression }))
+    }
+
+    /// The result, as a variable would store it.
+    pub(crate) fn evaluate(&self, scope: &Scope) -> Result<Value, String> {
+        let failed = |error: &dyn std::fmt::Display| format!("{} failed: {error}", self.name);
+        let environment = Environment {
+            random_seed: OsRandom.next_u64(),
+            ..Environment::at(SystemClock.now_ms())
+        };
+        let result = self.expression.evaluate(&scope.0, &environment).map_err(|it| failed(&it))?;
+        // A misspelled `bpmnError` would be null, which means that all is well.
+        if let Some(warning) =
+            result.warnings.iter().find(|it| it.kind == WarningKind::NoFunctionFound)
+        {
+            return Err(failed(&warning.message));
+        }
+        let mut json = String::new();
+        skep_feel::msgpack::append_json(&result.value.to_msgpack(), &mut json)
+            .map_err(|it| failed(&it))?;
+        serde_json::from_str(&json).map_err(|it| failed(&it))
+    }
+
+    /// The entries of the result; none if it is null.
+    pub(crate) fn evaluate_context(&self, scope: &Scope) -> Result<Map<String, Value>, String> {
+        match self.evaluate(scope)? {
+            Value::Object(entries) => Ok(entries),
+            Value::Null => Ok(Map::new()),
+            _ => Err(format!(
+                "{} has to return a context, such as {{name: value}}, or null",
+                self.name
+            )),
+        }
+    }
+}
+
+/// `resultVariable` and `resultExpression`.
+pub(crate) struct ResultMapping {
+    pub(crate) variable: Option<String>,
+    pub(crate) expression: Option<Feel>,
+}
+
+impl ResultMapping {
+    /// The variables to set.
+    pub(crate) fn apply(&self, result: &Value) -> Result<Map<String, Value>, String> {
+        let mut variables =
+            Map::from_iter(self.variable.clone().map(|name| (name, result.clone())));
+        if let Some(expression) = &self.expression {
+            variables.extend(expression.evaluate_context(&Scope::of_response(result))?);
+        }
+        Ok(variables)
+    }
+}
+
+/// An ISO 8601 duration, or milliseconds.
+pub(crate) fn duration(name: &str, text: &str) -> Result<Duration, String> {
+    let iso = || skep_bpmn::timer::parse_duration_due(text, 0, &jiff::tz::TimeZone::UTC).ok();
+    let millis = text.trim().parse::<i64>().ok().or_else(iso).and_then(|it| u64::try_from(it).ok());
+    millis
+        .map(Duration::from_millis)
+        .ok_or_else(|| format!("{name} has to be an ISO 8601 duration, such as PT30S"))
+}

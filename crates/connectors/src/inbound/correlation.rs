@@ -1,0 +1,129 @@
+//! What every inbound connector does with an event: start an instance, or publish a message.
+
+use std::time::Duration;
+
+use serde_json::{Value, json};
+
+use super::properties::{Properties, constant, missing};
+use super::rejection::Rejection;
+use super::routes::Definition;
+use crate::api::Api;
+use crate::feel::{self, Feel, ResultMapping, Scope};
+use crate::limits::WEBHOOK_TIMEOUT;
+use crate::media;
+
+pub(super) struct Correlation {
+    condition: Option<Feel>,
+    pub(super) consumes_unmatched: bool,
+    result: ResultMapping,
+    /// `None` for a plain start event.
+    message_name: Option<String>,
+    key: Option<Feel>,
+    message_id: Option<Feel>,
+    time_to_live: Duration,
+    is_synchronous: bool,
+}
+
+/// A request to the cluster.
+#[derive(PartialEq)]
+pub(super) struct Command {
+    path: &'static str,
+    body: Value,
+}
+
+impl Correlation {
+    pub(super) fn read(properties: &mut Properties<'_>) -> Result<Self, String> {
+        let inbound = properties.inbound;
+        // What the cluster stores keeps its placeholders.
+        let mut stored = Properties::new(inbound, None);
+        let message_name = inbound
+            .message_name
+            .as_deref()
+            .map(|it| constant("the message name", it))
+            .transpose()?;
+        let key = stored.expression(&["correlationKeyExpression"])?;
+        let mode = properties.choice("correlationRequired", &["", "required", "notRequired"])?;
+        if !inbound.starts_instance && message_name.is_none() {
+            return Err("the element needs a message".to_owned());
+        }
+        if key.is_none() && (!inbound.starts_instance || mode == "required") {
+            return Err(missing("correlationKeyExpression"));
+        }
+        Ok(Self {
+            condition: properties
+                .expression(&["activationCondition", "inbound.activationCondition"])?,
+            consumes_unmatched: properties.flag("consumeUnmatchedEvents")?,
+            result: ResultMapping {
+                variable: stored.text("resultVariable")?,
+                expression: stored.expression(&["resultExpression", "inbound.variableMapping"])?,
+            },
+            message_name: message_name.as_ref().map(media::plain),
+            key: key.filter(|_| !inbound.starts_instance || mode != "notRequired"),
+            message_id: stored.expression(&["messageIdExpression"])?,
+            time_to_live: feel::duration(
+                "messageTtl",
+                properties.text("messageTtl")?.as_deref().unwrap_or("PT1H"),
+            )?,
+            is_synchronous: properties.flag("synchronousResponse")?,
+        })
+    }
+
+    pub(super) fn is_activated(&self, event: &Scope) -> Result<bool, String> {
+        self.condition.as_ref().map_or(Ok(true), |it| Ok(it.evaluate(event)? == true))
+    }
+
+    pub(super) fn command(
+        &self,
+        definition: &Definition,
+        event: &Value,
+    ) -> Result<Command, String> {
+        let mut body = json!({"tenantId": definition.tenant_id});
+        body["variables"] = self.result.apply(event)?.into();
+        let Some(name) = &self.message_name else {
+            body["processDefinitionKey"] = json!(definition.process_definition_key);
+            if self.is_synchronous {
+                (body["awaitCompletion"], body["requestTimeout"]) =
+                    (json!(true), json!(WEBHOOK_TIMEOUT.as_millis()));
+            }
+            return Ok(Command { path: "/v2/process-instances", body });
+        };
+        body["name"] = json!(name);
+        let scope = Scope::of(event);
+        if let Some(key) = &self.key {
+            body["correlationKey"] = match key.evaluate(&scope)? {
+                key @ (Value::String(_) | Value::Number(_)) => media::plain(&key).into(),
+                _ => {
+                    return Err("correlationKeyExpression finds no string or number in the event"
+                        .to_owned());
+                }
+            };
+        }
+        if self.is_synchronous {
+            return Ok(Command { path: "/v2/messages/correlation", body });
+        }
+        let id = self.message_id.as_ref().map(|it| it.evaluate(&scope)).transpose()?;
+        body["messageId"] = id.filter(|it| !it.is_null()).as_ref().map(media::plain).into();
+        body["timeToLive"] = json!(self.time_to_live.as_millis());
+        Ok(Command { path: "/v2/messages/publication", body })
+    }
+}
+
+impl Command {
+    /// Returns `correlation` once the command is committed; `None` for a repeated message id.
+    pub(super) async fn execute(self, api: &Api) -> Result<Option<Value>, Rejection> {
+        let mut response = match api.post(self.path, &self.body).await {
+            Err(error) if error.is_duplicate && !self.body["messageId"].is_null() => {
+                return Ok(None);
+            }
+            other => other?,
+        };
+        let awaits = self.body["awaitCompletion"] == true;
+        if let Value::Object(fields) = &mut response {
+            fields.retain(|name, _| {
+                ["processInstanceKey", "messageKey", "tenantId"].contains(&&**name)
+                    || (awaits && name == "variables")
+            });
+        }
+        Ok(Some(response))
+    }
+}

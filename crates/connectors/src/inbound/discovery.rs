@@ -1,0 +1,171 @@
+//! Follows the deployed processes. A request waits for a check that began after it arrived, so it never meets the settings
+//! of a replaced version. Concurrent requests share one check.
+
+use std::collections::{HashMap, HashSet};
+use std::sync::Arc;
+
+use futures::{StreamExt, stream};
+use serde_json::{Value, json};
+use skep_bpmn::connectors::{WEBHOOK, usages};
+use tokio::sync::{Notify, watch};
+use tokio::time::{Instant, sleep, timeout};
+
+use super::properties::Properties;
+use super::routes::{self, Definition, Listener, Routes, Version};
+use super::webhook::{self, Webhook};
+use crate::api::{Api, ApiError};
+use crate::limits::{
+    API_BACKOFF_MAX, DISCOVERY_DOWNLOADS, DISCOVERY_INTERVAL, DISCOVERY_PAGE_ROWS, DISCOVERY_PAUSE,
+    DISCOVERY_TIMEOUT, POLL_TIMEOUT,
+};
+use crate::outbound::WORKER_NAME;
+use crate::runtime::Shared;
+use crate::secrets::{Mask, Substitution};
+
+const SEARCH: &str = "/v2/process-definitions/search";
+
+#[derive(Default)]
+pub(super) struct Discovery {
+    wanted: Notify,
+    /// When the last successful check began, and its result.
+    checked: watch::Sender<(Option<Instant>, Arc<Routes>)>,
+}
+
+impl Discovery {
+    /// The current routes; `None` while the cluster is unavailable.
+    pub(super) async fn routes(&self) -> Option<Arc<Routes>> {
+        let (arrival, mut checked) = (Some(Instant::now()), self.checked.subscribe());
+        self.wanted.notify_one();
+        let current =
+            timeout(DISCOVERY_TIMEOUT, checked.wait_for(|(began, _)| *began >= arrival)).await;
+        Some(current.ok()?.ok()?.1.clone())
+    }
+
+    pub(super) async fn run(&self, shared: &Shared) {
+        let (mut known, mut last_error) = (Known::default(), None);
+        loop {
+            let began = Instant::now();
+            if let Err(error) = known.refresh(shared).await {
+                if last_error.replace(error.status) != Some(error.status) {
+                    tracing::warn!(%error, "webhooks cannot read the deployed processes; retrying");
+                }
+                sleep(API_BACKOFF_MAX).await;
+                continue;
+            }
+            last_error = None;
+            self.checked.send_replace((Some(began), known.routes.clone()));
+            sleep(DISCOVERY_PAUSE).await;
+            let _ = timeout(DISCOVERY_INTERVAL, self.wanted.notified()).await;
+        }
+    }
+}
+
+/// Polls for jobs of the webhook's type. There are none, but so the cluster knows that the type is served.
+pub(super) async fn announce(api: &Api) {
+    let request = json!({
+        "type": WEBHOOK, "worker": WORKER_NAME, "maxJobsToActivate": 1, "timeout": 1, "tenantFilter": "ASSIGNED",
+        "requestTimeout": POLL_TIMEOUT.as_millis(),
+    });
+    loop {
+        let _ = api.post("/v2/jobs/activation", &request).await;
+        sleep(API_BACKOFF_MAX).await;
+    }
+}
+
+#[derive(Default)]
+struct Known {
+    /// The newest definition and the number of all. Every deployment and deletion changes it.
+    fingerprint: Value,
+    listed: Option<Instant>,
+    listeners: HashMap<Definition, Vec<Arc<Listener>>>,
+    routes: Arc<Routes>,
+}
+
+impl Known {
+    async fn refresh(&mut self, shared: &Shared) -> Result<(), ApiError> {
+        let newest = json!({
+            "filter": {"state": "ACTIVE"}, "sort": [{"field": "processDefinitionKey", "order": "DESC"}], "page": {"limit": 1},
+        });
+        let fingerprint = shared.api.post(SEARCH, &newest).await?;
+        // A capped count hides deletions.
+        let is_exact = fingerprint["page"]["hasMoreTotalItems"] != true;
+        if fingerprint == self.fingerprint
+            && (is_exact || self.listed.is_some_and(|it| it.elapsed() < DISCOVERY_INTERVAL))
+        {
+            return Ok(());
+        }
+        let active = list(&shared.api, "ACTIVE").await?;
+        let latest: HashMap<_, _> =
+            active.iter().map(|it| ((&it.tenant_id, &it.process_definition_id), it)).collect();
+        let latest: HashSet<&Definition> = latest.into_values().collect();
+        // A deleted definition drains while it has instances.
+        let mut all = [list(&shared.api, "DRAINING").await?, active.clone()].concat();
+        all.sort_by_cached_key(|it| it.process_definition_key.parse::<u64>().ok());
+        let unknown = all.iter().filter(|it| !self.listeners.contains_key(it));
+        let downloads: Vec<_> = unknown.map(|it| load(shared, it, latest.contains(it))).collect();
+        let mut downloads = stream::iter(downloads).buffer_unordered(DISCOVERY_DOWNLOADS);
+        while let Some(loaded) = downloads.next().await {
+            self.listeners.extend([loaded?]);
+        }
+        let existing: HashSet<_> = all.iter().collect();
+        self.listeners.retain(|definition, _| existing.contains(definition));
+        let version = |definition| Version {
+            definition,
+            is_latest: latest.contains(definition),
+            listeners: &self.listeners[definition],
+        };
+        self.routes = Arc::new(routes::build(all.iter().map(version)));
+        (self.fingerprint, self.listed) = (fingerprint, Some(Instant::now()));
+        Ok(())
+    }
+}
+
+/// In the order of their keys.
+async fn list(api: &Api, state: &str) -> Result<Vec<Definition>, ApiError> {
+    let (mut all, mut after) = (Vec::new(), Value::Null);
+    loop {
+        let page = json!({"limit": DISCOVERY_PAGE_ROWS, "after": after});
+        let request = json!({"filter": {"state": state}, "sort": [{"field": "processDefinitionKey"}], "page": page});
+        let found = api.post(SEARCH, &request).await?;
+        let items: Vec<Definition> =
+            serde::Deserialize::deserialize(&found["items"]).map_err(ApiError::unavailable)?;
+        if items.is_empty() {
+            return Ok(all);
+        }
+        all.extend(items);
+        after = found["page"]["endCursor"].clone();
+    }
+}
+
+async fn load(
+    shared: &Shared,
+    definition: &Definition,
+    is_latest: bool,
+) -> Result<(Definition, Vec<Arc<Listener>>), ApiError> {
+    let xml = shared.api.model(&definition.process_definition_key).await?;
+    let (tenant, process) = (&*definition.tenant_id, &*definition.process_definition_id);
+    let usages = if xml.contains("inbound.type") { usages(&xml) } else { Vec::new() };
+    let mut listeners = Vec::new();
+    for usage in
+        usages.into_iter().filter(|it| it.process_id == process && it.connector_type == WEBHOOK)
+    {
+        let (element_id, Some(inbound)) = (usage.place.element_id, usage.inbound) else { continue };
+        let secrets =
+            Substitution { secrets: &shared.settings.secrets, tenant, mask: &mut Mask::default() };
+        let mut properties = Properties::new(&inbound, Some(secrets));
+        let path = webhook::path(&mut properties);
+        if is_latest && let Err(cause) = path.clone().and_then(|_| Webhook::read(&mut properties)) {
+            tracing::warn!(
+                tenant,
+                process,
+                element = element_id,
+                cause,
+                "a webhook is misconfigured"
+            );
+        }
+        listeners.extend(path.map(|path| {
+            Arc::new(Listener { definition: definition.clone(), element_id, path, inbound })
+        }));
+    }
+    Ok((definition.clone(), listeners))
+}

@@ -1,0 +1,101 @@
+//! The properties of a listener. All are the model's own text, so each may name secrets.
+
+use serde_json::Value;
+use skep_bpmn::connectors::Inbound;
+
+use crate::feel::{Feel, Scope};
+use crate::media;
+use crate::secrets::Substitution;
+
+pub(super) struct Properties<'a> {
+    pub(super) inbound: &'a Inbound,
+    /// `None` leaves the placeholders.
+    secrets: Option<Substitution<'a>>,
+}
+
+/// A text, or the result of an expression without variables.
+pub(super) fn constant(name: &'static str, text: &str) -> Result<Value, String> {
+    let expression =
+        if text.starts_with('=') { Feel::parse(name, text)? } else { return Ok(text.into()) };
+    match expression.map(|it| it.evaluate(&Scope::default())).transpose()? {
+        Some(Value::Null) => {
+            Err(format!("{name} is null; it cannot read variables, and text needs quotes"))
+        }
+        value => Ok(value.unwrap_or_else(|| "".into())),
+    }
+}
+
+impl<'a> Properties<'a> {
+    pub(super) fn new(inbound: &'a Inbound, secrets: Option<Substitution<'a>>) -> Self {
+        Self { inbound, secrets }
+    }
+
+    fn raw(&self, name: &str) -> &'a str {
+        self.inbound.properties.get(name).map_or("", |it| it.trim())
+    }
+
+    fn substitute(&mut self, text: &str, escape: fn(&str) -> String) -> Result<String, String> {
+        self.secrets
+            .as_mut()
+            .map_or_else(|| Ok(text.to_owned()), |it| it.apply(text, escape, |_| Ok(true)))
+    }
+
+    /// `None` if it is absent or empty.
+    pub(super) fn text(&mut self, name: &'static str) -> Result<Option<String>, String> {
+        let text = media::plain(&constant(name, self.raw(name))?);
+        Ok(Some(self.substitute(&text, str::to_owned)?).filter(|it| !it.is_empty()))
+    }
+
+    pub(super) fn required(&mut self, name: &'static str) -> Result<String, String> {
+        self.text(name)?.ok_or_else(|| missing(name))
+    }
+
+    /// One of these values, in any letter case; the first by default.
+    pub(super) fn choice(
+        &mut self,
+        name: &'static str,
+        values: &[&'static str],
+    ) -> Result<&'static str, String> {
+        let text = self.text(name)?;
+        let chosen = values
+            .iter()
+            .find(|value| text.as_ref().is_none_or(|it| it.eq_ignore_ascii_case(value)));
+        chosen.copied().ok_or_else(|| format!("{name} has to be one of {}", values.join(", ")))
+    }
+
+    pub(super) fn flag(&mut self, name: &'static str) -> Result<bool, String> {
+        Ok(self.choice(name, &["false", "true"])? == "true")
+    }
+
+    /// A FEEL list, or text with commas.
+    pub(super) fn list(&mut self, name: &'static str) -> Result<Vec<String>, String> {
+        let items = match constant(name, self.raw(name))? {
+            Value::String(text) => serde_json::from_str(&text)
+                .unwrap_or_else(|_| text.split(',').map(|it| it.trim().to_owned()).collect()),
+            other => media::items(&other).iter().map(media::plain).collect::<Vec<_>>(),
+        };
+        items
+            .iter()
+            .filter(|it| !it.is_empty())
+            .map(|it| self.substitute(it, str::to_owned))
+            .collect()
+    }
+
+    /// The first of these properties that is set. Later names are those of older templates.
+    pub(super) fn expression(&mut self, names: &[&'static str]) -> Result<Option<Feel>, String> {
+        let Some(name) = names.iter().find(|it| !self.raw(it).is_empty()) else { return Ok(None) };
+        // A syntax error quotes a part of the text, so it has to come from the text without secrets.
+        let parsed = Feel::parse(name, self.raw(name))?;
+        if !self.raw(name).contains("{{") && !self.raw(name).contains("\"secrets.") {
+            return Ok(parsed);
+        }
+        let text = self.substitute(self.raw(name), |it| {
+            it.replace('\\', "\\\\").replace('"', "\\\"").replace('\n', "\\n")
+        })?;
+        Feel::parse(name, &text).map_err(|_| format!("{name} needs its secrets inside quotes"))
+    }
+}
+
+pub(super) fn missing(name: &str) -> String {
+    format!("the property {name} is missing")
+}

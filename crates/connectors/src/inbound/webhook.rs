@@ -1,0 +1,231 @@
+//! `io.camunda:webhook:1`: an HTTP request as an event.
+//!
+//! The order is method, signature, credentials, verification expression, activation condition, command, response.
+
+mod authentication;
+mod event;
+mod hmac;
+mod jwt;
+
+use axum::response::{IntoResponse, Response};
+use http::{HeaderValue, StatusCode, header};
+use serde_json::{Value, json};
+
+use self::authentication::Authentication;
+pub(super) use self::event::Delivery;
+use self::event::Event;
+use self::hmac::Hmac;
+pub(super) use self::jwt::KeySets;
+use super::correlation::Correlation;
+use super::properties::Properties;
+use super::rejection::Rejection;
+use super::routes::Listener;
+use super::server::Server;
+use crate::feel::{Feel, Scope, from_json};
+use crate::media;
+use crate::secrets::{Mask, Substitution};
+
+pub(super) struct Webhook {
+    method: &'static str,
+    hmac: Option<Hmac>,
+    authentication: Authentication,
+    verification: Option<Feel>,
+    correlation: Correlation,
+    response: Option<Feel>,
+    /// Of templates before 8.6.
+    response_body: Option<Feel>,
+}
+
+/// The path below `/inbound/`.
+pub(super) fn path(properties: &mut Properties<'_>) -> Result<String, String> {
+    let path = properties.required("inbound.context")?.trim_matches('/').to_owned();
+    if path.is_empty() || path.starts_with('@') {
+        return Err("inbound.context has to be a path that does not start with @".to_owned());
+    }
+    Ok(path)
+}
+
+impl Webhook {
+    pub(super) fn read(properties: &mut Properties<'_>) -> Result<Self, String> {
+        Ok(Self {
+            method: properties
+                .choice("inbound.method", &["ANY", "GET", "POST", "PUT", "PATCH", "DELETE"])?,
+            hmac: Hmac::read(properties)?,
+            authentication: Authentication::read(properties)?,
+            verification: properties.expression(&["inbound.verificationExpression"])?,
+            correlation: Correlation::read(properties)?,
+            response: properties.expression(&["inbound.responseExpression"])?,
+            response_body: properties.expression(&["inbound.responseBodyExpression"])?,
+        })
+    }
+
+    fn respond(&self, event: &Value, mut correlation: Value) -> Result<Response, String> {
+        let scope = || Scope::of(event).with("correlation", from_json(&correlation));
+        match (&self.response, &self.response_body) {
+            (Some(expression), _) => response(&expression.evaluate_context(&scope())?.into()),
+            (None, Some(expression)) => response(&json!({"body": expression.evaluate(&scope())?})),
+            (None, None) => response(&json!({"body": correlation.take()})),
+        }
+    }
+}
+
+/// From `{statusCode, headers, body}`.
+fn response(description: &Value) -> Result<Response, String> {
+    let status = match &description["statusCode"] {
+        Value::Null => Some(StatusCode::OK),
+        code => media::plain(code).parse().ok().filter(|it: &StatusCode| !it.is_informational()),
+    };
+    let (mut headers, body) = (media::headers(&description["headers"])?, &description["body"]);
+    let media_type =
+        if body.is_string() { "text/plain; charset=utf-8" } else { "application/json" };
+    headers.entry(header::CONTENT_TYPE).or_insert(HeaderValue::from_static(media_type));
+    let body = if body.is_null() { String::new() } else { media::plain(body) };
+    Ok((status.ok_or("statusCode has to be an HTTP status from 200")?, headers, body)
+        .into_response())
+}
+
+/// What a listener makes of an authenticated request.
+enum Verdict {
+    Verification(Response),
+    Unmatched,
+    Activated,
+}
+
+/// One request on its way through the listeners of its path.
+struct Attempt<'a> {
+    server: &'a Server,
+    delivery: &'a Delivery,
+    /// Parsed for the first listener whose signature check passes.
+    event: Option<Event>,
+    mask: Mask,
+}
+
+/// The response; `None` without a listener.
+pub(super) async fn deliver(
+    server: &Server,
+    listeners: &[&Listener],
+    delivery: &Delivery,
+) -> Option<Result<Response, Rejection>> {
+    let definition = &listeners.first()?.definition;
+    let mut attempt = Attempt { server, delivery, event: None, mask: Mask::default() };
+    let result = attempt.run(listeners).await;
+    Some(result.map_err(|rejection| {
+        if let Some(cause) = rejection.cause.as_deref().map(|it| attempt.mask.text(it)) {
+            tracing::warn!(
+                tenant = definition.tenant_id,
+                process = definition.process_definition_id,
+                cause,
+                "a webhook failed"
+            );
+        }
+        Rejection { detail: attempt.mask.text(&rejection.detail), ..rejection }
+    }))
+}
+
+impl Attempt<'_> {
+    /// The oldest version that accepts the event gets it.
+    async fn run(&mut self, listeners: &[&Listener]) -> Result<Response, Rejection> {
+        let (mut rejections, mut unmatched) = (Vec::new(), Vec::new());
+        for version in listeners.chunk_by(|a, b| a.definition == b.definition) {
+            let mut activated = Vec::new();
+            for listener in version {
+                match self.offer(listener).await {
+                    Ok((_, Verdict::Verification(response))) => return Ok(response),
+                    Ok((webhook, Verdict::Activated)) => activated.push(webhook),
+                    Ok((webhook, Verdict::Unmatched)) => {
+                        unmatched.push(webhook.correlation.consumes_unmatched)
+                    }
+                    Err(rejection) => rejections.push(rejection),
+                }
+            }
+            if let Some(event) = self.event.take_if(|_| !activated.is_empty()) {
+                return self.correlate(version[0], &activated, event).await;
+            }
+        }
+        // The event may be meant for a listener that has failed, so no other may consume it.
+        let worst =
+            rejections.into_iter().max_by_key(|it| (it.status.is_server_error(), it.status != 405));
+        match worst.filter(|it| unmatched.is_empty() || it.status != 405) {
+            Some(rejection) => Err(rejection),
+            None if unmatched.contains(&false) => {
+                Err(Rejection::unprocessable("The event meets no activation condition"))
+            }
+            None => Ok(axum::Json(json!({})).into_response()),
+        }
+    }
+
+    async fn offer(&mut self, listener: &Listener) -> Result<(Webhook, Verdict), Rejection> {
+        let (shared, head) = (&self.server.shared, &self.delivery.head);
+        let secrets = Substitution {
+            secrets: &shared.settings.secrets,
+            tenant: &listener.definition.tenant_id,
+            mask: &mut self.mask,
+        };
+        let webhook = Webhook::read(&mut Properties::new(&listener.inbound, Some(secrets)));
+        let webhook = webhook.map_err(|cause| {
+            Rejection::misconfigured(format!("{}: {cause}", listener.element_id))
+        })?;
+        // Link checkers and browsers send these two unasked.
+        let is_any =
+            webhook.method == "ANY" && !["HEAD", "OPTIONS"].contains(&head.method.as_str());
+        if !is_any && head.method != webhook.method {
+            return Err(Rejection::new(
+                StatusCode::METHOD_NOT_ALLOWED,
+                "The webhook takes another method",
+            ));
+        }
+        if let Some(hmac) = &webhook.hmac {
+            hmac.verify(self.delivery, &self.delivery.url(shared.settings.public_url.as_deref()))?;
+        }
+        webhook.authentication.check_header(self.server, &head.headers, &mut self.mask).await?;
+        let event = match self.event.take() {
+            Some(event) => event,
+            None => Event::read(self.delivery).await?,
+        };
+        let scope = Scope::of(&self.event.insert(event).json);
+        webhook.authentication.check_event(&scope)?;
+        let verdict = || {
+            let verification =
+                webhook.verification.as_ref().map(|it| it.evaluate_context(&scope)).transpose()?;
+            Ok::<_, String>(match verification.filter(|it| !it.is_empty()) {
+                Some(description) => Verdict::Verification(response(&description.into())?),
+                None if webhook.correlation.is_activated(&scope)? => Verdict::Activated,
+                None => Verdict::Unmatched,
+            })
+        };
+        verdict().map(|verdict| (webhook, verdict)).map_err(Rejection::unprocessable)
+    }
+
+    async fn correlate(
+        &self,
+        listener: &Listener,
+        activated: &[Webhook],
+        mut event: Event,
+    ) -> Result<Response, Rejection> {
+        let (api, definition) = (&self.server.shared.api, &listener.definition);
+        event.mask(&self.mask);
+        let execute = async {
+            event.store_files(api, &definition.process_definition_id).await?;
+            let commands =
+                activated.iter().map(|it| it.correlation.command(definition, &event.json));
+            let mut commands: Vec<_> =
+                commands.collect::<Result<_, _>>().map_err(Rejection::unprocessable)?;
+            commands.dedup();
+            match commands.pop().filter(|_| commands.is_empty()) {
+                Some(command) => command.execute(api).await,
+                None => Err(Rejection::unprocessable(
+                    "The event meets the activation conditions of several elements",
+                )),
+            }
+        };
+        let outcome = execute.await;
+        if outcome.as_ref().map_or_else(|it| !it.may_have_been_applied, Option::is_none) {
+            event.delete_files(api).await;
+        }
+        let response = activated[0].respond(&event.json, outcome?.unwrap_or_else(|| json!({})));
+        response.map_err(|cause| Rejection {
+            may_have_been_applied: true,
+            ..Rejection::misconfigured(cause)
+        })
+    }
+}

@@ -1,0 +1,88 @@
+//! The credentials of a webhook: `inbound.auth.type`.
+
+use http::{HeaderMap, header};
+use subtle::ConstantTimeEq;
+
+use super::jwt::Jwt;
+use crate::feel::{Feel, Scope};
+use crate::inbound::properties::{Properties, missing};
+use crate::inbound::rejection::Rejection;
+use crate::inbound::server::Server;
+use crate::secrets::Mask;
+
+pub(super) enum Authentication {
+    None,
+    /// `USER:PASSWORD`.
+    Basic(String),
+    ApiKey {
+        key: String,
+        locator: Feel,
+    },
+    Jwt(Jwt),
+}
+
+fn require_equal(
+    given: &str,
+    expected: &str,
+    challenge: Option<&'static str>,
+) -> Result<(), Rejection> {
+    if given.as_bytes().ct_eq(expected.as_bytes()).into() {
+        return Ok(());
+    }
+    Err(Rejection { challenge, ..Rejection::unauthorized("The credentials are missing or wrong") })
+}
+
+impl Authentication {
+    pub(super) fn read(properties: &mut Properties<'_>) -> Result<Self, String> {
+        const LOCATOR: &str = "inbound.auth.apiKeyLocator";
+        Ok(match properties.choice("inbound.auth.type", &["NONE", "BASIC", "APIKEY", "JWT"])? {
+            "BASIC" => Self::Basic(format!(
+                "{}:{}",
+                properties.required("inbound.auth.username")?,
+                properties.required("inbound.auth.password")?
+            )),
+            "APIKEY" => Self::ApiKey {
+                key: properties.required("inbound.auth.apiKey")?,
+                locator: properties.expression(&[LOCATOR])?.ok_or_else(|| missing(LOCATOR))?,
+            },
+            "JWT" => Self::Jwt(Jwt::read(properties)?),
+            _ => Self::None,
+        })
+    }
+
+    /// Checks `Authorization`, before the body is parsed, and masks the credentials.
+    pub(super) async fn check_header(
+        &self,
+        server: &Server,
+        headers: &HeaderMap,
+        mask: &mut Mask,
+    ) -> Result<(), Rejection> {
+        let credentials = |scheme: &str| {
+            let value =
+                headers.get(header::AUTHORIZATION).and_then(|it| it.to_str().ok()?.split_once(' '));
+            value.filter(|(it, _)| it.eq_ignore_ascii_case(scheme)).unwrap_or_default().1.trim()
+        };
+        match self {
+            Self::None | Self::ApiKey { .. } => Ok(()),
+            Self::Basic(pair) => require_equal(
+                credentials("Basic"),
+                &mask.base64(pair),
+                Some(r#"Basic realm="webhook""#),
+            ),
+            Self::Jwt(jwt) => jwt
+                .verify(server, credentials("Bearer"))
+                .await
+                .map(|()| mask.add(credentials("Bearer"))),
+        }
+    }
+
+    /// Checks an API key, which can be anywhere in the event.
+    pub(super) fn check_event(&self, event: &Scope) -> Result<(), Rejection> {
+        let Self::ApiKey { key, locator } = self else { return Ok(()) };
+        require_equal(
+            locator.evaluate(event).unwrap_or_default().as_str().unwrap_or_default(),
+            key,
+            None,
+        )
+    }
+}

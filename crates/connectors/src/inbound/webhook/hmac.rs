@@ -1,0 +1,136 @@
+//! HMAC signatures of webhooks.
+
+use std::time::Duration;
+
+use base64::Engine as _;
+use base64::prelude::BASE64_STANDARD;
+use data_encoding::HEXLOWER_PERMISSIVE;
+use ring::hmac;
+use skep_env::{Clock, SystemClock};
+use subtle::ConstantTimeEq;
+
+use super::Delivery;
+use crate::inbound::properties::Properties;
+use crate::inbound::rejection::Rejection;
+use crate::{feel, media};
+
+/// What a signature covers.
+#[derive(Clone, Copy)]
+enum Scopes {
+    Body,
+    UrlAndParameters,
+    UrlAndBody,
+    /// The parameters of a GET, and the body otherwise.
+    All,
+}
+
+pub(super) struct Hmac {
+    key: hmac::Key,
+    header: String,
+    scopes: Scopes,
+    /// The header with the signed time, and the tolerance.
+    timestamp: Option<(String, Duration)>,
+}
+
+impl Hmac {
+    pub(super) fn read(properties: &mut Properties<'_>) -> Result<Option<Self>, String> {
+        if properties.choice("inbound.shouldValidateHmac", &["disabled", "enabled"])? == "disabled"
+        {
+            return Ok(None);
+        }
+        let algorithm =
+            match properties.choice("inbound.hmacAlgorithm", &["sha_256", "sha_1", "sha_512"])? {
+                "sha_1" => hmac::HMAC_SHA1_FOR_LEGACY_USE_ONLY,
+                "sha_512" => hmac::HMAC_SHA512,
+                _ => hmac::HMAC_SHA256,
+            };
+        let mut names: Vec<_> =
+            properties.list("inbound.hmacScopes")?.iter().map(|it| it.to_uppercase()).collect();
+        names.sort();
+        let mut timestamp = None;
+        if names.extract_if(.., |it| it == "TIMESTAMP").count() > 0 {
+            let tolerance = properties.text("inbound.hmacTolerance")?;
+            let tolerance =
+                feel::duration("inbound.hmacTolerance", tolerance.as_deref().unwrap_or("PT5M"))?;
+            timestamp = Some((properties.required("inbound.hmacTimestampHeader")?, tolerance));
+        }
+        let scopes = match names.join(" ").as_str() {
+            "" | "BODY" => Scopes::Body,
+            "PARAMETERS URL" => Scopes::UrlAndParameters,
+            "BODY URL" => Scopes::UrlAndBody,
+            "BODY PARAMETERS URL" => Scopes::All,
+            _ => {
+                return Err(
+                    "inbound.hmacScopes has to be BODY, or URL with PARAMETERS or BODY".to_owned()
+                );
+            }
+        };
+        let key = hmac::Key::new(algorithm, properties.required("inbound.hmacSecret")?.as_bytes());
+        Ok(Some(Self {
+            key,
+            header: properties.required("inbound.hmacHeader")?,
+            scopes,
+            timestamp,
+        }))
+    }
+
+    pub(super) fn verify(&self, delivery: &Delivery, url: &str) -> Result<(), Rejection> {
+        let wrong = || Rejection::unauthorized("The signature is missing or wrong");
+        let signature = delivery.header(&self.header).ok_or_else(wrong)?;
+        let mut signed = hmac::Context::with_key(&self.key);
+        if let Some((header, tolerance)) = &self.timestamp {
+            let time = delivery.header(header).unwrap_or_default();
+            if !time
+                .parse::<i64>()
+                .is_ok_and(|it| it.abs_diff(SystemClock.now_ms() / 1000) <= tolerance.as_secs())
+            {
+                return Err(Rejection::unauthorized(
+                    "The timestamp is missing or outside the tolerance",
+                ));
+            }
+            signed.update(format!("{time}:").as_bytes());
+        }
+        match (self.scopes, delivery.head.method == "GET") {
+            (Scopes::Body, _) => signed.update(&delivery.body),
+            (Scopes::UrlAndParameters, _) | (Scopes::All, true) => {
+                signed.update(with_parameters(url, delivery).as_bytes())
+            }
+            (Scopes::UrlAndBody | Scopes::All, _) => {
+                signed.update(with_fields(url, delivery).ok_or_else(wrong)?.as_bytes())
+            }
+        }
+        let expected = signed.sign();
+        // GitHub writes `sha256=` in front, and Twilio uses base64.
+        let bare = ["sha1=", "sha256=", "sha512="]
+            .iter()
+            .find_map(|it| signature.strip_prefix(it))
+            .unwrap_or(signature);
+        let given = HEXLOWER_PERMISSIVE
+            .decode(bare.as_bytes())
+            .or_else(|_| BASE64_STANDARD.decode(bare))
+            .unwrap_or_default();
+        bool::from(given.ct_eq(expected.as_ref())).then_some(()).ok_or_else(wrong)
+    }
+}
+
+fn with_parameters(url: &str, delivery: &Delivery) -> String {
+    let pairs = delivery.parameters().into_iter().map(|(name, value)| (name, media::plain(&value)));
+    match url::form_urlencoded::Serializer::new(String::new()).extend_pairs(pairs).finish() {
+        query if query.is_empty() => url.to_owned(),
+        query => format!("{url}?{query}"),
+    }
+}
+
+/// The URL, and then each field's name and value, sorted by name. `None` for a body that this would not cover.
+fn with_fields(url: &str, delivery: &Delivery) -> Option<String> {
+    let content = delivery
+        .content()
+        .ok()
+        .filter(|_| media::essence(&delivery.head.headers) != media::MULTIPART)?;
+    let Some(fields) = content.as_object() else { return Some(format!("{url}{content}")) };
+    let mut fields: Vec<_> = fields.iter().collect();
+    fields.sort_by_key(|(name, _)| *name);
+    fields
+        .into_iter()
+        .try_fold(url.to_owned(), |text, (name, value)| Some(text + name + value.as_str()?))
+}

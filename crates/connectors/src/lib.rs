@@ -1,0 +1,42 @@
+//! The built-in connectors. They reach the cluster only through its public REST API, also inside a server. See ADR 38.
+//!
+//! | module | job |
+//! |---|---|
+//! | `runtime` | starts and stops everything |
+//! | `api`, `remote` | the cluster's REST API, in this process or over HTTP |
+//! | `outbound` | the job worker, result and error expressions, and one file per connector |
+//! | `inbound` | finds the deployed listeners, correlates events, and has the webhook |
+//! | `secrets` | where secrets come from, where a model may use them, and their masking |
+//! | `egress` | the only way to other hosts: the allowlist and the HTTP clients |
+//! | `documents`, `multipart`, `media` | document references and message bodies |
+//! | `feel` | FEEL over JSON |
+//! | `listen` | the webhook port of `skep connectors` |
+//!
+//! To add an outbound connector, implement `outbound::Connector` in a file of its own, and list it in `outbound::all` and
+//! in `skep_bpmn::connectors::BUILT_IN`.
+//!
+//! *Never:* a request that bypasses `egress`; a secret in a variable, an incident or a log; durable state.
+#![forbid(unsafe_code)]
+
+mod api;
+mod documents;
+mod egress;
+mod failure;
+mod feel;
+mod inbound;
+mod limits;
+mod listen;
+mod media;
+mod multipart;
+mod outbound;
+mod remote;
+mod runtime;
+mod secrets;
+
+pub use api::Transport;
+pub use egress::Allowlist;
+pub use inbound::check;
+pub use listen::listen;
+pub use remote::Remote;
+pub use runtime::{Connectors, Settings};
+pub use secrets::Secrets;

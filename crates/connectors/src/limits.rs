@@ -1,0 +1,109 @@
+//! Limits of connectors, each with its unit and its reason.
+
+use std::num::NonZeroUsize;
+use std::time::Duration;
+
+/// How long a job stays activated without a renewal. After a crash, another worker gets it this much later.
+pub(crate) const JOB_LEASE: Duration = Duration::from_secs(15);
+
+/// Pause between renewals of a lease; one of them may fail without consequence.
+pub(crate) const JOB_RENEWAL: Duration = Duration::from_secs(5);
+
+/// Duration of a long poll. A broker forgets a worker that has not polled for 30 seconds.
+pub(crate) const POLL_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// Jobs of one activation. More would save nothing, and delay the first.
+pub(crate) const POLL_JOBS_MAX: usize = 128;
+
+/// Deadline of a whole call, whatever timeouts the model sets. Longer work should call back through a webhook.
+pub(crate) const CALL_TIMEOUT: Duration = Duration::from_secs(15 * 60);
+
+/// The connect timeout and the read timeout of a call by default, as Camunda documents them.
+pub(crate) const TIMEOUT_DEFAULT: Duration = Duration::from_secs(20);
+
+/// Bytes of a response body, and of all documents of a job. They are held in memory.
+pub(crate) const BODY_BYTES_MAX: usize = 16 * 1024 * 1024;
+
+/// Large responses that are read from one endpoint at once, which bounds their memory.
+pub(crate) const LARGE_BODIES_MAX: usize = 8;
+
+/// Bytes of input that count as one more concurrent call, so that the limit bounds memory too.
+pub(crate) const SLOT_BYTES: usize = 256 * 1024;
+
+/// Least backoff of a job whose endpoint is saturated; sooner it would hardly have room.
+pub(crate) const DEFERRAL_MIN: Duration = Duration::from_secs(1);
+
+/// Spacing of the deferred jobs of one endpoint, which bounds the commands that a backlog causes.
+pub(crate) const DEFERRAL_SPACING: Duration = Duration::from_millis(2);
+
+/// Bytes of the details in the variable `error`. The error expression sees all of them.
+pub(crate) const ERROR_VARIABLE_BYTES_MAX: usize = 64 * 1024;
+
+/// Entries of each cache: models, HTTP clients, tokens, key sets. A miss only costs a request.
+pub(crate) const CACHE_ENTRIES_MAX: NonZeroUsize = NonZeroUsize::new(256).unwrap();
+
+/// Timeout of a request to the cluster: longer than a long poll, and than a synchronous webhook.
+pub(crate) const API_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// How long a request is retried while the cluster is unavailable. It outlasts a failover, so no result is dropped in one.
+pub(crate) const API_RETRY_TIME: Duration = Duration::from_secs(60);
+
+/// Longest pause between two attempts to reach the cluster, and so the delay after its return.
+pub(crate) const API_BACKOFF_MAX: Duration = Duration::from_secs(1);
+
+/// Job commands of one worker in flight. Each needs a connection, and more would only meet backpressure.
+pub(crate) const COMMANDS_MAX: usize = 128;
+
+/// How long a shutdown waits for calls in flight. The others are repeated after their lease.
+pub(crate) const STOP_GRACE: Duration = Duration::from_secs(10);
+
+/// Bytes from which a secret is masked even inside a word. A shorter one would match unrelated text.
+pub(crate) const SECRET_DISTINCT_BYTES: usize = 6;
+
+/// Lifetime of an OAuth token without `expires_in`. A 401 replaces it earlier.
+pub(crate) const TOKEN_LIFETIME_DEFAULT: Duration = Duration::from_secs(300);
+
+/// How long a JWK Set is used, and so how long a withdrawn key stays valid.
+pub(crate) const KEYS_TTL: Duration = Duration::from_secs(300);
+
+/// Least pause between two downloads of a JWK Set, because anybody can send a token with an unknown key.
+pub(crate) const KEYS_REFETCH_PAUSE: Duration = Duration::from_secs(5);
+
+/// Seconds by which the clock of a token's issuer may differ from this one.
+pub(crate) const CLOCK_SKEW_SECONDS: f64 = 30.0;
+
+/// Bytes of a webhook's request body, as Camunda documents it.
+pub(crate) const WEBHOOK_BYTES_MAX: usize = 10 * 1024 * 1024;
+
+/// Bytes of all large webhook bodies in memory. Their senders are not authenticated yet.
+pub(crate) const WEBHOOK_BUFFER_BYTES: usize = 64 * 1024 * 1024;
+
+/// Bytes of a webhook body that need no share of that buffer, so that large ones cannot starve usual events.
+pub(crate) const WEBHOOK_SMALL_BYTES: usize = 64 * 1024;
+
+/// Time for a webhook's head, for its body, and for a synchronous result. Senders rarely wait longer.
+pub(crate) const WEBHOOK_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// Requests that one webhook path processes at once; a flood on it leaves the others alone.
+pub(crate) const WEBHOOK_REQUESTS_MAX: usize = 1_000;
+
+/// Parts of a multipart webhook. Each file costs a durable write.
+pub(crate) const WEBHOOK_PARTS_MAX: usize = 100;
+
+/// Connections to the port of `skep connectors`; further ones wait in the accept queue.
+pub(crate) const CONNECTIONS_MAX: usize = 4_096;
+
+/// Least pause between two checks for new deployments, which every webhook request asks for.
+pub(crate) const DISCOVERY_PAUSE: Duration = Duration::from_millis(10);
+
+/// Pause between checks without requests. They report invalid listeners early.
+pub(crate) const DISCOVERY_INTERVAL: Duration = Duration::from_secs(10);
+
+/// How long a request waits for that check before it gets 503; an election takes less.
+pub(crate) const DISCOVERY_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// Models that are downloaded at once during a check, to hide the latency of each.
+pub(crate) const DISCOVERY_DOWNLOADS: usize = 8;
+
+/// Definitions on a page of a search, which keeps a response below a megabyte.
+pub(crate) const DISCOVERY_PAGE_ROWS: usize = 1_000;

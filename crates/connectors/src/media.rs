@@ -1,0 +1,105 @@
+//! Message bodies as values.
+
+use http::{HeaderMap, header};
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+use serde_json::Value;
+
+pub(crate) const FORM: &str = "application/x-www-form-urlencoded";
+pub(crate) const MULTIPART: &str = "multipart/form-data";
+
+pub(crate) fn content_type(headers: &HeaderMap) -> &str {
+    headers.get(header::CONTENT_TYPE).and_then(|it| it.to_str().ok()).unwrap_or_default()
+}
+
+/// The media type without its parameters, in lower case.
+pub(crate) fn essence(headers: &HeaderMap) -> String {
+    content_type(headers).split(';').next().unwrap_or_default().trim().to_ascii_lowercase()
+}
+
+/// Decodes text by its byte order mark, else by this charset, else as UTF-8.
+pub(crate) fn decode(bytes: &[u8], charset: &str) -> String {
+    let encoding = encoding_rs::Encoding::for_label(charset.trim_matches('"').as_bytes());
+    encoding.unwrap_or(encoding_rs::UTF_8).decode(bytes).0.into_owned()
+}
+
+/// JSON if the body is declared as such or is an object or array, and text otherwise.
+///
+/// # Errors
+/// The text, if it is declared as JSON and is not.
+pub(crate) fn parse(headers: &HeaderMap, body: &[u8]) -> Result<Value, String> {
+    let mut parameters = content_type(headers).split(';').filter_map(|it| it.split_once('='));
+    let charset = parameters
+        .find(|(name, _)| name.trim().eq_ignore_ascii_case("charset"))
+        .unwrap_or_default()
+        .1;
+    let (text, essence) = (decode(body, charset), essence(headers));
+    let is_declared = essence.ends_with("/json") || essence.ends_with("+json");
+    match serde_json::from_str::<Value>(&text) {
+        Ok(json) if is_declared || json.is_object() || json.is_array() => Ok(json),
+        Err(_) if is_declared => Err(text),
+        _ => Ok(text.into()),
+    }
+}
+
+/// A value in a header, a query or a form: a string as it is, anything else as JSON.
+pub(crate) fn plain(value: &Value) -> String {
+    value.as_str().map_or_else(|| value.to_string(), str::to_owned)
+}
+
+/// The items of a list, or else the value itself.
+pub(crate) fn items(value: &Value) -> &[Value] {
+    value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice)
+}
+
+/// The entries of an object without nulls. A list repeats its name.
+pub(crate) fn pairs(object: &Value) -> Vec<(&str, &Value)> {
+    let entries = object.as_object().into_iter().flatten();
+    let all =
+        entries.flat_map(|(name, value)| items(value).iter().map(move |it| (name.as_str(), it)));
+    all.filter(|(_, value)| !value.is_null()).collect()
+}
+
+/// An object as a query, or as `application/x-www-form-urlencoded`.
+pub(crate) fn form(object: &Value) -> String {
+    let pair =
+        |(name, value)| format!("{}={}", percent_encoded(name), percent_encoded(&plain(value)));
+    pairs(object).into_iter().map(pair).collect::<Vec<_>>().join("&")
+}
+
+/// Percent-encodes all but unreserved characters.
+pub(crate) fn percent_encoded(text: &str) -> String {
+    const RESERVED: &AsciiSet =
+        &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
+    utf8_percent_encode(text, RESERVED).to_string()
+}
+
+/// An object as headers, without those that the HTTP library has to set.
+pub(crate) fn headers(object: &Value) -> Result<HeaderMap, String> {
+    const FRAMING: [&str; 7] =
+        ["connection", "content-length", "expect", "host", "te", "transfer-encoding", "upgrade"];
+    let mut headers = HeaderMap::new();
+    for (name, value) in pairs(object) {
+        let invalid =
+            || format!("the header '{name}' has an invalid name or a line break; correct it");
+        let key = http::HeaderName::try_from(name).map_err(|_| invalid())?;
+        if !FRAMING.contains(&key.as_str()) {
+            let value = plain(value).try_into().map_err(|_| invalid())?;
+            headers.try_append(key, value).map_err(|_| "there are too many headers")?;
+        }
+    }
+    Ok(headers)
+}
+
+/// The outermost objects with this key, at any depth.
+pub(crate) fn objects_with<'a>(key: &str, value: &'a mut Value) -> Vec<&'a mut Value> {
+    let (mut found, mut open) = (Vec::new(), vec![value]);
+    while let Some(value) = open.pop() {
+        match value {
+            _ if value.get(key).is_some() => found.push(value),
+            Value::Array(items) => open.extend(items),
+            Value::Object(entries) => open.extend(entries.values_mut()),
+            _ => {}
+        }
+    }
+    found
+}

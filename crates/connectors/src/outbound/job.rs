@@ -1,0 +1,161 @@
+//! One job, from its input to its outcome.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use lru::LruCache;
+use parking_lot::Mutex;
+use serde::Deserialize;
+use serde_json::Value;
+use serde_json::value::RawValue;
+use tokio::sync::OnceCell;
+
+use super::outcome::{Expressions, Outcome};
+use super::slots::Slots;
+use super::{Connector, FUNCTION_KEY, Input, functions};
+use crate::api::{ApiError, Retry};
+use crate::documents::{DOCUMENT_KEY, File};
+use crate::egress::NO_RESPONSE;
+use crate::failure::Failure;
+use crate::limits::{BODY_BYTES_MAX, CACHE_ENTRIES_MAX, CALL_TIMEOUT, DEFERRAL_MIN, SLOT_BYTES};
+use crate::runtime::Shared;
+use crate::secrets::{Grants, Mask, Substitution};
+
+pub(crate) const WORKER_NAME: &str = "skep-connectors";
+
+/// An activated job.
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(super) struct Job {
+    pub(super) job_key: String,
+    pub(super) tenant_id: String,
+    pub(super) process_definition_id: String,
+    process_definition_key: String,
+    pub(super) process_instance_key: String,
+    element_id: String,
+    pub(super) retries: i64,
+    custom_headers: BTreeMap<String, String>,
+    /// Raw, so that one job's invalid input does not fail the whole activation.
+    variables: Box<RawValue>,
+}
+
+/// What a connector works with.
+pub(crate) struct Call<'a> {
+    pub(super) shared: &'a Shared,
+    pub(super) job: &'a Job,
+    pub(super) mask: Mask,
+    document_bytes: usize,
+}
+
+impl Call<'_> {
+    pub(super) async fn document(&mut self, reference: &Value) -> Result<File, Failure> {
+        let file = File::load(self.shared, reference).await?;
+        self.document_bytes += file.content.len();
+        if self.document_bytes > BODY_BYTES_MAX {
+            return Err(format!(
+                "the documents of a call exceed {BODY_BYTES_MAX} bytes; pass links to them"
+            )
+            .into());
+        }
+        Ok(file)
+    }
+}
+
+/// The grants of a process definition, by element id.
+type Model = OnceCell<BTreeMap<String, Grants>>;
+
+/// Executes the jobs of one connector.
+pub(super) struct Executor {
+    pub(super) shared: Arc<Shared>,
+    pub(super) connector: Box<dyn Connector>,
+    slots: Slots,
+    models: Mutex<LruCache<String, Arc<Model>>>,
+}
+
+impl Executor {
+    pub(super) fn new(shared: Arc<Shared>, connector: Box<dyn Connector>) -> Self {
+        let slots = Slots::new(shared.settings.concurrency.get() as usize);
+        Self { shared, connector, slots, models: Mutex::new(LruCache::new(CACHE_ENTRIES_MAX)) }
+    }
+
+    /// Drops the models. After a restore of the cluster, a key may name another one.
+    pub(super) fn forget_models(&self) {
+        self.models.lock().clear();
+    }
+
+    pub(super) async fn execute(&self, job: &Job) -> Outcome {
+        // First, so that a call is not made whose result cannot be used.
+        let expressions = match Expressions::read(&job.custom_headers) {
+            Ok(expressions) => expressions,
+            Err(message) => return Outcome::incident(message),
+        };
+        let grants = match self.grants(job).await {
+            Ok(grants) => grants,
+            Err(error) if error.is_transient() => {
+                return Outcome::Defer(DEFERRAL_MIN, error.to_string());
+            }
+            Err(error) => return Outcome::incident(format!("cannot read the model: {error}")),
+        };
+        let mut call = Call { shared: &self.shared, job, mask: Mask::default(), document_bytes: 0 };
+        let mut input = match self.input(&mut call, grants) {
+            Ok(input) => input,
+            Err(message) => {
+                return expressions.decide(Err(message.into()), job.retries, &call.mask);
+            }
+        };
+        let json = job.variables.get();
+        let bytes = json.len() + if json.contains(DOCUMENT_KEY) { BODY_BYTES_MAX } else { 0 };
+        let slot =
+            self.connector.endpoint(&input).map(|it| self.slots.admit(it, 1 + bytes / SLOT_BYTES));
+        if let Some(Err(backoff)) = slot {
+            return Outcome::Defer(backoff, "the endpoint has too many calls in flight".to_owned());
+        }
+        let work = async {
+            functions::apply(&mut call, &mut input.0).await?;
+            self.connector.execute(&mut call, input).await
+        };
+        let result = tokio::time::timeout(CALL_TIMEOUT, work).await.unwrap_or_else(|_| {
+            Err(Failure::retryable(
+                NO_RESPONSE,
+                format!("the call timed out after {CALL_TIMEOUT:?}"),
+            ))
+        });
+        expressions.decide(result, job.retries, &call.mask)
+    }
+
+    fn input(&self, call: &mut Call<'_>, grants: Grants) -> Result<Input, String> {
+        let parsed = serde_json::from_str::<serde_json::Map<_, _>>(call.job.variables.get());
+        let mut inputs = parsed.map_err(|error| format!("the input cannot be read: {error}"))?;
+        // A process variable fills an input that the model leaves out. It must not steer a call that has secrets.
+        if grants.has_secrets() {
+            inputs.retain(|name, _| grants.sets(name) || name == "body");
+        }
+        let mut input = Value::Object(inputs);
+        let (secrets, tenant) = (&self.shared.settings.secrets, &*call.job.tenant_id);
+        grants.apply(&mut input, &mut Substitution { secrets, tenant, mask: &mut call.mask })?;
+        Ok(Input(input))
+    }
+
+    /// Only an input with secrets or functions needs the model.
+    async fn grants(&self, job: &Job) -> Result<Grants, ApiError> {
+        if !["secrets.", FUNCTION_KEY].iter().any(|it| job.variables.get().contains(it)) {
+            return Ok(Grants::default());
+        }
+        let model = self
+            .models
+            .lock()
+            .get_or_insert(job.process_definition_key.clone(), Arc::default)
+            .clone();
+        let load = async || {
+            let xml =
+                self.shared.api.retrying(Retry::Always).model(&job.process_definition_key).await?;
+            let mappings = skep_bpmn::connectors::input_mappings(&xml).into_iter();
+            let own = mappings.filter(|((process, _), _)| *process == job.process_definition_id);
+            Ok(own.map(|((_, element), mappings)| (element, Grants::of(&mappings))).collect())
+        };
+        model
+            .get_or_try_init(load)
+            .await
+            .map(|it| it.get(&job.element_id).cloned().unwrap_or_default())
+    }
+}

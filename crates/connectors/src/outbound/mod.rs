@@ -1,0 +1,53 @@
+//! Outbound connectors: job workers whose settings are the input mappings of a task.
+
+mod functions;
+mod input;
+mod job;
+mod outcome;
+mod rest;
+mod send_message;
+mod slots;
+mod worker;
+
+use async_trait::async_trait;
+use serde_json::Value;
+
+pub(crate) use self::functions::FUNCTION_KEY;
+use self::input::Input;
+use self::job::Call;
+pub(crate) use self::job::WORKER_NAME;
+pub(crate) use self::worker::work;
+use crate::failure::Failure;
+
+/// One job type. The worker handles secrets, result and error expressions, retries and concurrency.
+#[async_trait]
+pub(crate) trait Connector: Send + Sync {
+    fn job_type(&self) -> &'static str;
+
+    /// The variables that it reads.
+    fn inputs(&self) -> &'static [&'static str];
+
+    /// The endpoint that a job calls. No endpoint gets all slots.
+    fn endpoint(&self, _input: &Input) -> Option<String> {
+        None
+    }
+
+    /// Runs at least once for each job. It masks what others have sent with [`Call::mask`] before that becomes its
+    /// result; failures are masked for it.
+    async fn execute(&self, call: &mut Call<'_>, input: Input) -> Result<Value, Failure>;
+}
+
+pub(crate) fn all() -> Vec<Box<dyn Connector>> {
+    vec![Box::new(rest::Rest::default()), Box::new(send_message::SendMessage)]
+}
+
+#[cfg(test)]
+mod tests {
+    use skep_bpmn::connectors::{BUILT_IN, WEBHOOK};
+
+    #[test]
+    fn lint_knows_every_connector() {
+        let types: Vec<_> = super::all().iter().map(|it| it.job_type()).chain([WEBHOOK]).collect();
+        assert_eq!(types, BUILT_IN);
+    }
+}

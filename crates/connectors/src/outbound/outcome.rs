@@ -1,0 +1,277 @@
+//! The task headers that decide what becomes of a job: result mapping, error expression and backoff.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use serde_json::{Map, Value, json};
+use skep_feel::{EvaluationError, Function, NativeFunction, Session, Value as FeelValue};
+
+use crate::failure::Failure;
+use crate::feel::{self, Feel, ResultMapping, Scope, from_json};
+use crate::limits::ERROR_VARIABLE_BYTES_MAX;
+use crate::media::plain;
+use crate::secrets::Mask;
+
+type Variables = Map<String, Value>;
+
+#[derive(Debug, PartialEq)]
+pub(super) enum Outcome {
+    Complete(Variables),
+    Throw {
+        code: String,
+        message: String,
+        variables: Variables,
+    },
+    Fail {
+        retries: i64,
+        backoff: Duration,
+        message: String,
+        variables: Variables,
+    },
+    /// Nothing was sent. The job returns after a backoff, and keeps its retries.
+    Defer(Duration, String),
+}
+
+impl Outcome {
+    pub(super) fn incident(message: String) -> Self {
+        Self::failed(message.into(), 0, Duration::ZERO)
+    }
+
+    fn failed(mut failure: Failure, retries: i64, backoff: Duration) -> Self {
+        if let Some(details) =
+            failure.variables.as_mut().filter(|it| it.to_string().len() > ERROR_VARIABLE_BYTES_MAX)
+        {
+            **details = json!({"omitted": format!("the response exceeds {ERROR_VARIABLE_BYTES_MAX} bytes")});
+        }
+        let variables = Map::from_iter([("error".to_owned(), failure.json())]);
+        let code = failure.code.map(|code| format!(" (error code {code})")).unwrap_or_default();
+        let retries = if failure.is_permanent { 0 } else { retries.max(0) };
+        Self::Fail { retries, backoff, message: failure.message + &code, variables }
+    }
+
+    /// Its label in metrics, the last segment of its route, and the body.
+    pub(super) fn into_command(self, retries: i64) -> (&'static str, &'static str, Value) {
+        let failure = |retries: i64, backoff: Duration, message: String, variables| json!({"retries": retries, "retryBackOff": backoff.as_millis(), "errorMessage": message, "variables": Value::Object(variables)});
+        match self {
+            Self::Complete(variables) => {
+                ("completed", "completion", Value::from_iter([("variables", variables)]))
+            }
+            Self::Throw { code, message, variables } => (
+                "bpmn_error",
+                "error",
+                json!({"errorCode": code, "errorMessage": message, "variables": variables}),
+            ),
+            Self::Fail { retries, backoff, message, variables } => {
+                ("failed", "failure", failure(retries, backoff, message, variables))
+            }
+            Self::Defer(backoff, cause) => {
+                let message = format!("deferred without using a retry: {cause}");
+                ("deferred", "failure", failure(retries.max(1), backoff, message, Map::new()))
+            }
+        }
+    }
+}
+
+/// The functions of an error expression: name, required parameters, and all parameters.
+const FUNCTIONS: [(&str, usize, &[&str]); 3] = [
+    ("bpmnError", 1, &["errorCode", "errorMessage", "variables"]),
+    ("jobError", 1, &["errorMessage", "variables", "retries", "retryBackoff"]),
+    ("ignoreError", 0, &["variables"]),
+];
+
+/// Returns its arguments as a context, with its name as `errorType`.
+struct ErrorFunction {
+    name: &'static str,
+    required: usize,
+    parameters: Vec<Arc<str>>,
+}
+
+impl NativeFunction for ErrorFunction {
+    fn parameters(&self) -> &[Arc<str>] {
+        &self.parameters
+    }
+
+    fn required_parameters(&self) -> usize {
+        self.required
+    }
+
+    fn call(
+        &self,
+        arguments: &[FeelValue],
+        _: &mut Session<'_>,
+    ) -> Result<FeelValue, EvaluationError> {
+        let entries = self.parameters.iter().cloned().zip(arguments.iter().cloned());
+        Ok(FeelValue::Context(entries.chain([("errorType".into(), self.name.into())]).collect()))
+    }
+}
+
+pub(super) struct Expressions {
+    result: ResultMapping,
+    error: Option<Feel>,
+    backoff: Duration,
+}
+
+impl Expressions {
+    pub(super) fn read(headers: &BTreeMap<String, String>) -> Result<Self, String> {
+        let header = |name: &str| headers.get(name).map(|it| it.trim()).filter(|it| !it.is_empty());
+        let expression = |name| Feel::parse(name, header(name).unwrap_or_default());
+        Ok(Self {
+            result: ResultMapping {
+                variable: header("resultVariable").map(str::to_owned),
+                expression: expression("resultExpression")?,
+            },
+            error: expression("errorExpression")?,
+            backoff: feel::duration("retryBackoff", header("retryBackoff").unwrap_or("0"))?,
+        })
+    }
+
+    /// A failure is masked before the expression sees it, which could otherwise re-encode a secret.
+    pub(super) fn decide(
+        &self,
+        result: Result<Value, Failure>,
+        retries: i64,
+        mask: &Mask,
+    ) -> Outcome {
+        let (response, usual) = match result.and_then(|it| Ok((self.result.apply(&it)?, it))) {
+            Ok((variables, _)) if self.error.is_none() => return Outcome::Complete(variables),
+            Ok((variables, mut response)) => {
+                // Camunda's documentation reads both the result and the mapped variables from `response`.
+                if let Value::Object(entries) = &mut response {
+                    entries.extend(variables.clone());
+                }
+                (response, Outcome::Complete(variables))
+            }
+            Err(failure) => {
+                let variables = failure.variables.map(|it| Box::new(mask.value(*it)));
+                let failure =
+                    Failure { message: mask.text(&failure.message), variables, ..failure };
+                (
+                    json!({"error": failure.json()}),
+                    Outcome::failed(failure, retries - 1, self.backoff),
+                )
+            }
+        };
+        self.evaluate_error(&response, retries)
+            .map_or_else(Outcome::incident, |chosen| chosen.unwrap_or(usual))
+    }
+
+    fn evaluate_error(&self, response: &Value, retries: i64) -> Result<Option<Outcome>, String> {
+        let Some(expression) = &self.error else { return Ok(None) };
+        let mut scope =
+            Scope::of_response(response).with("job", from_json(&json!({"retries": retries})));
+        // A mapped variable of this name wins.
+        if let Some(own) = response.get("response").and_then(Value::as_object) {
+            let all = response.as_object().into_iter().flatten().chain(own);
+            scope = scope.with(
+                "response",
+                from_json(&all.map(|(name, it)| (name.clone(), it.clone())).collect()),
+            );
+        }
+        for (name, required, parameters) in FUNCTIONS {
+            let parameters = parameters.iter().map(|it| Arc::from(*it)).collect();
+            scope = scope.with(
+                name,
+                FeelValue::Function(Function::native(ErrorFunction { name, required, parameters })),
+            );
+        }
+        let error = expression.evaluate_context(&scope)?;
+        if error.is_empty() { Ok(None) } else { outcome_of(&error).map(Some) }
+    }
+}
+
+/// The outcome that an error expression has chosen.
+fn outcome_of(error: &Variables) -> Result<Outcome, String> {
+    let text = |names: &[&str]| {
+        names.iter().find_map(|it| error.get(*it).filter(|it| !it.is_null())).map(plain)
+    };
+    let invalid = |expected: &str| format!("errorExpression has to return {expected}");
+    let message = text(&["errorMessage", "message"]).unwrap_or_default();
+    let mut variables = match error.get("variables") {
+        None | Some(Value::Null) => Map::new(),
+        Some(other) => {
+            other.as_object().cloned().ok_or_else(|| invalid("its variables as a context"))?
+        }
+    };
+    match (
+        text(&["errorType"]).as_deref(),
+        text(&["errorCode", "code"]).filter(|it| !it.trim().is_empty()),
+    ) {
+        (None | Some("bpmnError"), Some(code)) => Ok(Outcome::Throw { code, message, variables }),
+        (Some("ignoreError"), _) => Ok(Outcome::Complete(variables)),
+        (Some("jobError"), _) => {
+            let retries = text(&["retries"])
+                .map_or(Ok(0), |it| it.parse::<i32>())
+                .map_err(|_| invalid("whole retries"))?;
+            let backoff = feel::duration(
+                "the backoff of jobError",
+                text(&["retryBackoff"]).as_deref().unwrap_or("0"),
+            )?;
+            variables.entry("error").or_insert_with(|| json!(message));
+            Ok(Outcome::Fail { retries: retries.max(0).into(), backoff, message, variables })
+        }
+        _ => Err(invalid("null, bpmnError() with a code, jobError() or ignoreError()")),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_error_expression_chooses_the_command() {
+        let command = |expression: &str, succeeds: bool| {
+            let headers = [
+                ("errorExpression", expression),
+                ("resultExpression", "={n: body.n}"),
+                ("retryBackoff", "PT2S"),
+            ];
+            let expressions =
+                Expressions::read(&headers.map(|(a, b)| (a.to_owned(), b.to_owned())).into())
+                    .unwrap();
+            let result = succeeds
+                .then(|| json!({"body": {"n": 1}}))
+                .ok_or(Failure::retryable("404", "Not Found"));
+            let (_, route, body) = expressions.decide(result, 3, &Mask::default()).into_command(3);
+            format!("{route} {body}")
+        };
+        for (expression, succeeds, expected) in [
+            ("", true, r#"completion {"variables":{"n":1}}"#),
+            (
+                "={}",
+                false,
+                r#"failure {"retries":2,"retryBackOff":2000,"errorMessage":"Not Found (error code 404)""#,
+            ),
+            ("=if error.code = \"404\" then bpmnError(\"E\", \"m\") else null", true, "completion"),
+            (
+                "=bpmnError(error.code, error.message)",
+                false,
+                r#"error {"errorCode":"404","errorMessage":"Not Found""#,
+            ),
+            (
+                "=bpmnError(\"E\", \"\", {s: n + response.n + response.body.n})",
+                true,
+                r#""variables":{"s":3}"#,
+            ),
+            ("=bpmnError(errorCode: \"E\")", true, r#"error {"errorCode":"E""#),
+            ("={errorType: \"bpmnError\", code: \"E\"}", true, r#"error {"errorCode":"E""#),
+            (
+                "=jobError(\"m\")",
+                true,
+                r#"failure {"retries":0,"retryBackOff":0,"errorMessage":"m""#,
+            ),
+            (
+                "=jobError(\"m\", {}, job.retries - 2, @\"PT1M\")",
+                false,
+                r#"{"retries":1,"retryBackOff":60000"#,
+            ),
+            ("=ignoreError()", false, r#"completion {"variables":{}}"#),
+            ("=bpmError(\"E\")", true, "No function found"),
+            ("={a: 1}", true, r#"failure {"retries":0"#),
+            ("=1", true, "has to return a context"),
+        ] {
+            let found = command(expression, succeeds);
+            assert!(found.contains(expected), "{expression}: {found}");
+        }
+    }
+}

@@ -1,0 +1,189 @@
+//! `io.camunda:http-json:1`: one HTTP request.
+
+mod authentication;
+mod body;
+mod oauth;
+
+use async_trait::async_trait;
+use http::{HeaderMap, Method, StatusCode, header};
+use serde_json::{Map, Value, json};
+use skep_http::{Request, Response};
+
+use self::oauth::Tokens;
+use super::input::invalid;
+use super::{Call, Connector, Input};
+use crate::api::Retry;
+use crate::documents::File;
+use crate::egress::{self, Connection};
+use crate::failure::Failure;
+use crate::limits::{CALL_TIMEOUT, TIMEOUT_DEFAULT};
+use crate::media;
+
+const METHODS: [Method; 7] = [
+    Method::GET,
+    Method::POST,
+    Method::PUT,
+    Method::PATCH,
+    Method::DELETE,
+    Method::HEAD,
+    Method::OPTIONS,
+];
+
+#[derive(Default)]
+pub(super) struct Rest {
+    tokens: Tokens,
+}
+
+#[async_trait]
+impl Connector for Rest {
+    fn job_type(&self) -> &'static str {
+        skep_bpmn::connectors::REST
+    }
+
+    #[rustfmt::skip]
+    fn inputs(&self) -> &'static [&'static str] {
+        &[
+            "method", "url", "headers", "queryParameters", "body", "authentication", "clientTls", "followRedirects",
+            "connectionTimeoutInSeconds", "readTimeoutInSeconds", "storeResponse", "ignoreNullValues",
+        ]
+    }
+
+    fn endpoint(&self, input: &Input) -> Option<String> {
+        let endpoint = input.get("url").as_str().and_then(|it| egress::endpoint("", it).ok());
+        Some(endpoint.map(|it| it.to_string()).unwrap_or_default())
+    }
+
+    async fn execute(&self, call: &mut Call<'_>, input: Input) -> Result<Value, Failure> {
+        let (connection, stores_response) = (connection(&input)?, input.flag("storeResponse")?);
+        let mut request = request(&input)?;
+        let grant = authentication::apply(&input, &mut request, &mut call.mask)?;
+        if !request.method.is_safe() {
+            Box::pin(body::write(call, &input, &mut request)).await?;
+        }
+        drop(input);
+        let mut rejected = None;
+        let response = loop {
+            let mut token = None;
+            if let Some(grant) = &grant {
+                let current =
+                    Box::pin(self.tokens.get(call, grant, &connection, rejected.as_deref()))
+                        .await?;
+                authentication::set(
+                    &mut request,
+                    "authorization",
+                    &format!("Bearer {}", current.value),
+                )?;
+                token = current.was_cached.then_some(current.value);
+            }
+            let response = call.shared.egress.send(request.clone(), connection.clone()).await?;
+            // A cached token may have been revoked.
+            if response.status != StatusCode::UNAUTHORIZED || token.is_none() || rejected.is_some()
+            {
+                break response;
+            }
+            rejected = token;
+        };
+        Box::pin(result(call, response, stores_response)).await
+    }
+}
+
+fn request(input: &Input) -> Result<Request, String> {
+    let method = input.required("method")?;
+    let method = METHODS.into_iter().find(|it| it.as_str().eq_ignore_ascii_case(method.trim()));
+    let method = method
+        .ok_or_else(|| invalid("method", "GET, POST, PUT, PATCH, DELETE, HEAD or OPTIONS"))?;
+    let mut request =
+        Request::new(method, egress::endpoint("the input 'url'", &input.required("url")?)?);
+    request.endpoint.append_query(&media::form(&input.context("queryParameters")?));
+    request.headers = media::headers(&input.context("headers")?)?;
+    // The response would not be decompressed.
+    request.headers.remove(header::ACCEPT_ENCODING);
+    Ok(request)
+}
+
+fn connection(input: &Input) -> Result<Connection, String> {
+    let timeout = |name| {
+        let timeout = input.seconds(name)?.unwrap_or(TIMEOUT_DEFAULT);
+        Ok::<_, String>(Some(timeout).filter(|it| !it.is_zero() && *it < CALL_TIMEOUT))
+    };
+    let certificate = input.text("clientTls.clientCertificate")?;
+    Ok(Connection {
+        connect_timeout: timeout("connectionTimeoutInSeconds")?,
+        read_timeout: timeout("readTimeoutInSeconds")?,
+        follows_redirects: input.flag("followRedirects")?,
+        trusted: input.text("clientTls.trustedCertificate")?,
+        identity: certificate
+            .map(|it| input.required("clientTls.clientPrivateKey").map(|key| (it, key)))
+            .transpose()?,
+    })
+}
+
+async fn result(
+    call: &Call<'_>,
+    response: Response,
+    stores_response: bool,
+) -> Result<Value, Failure> {
+    let Response { status, headers, body } = response;
+    let reason = status.canonical_reason().unwrap_or_default();
+    let parsed = || {
+        if body.is_empty() {
+            Value::Null
+        } else {
+            media::parse(&headers, &body).unwrap_or_else(Value::String)
+        }
+    };
+    if status.as_u16() >= 400 {
+        let variables = json!({"response": {"headers": headers_json(&headers), "body": parsed()}});
+        return Err(Failure {
+            variables: Some(variables.into()),
+            ..Failure::retryable(status.as_str(), reason)
+        });
+    }
+    let mut result = json!({
+        "status": status.as_u16(), "reason": reason, "headers": call.mask.value(headers_json(&headers)),
+        "body": null, "document": null,
+    });
+    if stores_response {
+        let content =
+            str::from_utf8(&body).map_or_else(|_| body.clone(), |text| call.mask.text(text).into());
+        let file = File::new(
+            &call.mask.text(file_name(&headers)),
+            &call.mask.text(media::content_type(&headers)),
+            content,
+        );
+        let origin = json!({"processDefinitionId": call.job.process_definition_id, "processInstanceKey": call.job.process_instance_key});
+        result["document"] = file.store(&call.shared.api.retrying(Retry::Always), origin).await?;
+    } else {
+        result["body"] = call.mask.value(parsed());
+    }
+    Ok(result)
+}
+
+fn file_name(headers: &HeaderMap) -> &str {
+    let disposition =
+        headers.get(header::CONTENT_DISPOSITION).and_then(|it| str::from_utf8(it.as_bytes()).ok());
+    let name = disposition
+        .unwrap_or_default()
+        .split(';')
+        .find_map(|it| it.trim().strip_prefix("filename="));
+    name.unwrap_or_default().trim_matches('"')
+}
+
+/// Each header as `content-type` and as `Content-Type`: models use both, and the HTTP library drops the server's spelling.
+fn headers_json(headers: &HeaderMap) -> Value {
+    let mut json = Map::new();
+    for name in headers.keys() {
+        let values: Vec<_> =
+            headers.get_all(name).iter().map(|it| String::from_utf8_lossy(it.as_bytes())).collect();
+        let value =
+            if name == header::SET_COOKIE { json!(values) } else { json!(values.join(", ")) };
+        let words =
+            name.as_str().split_inclusive('-').map(|word| word[..1].to_uppercase() + &word[1..]);
+        json.insert(
+            if name == header::ETAG { "ETag".to_owned() } else { words.collect() },
+            value.clone(),
+        );
+        json.insert(name.to_string(), value);
+    }
+    json.into()
+}

@@ -1,0 +1,166 @@
+//! The job worker of one connector: activation, lease renewal, and the command that ends a job.
+
+use std::collections::HashSet;
+use std::panic::AssertUnwindSafe;
+use std::sync::Arc;
+
+use futures::FutureExt;
+use http::Method;
+use parking_lot::Mutex;
+use serde::Deserialize;
+use serde_json::json;
+use tokio::sync::Semaphore;
+use tokio::task::JoinSet;
+use tokio_util::sync::CancellationToken;
+
+use super::Connector;
+use super::job::{Executor, Job, WORKER_NAME};
+use super::outcome::Outcome;
+use crate::api::{ApiError, Retry};
+use crate::limits::{
+    API_BACKOFF_MAX, COMMANDS_MAX, JOB_LEASE, JOB_RENEWAL, POLL_JOBS_MAX, POLL_TIMEOUT,
+};
+use crate::runtime::Shared;
+
+struct Worker {
+    executor: Executor,
+    /// Keys of the jobs whose call is in flight. One returns if its lease ends during an outage.
+    executing: Mutex<HashSet<String>>,
+    commands: Semaphore,
+}
+
+/// Works until `stop`, and then finishes the jobs in flight.
+pub(crate) async fn work(
+    shared: Arc<Shared>,
+    connector: Box<dyn Connector>,
+    stop: CancellationToken,
+) {
+    let (concurrency, job_type) =
+        (shared.settings.concurrency.get() as usize, connector.job_type());
+    let worker = Arc::new(Worker {
+        executor: Executor::new(shared, connector),
+        executing: Mutex::default(),
+        commands: Semaphore::new(COMMANDS_MAX),
+    });
+    let (mut jobs, mut last_error) = (JoinSet::new(), None);
+    let poll = async {
+        loop {
+            while jobs.try_join_next().is_some() {}
+            if jobs.len() >= concurrency {
+                jobs.join_next().await;
+                continue;
+            }
+            match worker.activate(POLL_JOBS_MAX.min(concurrency - jobs.len())).await {
+                Ok(activated) => {
+                    if last_error.take().is_some() {
+                        tracing::info!(job_type, "the connector activates jobs again");
+                    }
+                    activated
+                        .into_iter()
+                        .for_each(|job| drop(jobs.spawn(worker.clone().handle(job))));
+                }
+                Err(error) => {
+                    if last_error.replace(error.status) != Some(error.status) {
+                        tracing::warn!(job_type, %error, "the connector cannot activate jobs; retrying");
+                    }
+                    worker.executor.forget_models();
+                    tokio::time::sleep(API_BACKOFF_MAX).await;
+                }
+            }
+        }
+    };
+    stop.run_until_cancelled(poll).await;
+    while jobs.join_next().await.is_some() {}
+}
+
+impl Worker {
+    async fn activate(&self, jobs_max: usize) -> Result<Vec<Job>, ApiError> {
+        #[derive(Deserialize)]
+        struct Activated {
+            jobs: Vec<Job>,
+        }
+        let Executor { shared, connector, .. } = &self.executor;
+        let request = json!({
+            "type": connector.job_type(), "worker": WORKER_NAME, "fetchVariable": connector.inputs(),
+            "maxJobsToActivate": jobs_max, "timeout": JOB_LEASE.as_millis(), "requestTimeout": POLL_TIMEOUT.as_millis(),
+            "tenantFilter": "ASSIGNED",
+        });
+        let response = shared.api.json(Method::POST, "/v2/jobs/activation", &request).await?;
+        serde_json::from_slice(&response)
+            .map(|it: Activated| it.jobs)
+            .map_err(ApiError::unavailable)
+    }
+
+    async fn handle(self: Arc<Self>, job: Job) {
+        if !self.executing.lock().insert(job.job_key.clone()) {
+            return;
+        }
+        let work = async {
+            let outcome = AssertUnwindSafe(self.executor.execute(&job)).catch_unwind().await;
+            let outcome = outcome.unwrap_or_else(|_| {
+                Outcome::incident("the connector panicked; please report this".into())
+            });
+            // The retry of a failed job can arrive before the response to its failure.
+            let ends_job = matches!(outcome, Outcome::Complete(_) | Outcome::Throw { .. });
+            if !ends_job {
+                self.executing.lock().remove(&job.job_key);
+            }
+            Box::pin(self.report(&job, outcome)).await;
+            if ends_job {
+                self.executing.lock().remove(&job.job_key);
+            }
+        };
+        tokio::select! {
+            () = work => {}
+            () = self.renew(&job) => {}
+        }
+    }
+
+    /// Never resolves. A lost lease does not abort the call, whose effect may be under way.
+    async fn renew(&self, job: &Job) {
+        loop {
+            tokio::time::sleep(JOB_RENEWAL).await;
+            let (path, body) = (
+                format!("/v2/jobs/{}", job.job_key),
+                json!({"changeset": {"timeout": JOB_LEASE.as_millis()}}),
+            );
+            let _permit = self.commands.acquire().await;
+            let api = self.executor.shared.api.retrying(Retry::Always);
+            let _ =
+                tokio::time::timeout(JOB_RENEWAL, Box::pin(api.json(Method::PATCH, &path, &body)))
+                    .await;
+        }
+    }
+
+    async fn report(&self, job: &Job, outcome: Outcome) {
+        let result = match self.send(job, outcome).await {
+            Err(error) if matches!(error.status.as_u16(), 400 | 413) => {
+                let advice =
+                    "select a part of the response with resultExpression, or set storeResponse";
+                self.send(
+                    job,
+                    Outcome::incident(format!("the result cannot be stored: {error}; {advice}")),
+                )
+                .await
+            }
+            other => other,
+        };
+        // A job that was cancelled meanwhile is not found.
+        if let Some(error) = result.err().filter(|it| it.status != 404) {
+            tracing::warn!(job = job.job_key, %error, "cannot report a connector's outcome; the call may be repeated");
+        }
+    }
+
+    async fn send(&self, job: &Job, outcome: Outcome) -> Result<(), ApiError> {
+        let Executor { shared, connector, .. } = &self.executor;
+        let (label, command, body) = outcome.into_command(job.retries);
+        let _permit = self.commands.acquire().await;
+        shared
+            .api
+            .retrying(Retry::Always)
+            .post(&format!("/v2/jobs/{}/{command}", job.job_key), &body)
+            .await?;
+        metrics::counter!("skep_connector_jobs_total", "type" => connector.job_type(), "outcome" => label).increment(1);
+        Ok(())
+    }
+}

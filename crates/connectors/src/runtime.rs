@@ -1,0 +1,87 @@
+//! The running connectors, and what they share.
+
+use std::num::NonZeroU32;
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use axum::Router;
+use tokio::task::JoinSet;
+use tokio_util::sync::CancellationToken;
+
+use crate::api::{Api, Transport};
+use crate::egress::{Allowlist, Egress};
+use crate::limits::STOP_GRACE;
+use crate::secrets::Secrets;
+use crate::{inbound, outbound};
+
+/// What the operator decides.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Settings {
+    /// The hosts that may be called.
+    pub allowlist: Allowlist,
+    /// The secrets of all tenants.
+    pub secrets: Secrets,
+    /// CA certificates besides the system's.
+    pub ca_file: Option<PathBuf>,
+    /// The URL of a forward proxy.
+    pub proxy: Option<String>,
+    /// Concurrent jobs of each connector.
+    pub concurrency: NonZeroU32,
+    /// The URL in front of `/inbound`, for signatures that cover it.
+    pub public_url: Option<String>,
+}
+
+pub(crate) struct Shared {
+    pub(crate) settings: Settings,
+    pub(crate) api: Api,
+    pub(crate) egress: Egress,
+}
+
+/// The job workers and the webhook listeners. Dropping this ends them at once.
+pub struct Connectors {
+    stop: CancellationToken,
+    workers: JoinSet<()>,
+    /// Discovery outlives the workers, because webhooks in flight need it.
+    _discovery: JoinSet<()>,
+    webhooks: Router,
+}
+
+impl Connectors {
+    /// Starts on the current Tokio runtime, and waits in the background for the cluster.
+    #[must_use]
+    pub fn start(settings: Settings, transport: Arc<dyn Transport>) -> Self {
+        if settings.allowlist.is_empty() {
+            tracing::warn!(
+                "connectors may call no host; list the allowed ones with --connectors-allow"
+            );
+        }
+        let shared =
+            Arc::new(Shared { api: Api::new(transport), egress: Egress::new(&settings), settings });
+        let (stop, mut workers, mut discovery) =
+            (CancellationToken::new(), JoinSet::new(), JoinSet::new());
+        for connector in outbound::all() {
+            workers.spawn(outbound::work(shared.clone(), connector, stop.clone()));
+        }
+        let (webhooks, discover) = inbound::start(shared);
+        discovery.spawn(discover);
+        Self { stop, workers, _discovery: discovery, webhooks }
+    }
+
+    /// The routes under `/inbound/`. They need no login, and run on the runtime of [`Connectors::start`].
+    pub fn webhooks(&self) -> Router {
+        self.webhooks.clone()
+    }
+
+    /// Activates no more jobs, and gives those in flight a few seconds to finish.
+    pub async fn drain(&mut self) {
+        self.stop.cancel();
+        if tokio::time::timeout(STOP_GRACE, std::mem::take(&mut self.workers).join_all())
+            .await
+            .is_err()
+        {
+            tracing::warn!(
+                "connector calls were aborted by the shutdown; their jobs will be retried"
+            );
+        }
+    }
+}

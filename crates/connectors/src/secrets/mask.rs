@@ -1,0 +1,122 @@
+//! Removes secrets from what goes back to the cluster or into a log. Endpoints echo their requests, above all in errors.
+
+use std::collections::BTreeSet;
+
+use base64::Engine as _;
+use base64::prelude::BASE64_STANDARD;
+use serde_json::Value;
+
+use crate::limits::SECRET_DISTINCT_BYTES;
+
+const MASK: &str = "***";
+
+/// The secrets of one job or webhook request.
+#[derive(Default)]
+pub(crate) struct Mask {
+    /// Also in base64, and in lower case, as a host name or header name has them.
+    values: BTreeSet<String>,
+}
+
+/// The bytes at the start of `text` that spell a character: percent-encoded, escaped for JSON or HTML, or plain.
+fn spelling(wanted: char, text: &[u8]) -> Option<usize> {
+    let mut buffer = [0; 4];
+    let plain = wanted.encode_utf8(&mut buffer).as_bytes();
+    let code = u32::from(wanted);
+    let forms: Vec<String> = match (text.first()?, wanted) {
+        (b'+', ' ') | (b' ', '+') => return Some(1),
+        // No encoder escapes these.
+        _ if wanted.is_ascii_alphanumeric() => Vec::new(),
+        (b'%', _) => vec![plain.iter().map(|byte| format!("%{byte:02x}")).collect()],
+        (b'\\', _) => {
+            let units = wanted
+                .encode_utf16(&mut [0; 2])
+                .iter()
+                .map(|unit| format!("\\u{unit:04x}"))
+                .collect();
+            vec![units, format!("\\{wanted}"), wanted.escape_default().collect()]
+        }
+        (b'&', _) => vec![
+            skep_text::markup::escaped(&wanted.to_string()),
+            format!("&#{code};"),
+            format!("&#x{code:x};"),
+        ],
+        _ => Vec::new(),
+    };
+    let is_there = |form: &&String| {
+        text.get(..form.len()).is_some_and(|it| it.eq_ignore_ascii_case(form.as_bytes()))
+    };
+    forms.iter().find(is_there).map(String::len).or(text.starts_with(plain).then_some(plain.len()))
+}
+
+/// The length of a secret at the start of `text`. Servers differ in which characters they escape.
+fn length_at(secret: &str, text: &[u8]) -> Option<usize> {
+    if !text
+        .first()
+        .is_some_and(|first| Some(first) == secret.as_bytes().first() || b"% \\&".contains(first))
+    {
+        return None;
+    }
+    let escaped =
+        secret.chars().try_fold(0, |at, wanted| Some(at + spelling(wanted, &text[at..])?));
+    escaped.or_else(|| text.starts_with(secret.as_bytes()).then_some(secret.len()))
+}
+
+impl Mask {
+    pub(crate) fn add(&mut self, secret: &str) {
+        let secret = secret.trim();
+        if secret.len() >= SECRET_DISTINCT_BYTES {
+            self.values.extend([secret.to_lowercase(), BASE64_STANDARD.encode(secret)]);
+        }
+        self.values.extend(Some(secret.to_owned()).filter(|it| !it.is_empty()));
+    }
+
+    /// Encodes a text as base64, which is masked too if the text contains a secret.
+    pub(crate) fn base64(&mut self, text: &str) -> String {
+        let encoded = BASE64_STANDARD.encode(text);
+        if self.text(text) != text {
+            self.values.insert(encoded.clone());
+        }
+        encoded
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.values.is_empty()
+    }
+
+    pub(crate) fn text(&self, text: &str) -> String {
+        let bytes = text.as_bytes();
+        let is_word = |at: Option<usize>| {
+            at.and_then(|at| bytes.get(at)).is_some_and(u8::is_ascii_alphanumeric)
+        };
+        let (mut masked, mut end) = (String::new(), 0);
+        for (at, _) in text.char_indices().take_while(|_| !self.is_empty()) {
+            let found = self.values.iter().filter_map(|secret| {
+                let length = length_at(secret, &bytes[at..])?;
+                let is_in_word = is_word(at.checked_sub(1)) || is_word(Some(at + length));
+                (secret.len() >= SECRET_DISTINCT_BYTES || !is_in_word).then_some(length)
+            });
+            if let Some(length) = found.max() {
+                if at >= end {
+                    masked.extend([&text[end..at], MASK]);
+                }
+                end = end.max(at + length);
+            }
+        }
+        masked + &text[end..]
+    }
+
+    pub(crate) fn value(&self, value: Value) -> Value {
+        let is_secret =
+            |text: String| text.len() >= SECRET_DISTINCT_BYTES && self.values.contains(&text);
+        match value {
+            _ if self.is_empty() => value,
+            Value::String(text) => self.text(&text).into(),
+            Value::Number(number) if is_secret(number.to_string()) => MASK.into(),
+            Value::Array(items) => items.into_iter().map(|it| self.value(it)).collect(),
+            Value::Object(entries) => {
+                entries.into_iter().map(|(name, it)| (self.text(&name), self.value(it))).collect()
+            }
+            other => other,
+        }
+    }
+}

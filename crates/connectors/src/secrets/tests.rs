@@ -1,0 +1,116 @@
+use serde_json::{Value, json};
+
+use super::*;
+
+fn secrets() -> Secrets {
+    let variables = [
+        ("SECRET_A", "alpha"),
+        ("SECRET_B", "{{secrets.A}}"),
+        ("SECRET_red__A", "red\r\n"),
+        ("SECRET_E", ""),
+        ("HOME", "h"),
+    ];
+    Secrets::of_environment(
+        &variables.map(|(name, value)| (name.to_owned(), value.to_owned())).into(),
+    )
+}
+
+fn substituted(mappings: &[(&str, &str)], mut input: Value) -> Result<Value, String> {
+    let mappings: Vec<_> = mappings
+        .iter()
+        .map(|(target, source)| ((*target).to_owned(), (*source).to_owned()))
+        .collect();
+    let mut substitution =
+        Substitution { secrets: &secrets(), tenant: DEFAULT_TENANT, mask: &mut Mask::default() };
+    Grants::of(&mappings).apply(&mut input, &mut substitution).map(|()| input)
+}
+
+const A: &str = "{{secrets.A}}";
+
+#[test]
+fn a_secret_goes_only_into_the_fields_where_the_model_has_it() {
+    let body = r#"={key: "{{secrets.A}}", copy: {to: key}, note: note, user: "auth" + auth.user + note,
+        list: ["{{secrets.A}}"]}"#;
+    let mappings = [
+        ("auth.token", A),
+        ("auth.user", "ada"),
+        ("url", r#"="https://a.test/" + auth.token"#),
+        ("body", body),
+        ("headers", r#"={key: "{{secrets.A}}"}"#),
+        ("headers.note", "=note"),
+    ];
+    let input = |it: &str| {
+        json!({
+            "auth": {"token": it, "user": A}, "url": format!("https://a.test/{it}"), "unmapped": A,
+            "body": {"key": it, "copy": {"to": it}, "note": A, "user": A, "list": [it]}, "headers": {"note": A, "key": it},
+        })
+    };
+    assert_eq!(substituted(&mappings, input(A)), Ok(input("alpha")));
+    let repeated =
+        substituted(&[("url", r#"="{{secrets.A}}" + note"#)], json!({"url": A.repeat(2)}));
+    assert!(repeated.unwrap_err().contains("more secret placeholders"));
+    assert_eq!(
+        substituted(&[("a.b", A), ("a", "=data")], json!({"a": {"b": A}})),
+        Ok(json!({"a": {"b": A}}))
+    );
+}
+
+#[test]
+fn placeholders_have_two_forms_and_are_replaced_once() {
+    let one =
+        |text: &str| substituted(&[("x", text)], json!({"x": text})).map(|it| it["x"].clone());
+    assert_eq!(
+        one("{{ secrets.A }}, secrets.A, {{secrets.B}}"),
+        Ok(json!("alpha, alpha, {{secrets.A}}"))
+    );
+    assert_eq!(one("https://secrets.example.com"), Ok(json!("https://secrets.example.com")));
+    for missing in ["secrets.C", "{{secrets.HOME}}", "{{secrets.red__A}}", "{{secrets.E}}"] {
+        assert!(one(missing).unwrap_err().contains("is not available; set SECRET_"), "{missing}");
+    }
+}
+
+#[test]
+fn only_the_model_calls_functions() {
+    let call = json!({"camunda.function.type": "base64", "params": ["x"]});
+    let mappings = [("body", r#"={a: {"camunda.function.type": "base64", params: [x]}, b: data}"#)];
+    assert!(substituted(&mappings, json!({"body": {"a": call}})).is_ok());
+    assert!(substituted(&mappings, json!({"body": {"b": call}})).unwrap_err().contains("'body.b'"));
+}
+
+#[test]
+fn a_tenant_reads_only_its_own_variables_and_files() {
+    let folder = tempfile::tempdir().unwrap();
+    std::fs::create_dir(folder.path().join("red")).unwrap();
+    std::fs::write(folder.path().join("F"), "\u{feff}default\r\n").unwrap();
+    std::fs::write(folder.path().join("red/G"), "of red").unwrap();
+    let secrets = secrets().with_folder(Some(folder.path().to_owned()));
+    let of = |tenant| {
+        ["A", "F", "G", "red"].map(|name| secrets.get(tenant, name).unwrap().unwrap_or_default())
+    };
+    assert_eq!(of(DEFAULT_TENANT), ["alpha", "default", "", ""]);
+    assert_eq!(of("red"), ["red", "", "of red", ""]);
+    assert_eq!([of("."), of("blue")], [[""; 4]; 2]);
+    assert!(!format!("{secrets:?}").contains("alpha"));
+}
+
+#[test]
+fn the_mask_finds_a_secret_however_it_is_escaped() {
+    let mut mask = Mask::default();
+    for secret in ["p/ä s\"&+X", "eu", "12345678"] {
+        mask.add(secret);
+    }
+    for echo in [
+        "p/ä s\"&+X",
+        "p%2F%c3%A4+s%22%26%2BX",
+        "p/ä%20s\"%26+X",
+        r#"p\/\u00e4 s\"\u0026+X"#,
+        "p/&#228; s&quot;&amp;+X",
+        "cC/DpCBzIiYrWA==",
+    ] {
+        assert_eq!(mask.text(&format!("ü{echo}z")), "ü***z", "{echo}");
+    }
+    assert_eq!(
+        mask.value(json!({"12345678": [12_345_678, 1, "eu", "queue"]})),
+        json!({"***": ["***", 1, "***", "queue"]})
+    );
+}

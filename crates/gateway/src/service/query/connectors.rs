@@ -1,0 +1,45 @@
+//! The connectors of a process definition, and whether anything serves them.
+
+use serde_json::Value;
+use skep_bpmn::connectors::{Usage, usages};
+use skep_view::entity::PROCESS_DEFINITIONS;
+
+use super::workers::connected;
+use crate::error::{ErrorKind, GatewayError};
+use crate::json::Json;
+use crate::limits::CONSOLE_QUERY_TIMEOUT;
+use crate::service::Scope;
+
+impl Scope {
+    /// A type is served if a worker has polled for it lately. Skep's webhook listener polls for its type too.
+    pub(crate) async fn connectors(&self, definition_key: i64) -> Result<Json, GatewayError> {
+        let definition: Value =
+            serde_json::from_str(&self.get(&PROCESS_DEFINITIONS, definition_key).await?)
+                .unwrap_or_default();
+        let file = self.definition_file(&PROCESS_DEFINITIONS, definition_key).await?;
+        let parsed =
+            tokio::task::spawn_blocking(move || usages(&skep_text::xml(&file).unwrap_or_default()));
+        let mut usages = parsed
+            .await
+            .map_err(|error| GatewayError::new(ErrorKind::Internal, error.to_string()))?;
+        usages.retain(|it| definition["processDefinitionId"] == it.process_id);
+        let brokers = if usages.is_empty() {
+            Default::default()
+        } else {
+            self.gateway().node().portraits(CONSOLE_QUERY_TIMEOUT).await
+        };
+        let workers = connected(brokers.values().flatten());
+        let item = |usage: &Usage| {
+            let mut json = Json::object();
+            json.string("elementId", &usage.place.element_id);
+            json.string("type", &usage.connector_type);
+            json.string("direction", if usage.inbound.is_some() { "INBOUND" } else { "OUTBOUND" });
+            json.boolean("isServed", workers.contains_key(&*usage.connector_type));
+            json.string("advice", &usage.advice());
+            json.end()
+        };
+        let mut json = Json::object();
+        json.list("items", usages.iter().map(item));
+        Ok(json)
+    }
+}
