@@ -1,6 +1,5 @@
 /** One batch operation with its items. */
 
-import { PageLink } from "../access/link.tsx";
 import { address } from "../address.ts";
 import { usePaged } from "../api/paging.ts";
 import type { BatchItem, BatchOperation } from "../api/types.ts";
@@ -11,6 +10,7 @@ import { Failed, Key, Loading, Time } from "../parts/small.tsx";
 import { State } from "../parts/state.tsx";
 import type { Column } from "../parts/table.tsx";
 import { Tabs, useTab } from "../parts/tabs.tsx";
+import { ItemKey, itemTitle } from "./item.tsx";
 import { actorOf, LIST_POLL_MS } from "./list.tsx";
 import { FailedItems, StillOpen, Summary, useOperation } from "./progress.tsx";
 
@@ -65,21 +65,17 @@ function Items({ operation }: { operation: BatchOperation }) {
           <FailedItems operation={key} />
         </section>
       ) : (
-        <ItemList filter={{ batchOperationKey: key, ...(state !== "all" && { state }) }} />
+        <ItemList
+          title={itemTitle(operation)}
+          filter={{ batchOperationKey: key, ...(state !== "all" && { state }) }}
+        />
       )}
     </>
   );
 }
 
-const COLUMNS: readonly Column<BatchItem>[] = [
-  {
-    title: "Process instance",
-    cell: (it) => (
-      <PageLink to={["instances", it.processInstanceKey]}>
-        <span class="key">{it.processInstanceKey}</span>
-      </PageLink>
-    ),
-  },
+const columns = (title: string): readonly Column<BatchItem>[] => [
+  { title, cell: (it) => <ItemKey of={it} /> },
   { title: "State", cell: (it) => <State state={it.state === "ACTIVE" ? "PENDING" : it.state} /> },
   {
     title: "Error message",
@@ -89,7 +85,7 @@ const COLUMNS: readonly Column<BatchItem>[] = [
   { title: "Processed", kind: "stamp", cell: (it) => <Time at={it.processedDate} /> },
 ];
 
-function ItemList({ filter }: { filter: object }) {
+function ItemList({ title, filter }: { title: string; filter: object }) {
   const list = usePaged<BatchItem>(
     ["operation"],
     "/v2/batch-operation-items/search",
@@ -97,7 +93,13 @@ function ItemList({ filter }: { filter: object }) {
     { refetchInterval: LIST_POLL_MS },
   );
   return (
-    <PagedList list={list} label="Items" what="items" columns={COLUMNS} keyOf={(it) => it.itemKey}>
+    <PagedList
+      list={list}
+      label="Items"
+      what="items"
+      columns={columns(title)}
+      keyOf={(it) => it.itemKey}
+    >
       <span class="end" />
       <Csv list="batch-operation-items" search={{ filter }} />
     </PagedList>

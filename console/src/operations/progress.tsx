@@ -3,7 +3,6 @@
 import { useQuery } from "@tanstack/preact-query";
 import type { ComponentChildren } from "preact";
 import { useAccess } from "../access/context.ts";
-import { PageLink } from "../access/link.tsx";
 import { address } from "../address.ts";
 import { get } from "../api/client.ts";
 import { usePaged } from "../api/paging.ts";
@@ -18,6 +17,7 @@ import { Failed, Loading } from "../parts/small.tsx";
 import { State } from "../parts/state.tsx";
 import { Controls, isOpen, processedOf } from "./controls.tsx";
 import { openIncidents } from "./incidents.ts";
+import { ItemKey } from "./item.tsx";
 
 const POLL_MS = 700;
 /** An operation looks completed until the other partitions have received their items. */
@@ -120,10 +120,7 @@ export function FailedItems({ operation }: { operation: string }) {
       </li>
       {items.data?.items.map((it) => (
         <li key={it.itemKey}>
-          <PageLink to={["instances", it.processInstanceKey]}>
-            <span class="key">{it.processInstanceKey}</span>
-          </PageLink>{" "}
-          <span class="bad">{it.errorMessage}</span>
+          <ItemKey of={it} /> <span class="bad">{it.errorMessage}</span>
         </li>
       ))}
       <li>
