@@ -9,6 +9,8 @@ import { Refusal } from "../api/client.ts";
 import { useLive } from "../api/live.ts";
 import type { Incident, InstancePage as Page } from "../api/types.ts";
 import { NotFound } from "../cluster/health.tsx";
+import { ConnectorNotices } from "../connectors/notices.tsx";
+import { waitingElements } from "../connectors/unserved.ts";
 import { Diagram } from "../diagram/diagram.tsx";
 import { useKeys } from "../keys.ts";
 import { ancestorsOf } from "../model/elements.ts";
@@ -139,6 +141,11 @@ function Shown({ page, error, onMore }: { page: Page; error: unknown; onMore: ()
         onMore={onMore}
       />
       {mode !== "step" && <Waits page={page} model={model} />}
+      <ConnectorNotices
+        definition={page.instance.processDefinitionKey}
+        process={process}
+        elements={waitingElements(page)}
+      />
       <Failed error={modelError} />
       {(model || (panel && !isModelLoading)) && (
         <div class="sheet">

@@ -11,6 +11,7 @@ import { spansTenants, useModel, useVersionCounts, useVersions } from "../api/as
 import { post } from "../api/client.ts";
 import type { Definition } from "../api/types.ts";
 import { NotFound } from "../cluster/health.tsx";
+import { ConnectorNotices } from "../connectors/notices.tsx";
 import { DecisionDefinitions } from "../decisions/definitions.tsx";
 import { Diagram } from "../diagram/diagram.tsx";
 import { count } from "../format.ts";
@@ -107,10 +108,8 @@ function OneProcess({ process, tenant }: { process: string; tenant: string | und
   const [deleted, setDeleted] = useState<Definition>();
   const newest = versions.data?.[0];
   const isAmbiguous = spansTenants(versions.data);
-  const model = useModel(
-    isAmbiguous ? undefined : (shown ?? newest?.processDefinitionKey),
-    process,
-  );
+  const definition = isAmbiguous ? undefined : (shown ?? newest?.processDefinitionKey);
+  const model = useModel(definition, process);
   if (!access.canProcess("READ_PROCESS_DEFINITION", process)) {
     return (
       <Nothing>
@@ -200,6 +199,7 @@ function OneProcess({ process, tenant }: { process: string; tenant: string | und
       {versions.data?.length === 0 && (
         <NotFound what={`the process ${process}`}>Process {process} not found.</NotFound>
       )}
+      {definition && <ConnectorNotices definition={definition} process={process} />}
       {model.data && (
         <Diagram xml={model.data.xml} process={process} label={`Diagram of ${process}`} />
       )}
