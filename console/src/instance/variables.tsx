@@ -1,5 +1,6 @@
 /** The variables that the selected element instance sees, by scope: edit, copy, find others with the same value. */
 
+import { useQuery } from "@tanstack/preact-query";
 import { useRef, useState } from "preact/hooks";
 import { useAccess } from "../access/context.ts";
 import { address } from "../address.ts";
@@ -7,6 +8,8 @@ import { get } from "../api/client.ts";
 import { usePaged } from "../api/paging.ts";
 import type { InstancePage, Variable } from "../api/types.ts";
 import { Empty } from "../cluster/health.tsx";
+import { DocumentLinks } from "../documents/link.tsx";
+import { documentsIn, REFERENCE_MARKER } from "../documents/reference.ts";
 import { useKeys } from "../keys.ts";
 import type { Model } from "../model/model.ts";
 import { Icon } from "../parts/icon.tsx";
@@ -130,8 +133,7 @@ function Row({ variable: it, scope, onEdit }: RowsProps & { variable: Variable }
     <tr>
       <td title={it.name}>{it.name}</td>
       <td class="value" title={it.value.slice(0, 2_000)}>
-        {it.value.slice(0, 300)}
-        {(it.isTruncated || it.value.length > 300) && "…"}
+        <Value of={it} />
       </td>
       <td class="narrow quiet" title={scope.name}>
         {scope.name}
@@ -164,6 +166,25 @@ function Row({ variable: it, scope, onEdit }: RowsProps & { variable: Variable }
         )}
       </td>
     </tr>
+  );
+}
+
+/** The start of the JSON text, or download links for document references. */
+function Value({ of: it }: { of: Variable }) {
+  const hasMarker = it.value.includes(REFERENCE_MARKER);
+  const full = useQuery({
+    queryKey: ["changing", "full-value", it.variableKey],
+    queryFn: () => fullValue(it),
+    enabled: hasMarker && Boolean(it.isTruncated),
+  });
+  const json = it.isTruncated ? full.data : it.value;
+  const { documents, others } = documentsIn(hasMarker && json ? JSON.parse(json) : null);
+  const text = it.value.slice(0, 300) + (it.isTruncated || it.value.length > 300 ? "…" : "");
+  return (
+    <>
+      {(documents.length === 0 || others > 0) && text}
+      {documents.length > 0 && <DocumentLinks documents={documents} />}
+    </>
   );
 }
 
