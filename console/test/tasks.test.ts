@@ -67,14 +67,13 @@ it("keeps every digit and member that the user did not edit, and the digits that
   expect(rows).toBe('[{"id":9007199254740999,"sku":"b"}]');
 });
 
-it("does not complete a task that requires a file", async () => {
+it("does not complete a task without its required file", async () => {
   const [me, key] = await openForm(
     "ut-file",
     [{ type: "filepicker", key: "scan", label: "Scan", validate: { required: true } }],
     "{}",
   );
-  await me.sees("File upload is not supported");
-  expect(await me.page.locator("input[type=file]").isDisabled()).toBe(true);
+  await me.sees("No files selected");
   await me.press("Complete and next");
   await me.sees("Field is required.");
   expect((await taskOf(key)).state).toBe("CREATED");

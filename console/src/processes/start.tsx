@@ -37,7 +37,7 @@ export function StartDialog({
   const wrong = objectFault(text);
   const start = useMutation({
     mutationFn: async () => {
-      const variables = form.data ? handle.current?.submit() : text;
+      const variables = form.data ? await handle.current?.submit() : text;
       if (variables === undefined) return undefined;
       const ids = member("businessId", business.trim()) + member("tenantId", tenant);
       return post<ProcessInstance>(

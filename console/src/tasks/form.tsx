@@ -1,12 +1,15 @@
 /** A form of bpmn.io, drawn by its viewer, which is loaded with the first form. */
-import type { Form } from "@bpmn-io/form-js-viewer";
-import type { RefObject } from "preact";
+import type { Form, FormFieldRegistry } from "@bpmn-io/form-js-viewer";
+import { createPortal, Fragment, type RefObject } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
+import { Uploads } from "../documents/upload.ts";
+import { bytes } from "../format.ts";
 import { children, inexactNumbers } from "../json.ts";
 import { Loading } from "../parts/small.tsx";
 import { useZone } from "../parts/zone.tsx";
 import { LOCAL } from "../zone.ts";
-import { submission } from "./submission.ts";
+import type { Portal } from "./document-fields.tsx";
+import { NO_FILES, submission } from "./submission.ts";
 import "./form.css";
 
 export interface FormSchema {
@@ -17,8 +20,11 @@ export interface FormSchema {
 }
 
 export interface FormHandle {
-  /** What was filled in, as JSON; nothing when a field has a fault, which the form shows. */
-  submit: () => string | undefined;
+  /**
+   * Uploads the chosen files, and returns what was filled in, as JSON. Returns nothing when a field has a fault, which
+   * the form shows. Fails if an upload fails, or if the form is closed during one.
+   */
+  submit: () => Promise<string | undefined>;
 }
 
 interface Props {
@@ -37,7 +43,8 @@ export function FormView({ schema, variables, handle, isReadOnly = false }: Prop
   const [state, setState] = useState<"loading" | "ready" | Error>("loading");
   // What is typed must survive an update of the page: the form is made once for a schema.
   const [stored] = useState(variables);
-  const [hasFilePicker, setHasFilePicker] = useState(false);
+  const [portals, setPortals] = useState<readonly Portal[]>([]);
+  const [uploading, setUploading] = useState<File>();
   const zone = useZone();
   const browserZone = Intl.DateTimeFormat().resolvedOptions().timeZone;
   const rounded = useMemo(
@@ -50,23 +57,32 @@ export function FormView({ schema, variables, handle, isReadOnly = false }: Prop
   );
   useEffect(() => {
     let form: Form | undefined;
-    let isGone = false;
+    const mounted = new AbortController();
+    const uploads = new Uploads(setUploading, mounted.signal);
     const show = async () => {
-      const { Form } = await import("./form-viewer.ts");
-      if (isGone || !place.current) return;
+      const { Form, registerDocumentFields } = await import("./form-viewer.ts");
+      if (mounted.signal.aborted || !place.current) return;
       // What is typed counts at once: who presses the button a moment later must not lose the last word.
       const options = { container: place.current, debounce: false };
       form = new Form(options);
-      const root: Field = JSON.parse(schema);
-      setHasFilePicker(lockFilePickers(root));
-      await form.importSchema(root, JSON.parse(stored));
+      registerDocumentFields(form, (portal) => {
+        setPortals((all) => [...all, portal]);
+        return () => setPortals((all) => all.filter((it) => it !== portal));
+      });
+      await form.importSchema(JSON.parse(schema), JSON.parse(stored));
       if (isReadOnly) form.setProperty("readOnly", true);
-      handle.current = { submit: () => form && submitted(form, stored, options.container) };
+      handle.current = {
+        submit: async () =>
+          form &&
+          submitted(form, stored, options.container, uploads).finally(() =>
+            setUploading(undefined),
+          ),
+      };
       setState("ready");
     };
     show().catch((error: Error) => setState(error));
     return () => {
-      isGone = true;
+      mounted.abort();
       handle.current = undefined;
       form?.destroy();
     };
@@ -75,12 +91,6 @@ export function FormView({ schema, variables, handle, isReadOnly = false }: Prop
     <>
       {state === "loading" && <Loading />}
       {state instanceof Error && <p class="failed">The form cannot be shown: {state.message}</p>}
-      {hasFilePicker && (
-        <p class="told warned">
-          File upload is not supported, because Skep does not store documents. A form that requires
-          a file cannot be submitted here.
-        </p>
-      )}
       {zone !== LOCAL && zone !== browserZone && DATE_TIME_FIELD.test(schema) && (
         <p class="told warned">
           Times in this form are in your browser's time zone, {browserZone}, and not in {zone}.
@@ -92,42 +102,54 @@ export function FormView({ schema, variables, handle, isReadOnly = false }: Prop
           {rounded.join(", ")}
         </p>
       )}
-      <div class="form" ref={place} />
+      {/* An edit during an upload would not be submitted. */}
+      <div class="form" ref={place} inert={uploading !== undefined} />
+      {uploading && (
+        <p class="quiet" role="status">
+          Uploading {uploading.name} ({bytes(uploading.size)})… Keep this form open.
+        </p>
+      )}
+      {portals.map((it) => (
+        <Fragment key={it.id}>{createPortal(it.content, it.element)}</Fragment>
+      ))}
     </>
   );
 }
 
-interface Field {
-  type?: string;
-  components?: Field[];
-  validate?: { required?: boolean };
-  readonly?: boolean;
-  disabled?: boolean;
-}
-
-/** Prevents choosing a file, which could not be stored. Returns whether there is a file picker. */
-function lockFilePickers(field: Field): boolean {
-  if (field.type !== "filepicker")
-    return (field.components ?? []).map(lockFilePickers).includes(true);
-  // A disabled field is neither validated nor submitted; a required file must still block the form.
-  field[field.validate?.required ? "readonly" : "disabled"] = true;
-  return true;
-}
+type Path = (string | number)[];
+type Tree = { [name: string]: unknown };
 
 interface FieldInstances {
-  getAllKeyed(): { valuePath: (string | number)[] }[];
+  getAllKeyed(): { id: string; valuePath: Path }[];
 }
 
-function submitted(form: Form, stored: string, container: HTMLElement): string | undefined {
-  const { data, errors } = form.submit();
+function markIfEmpty(data: Tree | undefined, [name = "", ...rest]: Path): void {
+  if (rest.length > 0) markIfEmpty(data?.[name] as Tree | undefined, rest);
+  else if (data?.[name] === null) data[name] = NO_FILES;
+}
+
+async function submitted(
+  form: Form,
+  stored: string,
+  container: HTMLElement,
+  uploads: Uploads,
+): Promise<string | undefined> {
+  const { data: entered, errors, files } = form.submit();
   if (Object.keys(errors).length > 0) return undefined;
-  const instances = form.get("formFieldInstanceRegistry") as FieldInstances;
+  // The viewer still owns the values, and needs them unchanged for a retry.
+  const data = JSON.parse(JSON.stringify(entered));
+  const instances = (form.get("formFieldInstanceRegistry") as FieldInstances).getAllKeyed();
+  const fields = form.get("formFieldRegistry") as FormFieldRegistry;
+  for (const { id, valuePath } of instances) {
+    if (fields.get(id).type === "filepicker") markIfEmpty(data, valuePath);
+  }
+  await uploads.resolve(data, files);
   const inputs = container.querySelectorAll<HTMLInputElement>(".fjs-form-field-number input");
   return submission({
     stored,
     initial: form._getState().initialData,
     submitted: data,
-    fields: instances.getAllKeyed().map((it) => it.valuePath),
+    fields: instances.map((it) => it.valuePath),
     typed: [...inputs].map((it) => it.value.trim().replace(/^(-?)\./, "$10.")),
   });
 }

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { submission } from "./submission.ts";
+import { NO_FILES, submission } from "./submission.ts";
 
 const submit = (
   stored: string,
@@ -27,6 +27,16 @@ it("refuses two typed numbers that it cannot tell apart", () => {
   const typed = ["9007199254740993", "9007199254740992"];
   expect(() => submit("{}", { a: 2 ** 53, b: 2 ** 53 }, [["a"], ["b"]], typed)).toThrow(
     /cannot tell/,
+  );
+});
+
+it("writes an empty file picker as a list, and still recognizes its row after a removal", () => {
+  const stored = '{"rows":[{"id":1,"sku":"a"},{"id":2,"sku":"b"}]}';
+  const initial = { rows: ["a", "b"].map((sku) => ({ sku, scan: null })) };
+  const submitted = { rows: [{ sku: "b", scan: NO_FILES }] };
+  const fields = ["sku", "scan"].map((it) => ["rows", 0, it]);
+  expect(submission({ stored, initial, submitted, fields, typed: [] })).toBe(
+    '{"rows":[{"id":2,"sku":"b","scan":[]}]}',
   );
 });
 

@@ -21,14 +21,20 @@ type Members = Record<string, unknown>;
 const isObject = (it: unknown): it is Members =>
   typeof it === "object" && it !== null && !Array.isArray(it);
 
-const isSame = (one: unknown, other: unknown): boolean =>
-  JSON.stringify(one) === JSON.stringify(other);
+/** Replaces the `null` of an empty file picker. It is written as an empty list, but is not an edit of `null`. */
+export const NO_FILES: readonly never[] = [];
+
+const isSame = (initial: unknown, value: unknown): boolean =>
+  (initial === null && value === NO_FILES) || JSON.stringify(initial) === JSON.stringify(value);
 
 /** Whether each submitted value equals the initial one. */
-const isUnedited = (initial: unknown, value: unknown): boolean =>
-  isObject(initial) && isObject(value)
-    ? Object.entries(value).every(([name, it]) => isUnedited(initial[name], it))
-    : isSame(initial, value);
+function isUnedited(initial: unknown, value: unknown): boolean {
+  if (isObject(initial) && isObject(value))
+    return Object.entries(value).every(([name, it]) => isUnedited(initial[name], it));
+  if (Array.isArray(initial) && Array.isArray(value) && initial.length === value.length)
+    return value.every((it, at) => isUnedited(initial[at], it));
+  return isSame(initial, value);
+}
 
 export function submission({ stored, initial, submitted, fields, typed }: Submission): string {
   const fieldPaths = new Set(fields.map((path) => JSON.stringify(path)));

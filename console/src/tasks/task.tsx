@@ -142,7 +142,7 @@ function Work({ page: { task, form, variables }, me, onDone, onChange }: WorkPro
   });
   const finish = useMutation({
     mutationFn: async () => {
-      const filled = form ? handle.current?.submit() : text.trim() || "{}";
+      const filled = form ? await handle.current?.submit() : text.trim() || "{}";
       if (filled === undefined) return false;
       await complete(task, filled);
       return true;

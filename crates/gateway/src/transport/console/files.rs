@@ -13,9 +13,10 @@ use crate::transport::http::{BasePath, Problem, problem};
 pub(super) const BASE_PATH: &str = "/console";
 
 /// The Content Security Policy. The diagram viewers need inline styles and `data:` images and
-/// fonts.
-const CONTENT_POLICY: &str = "default-src 'self'; img-src 'self' data:; style-src 'self' 'unsafe-inline'; \
-    font-src 'self' data:; frame-ancestors 'none'";
+/// fonts. Document previews show images and PDFs from `blob:` URLs.
+const CONTENT_POLICY: &str = "default-src 'self'; img-src 'self' data: blob:; \
+    style-src 'self' 'unsafe-inline'; font-src 'self' data:; frame-src 'self' blob:; \
+    frame-ancestors 'none'";
 
 /// `Cache-Control` for files with a content hash in their name.
 const CACHE_FOREVER: &str = "public, max-age=31536000, immutable";
