@@ -1,7 +1,8 @@
 /** Collects the errors of all pages, so that none goes unreported. */
 import type { BrowserContext, ConsoleMessage } from "playwright-core";
 
-const API = /^\/(v2|console\/api|login|logout|oauth2)\b/;
+/** Not anchored, because a server may have a base path. */
+const API = /\/(v2|console\/api|login|logout|oauth2)(\/|$)/;
 
 /** The error lists of the browser contexts that have not been closed. */
 const watched = new Set<string[]>();
