@@ -14,6 +14,7 @@ mod figures;
 mod load;
 mod sizing;
 mod system;
+pub(crate) mod training;
 mod view;
 
 use crate::compat;

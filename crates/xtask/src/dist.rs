@@ -1,6 +1,9 @@
 //! `cargo xtask dist`: the archive, the Debian package and the container image, with their checksums.
 
+mod pgo;
+
 use std::path::{Path, PathBuf};
+use std::process::Command;
 
 use crate::package::files::{self, file_name};
 use crate::package::{Contents, archive, debian, image};
@@ -13,6 +16,9 @@ pub(crate) struct Options {
     /// Package this build of the checkout instead of making a release build
     #[arg(long, value_name = "FILE")]
     binary: Option<PathBuf>,
+    /// Use profile-guided optimization, which takes two release builds; needs llvm-profdata
+    #[arg(long, conflicts_with = "binary")]
+    pgo: bool,
     /// Build only this package; may be given several times
     #[arg(long, value_name = "FORMAT")]
     only: Vec<Format>,
@@ -27,7 +33,16 @@ enum Format {
 
 /// Replaces `target/dist`.
 pub(crate) fn run(options: &Options) -> Outcome {
-    for package in make(options.binary.as_deref(), &formats(&options.only)?)? {
+    let formats = formats(&options.only)?;
+    if formats.contains(&Format::Deb) && !shell::is_installed("dpkg-shlibdeps", "--version") {
+        return Err("the Debian package needs dpkg-shlibdeps: apt-get install dpkg-dev".to_owned());
+    }
+    let binary = match &options.binary {
+        Some(binary) => files::canonical(binary)?,
+        None if options.pgo => pgo::build(&folder()?.with_file_name("pgo"))?,
+        None => build()?,
+    };
+    for package in make(&binary, &formats)? {
         println!("{} ({} MB)", package.display(), files::size(&package)?.div_ceil(1_000_000));
     }
     Ok(())
@@ -35,7 +50,7 @@ pub(crate) fn run(options: &Options) -> Outcome {
 
 /// Makes a release build and only its archive.
 pub(crate) fn archive() -> Result<PathBuf, String> {
-    Ok(make(None, &[Format::Archive])?.remove(0))
+    Ok(make(&build()?, &[Format::Archive])?.remove(0))
 }
 
 /// The folder of the packages.
@@ -58,20 +73,13 @@ fn formats(only: &[Format]) -> Result<Vec<Format>, String> {
     Ok(vec![Format::Archive])
 }
 
-fn make(binary: Option<&Path>, formats: &[Format]) -> Result<Vec<PathBuf>, String> {
-    if formats.contains(&Format::Deb) && !shell::is_installed("dpkg-shlibdeps", "--version") {
-        return Err("the Debian package needs dpkg-shlibdeps: apt-get install dpkg-dev".to_owned());
-    }
+fn make(binary: &Path, formats: &[Format]) -> Result<Vec<PathBuf>, String> {
     let dist = folder()?;
-    let binary = match binary {
-        Some(binary) => files::canonical(binary)?,
-        None => build(&dist.with_file_name("release"))?,
-    };
     if files::canonical(&dist).is_ok_and(|dist| binary.starts_with(dist)) {
         return Err(format!("{} is about to be replaced; move --binary out of it", dist.display()));
     }
     files::remove(&dist)?;
-    let contents = Contents::prepare(&binary, &dist)?;
+    let contents = Contents::prepare(binary, &dist)?;
     let make = |format: &Format| match format {
         Format::Archive => archive::make(&contents),
         Format::Deb => debian::make(&contents),
@@ -86,9 +94,14 @@ fn make(binary: Option<&Path>, formats: &[Format]) -> Result<Vec<PathBuf>, Strin
     Ok(packages)
 }
 
-fn build(release: &Path) -> Result<PathBuf, String> {
+fn build() -> Result<PathBuf, String> {
+    shell::run(&mut release_build())?;
+    files::canonical(&folder()?.with_file_name("release").join("skep"))
+}
+
+fn release_build() -> Command {
     let mut cargo = shell::cargo(&workspace::root());
     cargo.args(["build", "--locked", "--release", "--package", "skep-cli"]);
-    shell::run(cargo.env("SKEP_CONSOLE", "required"))?;
-    files::canonical(&release.join("skep"))
+    cargo.env("SKEP_CONSOLE", "required");
+    cargo
 }

@@ -124,7 +124,8 @@ fn console_licences(binary: &Path, work: &Path) -> Result<String, String> {
     Ok(text)
 }
 
-fn machine(root: &Path) -> Result<String, String> {
+/// The target triple of this host.
+pub(crate) fn machine(root: &Path) -> Result<String, String> {
     let said = shell::output(shell::cargo(root).arg("-vV"))?;
     let line = said.lines().find_map(|line| line.strip_prefix("host: "));
     line.map(str::to_owned).ok_or_else(|| "cargo -vV names no host".to_owned())

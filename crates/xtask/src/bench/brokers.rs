@@ -14,6 +14,9 @@ use crate::server::Ports;
 /// Brokers, and the replication factor.
 pub(super) const COUNT: u16 = 3;
 
+/// The default for the first of their ports.
+pub(super) const FIRST_PORT: u16 = 20_000;
+
 /// The broker that is killed; clients use broker 0.
 const VICTIM: u16 = COUNT - 1;
 
@@ -92,6 +95,11 @@ impl Brokers {
                 .collect::<Result<_, _>>()
         })?;
         Ok(Self { rest: Http::to(settings.ports(0).0.rest, TIMEOUT), settings, instances })
+    }
+
+    /// Stops all brokers gracefully.
+    pub(super) fn stop(mut self) -> Result<(), String> {
+        self.instances.iter_mut().try_for_each(Instance::stop)
     }
 
     /// The broker that clients use.

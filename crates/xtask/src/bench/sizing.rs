@@ -41,7 +41,7 @@ pub(super) struct Options {
     #[arg(long, value_name = "N", default_value_t = 2_000, requires = "sizing")]
     sizing_instances: u64,
     /// The first of the 12 ports of a cluster; outside the ephemeral range, so that a killed broker finds its ports free
-    #[arg(long, value_name = "PORT", default_value_t = 20_000,
+    #[arg(long, value_name = "PORT", default_value_t = brokers::FIRST_PORT,
           value_parser = clap::value_parser!(u16).range(1..=65_500))]
     pub(super) first_port: u16,
 }
