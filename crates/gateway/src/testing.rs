@@ -25,6 +25,7 @@ use skep_view::{Answer, Asked};
 use tokio::sync::Notify;
 
 mod conformance;
+pub(crate) mod documents;
 mod identity;
 pub(crate) mod models;
 mod real;

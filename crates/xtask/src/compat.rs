@@ -72,7 +72,7 @@ impl Suite {
 /// The folder of the programs for official clients.
 const CLIENTS: &str = "tests/compat";
 
-const SUITES: [Suite; 9] = [
+const SUITES: [Suite; 10] = [
     Suite {
         name: "java-8.5",
         tools: &[("java", "-version"), ("mvn", "-v")],
@@ -97,6 +97,18 @@ const SUITES: [Suite; 9] = [
     },
     process_test::SUITE,
     connector_runtime::SUITE,
+    Suite {
+        name: "connectors",
+        tools: &[("python3", "-V"), ("openssl", "version")],
+        prepare: python_install,
+        run: python_run,
+        searches: None,
+        // It starts further servers from `SKEP_BINARY`, so it cannot run against an existing one.
+        server_flags: &["--in-memory"],
+        has_protected_server: false,
+        parent: CLIENTS,
+        is_worker: false,
+    },
     Suite {
         name: "node",
         tools: &[("node", "-v"), ("npm", "-v")],
@@ -374,6 +386,7 @@ fn execute(
     command
         .env("SKEP_GRPC_ADDRESS", &against.grpc)
         .env("SKEP_REST_ADDRESS", &against.rest)
+        .env("SKEP_BINARY", session.binary)
         .env("SKEP_COMPAT_MODELS", session.root.join("models/compat"))
         .stdin(Stdio::null());
     if let Some(management) = &against.management {

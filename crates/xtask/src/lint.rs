@@ -20,7 +20,7 @@ const LANGUAGES: [Language; 4] = [
 ];
 
 /// Test programs that are newer than this check. They need no type annotations.
-const PYTHON_TESTS: [&str; 1] = ["tests/compat/contract/identity.py"];
+const PYTHON_TESTS: [&str; 2] = ["tests/compat/contract/identity.py", "tests/compat/connectors"];
 
 /// Checks every language, also after one has failed.
 pub(crate) fn run() -> Outcome {

@@ -9,6 +9,7 @@ mod cluster_tls;
 mod connecting;
 #[cfg(target_os = "linux")]
 mod container;
+mod documents;
 mod exporters;
 mod health;
 mod identity;

@@ -9,6 +9,7 @@
 //! | `evaluate-conditions {JSON} [definition="ID v1"]` | conditional start events |
 //! | `suspend INSTANCE`, `resume INSTANCE` | nothing begins in it meanwhile |
 //! | `create-listener ID type= on=EVENT,EVENT [retries=] [priority=] [last]`, `update-listener`, `delete-listener` | task listeners of all processes |
+//! | `create-cluster-variable NAME {JSON}` | a global cluster variable |
 //! | `assign-business-id INSTANCE ID` | a name for one that began without |
 //! | `forget INSTANCE` | what is kept of one that has ended |
 //! | `choose ADHOC a,b [cancel-rest]` | elements of an ad-hoc sub-process |
@@ -60,6 +61,7 @@ pub(super) fn run(world: &mut World, arguments: &Arguments<'_>) -> bool {
         "create-listener" => (NO_KEY, listener(GlobalListenerIntent::Create, arguments)),
         "update-listener" => (NO_KEY, listener(GlobalListenerIntent::Update, arguments)),
         "delete-listener" => (NO_KEY, listener(GlobalListenerIntent::Delete, arguments)),
+        "create-cluster-variable" => (NO_KEY, cluster_variable(arguments)),
         "suspend-operation" => lifecycle(world, BatchOperationLifecycleIntent::Suspend),
         "resume-operation" => lifecycle(world, BatchOperationLifecycleIntent::Resume),
         "cancel-operation" => lifecycle(world, BatchOperationLifecycleIntent::Cancel),
@@ -88,6 +90,12 @@ pub(super) fn run(world: &mut World, arguments: &Arguments<'_>) -> bool {
     };
     send(world, arguments, Command::new(key, payload));
     true
+}
+
+fn cluster_variable(arguments: &Arguments<'_>) -> Payload {
+    let (name, value) = (arguments.subject().to_owned(), arguments.variables());
+    let record = ClusterVariableRecord { name, value, ..Default::default() };
+    Payload::ClusterVariable(ClusterVariableIntent::Create, record)
 }
 
 fn listener(intent: GlobalListenerIntent, arguments: &Arguments<'_>) -> Payload {
@@ -241,6 +249,7 @@ pub(super) fn describe(names: &Names, payload: &Payload) -> Option<(String, Stri
         Payload::HistoryDeletion(_, value) => {
             (names.name(value.resource_key).to_owned(), String::new())
         }
+        Payload::ClusterVariable(_, value) => (value.name.clone(), String::new()),
         Payload::GlobalListener(_, value) => (value.id.clone(), String::new()),
         Payload::ConditionalEvaluation(_, value) => {
             let started = value.started.iter().map(|one| names.name(one.process_instance_key));

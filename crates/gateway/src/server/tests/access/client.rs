@@ -19,7 +19,7 @@ use tower::ServiceExt;
 use super::grpc;
 use super::server::{CHAOS_TOKEN, PASSWORD, Server};
 use crate::limits::CHANGES_PAUSE;
-use crate::testing::models;
+use crate::testing::{documents, models};
 
 const MANAGEMENT_PATHS: [&str; 5] = ["/actuator", "/health", "/ready", "/startup", "/metrics"];
 const ENDLESS_METHODS: [&str; 2] = ["Gateway/StreamActivatedJobs", "Health/Watch"];
@@ -106,6 +106,9 @@ impl Server {
             ("gRPC", _) => (&self.grpc, grpc::encode(target, text), "application/grpc"),
             (_, "/v2/deployments") => {
                 (&self.rest, (uri, multipart(text).into()), "multipart/form-data; boundary=b")
+            }
+            (_, "/v2/documents" | "/v2/documents/batch") => {
+                (&self.rest, (uri, documents::form(&[(text, "text")]).into()), documents::FORM)
             }
             _ if MANAGEMENT_PATHS.iter().any(|it| target.starts_with(it)) => {
                 *self.managed_broker.manage_answer.lock() = Ok(cluster_response(method, target));

@@ -21,7 +21,7 @@ use crate::server::endpoint::Purpose;
 use crate::server::{grpc_router, rest_port};
 use crate::service::Gateway;
 use crate::service::access::password;
-use crate::testing::{FakeBroker, FakeIdentity, conforming, real};
+use crate::testing::{FakeBroker, FakeIdentity, conforming, documents, real};
 use crate::transport::console::Console;
 use crate::transport::management::{
     self, Chaos, LogControl, LogLevel, Management, MetricsHandle, PullRecords, Pulled,
@@ -56,6 +56,7 @@ pub(super) struct Server {
     gateway: Gateway,
     calls: Arc<Calls>,
     faults: Arc<FaultPoints>,
+    documents: documents::Store,
 }
 
 /// A snapshot of all that a request can change, apart from the audit log.
@@ -104,6 +105,7 @@ impl Server {
         // `with_state` builds the layers once, and not for every request.
         let port = |purpose, router| login.around(purpose, router).with_state(());
         let server = Self {
+            documents: documents::serve(&gateway),
             rest: port(Purpose::Rest, rest),
             grpc: port(Purpose::Grpc, grpc_router(gateway.clone()).await),
             management: port(Purpose::Management, management::router(management)),
@@ -134,6 +136,7 @@ impl Server {
         // The audit entry of a denial takes a key and a log position.
         data.remove("meta");
         data.insert("clock", vec![self.gateway.node().now_ms().to_string().into()]);
+        data.insert("documents", vec![self.documents.count().to_string().into()]);
         // Ended instances and evaluated decisions are only in the view.
         for list in ["process-instances", "decision-instances"] {
             let page =

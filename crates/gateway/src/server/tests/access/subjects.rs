@@ -59,6 +59,8 @@ impl Subjects {
                         let key = if field.is_empty() { Some("") } else { find(&response, &field) };
                         let key =
                             key.unwrap_or_else(|| panic!("{request}: no {field}: {response}"));
+                        // Of a link, only the query is unknown.
+                        let key = key.split_once("/shared?").map_or(key, |(_, query)| query);
                         self.created.insert(name.to_owned(), key.to_owned());
                     }
                 }

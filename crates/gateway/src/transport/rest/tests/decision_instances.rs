@@ -113,3 +113,28 @@ async fn a_message_is_found_with_the_instance_that_it_started() {
     }
     engine.broker.shutdown().await;
 }
+
+#[tokio::test]
+async fn an_evaluation_is_deleted_whole_by_key_or_by_filter() {
+    let engine = Engine::with_partitions(2, BEGUN, &[("fees.dmn", GRAPH)]).await;
+    let mut keys = Vec::new();
+    for _ in 0..4 {
+        let body =
+            json!({"decisionDefinitionId": "compat-fee", "variables": {"age": 30, "total": 50}});
+        let (_, evaluated) = engine.post("/v2/decision-definitions/evaluation", body).await;
+        keys.push(evaluated["decisionEvaluationKey"].as_str().unwrap().to_owned());
+    }
+    let remaining =
+        async || search(&engine, "/v2/decision-instances/search", json!({})).await.len();
+    assert_eq!(remaining().await, 8);
+    for status in [204, 404] {
+        let path = format!("/v2/decision-instances/{}/deletion", keys[0]);
+        assert_eq!((engine.post(&path, json!({})).await.0, remaining().await), (status, 6));
+    }
+    let filter = json!({"filter": {"decisionDefinitionId": "compat-fee"}});
+    let (_, batch) = engine.post("/v2/decision-instances/deletion", filter).await;
+    engine.broker.quiesce().await;
+    let path = format!("/v2/batch-operations/{}", batch["batchOperationKey"].as_str().unwrap());
+    assert_eq!(get(&engine, &path).await.1["operationsCompletedCount"], 3);
+    assert_eq!(remaining().await, 0);
+}

@@ -4,7 +4,8 @@ use std::collections::BTreeSet;
 
 use super::*;
 
-/// Commands, static pages, the endless stream of changes, and the audit log, which is empty without authentication.
+/// Commands, cluster variables, documents, static pages, the endless stream of changes, and the audit log, which is
+/// empty without authentication.
 const NOT_MEASURED: &str = "
     PUT /v2/clock, POST /v2/clock/reset, POST /v2/deployments, POST /v2/resources/{}/deletion,
     POST /v2/expression/evaluation, POST /v2/decision-definitions/evaluation, POST /v2/conditionals/evaluation,
@@ -18,6 +19,13 @@ const NOT_MEASURED: &str = "
     POST /v2/batch-operations/{}/cancellation, POST /v2/batch-operations/{}/suspension,
     POST /v2/batch-operations/{}/resumption,
     POST /v2/global-task-listeners, PUT /v2/global-task-listeners/{}, DELETE /v2/global-task-listeners/{},
+    POST /v2/decision-instances/{}/deletion, POST /v2/decision-instances/deletion,
+    POST /v2/cluster-variables/global, GET /v2/cluster-variables/global/{}, PUT /v2/cluster-variables/global/{},
+    DELETE /v2/cluster-variables/global/{}, POST /v2/cluster-variables/tenants/{},
+    GET /v2/cluster-variables/tenants/{}/{}, PUT /v2/cluster-variables/tenants/{}/{},
+    DELETE /v2/cluster-variables/tenants/{}/{},
+    POST /v2/documents, POST /v2/documents/batch, GET /v2/documents/{}, DELETE /v2/documents/{},
+    POST /v2/documents/{}/links, GET /v2/documents/{}/shared,
     PUT /v2/element-instances/{}/variables, POST /v2/element-instances/ad-hoc-activities/{}/activation,
     POST /v2/jobs/activation, PATCH /v2/jobs/{}, POST /v2/jobs/{}/completion, POST /v2/jobs/{}/failure,
     POST /v2/jobs/{}/error, POST /v2/incidents/{}/resolution,

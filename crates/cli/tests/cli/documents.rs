@@ -1,0 +1,46 @@
+//! Documents and cluster variables across a backup and a restore.
+
+use serde_json::Value;
+use skep_http::{Client, Endpoint, Method, Options, Request};
+
+use crate::server::Server;
+
+const FORM: &str = "--b\r\nContent-Disposition: form-data; name=\"file\"; filename=\"a.txt\"\r\n\r\ninvoice\r\n--b--\r\n";
+
+/// A POST if it has a body, and otherwise a GET.
+async fn send(server: &Server, path: &str, body: &'static str) -> (u16, String) {
+    let method = if body.is_empty() { Method::GET } else { Method::POST };
+    let mut request =
+        Request::new(method, Endpoint::parse(&format!("http://{}{path}", server.rest)).unwrap());
+    let kind = if body == FORM { "multipart/form-data; boundary=b" } else { "application/json" };
+    request.headers.insert("content-type", kind.parse().unwrap());
+    request.body = body.to_owned().into();
+    let response = Client::new(Options::default()).unwrap().send(request).await.unwrap();
+    (response.status.as_u16(), response.text().into_owned())
+}
+
+#[tokio::test]
+async fn documents_and_cluster_variables_survive_a_restore() {
+    let server = Server::start(&["--partitions", "2", "--backup-dir", "backups"]);
+    let reference: Value =
+        serde_json::from_str(&send(&server, "/v2/documents?documentId=d", FORM).await.1).unwrap();
+    let path =
+        format!("/v2/documents/d?contentHash={}", reference["contentHash"].as_str().unwrap());
+    let variable =
+        send(&server, "/v2/cluster-variables/global", r#"{"name":"fee","value":2}"#).await;
+    assert_eq!(variable.0, 200);
+    assert_eq!(server.json(&["backup", "create", "1"])["state"], "COMPLETED");
+
+    let restore = ["restore", "--backup-dir", "backups", "--backup-id", "1", "--data-dir"];
+    let in_cluster = server
+        .skep(&[&restore[..], &["member", "--peers", "0=127.0.0.1:1,1=127.0.0.1:2"]].concat());
+    assert!(!in_cluster.status.success(), "a cluster needs a shared store: {in_cluster:?}");
+    assert!(format!("{in_cluster:?}").contains("--documents-url"), "{in_cluster:?}");
+
+    let data = server.folder().join("restored");
+    let data = data.to_str().unwrap();
+    assert_eq!(server.json(&[&restore[..], &[data]].concat())["documents"], 1);
+    let restored = Server::start(&["--data-dir", data]);
+    assert_eq!(send(&restored, &path, "").await, (200, "invoice".to_owned()));
+    assert_eq!(send(&restored, "/v2/cluster-variables/global/fee", "").await, variable);
+}
