@@ -35,11 +35,22 @@ jobs:
         with:
           go-version: stable
           cache: false
-      - name: Install Java, Python and Helm
+      # The last version is the default. Only the connector-runtime suite needs 21, and finds it under /usr/lib/jvm.
+      - uses: actions/setup-java@dded0888837ed1f317902acf8a20df0ad188d165 # v5.0.0
+        with:
+          distribution: temurin
+          java-version: |
+            21
+            17
+      - name: Link JDK 21
+        run: |
+          mkdir -p /usr/lib/jvm
+          ln -s "$JAVA_HOME_21_X64" /usr/lib/jvm/temurin-21
+      - name: Install Python and Helm
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
           apt-get update
-          apt-get install --yes --no-install-recommends default-jdk-headless python3-venv
+          apt-get install --yes --no-install-recommends python3-venv
           go install helm.sh/helm/v4/cmd/helm@v4.2.0
       - run: .ci/run
       - run: cargo xtask portable
