@@ -54,9 +54,13 @@ use crate::document;
 /// Processes one command: exactly one event or rejection fulfils it.
 pub(crate) fn process(context: &mut Context<'_>, command: &Command) {
     context.begin(command);
-    if let Err(rejection) = admit(context, command) {
-        return context.reject(command, rejection.kind, rejection.reason);
+    match admit(context, command) {
+        Ok(()) => dispatch(context, command),
+        Err(rejection) => context.reject(command, rejection.kind, rejection.reason),
     }
+}
+
+fn dispatch(context: &mut Context<'_>, command: &Command) {
     match &command.payload {
         Payload::Deployment(DeploymentIntent::Create, value) => {
             deployment::create(context, command, value)
