@@ -133,6 +133,9 @@ pub struct BackupStatus {
     /// The URL of the store, if it is object storage.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub backup_url: Option<String>,
+    /// The size of its documents, once it is completed and if it has any.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub document_bytes: Option<u64>,
     /// The parts, by partition.
     pub partitions: Vec<PartStatus>,
 }

@@ -190,6 +190,7 @@ pub(crate) fn unfinished(
     BackupStatus {
         backup_dir: None,
         backup_url: None,
+        document_bytes: None,
         backup_id: id,
         state,
         failure_reason: request.failure_reason.clone(),
@@ -210,6 +211,7 @@ fn completed(manifest: Manifest) -> BackupStatus {
     BackupStatus {
         backup_dir: None,
         backup_url: None,
+        document_bytes: manifest.documents.map(|it| it.bytes),
         backup_id: manifest.backup_id,
         state: BackupState::Completed,
         failure_reason: None,
@@ -224,6 +226,7 @@ fn bare(id: BackupId, state: BackupState, reason: &str) -> BackupStatus {
     BackupStatus {
         backup_dir: None,
         backup_url: None,
+        document_bytes: None,
         backup_id: id,
         state,
         failure_reason: Some(reason.to_owned()),

@@ -235,7 +235,7 @@ impl CreateArgs {
 /// What the parts of a backup take together.
 fn bytes_of(backup: &Value) -> u64 {
     let parts = backup["details"].as_array().into_iter().flatten();
-    parts.filter_map(|part| part["bytes"].as_u64()).sum()
+    parts.filter_map(|part| part["bytes"].as_u64()).chain(backup["documentBytes"].as_u64()).sum()
 }
 
 impl ListArgs {

@@ -29,7 +29,7 @@ async fn documents_and_cluster_variables_survive_a_restore() {
     let variable =
         send(&server, "/v2/cluster-variables/global", r#"{"name":"fee","value":2}"#).await;
     assert_eq!(variable.0, 200);
-    assert_eq!(server.json(&["backup", "create", "1"])["state"], "COMPLETED");
+    assert!(server.json(&["backup", "create", "1"])["documentBytes"].as_u64() > Some(0));
 
     let restore = ["restore", "--backup-dir", "backups", "--backup-id", "1", "--data-dir"];
     let in_cluster = server

@@ -80,6 +80,7 @@ impl LocalCluster {
             .args(arguments)
             .arg("--dir")
             .arg(&self.folder)
+            .env("SKEP_DOCUMENTS_DIR", self.folder.join("documents"))
             .stdin(Stdio::null())
             .output()
             .map_err(|error| format!("cannot start {}: {error}", self.binary.display()))?;

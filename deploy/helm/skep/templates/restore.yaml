@@ -43,7 +43,7 @@ spec:
             {{- include "skep.storageEnv" $ | nindent 12 }}
             {{- /* The brokers' file would need all their Secrets. */}}
             {{- range $key, $value := merge (dict) $own.config $.Values.config }}
-            {{- if hasPrefix "backup-" $key }}
+            {{- if or (hasPrefix "backup-" $key) (hasPrefix "documents-" $key) }}
             - {name: SKEP_{{ upper $key | replace "-" "_" }}, value: {{ toString $value | replace "$" "$$" | quote }}}
             {{- end }}
             {{- end }}

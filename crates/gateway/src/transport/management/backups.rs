@@ -106,6 +106,9 @@ pub fn backup_json(backup: &BackupStatus) -> String {
     if let Some(url) = &backup.backup_url {
         json.string("backupUrl", url);
     }
+    if let Some(bytes) = backup.document_bytes {
+        json.integer("documentBytes", bytes.cast_signed());
+    }
     json.list("details", backup.partitions.iter().map(|part| part_json(part, version)));
     json.end()
 }

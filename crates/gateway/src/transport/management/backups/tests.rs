@@ -27,6 +27,7 @@ fn backup() -> BackupStatus {
     BackupStatus {
         backup_dir: None,
         backup_url: None,
+        document_bytes: None,
         backup_id: 7,
         state: BackupState::InProgress,
         failure_reason: None,

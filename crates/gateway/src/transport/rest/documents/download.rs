@@ -103,6 +103,7 @@ impl FromRequestParts<Gateway> for BaseUrl {
     ) -> Result<Self, GatewayError> {
         let path = request.extensions.get::<BasePath>().map_or("", BasePath::as_str);
         if let Some(public) = &gateway.document_store()?.settings.public_url {
+            let path = if public.path().is_empty() { path } else { public.path() };
             return Ok(Self(public.url().origin().ascii_serialization() + path));
         }
         let host = request.headers.get(header::HOST).and_then(|it| it.to_str().ok());

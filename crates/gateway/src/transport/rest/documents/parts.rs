@@ -49,6 +49,12 @@ pub(super) struct Parts {
     pub(super) metadata: Vec<Vec<u8>>,
 }
 
+/// The Java client writes the headers of a part in ISO 8859-1.
+fn as_utf8(header: &[u8]) -> Vec<u8> {
+    let latin1 = |_| header.iter().copied().map(char::from).collect();
+    String::from_utf8(header.to_vec()).unwrap_or_else(latin1).into_bytes()
+}
+
 fn too_large(what: &str, bytes_max: u64) -> Problem {
     let detail = format!(
         "Expected {what} of at most {bytes_max} bytes: send less, or raise --documents-max-size"
@@ -168,7 +174,7 @@ impl Parts {
                 content_type: header("content-type")
                     .and_then(|it| it.to_str().ok())
                     .map(str::to_owned),
-                metadata: header("x-document-metadata").map(|it| it.as_bytes().to_vec()),
+                metadata: header("x-document-metadata").map(|it| as_utf8(it.as_bytes())),
                 content: Some(upload.finish())
                     .filter(|_| size <= bytes_max)
                     .ok_or_else(|| too_large("a document", bytes_max)),
