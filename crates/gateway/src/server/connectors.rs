@@ -8,7 +8,7 @@ use axum::routing::any;
 use axum::{Extension, Router};
 use http::StatusCode;
 use skep_protocol::access::{Ids, Permission, Rights};
-use skep_protocol::{DEFAULT_TENANT, permission};
+use skep_protocol::permission;
 
 use crate::service::Gateway;
 use crate::service::access::Principal;
@@ -32,11 +32,8 @@ pub fn api_for_connectors(gateway: &Gateway) -> Router {
     if !policy.authenticates {
         return router;
     }
-    let rights = Rights {
-        tenants: if policy.has_tenants { Ids::All } else { Ids::from_iter([DEFAULT_TENANT]) },
-        permissions: PERMISSIONS.map(|it| (it, Ids::All)).into(),
-        ..Rights::default()
-    };
+    let rights =
+        Rights { permissions: PERMISSIONS.map(|it| (it, Ids::All)).into(), ..Rights::default() };
     let principal = Principal {
         id: "skep-connectors".to_owned(),
         is_client: true,

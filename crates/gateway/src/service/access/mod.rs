@@ -148,10 +148,7 @@ impl Call {
             return Err(unauthenticated("The credentials have expired: authenticate again"));
         }
         let identity = self.gateway.identity()?;
-        if let Some(rights) = &principal.own_rights {
-            return Ok(Some(rights.clone()));
-        }
-        if principal.conflicts_with_stored_user(&**identity)? {
+        if principal.own_rights.is_none() && principal.conflicts_with_stored_user(&**identity)? {
             return Err(unauthenticated(match principal.password_hash {
                 Some(_) => "The password has changed, or the user was deleted: authenticate again",
                 None => "The token's username belongs to a stored user",

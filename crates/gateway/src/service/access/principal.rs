@@ -36,7 +36,7 @@ pub(crate) struct Principal {
     pub(crate) password_hash: Option<Arc<str>>,
     /// Its name must not be a stored user's, whose rights it would get. The login ends when such a user is created.
     pub(crate) excludes_stored_user: bool,
-    /// The rights of a component of this process, which has no identity data.
+    /// The permissions of a component of this process. It has no identity data, and belongs to every tenant.
     pub(crate) own_rights: Option<Arc<skep_protocol::access::Rights>>,
     /// Ends its credentials early: at a logout, or when the provider withdraws the signing key.
     pub(crate) revocation: Option<Revocation>,

@@ -11,7 +11,7 @@ use parking_lot::{Mutex, RwLock, RwLockReadGuard};
 use skep_broker::read::{IdentityPage, IdentityQuery, IdentityVersion};
 use skep_env::Clock;
 use skep_protocol::access::Rights;
-use skep_protocol::{EntityType, IdentityRecord};
+use skep_protocol::{DEFAULT_TENANT, EntityType, IdentityRecord};
 use tokio::sync::watch;
 
 use super::directory::Directory;
@@ -270,6 +270,12 @@ impl IdentitySource for IdentityReplica {
             return Ok(rights);
         }
         let directory = self.directory();
+        if let Some(own) = &principal.own_rights {
+            // Listed, because a job activation has to name its tenants.
+            let named = directory.all(EntityType::Tenant).take_while(|_| self.policy.has_tenants);
+            let tenants = named.map(|it| &*it.id).chain([DEFAULT_TENANT]).collect();
+            return Ok(Arc::new(Rights { tenants, ..Rights::clone(own) }));
+        }
         let subject = Subject::of(principal, &directory);
         let cached = self.cache.lock().of_subject(&subject);
         let rights = cached.unwrap_or_else(|| {
