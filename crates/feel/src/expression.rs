@@ -5,7 +5,7 @@ use std::sync::Arc;
 use crate::evaluate::{Quick, QuickTest};
 use crate::node::{Kind, Node, Program};
 use crate::{
-    Budget, Environment, EvaluationError, NoVariables, ParseError, Session, Syntax, Value,
+    Budget, Environment, EvaluationError, Leaf, NoVariables, ParseError, Session, Syntax, Value,
     Variables, Warning, evaluate, parse,
 };
 
@@ -107,24 +107,10 @@ impl Expression {
         calls
     }
 
-    /// The source text of each entry of nested context literals, with its keys, in the order of the text. Any other
-    /// expression, and a constant context, is one such leaf.
-    pub fn leaves(&self) -> Vec<(Vec<&str>, &str)> {
-        let (mut leaves, mut open) = (Vec::new(), vec![(Vec::new(), &self.0.program.root)]);
-        while let Some((keys, node)) = open.pop() {
-            if let Kind::Context(entries) = &node.kind {
-                open.extend(
-                    entries
-                        .iter()
-                        .rev()
-                        .map(|it| ([keys.as_slice(), &[&*it.key]].concat(), &it.value)),
-                );
-            } else {
-                let span = node.span.start as usize..node.span.end as usize;
-                leaves.push((keys, self.text().get(span).unwrap_or_default()));
-            }
-        }
-        leaves
+    /// The fields of the result that the text spells out, in its order. It descends into context literals, list
+    /// literals and both branches of an `if`; any other expression is one leaf.
+    pub fn leaves(&self) -> Vec<Leaf> {
+        crate::leaves::of(&self.0.program)
     }
 
     /// The value, if it does not depend on anything.

@@ -16,15 +16,19 @@ const CALL: &str = "()";
 
 /// By the path of a field: how often it may have each name. The longest matching path decides.
 #[derive(Clone, Default)]
-pub(crate) struct Grants(BTreeMap<Vec<String>, BTreeMap<String, usize>>);
+pub(crate) struct Grants(BTreeMap<Vec<String>, Counts>);
 
-/// The dotted names in FEEL text, outside its strings.
-fn references(source: &str) -> Vec<Vec<String>> {
-    let source = source.replace("\\\\", "").replace("\\\"", "");
-    let code = source.split('"').step_by(2);
-    let words =
-        code.flat_map(|it| it.split(|it: char| !it.is_alphanumeric() && !"_.".contains(it)));
-    words.filter(|it| !it.is_empty()).map(path_of).collect()
+type Counts = BTreeMap<String, usize>;
+
+/// The secrets and calls that a field's own text names.
+fn named(path: &[String], strings: &[String]) -> Counts {
+    let calls =
+        path.last().into_iter().chain(strings).filter(|it| *it == FUNCTION_KEY).map(|_| CALL);
+    let mut counts = Counts::new();
+    for name in strings.iter().flat_map(|it| placeholders(it)).map(|it| it.name).chain(calls) {
+        *counts.entry(name.to_owned()).or_default() += 1;
+    }
+    counts
 }
 
 fn path_of(dotted: &str) -> Vec<String> {
@@ -37,27 +41,19 @@ impl Grants {
         let mut grants = Self::default();
         for (target, source) in mappings {
             let target = path_of(target);
-            let Some(Ok(expression)) = source.trim_start().strip_prefix('=').map(Expression::parse)
-            else {
-                grants.add(target, source, &[]);
-                continue;
+            let mut fields = match source.trim_start().strip_prefix('=').map(Expression::parse) {
+                Some(Ok(expression)) => grants.fields(&target, &expression).0,
+                _ => [(target.clone(), named(&target, std::slice::from_ref(source)))].into(),
             };
-            let mut stale: Vec<_> = grants.within(&target).map(|(path, _)| path.clone()).collect();
-            for (keys, source) in expression.leaves() {
-                let path: Vec<_> =
-                    target.iter().cloned().chain(keys.into_iter().map(str::to_owned)).collect();
-                stale.retain(|it| *it != path);
-                grants.add(path, source, &references(source));
-            }
+            fields.entry(target.clone()).or_default();
+            let stale: Vec<_> = grants.within(&target).map(|(path, _)| path.clone()).collect();
             stale.iter().for_each(|path| drop(grants.0.remove(path)));
+            grants.0.extend(fields);
         }
         grants
     }
 
-    fn within(
-        &self,
-        path: &[String],
-    ) -> impl Iterator<Item = (&Vec<String>, &BTreeMap<String, usize>)> {
+    fn within(&self, path: &[String]) -> impl Iterator<Item = (&Vec<String>, &Counts)> {
         self.0.range(path.to_vec()..).take_while(move |(it, _)| it.starts_with(path))
     }
 
@@ -67,25 +63,40 @@ impl Grants {
     }
 
     /// A field also gets the names of the earlier fields that it reads, as templates build a URL from other inputs.
-    fn add(&mut self, path: Vec<String>, source: &str, references: &[Vec<String>]) {
-        let mut counts = BTreeMap::<String, usize>::new();
-        let own_key = path.last().map(String::as_str).filter(|it| *it == FUNCTION_KEY);
-        let calls = source.matches(FUNCTION_KEY).chain(own_key).map(|_| CALL);
-        for name in placeholders(source).map(|it| it.name).chain(calls) {
-            *counts.entry(name.to_owned()).or_default() += 1;
-        }
-        for reference in references {
-            // An input, or an entry of an enclosing context.
+    fn fields(&self, target: &[String], expression: &Expression) -> Self {
+        let mut fields = Self::default();
+        for leaf in expression.leaves() {
+            let path = [target, &leaf.path].concat();
+            let mut counts = named(&path, &leaf.strings);
             for depth in 0..path.len() {
-                let read = [&path[..depth], reference].concat();
-                let end = self.field_of(&read).filter(|end| *end > depth).unwrap_or(read.len());
-                for (name, count) in self.within(&read[..end]).flat_map(|(_, counts)| counts) {
-                    let total = counts.entry(name.clone()).or_default();
-                    *total = total.saturating_add(*count);
-                }
+                // An earlier input, or an entry of an enclosing context.
+                let (earlier, reads) = if depth < target.len() {
+                    (self, &leaf.variables)
+                } else {
+                    (&fields, &leaf.locals)
+                };
+                reads.iter().for_each(|read| earlier.count(&path[..depth], read, &mut counts));
+            }
+            // Only one branch of an `if` is taken.
+            let field = fields.0.entry(path).or_default();
+            for (name, count) in counts {
+                let most = field.entry(name).or_default();
+                *most = count.max(*most);
             }
         }
-        self.0.insert(path, counts);
+        fields
+    }
+
+    /// Adds the names of the fields that a path reads in a scope.
+    fn count(&self, scope: &[String], read: &[String], counts: &mut Counts) {
+        let read = [scope, read].concat();
+        let is_field = self.within(&read).next().is_some();
+        let enclosing = self.field_of(&read).filter(|end| !is_field && *end > scope.len());
+        let enclosing = enclosing.map(|end| &self.0[&read[..end]]);
+        for (name, count) in self.within(&read).map(|(_, it)| it).chain(enclosing).flatten() {
+            let total = counts.entry(name.clone()).or_default();
+            *total = total.saturating_add(*count);
+        }
     }
 
     pub(crate) fn has_secrets(&self) -> bool {
@@ -133,7 +144,11 @@ impl Grants {
                 *text = substitution.apply(text, str::to_owned, |name| self.take(path, name))?
             }
             Value::Array(items) => {
-                items.iter_mut().try_for_each(|it| self.visit(it, path, substitution))?
+                for (index, item) in items.iter_mut().enumerate() {
+                    path.push(index.to_string());
+                    self.visit(item, path, substitution)?;
+                    path.pop();
+                }
             }
             Value::Object(entries) => {
                 for (key, entry) in entries {

@@ -56,6 +56,22 @@ fn a_secret_goes_only_into_the_fields_where_the_model_has_it() {
 }
 
 #[test]
+fn a_key_a_condition_or_an_untaken_branch_grants_nothing() {
+    for (source, body) in [
+        ("=[{text: label, url: link}]", json!([{"text": A, "url": A}])),
+        ("=for url in links return {url: url}", json!([{"url": A}])),
+        (r#"=if c then {key: "{{secrets.A}}"} else {text: note}"#, json!({"text": A})),
+        ("=if url = null then null else notes[to = url]", json!([A])),
+        ("=auth.user + auth.missing + note", json!(A)),
+    ] {
+        let mappings =
+            [("url", A), ("auth", r#"={user: "ada", key: "{{secrets.A}}"}"#), ("body", source)];
+        let input = |url| json!({"url": url, "body": body});
+        assert_eq!(substituted(&mappings, input(A)), Ok(input("alpha")), "{source}");
+    }
+}
+
+#[test]
 fn placeholders_have_two_forms_and_are_replaced_once() {
     let one =
         |text: &str| substituted(&[("x", text)], json!({"x": text})).map(|it| it["x"].clone());

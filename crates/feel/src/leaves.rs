@@ -1,0 +1,106 @@
+//! Static data flow: which literals and variables can reach each field of an expression's result.
+
+use crate::Value;
+use crate::node::{Kind, Node, Program};
+
+/// A field of a result, and its sources. Conditions only select, so they are no source.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Leaf {
+    /// Context keys, and list indexes from 0.
+    pub path: Vec<String>,
+    /// String literals, and the keys of context literals.
+    pub strings: Vec<String>,
+    /// Paths into variables.
+    pub variables: Vec<Vec<String>>,
+    /// Paths into names that the expression binds, such as earlier context entries.
+    pub locals: Vec<Vec<String>>,
+}
+
+/// The parser folds constant parts into values.
+#[derive(Clone, Copy)]
+enum Part<'a> {
+    Node(&'a Node),
+    Value(&'a Value),
+}
+
+impl<'a> Part<'a> {
+    fn of(node: &'a Node) -> Self {
+        node.literal().map_or(Self::Node(node), Self::Value)
+    }
+
+    /// The members of a context or list with their keys, or the branches of an `if`.
+    fn members(self) -> Vec<(Option<String>, Self)> {
+        let indexed = |(index, part): (usize, Self)| (Some(index.to_string()), part);
+        match self {
+            Self::Value(Value::List(items)) => {
+                items.as_slice().iter().map(Self::Value).enumerate().map(indexed).collect()
+            }
+            Self::Value(Value::Context(context)) => context
+                .entries()
+                .iter()
+                .map(|(key, it)| (Some(key.to_string()), Self::Value(it)))
+                .collect(),
+            Self::Value(_) => Vec::new(),
+            Self::Node(node) => match &node.kind {
+                Kind::List(items) => items.iter().map(Self::of).enumerate().map(indexed).collect(),
+                Kind::Context(entries) => entries
+                    .iter()
+                    .map(|it| (Some(it.key.to_string()), Self::of(&it.value)))
+                    .collect(),
+                Kind::If(nodes) => nodes.iter().skip(1).map(|it| (None, Self::of(it))).collect(),
+                _ => Vec::new(),
+            },
+        }
+    }
+}
+
+pub(crate) fn of(program: &Program) -> Vec<Leaf> {
+    let (mut leaves, mut open) = (Vec::new(), vec![(Vec::new(), Part::of(&program.root))]);
+    while let Some((path, part)) = open.pop() {
+        let members = part.members();
+        if members.is_empty() {
+            leaves.push(Leaf { path, ..sources(program, part) });
+        } else {
+            open.extend(
+                members
+                    .into_iter()
+                    .rev()
+                    .map(|(key, it)| (path.iter().cloned().chain(key).collect(), it)),
+            );
+        }
+    }
+    leaves
+}
+
+fn sources(program: &Program, part: Part<'_>) -> Leaf {
+    // Each part has the keys that are selected from it.
+    let (mut leaf, mut open) = (Leaf::default(), vec![(part, Vec::new())]);
+    while let Some((part, keys)) = open.pop() {
+        let path = |first: &str| [&[first.to_owned()], keys.as_slice()].concat();
+        match part {
+            Part::Value(Value::String(text)) => leaf.strings.push(text.to_string()),
+            Part::Value(_) | Part::Node(Node { kind: Kind::Context(_) | Kind::If(_), .. }) => {
+                let is_list = matches!(part, Part::Value(Value::List(_)));
+                for (key, member) in part.members() {
+                    leaf.strings.extend(key.filter(|_| !is_list));
+                    open.push((member, Vec::new()));
+                }
+            }
+            Part::Node(node) => match &node.kind {
+                Kind::Global(slot) => {
+                    leaf.variables.extend(program.variables.get(*slot as usize).map(|it| path(it)))
+                }
+                Kind::Local(_) | Kind::Captured(_) => {
+                    let name = program.text.get(node.span.start as usize..node.span.end as usize);
+                    leaf.locals
+                        .push(path(name.unwrap_or_default().trim_matches(['`', '(', ')', ' '])));
+                }
+                Kind::Path(it) => open.push((Part::of(&it.target), path(&it.key))),
+                Kind::Filter(it) => open.push((Part::of(&it.target), Vec::new())),
+                _ => open.extend(node.children().into_iter().map(|it| (Part::of(it), Vec::new()))),
+            },
+        }
+    }
+    leaf
+}
