@@ -39,7 +39,8 @@ impl File {
             return Ok(Self::new(
                 text("/name"),
                 media::content_type(&response.headers),
-                response.body,
+                // A copy releases its permit, which the next download of this job may need.
+                Bytes::copy_from_slice(&response.body),
             ));
         }
         let content = shared.api.retrying(Retry::Always).get(&path_of(reference, "")?).await?;

@@ -24,7 +24,7 @@ pub(crate) const TIMEOUT_DEFAULT: Duration = Duration::from_secs(20);
 /// Bytes of a response body, and of all documents of a job. They are held in memory.
 pub(crate) const BODY_BYTES_MAX: usize = 16 * 1024 * 1024;
 
-/// Large responses that are read from one endpoint at once, which bounds their memory.
+/// Large responses of one endpoint that are read or processed at once, which bounds their memory.
 pub(crate) const LARGE_BODIES_MAX: usize = 8;
 
 /// Bytes of input that count as one more concurrent call, so that the limit bounds memory too.
@@ -74,6 +74,9 @@ pub(crate) const CLOCK_SKEW_SECONDS: f64 = 30.0;
 
 /// Bytes of a webhook's request body, as Camunda documents it.
 pub(crate) const WEBHOOK_BYTES_MAX: usize = 10 * 1024 * 1024;
+
+/// JSON values or form fields of a webhook's body. Parsed, each takes about 100 bytes, possibly before authentication.
+pub(crate) const WEBHOOK_VALUES_MAX: usize = 250_000;
 
 /// Bytes of all large webhook bodies in memory. Their senders are not authenticated yet.
 pub(crate) const WEBHOOK_BUFFER_BYTES: usize = 64 * 1024 * 1024;

@@ -1,4 +1,4 @@
-//! The webhook port of a standalone runtime.
+//! The ports of a standalone runtime.
 
 use axum::Router;
 use axum::routing::get;
@@ -11,9 +11,15 @@ use tokio::task::JoinSet;
 
 use crate::limits::{API_BACKOFF_MAX, CONNECTIONS_MAX, STOP_GRACE, WEBHOOK_TIMEOUT};
 
-/// Serves the webhooks and `/actuator/health` until `stop`, and then drains the requests in flight.
-pub async fn listen(listener: TcpListener, webhooks: Router, stop: impl Future<Output = ()>) {
-    let router = webhooks
+/// The routes that Prometheus scrapes, as on a server's management port.
+pub fn metrics_routes(render: impl Fn() -> String + Clone + Send + Sync + 'static) -> Router {
+    let route = get(move || std::future::ready(render()));
+    Router::new().route("/metrics", route.clone()).route("/actuator/prometheus", route)
+}
+
+/// Serves these routes and `/actuator/health` until `stop`, and then drains the requests in flight.
+pub async fn listen(listener: TcpListener, routes: Router, stop: impl Future<Output = ()>) {
+    let router = routes
         .route("/actuator/health", get(async || axum::Json(serde_json::json!({"status": "UP"}))));
     let (graceful, mut connections, mut stop) =
         (GracefulShutdown::new(), JoinSet::new(), std::pin::pin!(stop));

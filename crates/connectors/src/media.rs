@@ -1,7 +1,10 @@
 //! Message bodies as values.
 
+use std::sync::LazyLock;
+
 use http::{HeaderMap, header};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+use regex::Regex;
 use serde_json::Value;
 
 pub(crate) const FORM: &str = "application/x-www-form-urlencoded";
@@ -22,17 +25,31 @@ pub(crate) fn decode(bytes: &[u8], charset: &str) -> String {
     encoding.unwrap_or(encoding_rs::UTF_8).decode(bytes).0.into_owned()
 }
 
-/// JSON if the body is declared as such or is an object or array, and text otherwise.
-///
-/// # Errors
-/// The text, if it is declared as JSON and is not.
-pub(crate) fn parse(headers: &HeaderMap, body: &[u8]) -> Result<Value, String> {
+fn text(headers: &HeaderMap, body: &[u8]) -> String {
     let mut parameters = content_type(headers).split(';').filter_map(|it| it.split_once('='));
     let charset = parameters
         .find(|(name, _)| name.trim().eq_ignore_ascii_case("charset"))
         .unwrap_or_default()
         .1;
-    let (text, essence) = (decode(body, charset), essence(headers));
+    decode(body, charset)
+}
+
+/// An upper bound of the JSON values or form fields in a body, without building them.
+pub(crate) fn count_values(headers: &HeaderMap, body: &[u8]) -> usize {
+    static STRING: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r#""(?:[^"\\]|\\.)*""#).expect("a valid pattern"));
+    let text = text(headers, body);
+    let json = if text.trim_start().starts_with(['[', '{']) { &text } else { "" };
+    let values: usize = STRING.split(json).map(|it| it.matches([',', '[', '{']).count()).sum();
+    values.max(if essence(headers) == FORM { body.split(|it| *it == b'&').count() } else { 0 })
+}
+
+/// JSON if the body is declared as such or is an object or array, and text otherwise.
+///
+/// # Errors
+/// The text, if it is declared as JSON and is not.
+pub(crate) fn parse(headers: &HeaderMap, body: &[u8]) -> Result<Value, String> {
+    let (text, essence) = (text(headers, body), essence(headers));
     let is_declared = essence.ends_with("/json") || essence.ends_with("+json");
     match serde_json::from_str::<Value>(&text) {
         Ok(json) if is_declared || json.is_object() || json.is_array() => Ok(json),
@@ -102,4 +119,15 @@ pub(crate) fn objects_with<'a>(key: &str, value: &'a mut Value) -> Vec<&'a mut V
         }
     }
     found
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn text_does_not_count_as_values() {
+        let count = |body: &str| count_values(&HeaderMap::new(), body.as_bytes());
+        assert_eq!([r#"[1, "a,\",[", {"b": 2}]"#, "a,b,c"].map(count), [4, 0]);
+    }
 }

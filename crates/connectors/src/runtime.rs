@@ -55,6 +55,11 @@ impl Connectors {
                 "connectors may call no host; list the allowed ones with --connectors-allow"
             );
         }
+        if settings.proxy.is_some() {
+            tracing::warn!(
+                "with --connectors-proxy only host names are checked; the proxy has to block internal addresses"
+            );
+        }
         let shared =
             Arc::new(Shared { api: Api::new(transport), egress: Egress::new(&settings), settings });
         let (stop, mut workers, mut discovery) =

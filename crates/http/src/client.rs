@@ -11,9 +11,10 @@ use rustls::sign::{CertifiedKey, SingleCertAndKey};
 use tokio::sync::{Semaphore, watch};
 use tower::util::MapFutureLayer;
 
+use crate::body::Body;
 use crate::endpoint::Endpoint;
 use crate::error::{Error, ErrorKind, causes};
-use crate::limits::{BODY_BYTES_MAX, LARGE_BODY_BYTES, REDIRECTS_MAX, REQUEST_TIMEOUT};
+use crate::limits::{BODY_BYTES_MAX, REDIRECTS_MAX, REQUEST_TIMEOUT};
 use crate::proxy::Proxies;
 use crate::redirect::Redirects;
 use crate::resolver::{AddressCheck, Checked, Denied};
@@ -43,8 +44,10 @@ pub struct Options {
     pub read_timeout: Option<Duration>,
     /// Largest response body, in bytes.
     pub body_bytes_max: usize,
-    /// Limits how many response bodies above [`LARGE_BODY_BYTES`] are read at once.
+    /// Limits how many response bodies above [`crate::limits::LARGE_BODY_BYTES`] exist at once, until they are dropped.
     pub large_bodies: Option<Arc<Semaphore>>,
+    /// Decodes a `Content-Encoding` of gzip or deflate, and rejects other compressions.
+    pub decompresses: bool,
     /// Sends header names as `Content-Type` instead of `content-type`.
     pub title_case_headers: bool,
 }
@@ -58,6 +61,7 @@ impl Default for Options {
             address_check: None,
             client_key: None,
             large_bodies: None,
+            decompresses: false,
             redirects: Redirects::default(),
             timeout: Some(REQUEST_TIMEOUT),
             connect_timeout: None,
@@ -236,7 +240,7 @@ impl Client {
     }
 
     async fn exchange(&self, request: &Request) -> Result<Response, Error> {
-        let Options { read_timeout, body_bytes_max, proxies, .. } = &*self.options;
+        let Options { read_timeout, proxies, .. } = &*self.options;
         let endpoint = &request.endpoint;
         proxies.select(&endpoint.url)?;
         let (mut head, mut connection) = self.read_head(request).await?;
@@ -255,23 +259,14 @@ impl Client {
             }
             error
         })?;
-        let (mut body, mut permit) = (Vec::new(), None);
+        let mut body = Body::new(&self.options, endpoint);
         while let Some(chunk) = within(*read_timeout, endpoint, head.chunk()).await?.transpose() {
-            let chunk = chunk.map_err(|error| self.describe(&error, endpoint))?;
-            if body.len() + chunk.len() > *body_bytes_max {
-                let message =
-                    format!("{endpoint}: the response body exceeds {body_bytes_max} bytes");
-                return Err(Error::new(ErrorKind::BodyTooLarge, message));
-            }
-            body.extend_from_slice(&chunk);
-            if let Some(large) = &self.options.large_bodies
-                && permit.is_none()
-                && body.len() > LARGE_BODY_BYTES
-            {
-                permit = large.acquire().await.ok();
-            }
+            body.append(&chunk.map_err(|error| self.describe(&error, endpoint))?).await?;
         }
-        let headers = std::mem::take(head.headers_mut());
+        let mut headers = std::mem::take(head.headers_mut());
+        if self.options.decompresses {
+            body.decompress(&mut headers).await?;
+        }
         Ok(Response { status: head.status(), headers, body: body.into() })
     }
 

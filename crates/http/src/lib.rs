@@ -28,6 +28,7 @@
 //! what is sent.
 #![forbid(unsafe_code)]
 
+mod body;
 mod client;
 mod endpoint;
 mod error;

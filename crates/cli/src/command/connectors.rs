@@ -5,7 +5,8 @@ use std::sync::Arc;
 
 use clap::Args;
 use skep_config::{ConnectorConfig, ConnectorOptions};
-use skep_connectors::{Connectors, Remote, listen};
+use skep_connectors::{Connectors, Remote, listen, metrics_routes};
+use skep_gateway::management::install_metrics;
 use skep_server::{logging, provide_descriptors};
 use tokio::net::TcpListener;
 
@@ -30,6 +31,10 @@ pub(crate) struct ConnectorsArgs {
     #[arg(long, value_name = "IP:PORT", default_value = "127.0.0.1:8085")]
     listen: SocketAddr,
 
+    /// Address for /metrics, without TLS or authentication [default: none]
+    #[arg(long, value_name = "IP:PORT")]
+    metrics_listen: Option<SocketAddr>,
+
     #[command(flatten)]
     file: ConfigFile,
 
@@ -53,13 +58,16 @@ impl ConnectorsArgs {
         let options = gateway.http_options(connection.options().request_timeout);
         let remote = Remote::new(&gateway.url(), options, gateway.credentials().clone())
             .map_err(|it| Failure::Usage(it.to_string()))?;
-        let bound = TcpListener::bind(self.listen).await.and_then(|it| Ok((it.local_addr()?, it)));
-        let (address, listener) = bound.map_err(|error| {
-            Failure::Start(format!(
-                "cannot listen on {}: {error}; choose another address with --listen",
-                self.listen
-            ))
-        })?;
+        let (address, listener) = bind(self.listen, "--listen").await?;
+        if let Some(address) = self.metrics_listen {
+            let (_, listener) = bind(address, "--metrics-listen").await?;
+            let metrics = install_metrics().map_err(Failure::Start)?;
+            tokio::spawn(listen(
+                listener,
+                metrics_routes(move || metrics.render()),
+                std::future::pending(),
+            ));
+        }
         let mut stop = StopSignals::new()?;
         let mut connectors = Connectors::start(config.settings, Arc::new(remote));
         print_line(&format!(
@@ -70,4 +78,13 @@ impl ConnectorsArgs {
         connectors.drain().await;
         Ok(())
     }
+}
+
+async fn bind(address: SocketAddr, flag: &str) -> Result<(SocketAddr, TcpListener), Failure> {
+    let bound = TcpListener::bind(address).await.and_then(|it| Ok((it.local_addr()?, it)));
+    bound.map_err(|error| {
+        Failure::Start(format!(
+            "cannot listen on {address}: {error}; choose another address with {flag}"
+        ))
+    })
 }

@@ -154,6 +154,7 @@ impl Egress {
                 read_timeout: connection.read_timeout,
                 body_bytes_max: BODY_BYTES_MAX,
                 large_bodies: Some(Arc::new(Semaphore::new(LARGE_BODIES_MAX))),
+                decompresses: true,
                 title_case_headers: true,
             })?)
         };

@@ -72,6 +72,17 @@ impl Correlation {
         self.condition.as_ref().map_or(Ok(true), |it| Ok(it.evaluate(event)? == true))
     }
 
+    pub(super) fn key(&self, event: &Scope) -> Result<Option<String>, String> {
+        match self.key.as_ref().map(|it| it.evaluate(event)).transpose()? {
+            key @ (None | Some(Value::String(_) | Value::Number(_))) => {
+                Ok(key.as_ref().map(media::plain))
+            }
+            Some(_) => {
+                Err("correlationKeyExpression finds no string or number in the event".to_owned())
+            }
+        }
+    }
+
     pub(super) fn command(
         &self,
         definition: &Definition,
@@ -89,14 +100,8 @@ impl Correlation {
         };
         body["name"] = json!(name);
         let scope = Scope::of(event);
-        if let Some(key) = &self.key {
-            body["correlationKey"] = match key.evaluate(&scope)? {
-                key @ (Value::String(_) | Value::Number(_)) => media::plain(&key).into(),
-                _ => {
-                    return Err("correlationKeyExpression finds no string or number in the event"
-                        .to_owned());
-                }
-            };
+        if let Some(key) = self.key(&scope)? {
+            body["correlationKey"] = key.into();
         }
         if self.is_synchronous {
             return Ok(Command { path: "/v2/messages/correlation", body });

@@ -77,12 +77,30 @@ struct Known {
     /// The newest definition and the number of all. Every deployment and deletion changes it.
     fingerprint: Value,
     listed: Option<Instant>,
+    /// When the secrets in paths were last read.
+    resolved: Option<Instant>,
     listeners: HashMap<Definition, Vec<Arc<Listener>>>,
     routes: Arc<Routes>,
 }
 
 impl Known {
+    /// Forgets the definitions with a path whose secret was added, rotated or removed.
+    fn forget_moved(&mut self, shared: &Shared) {
+        let is_current = |it: &Arc<Listener>| {
+            let (secrets, tenant) = (&shared.settings.secrets, &*it.definition.tenant_id);
+            let secrets = Substitution { secrets, tenant, mask: &mut Mask::default() };
+            webhook::path(&mut Properties::new(&it.inbound, Some(secrets))).ok() == it.path
+        };
+        if self.listeners.extract_if(|_, listeners| !listeners.iter().all(is_current)).count() > 0 {
+            self.fingerprint = Value::Null;
+        }
+        self.resolved = Some(Instant::now());
+    }
+
     async fn refresh(&mut self, shared: &Shared) -> Result<(), ApiError> {
+        if self.resolved.is_none_or(|it| it.elapsed() >= DISCOVERY_INTERVAL) {
+            self.forget_moved(shared);
+        }
         let newest = json!({
             "filter": {"state": "ACTIVE"}, "sort": [{"field": "processDefinitionKey", "order": "DESC"}], "page": {"limit": 1},
         });
@@ -163,8 +181,11 @@ async fn load(
                 "a webhook is misconfigured"
             );
         }
-        listeners.extend(path.map(|path| {
-            Arc::new(Listener { definition: definition.clone(), element_id, path, inbound })
+        listeners.push(Arc::new(Listener {
+            definition: definition.clone(),
+            element_id,
+            path: path.ok(),
+            inbound,
         }));
     }
     Ok((definition.clone(), listeners))

@@ -5,7 +5,7 @@ use skep_bpmn::connectors::Inbound;
 
 use crate::feel::{Feel, Scope};
 use crate::media;
-use crate::secrets::Substitution;
+use crate::secrets::{Mask, Substitution};
 
 pub(super) struct Properties<'a> {
     pub(super) inbound: &'a Inbound,
@@ -48,6 +48,36 @@ impl<'a> Properties<'a> {
 
     pub(super) fn required(&mut self, name: &'static str) -> Result<String, String> {
         self.text(name)?.ok_or_else(|| missing(name))
+    }
+
+    /// Like [`Self::required`], but a secret in it is not masked: an event may have the same text as data.
+    pub(super) fn identifier(&self, name: &'static str) -> Result<String, String> {
+        let mask = &mut Mask::default();
+        let secrets = self.secrets.as_ref().map(|it| Substitution {
+            secrets: it.secrets,
+            tenant: it.tenant,
+            mask,
+        });
+        Properties::new(self.inbound, secrets).required(name)
+    }
+
+    /// Credentials without the property that enables them would leave the webhook open.
+    pub(super) fn require_selector(
+        &mut self,
+        selector: &'static str,
+        prefix: &str,
+    ) -> Result<(), String> {
+        let set = self
+            .inbound
+            .properties
+            .iter()
+            .find(|(name, it)| name.starts_with(prefix) && !it.trim().is_empty());
+        match (set, self.text(selector)?) {
+            (Some((name, _)), None) => {
+                Err(format!("{name} has no effect without {selector}; set that too"))
+            }
+            _ => Ok(()),
+        }
     }
 
     /// One of these values, in any letter case; the first by default.

@@ -42,6 +42,10 @@ impl Rejection {
         Self { cause: Some(cause), ..Self::new(StatusCode::INTERNAL_SERVER_ERROR, detail) }
     }
 
+    pub(super) fn not_awaited() -> Self {
+        Self::new(StatusCode::NOT_FOUND, "No process instance or start event waits for this event")
+    }
+
     pub(super) fn unavailable() -> Self {
         Self::new(StatusCode::SERVICE_UNAVAILABLE, "The webhook is unavailable; retry with backoff")
     }
@@ -51,9 +55,7 @@ impl From<ApiError> for Rejection {
     fn from(error: ApiError) -> Self {
         let rejection = match error.status.as_u16() {
             400 | 409 => Self::unprocessable(error.detail),
-            404 => {
-                Self::new(error.status, "No process instance or start event waits for this event")
-            }
+            404 => Self::not_awaited(),
             413 => Self::new(
                 error.status,
                 "The event is too large for variables; send files as multipart/form-data",

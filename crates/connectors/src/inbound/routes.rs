@@ -1,9 +1,9 @@
 //! Which elements listen on which path.
 //!
 //! A path belongs to the process that has had it for longest. The latest version of that process listens, and so does a catch
-//! event of an older version with other settings, for as long as an instance waits at it.
+//! event of an older version with other settings, for the correlation keys that its instances wait for.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 
 use serde::Deserialize;
@@ -26,7 +26,8 @@ pub(super) struct Definition {
 pub(super) struct Listener {
     pub(super) definition: Definition,
     pub(super) element_id: String,
-    pub(super) path: String,
+    /// `None` if it is invalid, or its secret is missing.
+    pub(super) path: Option<String>,
     pub(super) inbound: Inbound,
 }
 
@@ -35,6 +36,8 @@ pub(super) struct Listener {
 struct Claim {
     /// The deployment order of the version since which it has had the path.
     since: usize,
+    /// The version before that one is deleted, so the claim may be older.
+    has_gap: bool,
     latest: Vec<Arc<Listener>>,
     /// Catch events of older versions, oldest first, grouped by equal settings.
     older: Vec<Vec<Arc<Listener>>>,
@@ -63,11 +66,14 @@ pub(super) fn build<'a>(versions: impl Iterator<Item = Version<'a>>) -> Routes {
     let mut last_versions = HashMap::new();
     for (order, Version { definition, is_latest, listeners }) in versions.enumerate() {
         let process = (&definition.tenant_id, &definition.process_definition_id);
-        let previous = last_versions.insert(process, order);
+        let (previous, version) =
+            last_versions.insert(process, (order, definition.version)).unzip();
         for listener in listeners {
-            let (claim, last) = claims.entry((process, &listener.path)).or_default();
+            let Some(path) = &listener.path else { continue };
+            let (claim, last) = claims.entry((process, path)).or_default();
             if last.replace(order).is_none_or(|last| Some(last) < previous) {
                 claim.since = order;
+                claim.has_gap = definition.version != version.unwrap_or(0) + 1;
             }
             claim.add(listener.clone(), is_latest);
         }
@@ -75,8 +81,13 @@ pub(super) fn build<'a>(versions: impl Iterator<Item = Version<'a>>) -> Routes {
     let mut claims: Vec<_> =
         claims.into_iter().map(|(((tenant, _), path), (claim, _))| (tenant, path, claim)).collect();
     claims.sort_by_key(|(.., claim)| claim.since);
-    let mut routes = Routes::new();
+    let (mut routes, mut first_tenants, mut contested) =
+        (Routes::new(), HashMap::new(), HashSet::new());
     for (tenant, path, claim) in claims {
+        // Deleting an old version must not send a tenant's events to another.
+        if *first_tenants.entry(path).or_insert(tenant) != tenant && claim.has_gap {
+            contested.insert(path);
+        }
         let owner =
             routes.get(path).and_then(|it| it.claims.iter().find_map(|it| it.latest.first()));
         if let Some((owner, own)) = owner.zip(claim.latest.first()) {
@@ -95,6 +106,7 @@ pub(super) fn build<'a>(versions: impl Iterator<Item = Version<'a>>) -> Routes {
             routes.entry(path).or_insert_with(new).claims.push(claim.clone());
         }
     }
+    routes.retain(|path, _| !contested.contains(path));
     routes
 }
 
@@ -114,13 +126,17 @@ impl Claim {
 
 impl Route {
     /// The active listeners of the path's owner, oldest version first.
-    pub(super) async fn listeners(&self, api: &Api) -> Result<Vec<&Listener>, ApiError> {
+    pub(super) async fn listeners(&self, api: &Api) -> Result<Vec<Active<'_>>, ApiError> {
         let mut active = Vec::new();
         for claim in &self.claims {
             for group in &claim.older {
-                active.extend(is_awaited(api, group).await?.then(|| &*group[0]));
+                active.extend(
+                    is_awaited(api, group, None)
+                        .await?
+                        .then(|| Active { listener: &group[0], older: group }),
+                );
             }
-            active.extend(claim.latest.iter().map(Arc::as_ref));
+            active.extend(claim.latest.iter().map(|listener| Active { listener, older: &[] }));
             if !active.is_empty() {
                 break;
             }
@@ -129,12 +145,40 @@ impl Route {
     }
 }
 
-async fn is_awaited(api: &Api, group: &[Arc<Listener>]) -> Result<bool, ApiError> {
+pub(super) struct Active<'a> {
+    pub(super) listener: &'a Listener,
+    /// The catch events that it stands for; none if it belongs to the latest version.
+    older: &'a [Arc<Listener>],
+}
+
+impl Active<'_> {
+    /// A message reaches every version, so the credentials of an old one count only for its own instances.
+    pub(super) async fn takes(
+        &self,
+        api: &Api,
+        key: impl FnOnce() -> Option<String>,
+    ) -> Result<bool, ApiError> {
+        if self.older.is_empty() {
+            return Ok(true);
+        }
+        let Some(key) = key() else { return Ok(false) };
+        is_awaited(api, self.older, Some(&key)).await
+    }
+}
+
+async fn is_awaited(
+    api: &Api,
+    group: &[Arc<Listener>],
+    key: Option<&str>,
+) -> Result<bool, ApiError> {
     let (keys, ids): (Vec<_>, Vec<_>) =
         group.iter().map(|it| (&it.definition.process_definition_key, &it.element_id)).unzip();
     // One state at a time, because each has an index of its own.
     for state in ["CREATED", "MIGRATED"] {
-        let filter = json!({"processDefinitionKey": {"$in": keys}, "elementId": {"$in": ids}, "messageSubscriptionState": state});
+        let mut filter = json!({"processDefinitionKey": {"$in": keys}, "elementId": {"$in": ids}, "messageSubscriptionState": state});
+        if let Some(key) = key {
+            filter["correlationKey"] = key.into();
+        }
         let found = api
             .post(
                 "/v2/message-subscriptions/search",
@@ -146,4 +190,42 @@ async fn is_awaited(api: &Api, group: &[Arc<Listener>]) -> Result<bool, ApiError
         }
     }
     Ok(false)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The tenant that owns the bare path, given the tenant and number of each remaining version.
+    fn owner(versions: [(&str, u32); 2]) -> Option<String> {
+        let listeners = versions.map(|(tenant, version)| {
+            let definition = Definition {
+                process_definition_key: String::new(),
+                process_definition_id: "p".to_owned(),
+                tenant_id: tenant.to_owned(),
+                version,
+            };
+            let inbound =
+                Inbound { properties: BTreeMap::new(), message_name: None, starts_instance: true };
+            [Arc::new(Listener {
+                definition,
+                element_id: "s".to_owned(),
+                path: Some("x".to_owned()),
+                inbound,
+            })]
+        });
+        let routes = build(listeners.iter().map(|it| Version {
+            definition: &it[0].definition,
+            is_latest: true,
+            listeners: it,
+        }));
+        assert!(routes.contains_key("@red/x") && routes.contains_key("@blue/x"));
+        Some(routes.get("x")?.claims[0].latest[0].definition.tenant_id.clone())
+    }
+
+    #[test]
+    fn deleting_a_version_gives_no_path_to_another_tenant() {
+        assert_eq!(owner([("red", 1), ("blue", 1)]).as_deref(), Some("red"));
+        assert_eq!(owner([("blue", 1), ("red", 2)]), None);
+    }
 }

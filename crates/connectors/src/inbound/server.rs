@@ -77,13 +77,13 @@ impl Server {
                 "No deployed process has a webhook with this path",
             )
         };
+        let routes = self.discovery.routes().await.ok_or_else(Rejection::unavailable)?;
+        let route = routes.get(path.trim_matches('/')).ok_or_else(not_found)?;
         let (head, body) = request.into_parts();
         let body = tokio::time::timeout(WEBHOOK_TIMEOUT, self.read(body)).await;
         let (body, _share) = body.map_err(|_| {
             Rejection::new(StatusCode::REQUEST_TIMEOUT, "The body did not arrive in time")
         })??;
-        let routes = self.discovery.routes().await.ok_or_else(Rejection::unavailable)?;
-        let route = routes.get(path.trim_matches('/')).ok_or_else(not_found)?;
         let _slot = route.requests.try_acquire().map_err(|_| too_many())?;
         let listeners = route.listeners(&self.shared.api).await.map_err(|error| {
             tracing::warn!(%error, "webhooks cannot search message subscriptions");

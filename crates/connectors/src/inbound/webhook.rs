@@ -19,7 +19,7 @@ pub(super) use self::jwt::KeySets;
 use super::correlation::Correlation;
 use super::properties::Properties;
 use super::rejection::Rejection;
-use super::routes::Listener;
+use super::routes::{Active, Listener};
 use super::server::Server;
 use crate::feel::{Feel, Scope, from_json};
 use crate::media;
@@ -47,6 +47,8 @@ pub(super) fn path(properties: &mut Properties<'_>) -> Result<String, String> {
 
 impl Webhook {
     pub(super) fn read(properties: &mut Properties<'_>) -> Result<Self, String> {
+        properties.require_selector("inbound.shouldValidateHmac", "inbound.hmacSecret")?;
+        properties.require_selector("inbound.auth.type", "inbound.auth.")?;
         Ok(Self {
             method: properties
                 .choice("inbound.method", &["ANY", "GET", "POST", "PUT", "PATCH", "DELETE"])?,
@@ -103,10 +105,10 @@ struct Attempt<'a> {
 /// The response; `None` without a listener.
 pub(super) async fn deliver(
     server: &Server,
-    listeners: &[&Listener],
+    listeners: &[Active<'_>],
     delivery: &Delivery,
 ) -> Option<Result<Response, Rejection>> {
-    let definition = &listeners.first()?.definition;
+    let definition = &listeners.first()?.listener.definition;
     let mut attempt = Attempt { server, delivery, event: None, mask: Mask::default() };
     let result = attempt.run(listeners).await;
     Some(result.map_err(|rejection| {
@@ -124,14 +126,21 @@ pub(super) async fn deliver(
 
 impl Attempt<'_> {
     /// The oldest version that accepts the event gets it.
-    async fn run(&mut self, listeners: &[&Listener]) -> Result<Response, Rejection> {
+    async fn run(&mut self, listeners: &[Active<'_>]) -> Result<Response, Rejection> {
         let (mut rejections, mut unmatched) = (Vec::new(), Vec::new());
-        for version in listeners.chunk_by(|a, b| a.definition == b.definition) {
+        for version in listeners.chunk_by(|a, b| a.listener.definition == b.listener.definition) {
             let mut activated = Vec::new();
-            for listener in version {
-                match self.offer(listener).await {
+            for active in version {
+                match self.offer(active.listener).await {
                     Ok((_, Verdict::Verification(response))) => return Ok(response),
-                    Ok((webhook, Verdict::Activated)) => activated.push(webhook),
+                    Ok((webhook, Verdict::Activated)) => {
+                        let key = || {
+                            webhook.correlation.key(&Scope::of(&self.event.as_ref()?.json)).ok()?
+                        };
+                        if active.takes(&self.server.shared.api, key).await? {
+                            activated.push(webhook);
+                        }
+                    }
                     Ok((webhook, Verdict::Unmatched)) => {
                         unmatched.push(webhook.correlation.consumes_unmatched)
                     }
@@ -139,7 +148,7 @@ impl Attempt<'_> {
                 }
             }
             if let Some(event) = self.event.take_if(|_| !activated.is_empty()) {
-                return self.correlate(version[0], &activated, event).await;
+                return self.correlate(version[0].listener, &activated, event).await;
             }
         }
         // The event may be meant for a listener that has failed, so no other may consume it.
@@ -147,6 +156,7 @@ impl Attempt<'_> {
             rejections.into_iter().max_by_key(|it| (it.status.is_server_error(), it.status != 405));
         match worst.filter(|it| unmatched.is_empty() || it.status != 405) {
             Some(rejection) => Err(rejection),
+            None if unmatched.is_empty() => Err(Rejection::not_awaited()),
             None if unmatched.contains(&false) => {
                 Err(Rejection::unprocessable("The event meets no activation condition"))
             }

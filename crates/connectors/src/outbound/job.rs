@@ -1,8 +1,9 @@
 //! One job, from its input to its outcome.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
+use bytes::Bytes;
 use lru::LruCache;
 use parking_lot::Mutex;
 use serde::Deserialize;
@@ -37,6 +38,9 @@ pub(super) struct Job {
     custom_headers: BTreeMap<String, String>,
     /// Raw, so that one job's invalid input does not fail the whole activation.
     variables: Box<RawValue>,
+    /// A large response counts against its endpoint's limit until the outcome is reported.
+    #[serde(skip)]
+    pub(super) response: OnceLock<Bytes>,
 }
 
 /// What a connector works with.

@@ -96,8 +96,8 @@ fn request(input: &Input) -> Result<Request, String> {
         Request::new(method, egress::endpoint("the input 'url'", &input.required("url")?)?);
     request.endpoint.append_query(&media::form(&input.context("queryParameters")?));
     request.headers = media::headers(&input.context("headers")?)?;
-    // The response would not be decompressed.
-    request.headers.remove(header::ACCEPT_ENCODING);
+    // A model may name a coding that the client cannot decode.
+    request.headers.insert(header::ACCEPT_ENCODING, http::HeaderValue::from_static("gzip"));
     Ok(request)
 }
 
@@ -124,6 +124,7 @@ async fn result(
     stores_response: bool,
 ) -> Result<Value, Failure> {
     let Response { status, headers, body } = response;
+    call.job.response.get_or_init(|| body.clone());
     let reason = status.canonical_reason().unwrap_or_default();
     let parsed = || {
         if body.is_empty() {

@@ -38,7 +38,7 @@ impl Authentication {
         Ok(match properties.choice("inbound.auth.type", &["NONE", "BASIC", "APIKEY", "JWT"])? {
             "BASIC" => Self::Basic(format!(
                 "{}:{}",
-                properties.required("inbound.auth.username")?,
+                properties.identifier("inbound.auth.username")?,
                 properties.required("inbound.auth.password")?
             )),
             "APIKEY" => Self::ApiKey {

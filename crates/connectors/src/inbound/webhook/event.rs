@@ -10,7 +10,7 @@ use serde_json::{Map, Value, json};
 use crate::api::{Api, ApiError};
 use crate::documents::{self, File};
 use crate::inbound::rejection::Rejection;
-use crate::limits::WEBHOOK_PARTS_MAX;
+use crate::limits::{WEBHOOK_PARTS_MAX, WEBHOOK_VALUES_MAX};
 use crate::media::{self, FORM, MULTIPART};
 use crate::secrets::Mask;
 
@@ -52,6 +52,14 @@ impl Delivery {
 
     /// A body that is not multipart.
     pub(super) fn content(&self) -> Result<Value, Rejection> {
+        if self.body.len() > WEBHOOK_VALUES_MAX
+            && media::count_values(&self.head.headers, &self.body) > WEBHOOK_VALUES_MAX
+        {
+            let detail = format!(
+                "Expected at most {WEBHOOK_VALUES_MAX} values; send files as multipart/form-data"
+            );
+            return Err(Rejection::new(StatusCode::PAYLOAD_TOO_LARGE, detail));
+        }
         match media::parse(&self.head.headers, &self.body) {
             _ if self.body.is_empty() => Ok(json!({})),
             Ok(Value::String(_)) if media::essence(&self.head.headers) == FORM => {
