@@ -54,6 +54,8 @@ it("keeps every digit and member that the user did not edit, and the digits that
   await me.type("Typed", "1234567890123456789");
   await me.type("Customer", "B");
   await me.page.getByRole("button", { name: "Remove list item 1" }).click();
+  await me.page.getByRole("button", { name: "Remove list item 2" }).waitFor({ state: "detached" });
+  await me.type("Article", "c");
   await me.press("Complete and next");
   await me.sees("Choose a task.");
   const { customer = "", rows = "", ...rest } = await variablesOf(key);
@@ -64,7 +66,7 @@ it("keeps every digit and member that the user did not edit, and the digits that
     scan: '"kept"',
   });
   expect(customer).toBe('{"id":9007199254740997,"name":"B"}');
-  expect(rows).toBe('[{"id":9007199254740999,"sku":"b"}]');
+  expect(rows).toBe('[{"id":9007199254740999,"sku":"c"}]');
 });
 
 it("does not complete a task without its required file", async () => {

@@ -9,7 +9,7 @@ import { Loading } from "../parts/small.tsx";
 import { useZone } from "../parts/zone.tsx";
 import { LOCAL } from "../zone.ts";
 import type { Portal } from "./document-fields.tsx";
-import { NO_FILES, submission } from "./submission.ts";
+import { NO_FILES, type Path, submission } from "./submission.ts";
 import "./form.css";
 
 export interface FormSchema {
@@ -69,12 +69,16 @@ export function FormView({ schema, variables, handle, isReadOnly = false }: Prop
         setPortals((all) => [...all, portal]);
         return () => setPortals((all) => all.filter((it) => it !== portal));
       });
+      const removed: Path[] = [];
+      form.on("repeatRenderManager.remove", (row: { dataPath: Path; index: number }) => {
+        removed.push([...row.dataPath, row.index]);
+      });
       await form.importSchema(JSON.parse(schema), JSON.parse(stored));
       if (isReadOnly) form.setProperty("readOnly", true);
       handle.current = {
         submit: async () =>
           form &&
-          submitted(form, stored, options.container, uploads).finally(() =>
+          submitted(form, stored, removed, options.container, uploads).finally(() =>
             setUploading(undefined),
           ),
       };
@@ -116,7 +120,6 @@ export function FormView({ schema, variables, handle, isReadOnly = false }: Prop
   );
 }
 
-type Path = (string | number)[];
 type Tree = { [name: string]: unknown };
 
 interface FieldInstances {
@@ -131,6 +134,7 @@ function markIfEmpty(data: Tree | undefined, [name = "", ...rest]: Path): void {
 async function submitted(
   form: Form,
   stored: string,
+  removed: readonly Path[],
   container: HTMLElement,
   uploads: Uploads,
 ): Promise<string | undefined> {
@@ -149,6 +153,7 @@ async function submitted(
     stored,
     initial: form._getState().initialData,
     submitted: data,
+    removed,
     fields: instances.map((it) => it.valuePath),
     typed: [...inputs].map((it) => it.value.trim().replace(/^(-?)\./, "$10.")),
   });

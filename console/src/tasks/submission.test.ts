@@ -6,7 +6,8 @@ const submit = (
   submitted: Record<string, unknown>,
   fields: (string | number)[][],
   typed: string[] = [],
-): string => submission({ stored, initial: JSON.parse(stored), submitted, fields, typed });
+  removed: (string | number)[][] = [],
+): string => submission({ stored, initial: JSON.parse(stored), submitted, fields, typed, removed });
 
 it("sends only variables that have a field, unedited ones as they are stored", () => {
   const stored = '{"rate":0.1234567890123456789012,"price":1.50,"other":1}';
@@ -30,14 +31,14 @@ it("refuses two typed numbers that it cannot tell apart", () => {
   );
 });
 
-it("writes an empty file picker as a list, and still recognizes its row after a removal", () => {
+it("writes an empty file picker as a list", () => {
   const stored = '{"rows":[{"id":1,"sku":"a"},{"id":2,"sku":"b"}]}';
   const initial = { rows: ["a", "b"].map((sku) => ({ sku, scan: null })) };
   const submitted = { rows: [{ sku: "b", scan: NO_FILES }] };
   const fields = ["sku", "scan"].map((it) => ["rows", 0, it]);
-  expect(submission({ stored, initial, submitted, fields, typed: [] })).toBe(
-    '{"rows":[{"id":2,"sku":"b","scan":[]}]}',
-  );
+  expect(
+    submission({ stored, initial, submitted, fields, typed: [], removed: [["rows", 0]] }),
+  ).toBe('{"rows":[{"id":2,"sku":"b","scan":[]}]}');
 });
 
 it("replaces the object value of a single field as a whole", () => {
@@ -52,4 +53,41 @@ it("keeps members without a field in an edited row, and gives none to an added r
       ["rows", 1, "sku"],
     ]),
   ).toBe('{"rows":[{"id":"[,:","sku":"edited"},{"sku":"added"}]}');
+});
+
+const ROWS = '{"rows":[{"id":1,"sku":"a"},{"id":2,"sku":"a"}]}';
+
+it.each([
+  ["an edit of another row", [0], ["b"], '{"id":2,"sku":"b"}'],
+  ["a row that looks the same", [0], ["a"], '{"id":2,"sku":"a"}'],
+  ["an added row in its place", [1], ["a", "b"], '{"id":1,"sku":"a"},{"sku":"b"}'],
+  ["the removal of an added row", [2, 0], ["b"], '{"id":2,"sku":"b"}'],
+])("keeps each row's members after a removal and %s", (_, indexes, skus, expected) => {
+  const rows = skus.map((sku) => ({ sku }));
+  const fields = skus.map((_, at) => ["rows", at, "sku"]);
+  const removed = indexes.map((at) => ["rows", at]);
+  expect(submit(ROWS, { rows }, fields, [], removed)).toBe(`{"rows":[${expected}]}`);
+});
+
+it("sends a list whose last row was removed", () => {
+  const first = ["rows", 0];
+  expect(submit(ROWS, {}, [], [], [first, first])).toBe('{"rows":[]}');
+});
+
+it("follows a nested list whose own row moves", () => {
+  const all = [{ rows: [{ sku: "b" }] }];
+  const removed = [
+    ["all", 1, "rows", 0],
+    ["all", 0],
+  ];
+  expect(submit(`{"all":[{},${ROWS}]}`, { all }, [["all", 0, "rows", 0, "sku"]], [], removed)).toBe(
+    '{"all":[{"rows":[{"id":2,"sku":"b"}]}]}',
+  );
+});
+
+it("keeps rows whose fields are all hidden", () => {
+  const stored = '{"rows":[{"id":1},{"id":2},{"id":3}]}';
+  expect(submit(stored, { rows: [null, { sku: "b" }] }, [["rows", 1, "sku"]])).toBe(
+    '{"rows":[{"id":1},{"id":2,"sku":"b"},{"id":3}]}',
+  );
 });

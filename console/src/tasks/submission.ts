@@ -4,6 +4,8 @@
  */
 import { children, inexactNumbers, isInexact, object } from "../json.ts";
 
+export type Path = readonly (string | number)[];
+
 export interface Submission {
   /** The stored variables, as one JSON object. */
   stored: string;
@@ -11,9 +13,11 @@ export interface Submission {
   initial: unknown;
   submitted: Record<string, unknown>;
   /** The value path of each field. */
-  fields: readonly (readonly (string | number)[])[];
+  fields: readonly Path[];
   /** The text in each number input. */
   typed: readonly string[];
+  /** The path that each row of a dynamic list had when it was removed, in the order of removal. */
+  removed: readonly Path[];
 }
 
 type Members = Record<string, unknown>;
@@ -27,19 +31,31 @@ export const NO_FILES: readonly never[] = [];
 const isSame = (initial: unknown, value: unknown): boolean =>
   (initial === null && value === NO_FILES) || JSON.stringify(initial) === JSON.stringify(value);
 
-/** Whether each submitted value equals the initial one. */
-function isUnedited(initial: unknown, value: unknown): boolean {
-  if (isObject(initial) && isObject(value))
-    return Object.entries(value).every(([name, it]) => isUnedited(initial[name], it));
-  if (Array.isArray(initial) && Array.isArray(value) && initial.length === value.length)
-    return value.every((it, at) => isUnedited(initial[at], it));
-  return isSame(initial, value);
+/** The JSON text without the row at this path, if it has one. */
+function withoutRow(text: string, [step, ...rest]: Path): string {
+  const isList = typeof step === "number";
+  if (!text.startsWith(isList ? "[" : "{")) return text;
+  const members = children(text);
+  const child = members.get(String(step));
+  if (child === undefined) return text;
+  if (rest.length > 0) members.set(String(step), withoutRow(child, rest));
+  else members.delete(String(step));
+  return isList ? `[${[...members.values()].join(",")}]` : object(members);
 }
 
-export function submission({ stored, initial, submitted, fields, typed }: Submission): string {
+export function submission({
+  stored,
+  initial,
+  submitted,
+  fields,
+  typed,
+  removed,
+}: Submission): string {
   const fieldPaths = new Set(fields.map((path) => JSON.stringify(path)));
   const retyped = new Set(typed.filter(isInexact).map(Number));
   const storedNumbers = inexactNumbers(stored);
+  // A list without rows has no field left, but has to be sent.
+  const shortened = new Set(removed.map(([name]) => name));
 
   /** Serializes an edited value, restoring the digits of its numbers. */
   const write = (value: unknown): string => {
@@ -57,48 +73,31 @@ export function submission({ stored, initial, submitted, fields, typed }: Submis
     return texts[0]?.replace(/^(-?)0+(?=\d)/, "$1") ?? JSON.stringify(value);
   };
 
-  const merge = (
-    path: readonly (string | number)[],
-    text: string | undefined,
-    before: unknown,
-    value: unknown,
-  ): string => {
+  const merge = (path: Path, text: string | undefined, before: unknown, value: unknown): string => {
     if (text === undefined || (typeof value === "number" && retyped.has(value)))
       return write(value);
     const isGroup = !fieldPaths.has(JSON.stringify(path));
     if (isGroup && isObject(value) && isObject(before) && text.startsWith("{")) {
       const old = children(text);
       // Variables without a field are not sent; members of a variable would be lost if they were not.
-      const members = new Map(path.length === 0 ? [] : old);
+      const members = new Map([...old].filter(([name]) => path.length > 0 || shortened.has(name)));
       for (const [name, it] of Object.entries(value)) {
         members.set(name, merge([...path, name], old.get(name), before[name], it));
       }
       return object(members);
     }
     if (isGroup && Array.isArray(value) && Array.isArray(before) && text.startsWith("[")) {
-      const old = children(text);
-      const rows = origins(before, value).map((from, at) =>
-        merge([...path, at], old.get(String(from)), before[from], value[at]),
-      );
+      const rows = [...children(text).values()];
+      for (const [at, row] of value.entries()) {
+        // The viewer omits a row whose fields are all hidden.
+        rows[at] = merge([...path, at], rows[at], before[at], row ?? {});
+      }
       return `[${rows.join(",")}]`;
     }
     return isSame(before, value) ? text : write(value);
   };
 
-  return merge([], stored, initial, submitted);
-}
-
-/** For each row of a dynamic list, the index that it had at first, or -1. Rows never change their order. */
-function origins(before: readonly unknown[], rows: readonly unknown[]): number[] {
-  let next = 0;
-  const matched = rows.map((row) => {
-    const from = before.findIndex((it, at) => at >= next && isUnedited(it, row));
-    if (from !== -1) next = from + 1;
-    return from;
-  });
-  const isInPlace = matched.every((from, at) => from === -1 || from === at);
-  // Without removed rows, an edited row is still at its index.
-  return isInPlace && rows.length >= before.length
-    ? rows.map((_, at) => (at < before.length ? at : -1))
-    : matched;
+  // Rows are added only at the end, so without the removed ones each row is at its submitted index.
+  const remaining = (text: string) => removed.reduce(withoutRow, text);
+  return merge([], remaining(stored), JSON.parse(remaining(JSON.stringify(initial))), submitted);
 }
