@@ -36,7 +36,7 @@ pub(crate) struct Suite {
     searches: Option<&'static [&'static str]>,
     /// Flags of its `skep serve`. A suite that needs any runs on no other server.
     server_flags: &'static [&'static str],
-    /// Whether it gets a second server of its own, with `--auth basic`.
+    /// Whether it gets a second server of its own, with `--auth basic --virtual-time`.
     has_protected_server: bool,
     /// The folder of the repository that has its sources, under its name.
     parent: &'static str,
@@ -355,8 +355,8 @@ fn execute_on_own_server(
         Ok((Server::start(session.binary, &data.join(name), &log, ports, flags)?, ports))
     };
     let outcome = start("server", suite.server_flags).and_then(|(server, ports)| {
-        let protected =
-            suite.has_protected_server.then(|| start("protected", &["--auth", "basic"]));
+        let flags = ["--auth", "basic", "--virtual-time"];
+        let protected = suite.has_protected_server.then(|| start("protected", &flags));
         let protected = protected.transpose()?;
         let password_file = data.join("protected/admin-password");
         let against = Against {

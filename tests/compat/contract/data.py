@@ -9,18 +9,28 @@ import uuid
 from pathlib import Path
 from typing import Any
 
+from traffic import Traffic
+
 # How long anything may take: generous, because the machine may be busy.
 PATIENCE_S = 60
 
 Answer = tuple[int, Any]
 
+# The name, file name and content of a part of a multipart body.
+Part = tuple[str, str, bytes]
+
+
+def equal(expected: Any, actual: Any) -> None:
+    assert expected == actual, f"expected {expected!r}, got {actual!r}"
+
 
 class Server:
     """The REST API."""
 
-    def __init__(self, address: str, credentials: str | None = None) -> None:
+    def __init__(self, address: str, traffic: Traffic, credentials: str | None = None) -> None:
         """`credentials` are `USERNAME:PASSWORD`."""
         self.base = f"http://{address}/v2"
+        self.traffic = traffic
         self.headers: dict[str, str] = {}
         if credentials:
             self.headers["Authorization"] = f"Basic {base64.b64encode(credentials.encode()).decode()}"
@@ -34,7 +44,9 @@ class Server:
                 kind = answer.headers.get_content_type()
         except urllib.error.HTTPError as error:
             status, content, kind = error.code, error.read(), "application/json"
-        return status, json.loads(content) if content and kind == "application/json" else content
+        parsed = json.loads(content) if content and kind == "application/json" else content
+        self.traffic.record(method, path, status, parsed)
+        return status, parsed
 
     def get(self, path: str) -> Answer:
         return self.send("GET", path, None, "application/json")
@@ -53,15 +65,19 @@ class Server:
         assert status == 200, f"{path} answered {status}: {answer}"
         return answer
 
-    def deploy(self, files: dict[str, bytes]) -> None:
+    def upload(self, path: str, parts: list[Part]) -> Answer:
         boundary = uuid.uuid4().hex
         body = b""
-        for name, content in files.items():
-            head = f'--{boundary}\r\nContent-Disposition: form-data; name="resources"; filename="{name}"\r\n\r\n'
+        for name, file_name, content in parts:
+            head = f'--{boundary}\r\nContent-Disposition: form-data; name="{name}"; filename="{file_name}"\r\n\r\n'
             body += head.encode() + content + b"\r\n"
         body += f"--{boundary}--\r\n".encode()
-        status, answer = self.send("POST", "/deployments", body, f"multipart/form-data; boundary={boundary}")
+        return self.send("POST", path, body, f"multipart/form-data; boundary={boundary}")
+
+    def deploy(self, files: dict[str, bytes]) -> Any:
+        status, answer = self.upload("/deployments", [("resources", *file) for file in files.items()])
         assert status == 200, f"the deployment answered {status}: {answer}"
+        return answer
 
     def items(self, path: str, search: Any) -> list[Any]:
         return self.do(path, search)["items"]
@@ -101,6 +117,12 @@ def run(server: Server) -> None:
     for event in ("creating", "canceling"):
         listener = {"id": f"{own}-{event}", "type": own, "eventTypes": [event], "priority": len(event)}
         server.do("/global-task-listeners", listener)
+        path = f"/global-task-listeners/{listener.pop('id')}"
+        equal(server.do(path, listener | {"retries": 5}, "PUT"), server.do_get(path))
+    for number, value in enumerate(({"limit": 1}, "text", 2.5, [True], "x" * 9_000)):
+        scope = "tenants/%3Cdefault%3E" if number % 2 else "global"
+        variable = {"name": f"{own}-{number // 2}", "value": value, "metadata": {"number": number}}
+        server.do(f"/cluster-variables/{scope}", variable)
 
 
 def work_jobs(server: Server, job_type: str) -> None:
@@ -141,11 +163,17 @@ def audited_task(server: Server) -> str:
 
 def cancel(server: Server, keys: list[str]) -> None:
     """Cancels instances together; one of them is not there."""
-    created = server.do("/process-instances/cancellation", {"filter": {"processInstanceKey": {"$in": keys}}})
+    finish(server, "/process-instances/cancellation", {"filter": {"processInstanceKey": {"$in": keys}}})
+
+
+def finish(server: Server, path: str, body: Any) -> Any:
+    """Creates a batch operation, and returns it when it has ended."""
+    created = server.do(path, body)
     end = time.monotonic() + PATIENCE_S
-    while server.do_get(f"/batch-operations/{created['batchOperationKey']}")["endDate"] is None:
+    while (batch := server.do_get(f"/batch-operations/{created['batchOperationKey']}"))["endDate"] is None:
         assert time.monotonic() < end, "the batch operation does not end"
         time.sleep(0.05)
+    return batch
 
 
 def clean(server: Server) -> None:

@@ -1,7 +1,8 @@
 """The published contract of the REST API against the server at SKEP_REST_ADDRESS.
 
 Every search operation is sent each of its sort fields, filter fields and operators; answers are held against their schema, and
-what they find against the same condition over a plain list of all rows.
+what they find against the same condition over a plain list of all rows. Every other operation of release 8.9 has to succeed
+at least once, with a response that matches its schema.
 """
 
 import json
@@ -9,20 +10,24 @@ import os
 import re
 import sys
 from collections.abc import Callable, Iterator
+from functools import partial
 from pathlib import Path
 from typing import Any
 
+import commands
 import contract
 import data
+import documents
 import truth
 from contract import Contract, Schema
 from identity import Identity
-
-# Operations that come with agents and other things that Skep does not have yet.
-LATER = re.compile(r"^/(agent-|cluster-variables)")
+from traffic import Traffic, is_required
 
 # Without authentication these find nothing: the caller has no authorizations, and only identity changes are audited.
 PROTECTED = ("/authentication/me/authorizations/search", "/user-tasks/{userTaskKey}/audit-logs/search")
+
+# These need servers of the suite's own: they depend on flags, succeed only once, or leave many rows behind.
+OWN_SERVERS = re.compile(r"/clock|/setup/|POST /batch-operations/{|}/audit-logs/")
 
 WINDOW = 10_000
 
@@ -46,6 +51,12 @@ class Checks:
             return False
         self.passed += 1
         return True
+
+    def run(self, server: data.Server, *bodies: Callable[[data.Server], Any]) -> None:
+        for body in bodies:
+            name = body.__name__.replace("_", " ")
+            if self.check(name, partial(body, server)):
+                print(f"ok   {name}", flush=True)
 
 
 def identity(row: Any) -> str:
@@ -75,8 +86,6 @@ class Search:
     def find(self, **search: Any) -> Any:
         status, answer = self.server.post(self.path, search)
         assert status == 200, f"{json.dumps(search)} answered {status}: {answer.get('detail', answer)}"
-        violations = self.known.violations(answer, self.schema)
-        assert not violations, f"{json.dumps(search)}: {'; '.join(violations[:5])}"
         return answer
 
     def run(self, checks: Checks) -> None:
@@ -144,6 +153,9 @@ class Search:
             return self.alternatives(filters)
         if schema.get("type") == "array":
             return self.listed(name, schema)
+        if name == "metadata":
+            # Skep cannot filter by the metadata of cluster variables, and must not ignore the filter.
+            return data.equal(400, self.server.post(self.path, {"filter": {name: {"number": {"$eq": 1}}}})[0])
         plain, operators = self.forms(schema)
         value = self.sample(name, plain)
         self.compare(name, value, "$eq", value)
@@ -231,8 +243,8 @@ def search_all(checks: Checks, server: data.Server, known: Contract, ids: dict[s
         if template in PROTECTED:
             continue
         path = fill(template, keys) if template.count("{") < 2 else None
-        if LATER.search(template) and (path is None or server.post(path, {})[0] == 501):
-            print(f"later {template}", flush=True)
+        # Agents came with 8.10, and Skep has none.
+        if template.startswith("/agent-"):
             continue
         if path is None:
             checks.check(template, lambda: unreachable("there is no key for its path"))
@@ -246,13 +258,10 @@ def search_all(checks: Checks, server: data.Server, known: Contract, ids: dict[s
     return keys
 
 
-def search_protected(checks: Checks, known: Contract, models: Path) -> None:
-    """Checks the searches that need authentication, as the administrator of a second server."""
-    if "SKEP_COMPAT_PROTECTED_ADDRESS" not in os.environ:
-        print(f"not checked, because no server has authentication: {', '.join(PROTECTED)}", flush=True)
-        return
+def check_protected(checks: Checks, known: Contract, traffic: Traffic, models: Path) -> None:
+    """Checks what needs authentication or virtual time, as the administrator of a second server."""
     password = Path(os.environ["SKEP_COMPAT_PASSWORD_FILE"]).read_text().strip()
-    server = data.Server(os.environ["SKEP_COMPAT_PROTECTED_ADDRESS"], f"admin:{password}")
+    server = data.Server(os.environ["SKEP_COMPAT_PROTECTED_ADDRESS"], traffic, f"admin:{password}")
     data.deploy(server, models)
     task = data.audited_task(server)
     # This role adds authorizations by property.
@@ -260,6 +269,7 @@ def search_protected(checks: Checks, known: Contract, models: Path) -> None:
     operations = dict(known.operations("post"))
     for template in PROTECTED:
         Search(server, known, template.format(userTaskKey=task), template, operations[template]).run(checks)
+    checks.run(server, commands.batch_control, commands.clock)
 
 
 def unreachable(reason: str) -> None:
@@ -272,15 +282,11 @@ def get_all(checks: Checks, server: data.Server, known: Contract, keys: dict[str
         if template.count("{") != 1 or (path := fill(template, keys)) is None:
             continue
         status, answer = server.get(path)
-        if status == 501:
-            print(f"later GET {template}", flush=True)
+        if status == 501 and not is_required(operation):
             continue
 
-        def is_right(status: int = status, answer: Any = answer, operation: Schema = operation) -> None:
+        def is_right(status: int = status, answer: Any = answer) -> None:
             assert status in (200, 204), f"answered {status}: {answer}"
-            schema = known.answer(operation)
-            violations = known.violations(answer, schema) if schema and status == 200 else []
-            assert not violations, "; ".join(violations[:5])
 
         if checks.check(f"GET {template}", is_right):
             print(f"ok   GET {template}", flush=True)
@@ -293,7 +299,8 @@ def main() -> bool:
     except contract.Missing as missing:
         print(f"SKIPPED: {missing}")
         return False
-    server = data.Server(os.environ["SKEP_REST_ADDRESS"])
+    traffic = Traffic(known)
+    server = data.Server(os.environ["SKEP_REST_ADDRESS"], traffic)
     models = Path(os.environ["SKEP_COMPAT_MODELS"])
     data.deploy(server, models)
     try:
@@ -307,7 +314,15 @@ def main() -> bool:
             checks.check(name, body)
     finally:
         data.clean(server)
-    search_protected(checks, known, models)
+    checks.run(server, data.audited_task, *commands.CHECKS, *documents.CHECKS)
+    has_own_servers = "SKEP_COMPAT_PROTECTED_ADDRESS" in os.environ
+    if has_own_servers:
+        check_protected(checks, known, traffic, models)
+    for name in traffic.expected():
+        if has_own_servers or not OWN_SERVERS.search(name):
+            checks.check(name, partial(traffic.verify, name))
+        else:
+            print(f"not checked on an existing server: {name}", flush=True)
     print(f"{checks.passed} passed, {checks.failed} failed", flush=True)
     return checks.failed == 0
 

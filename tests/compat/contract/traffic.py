@@ -1,0 +1,54 @@
+"""Validates every successful response of the suite, and finds the operations that had none."""
+
+import re
+from collections.abc import Iterator
+from typing import Any
+
+from contract import Contract, Schema
+
+# Skep has every operation up to this release, and some later ones.
+RELEASE = (8, 9)
+OPERATIONS = 183
+
+
+def is_required(operation: Schema) -> bool:
+    return tuple(map(int, operation["x-added-in-version"].split("."))) <= RELEASE
+
+
+class Traffic:
+    """What the servers have answered, by operation."""
+
+    def __init__(self, known: Contract) -> None:
+        self.known = known
+        self.operations = {
+            f"{method.upper()} {template}": operation
+            for method in ("get", "post", "put", "patch", "delete")
+            for template, operation in known.operations(method)
+        }
+        # A literal segment takes precedence over a parameter.
+        names = sorted(self.operations, key=lambda name: name.count("{"))
+        self.patterns = {name: re.compile(re.sub(r"{\w+}", "[^/]+", name)) for name in names}
+        self.violations: dict[str, set[str]] = {}
+
+    def record(self, method: str, path: str, status: int, answer: Any) -> None:
+        if status >= 300:
+            return
+        request = f"{method} {path.partition('?')[0]}"
+        name = next(name for name, pattern in self.patterns.items() if pattern.fullmatch(request))
+        found = self.violations.setdefault(name, set())
+        response = self.operations[name]["responses"].get(str(status))
+        if response is None:
+            found.add(f"the contract has no status {status}")
+        elif schema := response.get("content", {}).get("application/json", {}).get("schema"):
+            found.update(self.known.violations(answer, schema))
+        elif answer and "content" not in response:
+            found.add("the contract has no body")
+
+    def expected(self) -> Iterator[str]:
+        """The required operations, and the later ones that have answered."""
+        assert sum(map(is_required, self.operations.values())) == OPERATIONS, "the contract has changed"
+        return (name for name, one in self.operations.items() if is_required(one) or name in self.violations)
+
+    def verify(self, name: str) -> None:
+        assert name in self.violations, "no request has succeeded"
+        assert not self.violations[name], "; ".join(sorted(self.violations[name])[:5])
