@@ -81,7 +81,7 @@ export function grpc() {
 }
 
 export function rest() {
-  const client = new Camunda8(configuration).getCamundaRestClient()
+  const client = connectRest()
   return {
     name: 'rest',
     isRefusal: isHttpRefusal,
@@ -213,4 +213,8 @@ function decisionsOf(deployment) {
 function isHttpRefusal(error, kind) {
   const code = error.statusCode ?? error.status ?? error.response?.statusCode ?? error.cause?.status
   return code === HTTP_CODES[kind]
+}
+
+export function connectRest() {
+  return new Camunda8(configuration).getCamundaRestClient()
 }

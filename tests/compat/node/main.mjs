@@ -3,6 +3,7 @@
 import { randomUUID } from 'node:crypto'
 import { cluster, grpc, rest } from './adapters.mjs'
 import { PATIENCE_MS, check, counts, equal, isTrue, refusal } from './checks.mjs'
+import { documents } from './documents.mjs'
 import { SEARCHES, createdIsFound } from './searches.mjs'
 
 const models = process.env.SKEP_COMPAT_MODELS
@@ -232,6 +233,7 @@ async function run(client) {
   await checked('an invalid model is INVALID_ARGUMENT', async () => {
     await refused('INVALID_ARGUMENT', client.deploy([`${models}/invalid.bpmn`]))
   })
+  if (client.name in documents) await checked('documents are stored, read and deleted', documents[client.name])
   await client.close()
 }
 

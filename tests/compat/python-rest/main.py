@@ -9,6 +9,7 @@ import sys
 import time
 import uuid
 
+import operations
 from camunda_orchestration_sdk import CamundaClient, ProcessDefinitionId
 from camunda_orchestration_sdk.models import (
     ProcessCreationById,
@@ -84,6 +85,9 @@ def main():
         ("a file is deployed", suite.deploy),
         (f"what was created is found at once, {SEARCHES} times", suite.created_is_found),
         ("what was cancelled is found so", suite.cancelled_is_found),
+        ("documents are stored, linked and deleted", lambda: operations.documents(suite.client(0))),
+        ("cluster variables are stored, found and deleted", lambda: operations.cluster_variables(suite.client(0))),
+        ("decision instances are deleted", lambda: operations.decision_deletion(suite.client(0), MODELS)),
     ):
         begun = time.monotonic()
         try:

@@ -29,6 +29,7 @@ public final class Main {
       var changes = new Changes(client);
       changes.run(rest);
       changes.runRest(rest);
+      new Documents(client).run(rest);
     }
     search(rest);
     Checks.end(grpc, rest);
