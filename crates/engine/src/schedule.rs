@@ -6,7 +6,7 @@ use self::backlog::Backlog;
 use std::ops::ControlFlow;
 
 use skep_protocol::{
-    BatchOperationExecutionIntent, BatchOperationRecord, Command, JobIntent, JobRecord,
+    BatchOperationExecutionIntent, BatchOperationRecord, Command, JobIntent, JobRecord, Key,
     MessageBatchIntent, MessageBatchRecord, NO_KEY, PartitionId, Payload,
     ProcessInstanceBatchIntent, ProcessInstanceBatchRecord, ScaleIntent, ScaleRecord, TimerIntent,
     TimerRecord,
@@ -59,7 +59,7 @@ impl Scheduler {
             let record = ScaleRecord { partition_id, ..ScaleRecord::default() };
             commands.push(Command::new(NO_KEY, Payload::Scale(ScaleIntent::Bootstrap, record)));
         }
-        for (_, key) in first_keys(&state.batch_operations_due, |(due_ms, _)| *due_ms <= now_ms) {
+        for (_, key) in batch_operations(state, now_ms, DUE_COMMANDS_MAX) {
             let intent = BatchOperationExecutionIntent::Execute;
             let payload = Payload::BatchOperationExecution(intent, BatchOperationRecord::default());
             commands.push(Command::new(key, payload));
@@ -70,6 +70,23 @@ impl Scheduler {
         }
         commands
     }
+}
+
+/// The due batch operations, without those that only wait for their distribution.
+fn batch_operations(state: &State, until_ms: i64, limit: usize) -> Vec<(i64, Key)> {
+    let mut due = Vec::new();
+    let Some((first, ())) = state.batch_operations_due.first() else { return due };
+    state.batch_operations_due.scan(&first, None, &mut |&(due_ms, key), ()| {
+        if due_ms > until_ms || due.len() == limit {
+            return ControlFlow::Break(());
+        }
+        let is_executed = state.batch_operations.read(&key, |it| it.executed == it.items);
+        if is_executed != Some(true) || !state.distributions.contains(&key) {
+            due.push((due_ms, key));
+        }
+        ControlFlow::Continue(())
+    });
+    due
 }
 
 /// New partitions that can take more of what is deployed.
@@ -113,6 +130,6 @@ pub(crate) fn next_due_ms(state: &State) -> Option<i64> {
     let deadline = state.job_deadlines.first().map(|((due_ms, _), ())| due_ms);
     let back_off = state.job_back_offs.first().map(|((due_ms, _), ())| due_ms);
     let message = state.message_deadlines.first().map(|((due_ms, _), ())| due_ms);
-    let operation = state.batch_operations_due.first().map(|((due_ms, _), ())| due_ms);
+    let operation = batch_operations(state, i64::MAX, 1).first().map(|(due_ms, _)| *due_ms);
     [operation, bootstrap, batch, timer, deadline, back_off, message].into_iter().flatten().min()
 }

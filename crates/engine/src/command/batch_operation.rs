@@ -20,7 +20,10 @@ use crate::state::{BatchOperation, BatchState};
 
 pub(super) fn create(context: &mut Context<'_>, command: &Command, value: &BatchOperationRecord) {
     if command.key != NO_KEY {
-        return distribute::receive(context, command, |context| begin(context, value));
+        return distribute::receive(context, command, |context| {
+            begin(context, value);
+            complete_if_done(context, value.batch_operation_key);
+        });
     }
     if let Some(reason) = refusal(value) {
         return context.reject(command, RejectionType::InvalidArgument, reason);
@@ -35,10 +38,11 @@ pub(super) fn create(context: &mut Context<'_>, command: &Command, value: &Batch
         BatchOperationCreationIntent::Created,
         BatchOperationRecord { item_keys: Vec::new(), ..value.clone() },
     );
-    context.respond_accepted(key, answer);
     let others = context.others();
     let create = Payload::BatchOperationCreation(BatchOperationCreationIntent::Create, value);
     distribute::start(context, key, &create, &others);
+    complete_if_done(context, key);
+    distribute::respond(context, key, answer, false);
 }
 
 fn refusal(value: &BatchOperationRecord) -> Option<String> {
@@ -77,7 +81,6 @@ fn begin(context: &mut Context<'_>, value: &BatchOperationRecord) {
     let key = value.batch_operation_key;
     let intent = BatchOperationCreationIntent::Created;
     context.event(key, Payload::BatchOperationCreation(intent, value));
-    complete_if_done(context, key);
 }
 
 /// The next items have their turn.
@@ -108,12 +111,15 @@ pub(super) fn execute(context: &mut Context<'_>, command: &Command) {
     complete_if_done(context, key);
 }
 
-/// Every item of this partition has had its turn.
-fn complete_if_done(context: &mut Context<'_>, key: Key) {
+/// Every item of this partition has had its turn. The origin also waits for the distribution: a reader adds up the shares
+/// that exist, and would take the whole operation for completed.
+pub(crate) fn complete_if_done(context: &mut Context<'_>, key: Key) {
     let is_done = |operation: &BatchOperation| {
         operation.is(BatchState::Active) && operation.executed == operation.items
     };
-    if context.state.batch_operations.read(&key, is_done) == Some(true) {
+    if context.state.batch_operations.read(&key, is_done) == Some(true)
+        && !context.state.distributions.contains(&key)
+    {
         write_change(context, key, BatchOperationLifecycleIntent::Completed);
     }
 }

@@ -8,7 +8,7 @@ use skep_protocol::{
     DeploymentRecord, Key, PartitionId, Payload, RejectionType, ValueType,
 };
 
-use crate::command::scale;
+use crate::command::{batch_operation, scale};
 use crate::context::{Context, DistributionWaiter};
 use crate::limits::ACKNOWLEDGED_MAX;
 use crate::outcome::{Effect, Response};
@@ -129,11 +129,15 @@ fn finish(context: &mut Context<'_>, key: Key) {
         return;
     }
     let Some(record) = context.state.distributions.get(&key) else { return };
+    let is_batch_operation = record.value_type == ValueType::BatchOperationCreation as u32;
     let is_deployment = record.value_type == ValueType::Deployment as u32;
     let deployment =
         DeploymentRecord::decode(record.command.clone()).ok().filter(|_| is_deployment);
     let record = CommandDistributionRecord { command: bytes::Bytes::new(), ..record };
     context.event(key, Payload::CommandDistribution(CommandDistributionIntent::Finished, record));
+    if is_batch_operation {
+        batch_operation::complete_if_done(context, key);
+    }
     // A new partition gets old deployments under keys of their own.
     if let Some(mut deployment) = deployment.filter(|deployment| deployment.deployment_key == key) {
         deployment.resources.clear();
