@@ -1,0 +1,92 @@
+"""Result and error expressions, retries and timeouts."""
+
+from support import bpmn
+from support.expect import contains, equal, until
+from support.httpbin_server import reply
+from support.skep import Skep
+
+
+def check_result_mapping(world):
+    url = world.httpbin.route(reply({"n": 2})).url
+    expression = "={double: response.body.n * 2, bare: body.n, hidden: own}"
+    variables = world.skep.run(bpmn.rest(url, resultExpression=expression), own=1).completed()
+    equal([variables[it] for it in ["double", "bare", "hidden"]], [4, 2, None])
+    equal(variables["result"]["body"], {"n": 2})
+    equal(set(world.skep.call(url, resultVariable=None).completed()), {"url", "method"})
+
+
+def check_bpmn_error_after_failure_and_after_success(world):
+    for code, condition, body in [
+        (404, 'error.code = "404"', "error.variables.response.body"),
+        (200, "response.body.why != null", "response.body"),
+    ]:
+        route = world.httpbin.route(reply({"why": "sold"}, code))
+        expression = f'=if {condition} then bpmnError("GONE", "gone", {body}) else null'
+        task = bpmn.rest(route.url, errorExpression=expression, retries=3)
+        instance = world.skep.run(task, bpmn.error_boundary("GONE"))
+        equal((instance.completed()["why"], len(route.requests)), ("sold", 1))
+        assert instance.has_passed("step2")
+
+
+def check_ignore_error(world):
+    instance = world.skep.call(
+        f"{world.httpbin.url}/status/409", errorExpression="=ignoreError({code: error.code})"
+    )
+    equal(instance.completed()["code"], "409")
+
+
+def check_job_error(world):
+    route = world.httpbin.route()
+    expression = '=jobError("not ready", {}, job.retries - 1, duration("PT0.1S"))'
+    equal(world.skep.call(route.url, errorExpression=expression, retries=2).incident(), "not ready")
+    equal(len(route.requests), 2)
+
+
+def check_retries_and_resolution_keep_the_idempotency_key(world):
+    route = world.httpbin.route(*[reply({"why": "busy"}, 503)] * 3, reply({}))
+    instance = world.skep.call(route.url, retries=3, headers='={"Idempotency-Key": uuid()}')
+    error = instance.error()
+    equal((error["code"], error["message"], len(route.requests)), ("503", "Service Unavailable", 3))
+    equal(error["variables"]["response"]["body"], {"why": "busy"})
+    instance.resolve()
+    instance.completed()
+    equal(len({it.headers["Idempotency-Key"] for it in route.requests}), 1)
+
+
+def check_backoff(world):
+    start, minute = 2_000_000_000_000, 60_000
+    with Skep(world.workspace, "--virtual-time", allow=[world.httpbin]) as skep:
+        skep.api("PUT", "clock", {"timestamp": start})
+        route = world.httpbin.route(reply({}, 500), reply({}))
+        instance = skep.call(route.url, retries=2, retryBackoff="PT1H")
+        until("the failure", lambda: "error" in instance.variables())
+        skep.api("PUT", "clock", {"timestamp": start + 59 * minute})
+        # A job that was due would be activated before this one.
+        skep.call(f"{world.httpbin.url}/get").completed()
+        equal(len(route.requests), 1)
+        skep.api("PUT", "clock", {"timestamp": start + 61 * minute})
+        instance.completed()
+
+
+def check_timeout_and_refused_connection(world):
+    route = world.httpbin.route(held=True)
+    equal(world.skep.call(route.url, readTimeoutInSeconds=1).error()["code"], "408")
+    equal(world.skep.call(f"http://{world.refusing}/").error()["code"], "408")
+
+
+def check_mistakes_raise_an_incident_without_a_call(world):
+    route = world.httpbin.route()
+    for name, value in [
+        ("url", "=missing"),
+        ("url", "no scheme"),
+        ("method", "FETCH"),
+        ("headers", "=1"),
+        ("authentication.type", "magic"),
+        ("readTimeoutInSeconds", "soon"),
+        ("resultExpression", "={a:"),
+        ("errorExpression", "=bpmnError("),
+        ("retryBackoff", "later"),
+    ]:
+        settings = {"url": route.url, "retries": 3, "retryBackoff": "PT1H", name: value}
+        contains(world.skep.call(**settings).incident(), name)
+    equal(route.requests, [])

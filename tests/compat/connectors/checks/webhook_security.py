@@ -1,0 +1,127 @@
+"""Signatures and credentials of webhooks."""
+
+import time
+from base64 import b64encode
+
+from support.bpmn import prefixed
+from support.expect import equal
+from support.httpbin_server import Httpbin, reply
+from support.openssl import TokenSigner, hmac
+from support.world import TOKEN
+
+SECRET = "{{secrets.TOKEN}}"
+HMAC = {"shouldValidateHmac": "enabled", "hmacSecret": SECRET, "hmacHeader": "Signature"}
+BODY = '{ "n":  1 }'
+
+
+def signed(text, key=TOKEN):
+    return {"Signature": hmac(key, text).hex()}
+
+
+def bearer(token):
+    return {"Authorization": f"Bearer {token}"}
+
+
+def jwt(url, **settings):
+    return {"auth.type": "JWT"} | prefixed("auth.jwt", jwkUrl=url, **settings)
+
+
+def check_hmac_algorithms_and_encodings(world):
+    for bits in [1, 256, 512]:
+        path, _ = world.skep.listen(HMAC | {"hmacAlgorithm": f"sha_{bits}"})
+        digest = hmac(TOKEN, BODY, f"sha{bits}")
+        for signature in [digest.hex().upper(), f"sha{bits}={digest.hex()}", b64encode(digest)]:
+            world.skep.trigger(path, data=BODY, headers={"Signature": signature})
+
+
+def check_wrong_signature_starts_nothing(world):
+    path, definition = world.skep.listen(HMAC)
+    short = {"Signature": signed(BODY)["Signature"][:32]}
+    for headers in [{}, {"Signature": ""}, short, signed('{"n":1}'), signed(BODY, SECRET)]:
+        world.skep.deliver(path, 401, data=BODY, headers=headers)
+    equal(world.skep.instances(definition), [])
+
+
+def check_hmac_scopes(world):
+    skep = world.skep
+    path, _ = skep.listen(HMAC | {"hmacScopes": ["URL", "PARAMETERS", "BODY"]})
+    url = f"{skep.url}/inbound/{path}"
+    for value, code in [("1", 200), ("9", 401)]:
+        fields = {"b": "x y", "a": value}
+        skep.deliver(path, code, "GET", params=fields, headers=signed(f"{url}?b=x+y&a=1"))
+        skep.deliver(path, code, data=fields, headers=signed(f"{url}a1bx y"))
+
+
+def check_hmac_timestamp(world):
+    path, _ = world.skep.listen(
+        HMAC | {"hmacScopes": ["TIMESTAMP", "BODY"], "hmacTimestampHeader": "Time"}
+    )
+    for offset, code in [(0, 200), (-3600, 401), (3600, 401)]:
+        stamp = str(int(time.time()) + offset)
+        world.skep.deliver(
+            path, code, data=BODY, headers=signed(f"{stamp}:{BODY}") | {"Time": stamp}
+        )
+
+
+def check_basic(world):
+    path, definition = world.skep.listen(
+        prefixed("auth", type="BASIC", username="ann", password=SECRET)
+    )
+    for auth in [None, ("ann", "wrong"), ("bob", TOKEN)]:
+        assert world.skep.deliver(path, 401, auth=auth).headers["WWW-Authenticate"]
+    equal(world.skep.instances(definition), [])
+    world.skep.trigger(path, auth=("ann", TOKEN))
+
+
+def check_api_key(world):
+    locator = '=split(request.headers.authorization, " ")[2]'
+    path, _ = world.skep.listen(
+        prefixed("auth", type="APIKEY", apiKey=SECRET, apiKeyLocator=locator)
+    )
+    for headers in [{}, bearer("wrong")]:
+        world.skep.deliver(path, 401, headers=headers)
+    event = world.skep.trigger(path, headers=bearer(TOKEN)).completed()["event"]
+    equal(event["request"]["headers"]["authorization"], "Bearer ***")
+
+
+def check_jwt(world):
+    skep = world.skep
+    signer, stranger = (TokenSigner(world.workspace.folder()) for _ in range(2))
+    keys = world.httpbin.route(reply(signer.key_set()))
+    path, definition = skep.listen(
+        jwt(
+            keys.url,
+            issuer="us",
+            audience="shop",
+            permissionsExpression="=roles",
+            requiredPermissions=["a", "b"],
+        )
+    )
+    claims = {"iss": "us", "aud": "shop", "exp": int(time.time()) + 3600, "roles": ["a", "b"]}
+    for change, code in [
+        ({}, 200),
+        ({"exp": 1}, 401),
+        ({"iss": "them"}, 401),
+        ({"aud": "bank"}, 401),
+        ({"roles": ["a"]}, 403),
+    ]:
+        skep.deliver(path, code, headers=bearer(signer.sign(claims | change)))
+    for headers in [{}, bearer(stranger.sign(claims))]:
+        skep.deliver(path, 401, headers=headers)
+    equal(len(skep.instances(definition)), 1)
+
+    denied = Httpbin()
+    skep.deliver(skep.listen(jwt(denied.url))[0], 503, headers=bearer(signer.sign(claims)))
+    equal(denied.connections, 0)
+
+
+def check_misconfigured_webhook_accepts_nothing(world):
+    for inbound in [
+        HMAC | {"hmacSecret": "{{secrets.ABSENT}}"},
+        {"auth.type": "MAGIC"},
+        {"auth.type": "BASIC"},
+    ]:
+        path, definition = world.skep.listen(inbound)
+        assert "ABSENT" not in world.skep.deliver(path, 500).text
+        equal(world.skep.instances(definition), [])
+    world.skep.process.logged("SECRET_ABSENT")

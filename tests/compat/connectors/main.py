@@ -1,0 +1,93 @@
+"""Skep's built-in connectors against real servers on loopback. See ../README.md."""
+
+import argparse
+import os
+import signal
+import sys
+import time
+import traceback
+from concurrent.futures import ThreadPoolExecutor, as_completed
+
+import bench
+from checks import (
+    authentication,
+    egress,
+    example,
+    keycloak,
+    lifecycle,
+    messages,
+    outcomes,
+    rest,
+    running,
+    secrecy,
+    webhook,
+    webhook_security,
+)
+from support.process import Workspace
+from support.world import World
+
+# Those that wait for a lease come first, so that the others run meanwhile.
+MODULES = [
+    example,
+    lifecycle,
+    running,
+    secrecy,
+    egress,
+    rest,
+    authentication,
+    outcomes,
+    messages,
+    webhook,
+    webhook_security,
+]
+CONCURRENT_CHECKS = 5
+
+
+def attempt(name, check, world):
+    start = time.monotonic()
+    try:
+        check(world)
+    except Exception:  # noqa: BLE001
+        return False, f"FAIL {name}\n{traceback.format_exc()}"
+    return True, f"ok   {name} ({time.monotonic() - start:.1f} s)"
+
+
+def run(workspace, modules, only):
+    checks = {
+        f"{module.__name__.removeprefix('checks.')}: {name.removeprefix('check_')}": function
+        for module in modules
+        for name, function in vars(module).items()
+        if name.startswith("check_")
+    }
+    world, pool, results = World(workspace), ThreadPoolExecutor(CONCURRENT_CHECKS), []
+    workspace.callback(pool.shutdown, wait=False, cancel_futures=True)
+    started = [pool.submit(attempt, name, it, world) for name, it in checks.items() if only in name]
+    for future in as_completed(started):
+        has_passed, report = future.result()
+        results.append(has_passed)
+        print(report, flush=True)
+    if not all(results):
+        print(f"The end of the shared server's log:\n{world.skep.process.log()[-3000:]}")
+    print(f"{results.count(True)} passed, {results.count(False)} failed")
+    return 0 if results and all(results) else 1
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--only", default="", help="run the checks whose name has this text")
+    modes = parser.add_subparsers(dest="mode")
+    modes.add_parser("keycloak", help=keycloak.__doc__)
+    bench.add_options(modes.add_parser("bench", help=bench.__doc__))
+    options = parser.parse_args()
+    if "SKEP_BINARY" not in os.environ:
+        parser.error("set SKEP_BINARY to the path of skep")
+    os.environ["no_proxy"] = "127.0.0.1,localhost," + os.environ.get("no_proxy", "")
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
+    with Workspace() as workspace:
+        if options.mode == "bench":
+            return bench.run(workspace, options)
+        return run(workspace, [keycloak] if options.mode else MODULES, options.only)
+
+
+if __name__ == "__main__":
+    sys.exit(main())
