@@ -16,13 +16,16 @@ from support.skep import Skep
 def add_options(parser):
     parser.add_argument("--calls", type=int, default=1_000)
     parser.add_argument("--seconds", type=float, default=1, help="duration of each call")
+    parser.add_argument("--bytes", type=int, default=100, help="size of each response")
     parser.add_argument("--others", type=int, default=10_000, help="instances that only wait")
 
 
 class SlowEndpoint:
     """Needs no thread for a call, unlike httpbin."""
 
-    def __init__(self, seconds):
+    def __init__(self, seconds, size):
+        body = b'{"text":"' + b"x" * (size - 11) + b'"}'
+        self.response = b"HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n%s" % (len(body), body)
         self.seconds, self.active, self.peak, self.finished = seconds, 0, 0, 0
         loop = asyncio.new_event_loop()
         server = loop.run_until_complete(
@@ -39,7 +42,7 @@ class SlowEndpoint:
                 await asyncio.sleep(self.seconds)
                 self.active -= 1
                 self.finished += 1
-                writer.write(b'HTTP/1.1 200 OK\r\nContent-Length: 11\r\n\r\n{"ok":true}')
+                writer.write(self.response)
         except (asyncio.IncompleteReadError, ConnectionError):
             writer.close()
 
@@ -51,10 +54,16 @@ def megabytes(proc, field):
 def run(workspace, options):
     _, files_max = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
-    endpoint = SlowEndpoint(options.seconds)
+    endpoint = SlowEndpoint(options.seconds, options.bytes)
     skep = Skep(workspace, allow=[endpoint], secrets={"TOKEN": "benchmark-token"}, durable=True)
     inputs = bpmn.authentication("bearer", token="{{secrets.TOKEN}}")
-    call = bpmn.rest(f"http://{endpoint.address}/", **inputs, readTimeoutInSeconds=0)
+    call = bpmn.rest(
+        f"http://{endpoint.address}/",
+        **inputs,
+        readTimeoutInSeconds=0,
+        resultVariable=None,
+        resultExpression="={status: response.status}",
+    )
     # One signal starts all calls, so the speed of this client does not matter.
     calling, waiting = skep.deploy(bpmn.signal("go"), call), skep.deploy(bpmn.USER_TASK)
     with ThreadPoolExecutor(16) as pool:
@@ -71,7 +80,7 @@ def run(workspace, options):
     until(
         "the end of all calls", lambda: endpoint.finished >= options.calls and not is_running(), 600
     )
-    print(f"calls             {options.calls} of {options.seconds:g} s")
+    print(f"calls             {options.calls} of {options.seconds:g} s and {options.bytes} bytes")
     print(f"other instances   {options.others}")
     print(f"peak concurrency  {endpoint.peak}")
     print(f"wall time         {time.monotonic() - start:.2f} s")

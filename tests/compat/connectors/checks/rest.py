@@ -64,8 +64,8 @@ def check_response_bodies(world):
 
 
 def check_compressed_response(world):
-    body = world.skep.call(f"{world.httpbin.url}/gzip").result()["body"]
-    contains(body, "gzipped")
+    for coding, flag in [("gzip", "gzipped"), ("deflate", "deflated")]:
+        equal(world.skep.call(f"{world.httpbin.url}/{coding}").result()["body"][flag], True)
 
 
 def check_oversized_responses_raise_an_incident(world):

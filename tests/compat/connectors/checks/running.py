@@ -22,6 +22,10 @@ def unserved(instance):
     ]
 
 
+def await_metric(base, series):
+    until(series, lambda: series in requests.get(f"{base}/metrics", timeout=DEADLINE).text)
+
+
 def standalone(world, *flags, **env):
     """The process, and the URL in front of /inbound/."""
     line = command(
@@ -44,12 +48,14 @@ def check_off_by_default_with_warnings_until_a_runtime_starts(world):
         skep.deliver("order", 404)
         equal(route.requests, [])
 
-        runtime, _ = standalone(world, "--address", skep.grpc)
+        metrics = f"127.0.0.1:{world.workspace.port()}"
+        runtime, _ = standalone(world, "--address", skep.grpc, "--metrics-listen", metrics)
         route.received()
         equal(unserved(instance), [])
         until("the end of the warnings", lambda: "--connectors" not in skep.cli("deploy", file))
         route.release()
         instance.completed()
+        await_metric(f"http://{metrics}", "skep_connector_jobs_total{")
         equal(runtime.stop(), 0)
 
 
@@ -107,10 +113,5 @@ def check_metrics(world):
     skep = world.skep
     skep.call(f"{world.httpbin.url}/get").completed()
     skep.deliver(bpmn.unique(), 404)
-    series = ["skep_connector_jobs_total{", 'skep_connector_webhooks_total{status="404"}']
-
-    def are_exported():
-        text = requests.get(f"{skep.management}/metrics", timeout=DEADLINE).text
-        return all(it in text for it in series)
-
-    until(series, are_exported)
+    await_metric(skep.management, "skep_connector_jobs_total{")
+    await_metric(skep.management, 'skep_connector_webhooks_total{status="404"}')

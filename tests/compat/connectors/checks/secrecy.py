@@ -2,8 +2,9 @@
 
 from base64 import b64encode
 
+import requests
 from support import bpmn
-from support.expect import contains, equal
+from support.expect import DEADLINE, contains, equal, until
 from support.httpbin_server import reply
 from support.skep import Skep
 from support.world import TOKEN
@@ -51,6 +52,32 @@ def check_secret_file_is_added_and_rotated(world):
     (world.secrets / "LATE").write_text("second-value\n")
     world.skep.call(route.url, headers=headers).completed()
     equal([it.headers["Key"] for it in route.requests], ["first-value", "second-value"])
+
+
+def check_secret_in_a_webhook_path_is_rotated(world):
+    folder = world.workspace.folder()
+    (folder / "PATH").write_text("first-path")
+    # On the shared server, the deployments of other checks would refresh the paths.
+    with Skep(world.workspace, f"--connectors-secrets-dir={folder}", allow=[]) as skep:
+        skep.deploy(bpmn.webhook("{{secrets.PATH}}"))
+        skep.trigger("first-path")
+        (folder / "PATH").write_text("second-path")
+        url = f"{skep.url}/inbound/second-path"
+        until("the new path", lambda: requests.post(url, timeout=DEADLINE).ok)
+        skep.deliver("first-path", 404)
+
+
+def check_grants_follow_the_expression(world):
+    for body, expected in [
+        ('={a: "key " + helper, b: note}', {"a": f"key {TOKEN}", "b": SECRET}),
+        (f'={{a: "{SECRET}", b: a}}', {"a": TOKEN, "b": TOKEN}),
+        (f'={{a: if note = null then "none" else "{SECRET}"}}', {"a": TOKEN}),
+        (f'={{a: "" /* helper {SECRET} */ + note}}', {"a": SECRET}),
+    ]:
+        route = world.httpbin.route()
+        task = bpmn.rest(route.url, "POST", helper=SECRET, body=body)
+        world.skep.run(task, note=SECRET).completed()
+        equal((body, route.requests[0].json), (body, expected))
 
 
 def check_tenants(world):

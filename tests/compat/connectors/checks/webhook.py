@@ -126,6 +126,7 @@ def check_limits(world):
     (path, definition), megabyte = world.skep.listen(), b"x" * 2**20
     world.skep.deliver(path, 413, data=megabyte * 11)
     world.skep.deliver(path, 413, data=iter([megabyte] * 11))
+    world.skep.deliver(path, 413, json=[0] * 250_001)
     # Small enough for a request, too large for variables.
     world.skep.deliver(path, 413, data=megabyte * 5)
     world.skep.deliver(path, 413, files={str(it): b"x" for it in range(101)})

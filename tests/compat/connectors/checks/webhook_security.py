@@ -3,7 +3,7 @@
 import time
 from base64 import b64encode
 
-from support.bpmn import prefixed
+from support.bpmn import prefixed, unique, webhook
 from support.expect import equal
 from support.httpbin_server import Httpbin, reply
 from support.openssl import TokenSigner, hmac
@@ -120,8 +120,34 @@ def check_misconfigured_webhook_accepts_nothing(world):
         HMAC | {"hmacSecret": "{{secrets.ABSENT}}"},
         {"auth.type": "MAGIC"},
         {"auth.type": "BASIC"},
+        {"hmacSecret": SECRET, "hmacHeader": "Signature"},
+        prefixed("auth", username="ann", password=SECRET),
     ]:
         path, definition = world.skep.listen(inbound)
         assert "ABSENT" not in world.skep.deliver(path, 500).text
         equal(world.skep.instances(definition), [])
     world.skep.process.logged("SECRET_ABSENT")
+
+
+def check_username_from_a_secret_is_not_masked(world):
+    (world.secrets / "USER").write_text("webshop")
+    path, _ = world.skep.listen(
+        prefixed("auth", type="BASIC", username="{{secrets.USER}}", password=SECRET)
+    )
+    instance = world.skep.trigger(path, auth=("webshop", TOKEN), json=["webshop", TOKEN])
+    equal(instance.completed()["event"]["request"]["body"], ["webshop", "***"])
+
+
+def check_old_version_without_a_signature_reaches_only_its_own_instances(world):
+    skep, path, instances = world.skep, unique(), []
+    for key, inbound in [("old", None), ("new", HMAC)]:
+        definition = skep.deploy(webhook(path, "receiveTask", path, inbound), process_id=path)
+        instances.append(skep.create(definition, key=key))
+        instances[-1].first("message-subscriptions")
+    old, new = instances
+    skep.deliver(path, 401, json={"key": "new"})
+    body = '{"key": "new", "signed": true}'
+    skep.deliver(path, data=body, headers=signed(body))
+    equal(new.completed()["event"]["request"]["body"], {"key": "new", "signed": True})
+    skep.deliver(path, json={"key": "old"})
+    old.completed()
