@@ -59,9 +59,9 @@ pub(super) fn change(
     let key = context.next_key();
     let payload = Payload::GlobalListener(done, value.clone());
     context.event(key, payload.clone());
-    context.respond_accepted(key, payload);
     let others = context.others();
     distribute::start(context, key, &Payload::GlobalListener(intent, value.clone()), &others);
+    distribute::respond(context, key, payload, false);
 }
 
 fn refusal(value: &GlobalListenerRecord) -> Option<String> {
