@@ -26,6 +26,8 @@ pub struct Usage {
     pub connector_type: String,
     /// `None` for an outbound connector.
     pub inbound: Option<Inbound>,
+    /// Its task headers.
+    pub headers: BTreeMap<String, String>,
 }
 
 /// The settings of an inbound connector.
@@ -44,6 +46,9 @@ impl Usage {
     #[must_use]
     pub fn advice(&self) -> String {
         let name = &self.connector_type;
+        if let Some(meant) = BUILT_IN.iter().find(|it| it.strip_suffix(":1") == Some(name)) {
+            return format!("Skep has no connector '{name}': the built-in one is '{meant}'.");
+        }
         match (BUILT_IN.contains(&name.as_str()), &self.inbound) {
             (true, _) => format!(
                 "The connector '{name}' is built in, but off by default: run `skep serve --connectors` or `skep connectors`."
@@ -113,11 +118,17 @@ pub fn usages(xml: &str) -> Vec<Usage> {
         for element in process.descendants() {
             let found =
                 inbound(element, &messages).or_else(|| Some((outbound_type(element)?, None)));
-            usages.extend(found.map(|(connector_type, inbound)| Usage {
-                process_id: process.attribute("id").unwrap_or_default().to_owned(),
-                place: report.place_of(element),
-                connector_type,
-                inbound,
+            usages.extend(found.map(|(connector_type, inbound)| {
+                Usage {
+                    process_id: process.attribute("id").unwrap_or_default().to_owned(),
+                    place: report.place_of(element),
+                    connector_type,
+                    inbound,
+                    headers: extensions(element, "taskHeaders")
+                        .flat_map(zeebe_children)
+                        .filter_map(|it| pair(it, "key", "value"))
+                        .collect(),
+                }
             }));
         }
     }

@@ -35,8 +35,17 @@ mod secrets;
 
 pub use api::Transport;
 pub use egress::Allowlist;
-pub use inbound::check;
 pub use listen::{listen, metrics_routes};
 pub use remote::Remote;
 pub use runtime::{Connectors, Settings};
 pub use secrets::Secrets;
+
+/// Validates the settings of a built-in connector, as far as that needs neither variables nor secrets.
+///
+/// # Errors
+/// A sentence with the cause.
+pub fn check(usage: &skep_bpmn::connectors::Usage) -> Result<(), String> {
+    inbound::check(usage).map_err(|cause| format!("The webhook cannot listen: {cause}."))?;
+    outbound::check(usage)
+        .map_err(|cause| format!("The connector will raise an incident: {cause}."))
+}

@@ -19,15 +19,13 @@ pub(crate) async fn of_definition(client: &Client, key: &Value) -> Vec<Value> {
         .unwrap_or_default()
 }
 
-/// Warns of invalid listeners, and of each type that is not `served`, at its first element in a file.
+/// Warns of invalid settings, and of each type that is not `served`, at its first element in a file.
 pub(crate) fn warn(files: &mut [ModelFile], served: &BTreeSet<String>) {
     for file in files.iter_mut().filter(|it| it.trial.refusals.is_empty()) {
         let mut known = served.clone();
         for usage in &file.connectors {
             let advice = known.insert(usage.connector_type.clone()).then(|| usage.advice());
-            let invalid = skep_connectors::check(usage)
-                .err()
-                .map(|it| format!("The webhook cannot listen: {it}."));
+            let invalid = skep_connectors::check(usage).err();
             file.trial.warnings.extend(
                 advice
                     .into_iter()

@@ -13,10 +13,7 @@ use skep_bpmn::connectors::{Usage, WEBHOOK};
 pub(crate) use self::server::start;
 
 /// Validates a built-in inbound connector, without its secrets.
-///
-/// # Errors
-/// Why it cannot listen.
-pub fn check(usage: &Usage) -> Result<(), String> {
+pub(crate) fn check(usage: &Usage) -> Result<(), String> {
     let Some(inbound) = usage.inbound.as_ref().filter(|_| usage.connector_type == WEBHOOK) else {
         return Ok(());
     };

@@ -41,6 +41,14 @@ pub(crate) fn all() -> Vec<Box<dyn Connector>> {
     vec![Box::new(rest::Rest::default()), Box::new(send_message::SendMessage)]
 }
 
+/// Validates the task headers of a built-in outbound connector.
+pub(crate) fn check(usage: &skep_bpmn::connectors::Usage) -> Result<(), String> {
+    if all().iter().any(|it| it.job_type() == usage.connector_type) {
+        outcome::Expressions::read(&usage.headers)?;
+    }
+    Ok(())
+}
+
 #[cfg(test)]
 mod tests {
     use skep_bpmn::connectors::{BUILT_IN, WEBHOOK};

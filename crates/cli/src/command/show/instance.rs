@@ -104,7 +104,13 @@ impl Instance {
                 text(incident, "errorType"),
                 text(incident, "errorMessage"),
             ))?;
-            let hint = format!("Fix the cause, then run `skep resolve incident {key}`.");
+            let retries = match incident["jobKey"].as_str() {
+                Some(job) if text(incident, "errorType").ends_with("NO_RETRIES") => {
+                    format!("`skep update retries {job} 1` and ")
+                }
+                _ => String::new(),
+            };
+            let hint = format!("Fix the cause, then run {retries}`skep resolve incident {key}`.");
             Format::Table.done(&hint, &Value::Null)?;
         }
         Ok(())
