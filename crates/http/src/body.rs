@@ -36,21 +36,24 @@ impl<'a> Body<'a> {
         Self { options, endpoint, buffer: Buffer::default() }
     }
 
+    /// Waits for a permit if a body of this size needs one.
+    pub(crate) async fn reserve(&mut self, bytes: u64) {
+        if let Some(large) = &self.options.large_bodies
+            && self.buffer.permit.is_none()
+            && bytes > LARGE_BODY_BYTES as u64
+        {
+            self.buffer.permit = large.clone().acquire_owned().await.ok();
+        }
+    }
+
     pub(crate) async fn append(&mut self, chunk: &[u8]) -> Result<(), Error> {
-        let Options { body_bytes_max, large_bodies, .. } = self.options;
-        let Buffer { bytes, permit } = &mut self.buffer;
-        if bytes.len() + chunk.len() > *body_bytes_max {
-            let message =
-                format!("{}: the response body exceeds {body_bytes_max} bytes", self.endpoint);
+        let (bytes, limit) = (self.buffer.bytes.len() + chunk.len(), self.options.body_bytes_max);
+        if bytes > limit {
+            let message = format!("{}: the response body exceeds {limit} bytes", self.endpoint);
             return Err(Error::new(ErrorKind::BodyTooLarge, message));
         }
-        bytes.extend_from_slice(chunk);
-        if let Some(large) = large_bodies
-            && permit.is_none()
-            && bytes.len() > LARGE_BODY_BYTES
-        {
-            *permit = large.clone().acquire_owned().await.ok();
-        }
+        self.reserve(bytes as u64).await;
+        self.buffer.bytes.extend_from_slice(chunk);
         Ok(())
     }
 

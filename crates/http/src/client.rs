@@ -260,6 +260,8 @@ impl Client {
             error
         })?;
         let mut body = Body::new(&self.options, endpoint);
+        // Before the first read, which would grow the connection's buffer.
+        body.reserve(head.content_length().unwrap_or(0)).await;
         while let Some(chunk) = within(*read_timeout, endpoint, head.chunk()).await?.transpose() {
             body.append(&chunk.map_err(|error| self.describe(&error, endpoint))?).await?;
         }

@@ -120,6 +120,10 @@ impl Command {
             Err(error) if error.is_duplicate && !self.body["messageId"].is_null() => {
                 return Ok(None);
             }
+            // The deployment has not reached that partition yet, and a sender does not retry a 404.
+            Err(error) if error.status == 404 && !self.body["processDefinitionKey"].is_null() => {
+                return Err(Rejection::unavailable());
+            }
             other => other?,
         };
         let awaits = self.body["awaitCompletion"] == true;

@@ -113,6 +113,11 @@ impl Known {
             return Ok(());
         }
         let active = list(&shared.api, "ACTIVE").await?;
+        if active.is_empty() {
+            tracing::info!(
+                "the connectors see no deployed process; if there is one, check their permissions and tenants"
+            );
+        }
         let latest: HashMap<_, _> =
             active.iter().map(|it| ((&it.tenant_id, &it.process_definition_id), it)).collect();
         let latest: HashSet<&Definition> = latest.into_values().collect();

@@ -140,6 +140,7 @@ async fn result(
             ..Failure::retryable(status.as_str(), reason)
         });
     }
+    let hits = call.mask.hits();
     let mut result = json!({
         "status": status.as_u16(), "reason": reason, "headers": call.mask.value(headers_json(&headers)),
         "body": null, "document": null,
@@ -156,6 +157,14 @@ async fn result(
         result["document"] = file.store(&call.shared.api.retrying(Retry::Always), origin).await?;
     } else {
         result["body"] = call.mask.value(parsed());
+    }
+    if call.mask.hits() > hits {
+        let (process, job) = (&call.job.process_definition_id, &call.job.job_key);
+        tracing::warn!(
+            process,
+            job,
+            "a response contains the value of a secret, which its result has as ***"
+        );
     }
     Ok(result)
 }

@@ -124,6 +124,23 @@ impl Grants {
         Ok(true)
     }
 
+    /// A migration keeps the inputs of the old version. Their placeholders must not be sent as credentials.
+    fn check_current(&self, path: &[String], text: &str) -> Result<(), String> {
+        let Some(granted) = self.0.get(path).filter(|it| it.keys().any(|name| name != CALL)) else {
+            return Ok(());
+        };
+        if placeholders(text).any(|it| it.has_braces)
+            && placeholders(text).all(|it| !granted.contains_key(it.name))
+        {
+            return Err(format!(
+                "the input '{}' names another secret than the model; after a migration, activate the task again \
+                 with a modification",
+                path.join(".")
+            ));
+        }
+        Ok(())
+    }
+
     /// Substitutes the granted secrets, and rejects function calls that came with process data.
     pub(crate) fn apply(
         mut self,
@@ -141,7 +158,8 @@ impl Grants {
     ) -> Result<(), String> {
         match value {
             Value::String(text) => {
-                *text = substitution.apply(text, str::to_owned, |name| self.take(path, name))?
+                self.check_current(path, text)?;
+                *text = substitution.apply(text, str::to_owned, |name| self.take(path, name))?;
             }
             Value::Array(items) => {
                 for (index, item) in items.iter_mut().enumerate() {

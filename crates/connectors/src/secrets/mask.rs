@@ -1,6 +1,7 @@
 //! Removes secrets from what goes back to the cluster or into a log. Endpoints echo their requests, above all in errors.
 
 use std::collections::BTreeSet;
+use std::sync::atomic::{AtomicUsize, Ordering};
 
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
@@ -15,6 +16,8 @@ const MASK: &str = "***";
 pub(crate) struct Mask {
     /// Also in base64, and in lower case, as a host name or header name has them.
     values: BTreeSet<String>,
+    /// How many occurrences it has replaced.
+    hits: AtomicUsize,
 }
 
 /// The bytes at the start of `text` that spell a character: percent-encoded, escaped for JSON or HTML, or plain.
@@ -50,12 +53,6 @@ fn spelling(wanted: char, text: &[u8]) -> Option<usize> {
 
 /// The length of a secret at the start of `text`. Servers differ in which characters they escape.
 fn length_at(secret: &str, text: &[u8]) -> Option<usize> {
-    if !text
-        .first()
-        .is_some_and(|first| Some(first) == secret.as_bytes().first() || b"% \\&".contains(first))
-    {
-        return None;
-    }
     let escaped =
         secret.chars().try_fold(0, |at, wanted| Some(at + spelling(wanted, &text[at..])?));
     escaped.or_else(|| text.starts_with(secret.as_bytes()).then_some(secret.len()))
@@ -83,13 +80,27 @@ impl Mask {
         self.values.is_empty()
     }
 
+    fn hit(&self) -> &'static str {
+        self.hits.fetch_add(1, Ordering::Relaxed);
+        MASK
+    }
+
+    pub(crate) fn hits(&self) -> usize {
+        self.hits.load(Ordering::Relaxed)
+    }
+
     pub(crate) fn text(&self, text: &str) -> String {
         let bytes = text.as_bytes();
         let is_word = |at: Option<usize>| {
             at.and_then(|at| bytes.get(at)).is_some_and(u8::is_ascii_alphanumeric)
         };
         let (mut masked, mut end) = (String::new(), 0);
-        for (at, _) in text.char_indices().take_while(|_| !self.is_empty()) {
+        let mut can_start = [false; 256];
+        for first in self.values.iter().filter_map(|it| it.as_bytes().first()) {
+            let escapes: &[u8] = if first.is_ascii_alphanumeric() { &[] } else { b"% \\&" };
+            escapes.iter().chain([first]).for_each(|it| can_start[usize::from(*it)] = true);
+        }
+        for at in (0..bytes.len()).filter(|at| can_start[usize::from(bytes[*at])]) {
             let found = self.values.iter().filter_map(|secret| {
                 let length = length_at(secret, &bytes[at..])?;
                 let is_in_word = is_word(at.checked_sub(1)) || is_word(Some(at + length));
@@ -97,7 +108,7 @@ impl Mask {
             });
             if let Some(length) = found.max() {
                 if at >= end {
-                    masked.extend([&text[end..at], MASK]);
+                    masked.extend([&text[end..at], self.hit()]);
                 }
                 end = end.max(at + length);
             }
@@ -111,7 +122,7 @@ impl Mask {
         match value {
             _ if self.is_empty() => value,
             Value::String(text) => self.text(&text).into(),
-            Value::Number(number) if is_secret(number.to_string()) => MASK.into(),
+            Value::Number(number) if is_secret(number.to_string()) => self.hit().into(),
             Value::Array(items) => items.into_iter().map(|it| self.value(it)).collect(),
             Value::Object(entries) => {
                 entries.into_iter().map(|(name, it)| (self.text(&name), self.value(it))).collect()

@@ -130,10 +130,10 @@ impl Substitution<'_> {
                     result += &escape(&value);
                     end = range.end;
                 }
-                // As in `https://secrets.example.com`.
+                // As in `https://secrets.example.com`, or `rotate secrets.yaml`.
                 None if !has_braces
-                    && (text[..range.start].ends_with(['/', '.', '-', '@'])
-                        || text[range.end..].starts_with('.')) => {}
+                    && range.len() < text.len()
+                    && name.contains(char::is_lowercase) => {}
                 None => return Err(self.missing(name)),
             }
         }

@@ -80,6 +80,9 @@ fn placeholders_have_two_forms_and_are_replaced_once() {
         Ok(json!("alpha, alpha, {{secrets.A}}"))
     );
     assert_eq!(one("https://secrets.example.com"), Ok(json!("https://secrets.example.com")));
+    assert_eq!(one("rotate secrets.yaml"), Ok(json!("rotate secrets.yaml")));
+    let migrated = substituted(&[("x", A)], json!({"x": "{{secrets.OLD}}"}));
+    assert!(migrated.unwrap_err().contains("after a migration"));
     for missing in ["secrets.C", "{{secrets.HOME}}", "{{secrets.red__A}}", "{{secrets.E}}"] {
         assert!(one(missing).unwrap_err().contains("is not available; set SECRET_"), "{missing}");
     }

@@ -25,7 +25,11 @@ pub(super) fn apply(
         let pair = format!("{}:{}", url.username(), url.password().unwrap_or_default());
         mask.base64(&percent_decode_str(&pair).decode_utf8_lossy());
     }
+    let has_credentials = ["token", "password", "value", "clientSecret"]
+        .iter()
+        .any(|it| matches!(optional(it), Ok(Some(_))));
     match optional("type")?.as_deref() {
+        None if has_credentials => return Err(invalid("authentication.type", TYPES)),
         None | Some("noAuth") => {}
         Some("basic") => {
             let pair =
