@@ -12,8 +12,9 @@ KEY, TOKEN = "webhook-key", "api-token"
 
 
 def server(world, api):
-    secrets = {"WEBHOOK_KEY": KEY, "API_TOKEN": TOKEN, "API_URL": api.url}
+    secrets = {"WEBHOOK_KEY": KEY, "API_TOKEN": TOKEN}
     skep = Skep(world.workspace, allow=[api], secrets=secrets, durable=True)
+    skep.api("POST", "cluster-variables/global", {"name": "apiUrl", "value": api.url})
     skep.cli("deploy", REPOSITORY / "examples/connectors")
     return skep
 
