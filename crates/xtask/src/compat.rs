@@ -96,19 +96,6 @@ const SUITES: [Suite; 10] = [
         is_worker: false,
     },
     process_test::SUITE,
-    connector_runtime::SUITE,
-    Suite {
-        name: "connectors",
-        tools: &[("python3", "-V"), ("openssl", "version")],
-        prepare: python_install,
-        run: python_run,
-        searches: None,
-        // It starts further servers from `SKEP_BINARY`, so it cannot run against an existing one.
-        server_flags: &["--in-memory"],
-        has_protected_server: false,
-        parent: CLIENTS,
-        is_worker: false,
-    },
     Suite {
         name: "node",
         tools: &[("node", "-v"), ("npm", "-v")],
@@ -161,6 +148,19 @@ const SUITES: [Suite; 10] = [
         searches: None,
         server_flags: &[],
         has_protected_server: true,
+        parent: CLIENTS,
+        is_worker: false,
+    },
+    connector_runtime::SUITE,
+    Suite {
+        name: "connectors",
+        tools: &[("python3", "-V"), ("openssl", "version")],
+        prepare: python_install,
+        run: python_run,
+        searches: None,
+        // It starts further servers from `SKEP_BINARY`, so it cannot run against an existing one.
+        server_flags: &["--in-memory"],
+        has_protected_server: false,
         parent: CLIENTS,
         is_worker: false,
     },
@@ -235,8 +235,9 @@ fn run_suites(options: &Options, against: Option<&Against>) -> Outcome {
     let verdicts: Vec<(&str, Verdict)> = if against.is_some() {
         suites.iter().map(run_one).collect()
     } else {
-        // Building the example workers would starve the client suites, which have timeouts.
-        let groups = suites.chunk_by(|one, next| one.is_worker == next.is_worker);
+        // The connector suites, and building the example workers, would starve the client suites, which have timeouts.
+        let group = |suite: &Suite| (suite.is_worker, suite.name.starts_with("connector"));
+        let groups = suites.chunk_by(|one, next| group(one) == group(next));
         let run_group = |group: &[Suite]| -> Vec<_> {
             std::thread::scope(|scope| {
                 let threads: Vec<_> =

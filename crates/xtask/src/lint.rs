@@ -20,7 +20,14 @@ const LANGUAGES: [Language; 4] = [
 ];
 
 /// Test programs that are newer than this check. They need no type annotations.
-const PYTHON_TESTS: [&str; 2] = ["tests/compat/contract/identity.py", "tests/compat/connectors"];
+const PYTHON_TESTS: [&str; 6] = [
+    "tests/compat/connectors",
+    "tests/compat/contract/commands.py",
+    "tests/compat/contract/documents.py",
+    "tests/compat/contract/identity.py",
+    "tests/compat/contract/traffic.py",
+    "tests/compat/python-rest/operations.py",
+];
 
 /// Checks every language, also after one has failed.
 pub(crate) fn run() -> Outcome {

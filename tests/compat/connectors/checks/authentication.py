@@ -102,3 +102,11 @@ def check_client_certificate_is_not_shared_with_other_calls(world):
     )
     equal(world.skep.call(url, **inputs).result()["body"]["headers"]["Client-Name"], "CN=client")
     equal(world.skep.call(url).error()["code"], "400")
+
+
+def check_credentials_without_a_type_are_not_dropped(world):
+    route = world.httpbin.route()
+    instance = world.skep.call(route.url, **{"authentication.token": "a"})
+    assert "authentication.type" in instance.incident()
+    assert "skep update retries" in world.skep.cli("show", instance.key)
+    equal(route.requests, [])

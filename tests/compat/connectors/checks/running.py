@@ -66,6 +66,13 @@ def check_unknown_connector_is_named(world):
         contains(skep.cli(*arguments), "no connector 'io.camunda:slack:1'")
 
 
+def check_lint_finds_invalid_headers_and_types(world):
+    tasks = [bpmn.rest("=url", retryBackoff="5s"), bpmn.task("io.camunda:http-json", url="=url")]
+    output = world.skep.cli("lint", model_file(world, *tasks))
+    for part in ["will raise an incident: retryBackoff", f"the built-in one is '{bpmn.REST}'"]:
+        contains(output, part)
+
+
 def check_standalone_with_least_permissions_outlives_the_server(world):
     route, password = world.httpbin.route(held=True), bpmn.unique()
     permissions = {

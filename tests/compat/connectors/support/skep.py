@@ -82,7 +82,8 @@ class Skep:
     def deploy(self, *elements, tenant=None, **options):
         """The key of the process definition."""
         files = {"resources": ("model.bpmn", bpmn.process(*elements, **options))}
-        deployed = self.api("POST", "deployments", files=files, data={"tenantId": tenant})
+        data, headers = {"tenantId": tenant}, {"skep-wait-for": "all-partitions"}
+        deployed = self.api("POST", "deployments", files=files, data=data, headers=headers)
         return deployed["deployments"][0]["processDefinition"]["processDefinitionKey"]
 
     def create(self, definition, tenant="<default>", **variables):

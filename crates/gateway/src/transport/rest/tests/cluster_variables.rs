@@ -29,6 +29,9 @@ async fn succeed(engine: &Engine, method: &str, path: &str, body: Value) -> Valu
 #[tokio::test]
 async fn every_partition_sees_a_change_at_once_and_the_tenant_wins() {
     let engine = Engine::with_partitions(PARTITIONS, READER, &[]).await;
+    // Otherwise a slow partition would be waited for only briefly.
+    engine.broker.pin_clock(engine.gateway.node().now_ms()).await.unwrap();
+    engine.broker.quiesce().await;
     for (method, path, body, seen) in [
         ("POST", GLOBAL, json!({"name": "fee", "value": 1}), json!([1, null, 1])),
         ("POST", OF_TENANT, json!({"name": "fee", "value": "two"}), json!([1, "two", "two"])),

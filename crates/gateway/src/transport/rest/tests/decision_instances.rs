@@ -117,6 +117,7 @@ async fn a_message_is_found_with_the_instance_that_it_started() {
 #[tokio::test]
 async fn an_evaluation_is_deleted_whole_by_key_or_by_filter() {
     let engine = Engine::with_partitions(2, BEGUN, &[("fees.dmn", GRAPH)]).await;
+    engine.broker.quiesce().await;
     let mut keys = Vec::new();
     for _ in 0..4 {
         let body =
