@@ -2,7 +2,7 @@
 
 import json
 import uuid
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Any
 from urllib.parse import urlencode
@@ -119,7 +119,7 @@ def events(server: Server) -> None:
 
 
 def statistics(server: Server) -> None:
-    now = datetime.now(timezone.utc)
+    now = datetime.now(UTC)
     begin, end = ((now + timedelta(hours=hours)).isoformat() for hours in (-1, 1))
     period = {"from": begin, "to": end}
     definition, job_type = deploy(server), uuid.uuid4().hex

@@ -60,7 +60,7 @@ def check_cancellation_drops_the_result(world):
         allow=[world.httpbin],
         secrets={"TOKEN": TOKEN},
     ) as skep:
-        instance, route = calling(world, skep=skep)
+        instance, route = calling(world, reply({}), skep=skep)
         skep.cli("cancel", "instance", instance.key)
         route.release()
         # It gets the only slot after the first call has ended.
