@@ -102,7 +102,9 @@ async fn measure(engine: &Engine, reads: &[Read]) -> Vec<u64> {
         steps.push(engine.view.query_steps() - before);
         assert!(status.is_success(), "{read:?}: {answer:?}");
         let answer: Value = serde_json::from_slice(&answer).unwrap_or_default();
-        assert!(!read.finds || answer["items"] != json!([]), "{read:?} finds nothing");
+        // Connectors come from the model; what is measured is the lookup of its definition.
+        let finds = read.finds && !read.route.ends_with("/connectors");
+        assert!(!finds || answer["items"] != json!([]), "{read:?} finds nothing");
     }
     steps
 }

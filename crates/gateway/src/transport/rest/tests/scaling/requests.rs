@@ -74,7 +74,12 @@ struct Requests {
 pub(super) async fn all(engine: &Engine, subject: &Subject) -> Vec<Read> {
     let listener = json!({"id": "audit", "type": "audit", "eventTypes": ["updating"]});
     succeed(engine, "/v2/global-task-listeners", listener).await;
-    succeed(engine, "/v2/cluster-variables/global", json!({"name": "fee", "value": 1})).await;
+    succeed(
+        engine,
+        "/v2/cluster-variables/tenants/%3Cdefault%3E",
+        json!({"name": "fee", "value": 1}),
+    )
+    .await;
     let mut rows = Vec::new();
     for entity in entity::ALL.iter().filter(|it| {
         !["user-task-variables", "batch-operation-parts", "audit-logs"].contains(&it.name)
