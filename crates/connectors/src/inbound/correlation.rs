@@ -1,4 +1,4 @@
-//! What every inbound connector does with an event: start an instance, or publish a message.
+//! Correlation of inbound events: creates a process instance, or publishes or correlates a message.
 
 use std::time::Duration;
 
