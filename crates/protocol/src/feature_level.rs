@@ -20,8 +20,10 @@ impl FeatureLevel {
     /// Access control, tenants, the audit log, purges, cluster variables, the migration of message subscriptions,
     /// and compact log entries.
     pub const V2: Self = Self(2);
+    /// Cluster incarnations, forced reconfiguration, and incremental and continuous backups.
+    pub const V3: Self = Self(3);
     /// The highest level that this release supports.
-    pub const LATEST: Self = Self::V2;
+    pub const LATEST: Self = Self::V3;
 
     /// The level with this number, which may be that of a newer release; `None` for 0.
     #[must_use]
@@ -76,11 +78,19 @@ impl Feature {
     pub const CLUSTER_VARIABLES: Self = Self::v2("a cluster variable");
     /// A replica at level 1 would keep the instance.
     pub const DECISION_DELETION: Self = Self::v2("deleting decision instances");
+    /// An earlier release would not fence the brokers that were removed.
+    pub const FORCED_RECONFIGURATION: Self = Self::v3("a forced reconfiguration");
 
     /// A feature of level 2.
     #[must_use]
     pub const fn v2(name: &'static str) -> Self {
         Self { name, level: FeatureLevel::V2 }
+    }
+
+    /// A feature of level 3.
+    #[must_use]
+    pub const fn v3(name: &'static str) -> Self {
+        Self { name, level: FeatureLevel::V3 }
     }
 
     /// Why a cluster at this level cannot use it, and the remedy; `None` if it can.
