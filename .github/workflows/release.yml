@@ -14,9 +14,12 @@ jobs:
   packages:
     uses: ./.github/workflows/packages.yml
 
+  nightly:
+    uses: ./.github/workflows/nightly.yml
+
   # The only job that can write. It runs no code of the repository or its dependencies.
   publish:
-    needs: [ci, packages]
+    needs: [ci, packages, nightly]
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     permissions:

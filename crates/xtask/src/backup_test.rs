@@ -1,6 +1,7 @@
 //! `cargo xtask backup-test`: the test of `tests/backup`, against SeaweedFS.
 
 use crate::compat;
+use crate::profile::Profile;
 use crate::shell::{self, Outcome};
 use crate::workspace;
 
@@ -19,7 +20,7 @@ pub(crate) struct Options {
 pub(crate) fn run(options: &Options) -> Outcome {
     let root = workspace::root();
     let target = workspace::metadata(false)?.target_directory;
-    let binary = compat::build(&root, &target, !options.debug)?;
+    let binary = compat::build(&root, &target, Profile::of_test(options.debug))?;
     shell::run(
         shell::cargo(&root)
             .args(["test", "--locked", "--package", "skep-xtask", "--test", "backup", "--"])

@@ -18,6 +18,7 @@ pub(crate) mod training;
 mod view;
 
 use crate::compat;
+use crate::profile::Profile;
 use crate::shell::{self, Outcome};
 use crate::{revision, workspace};
 use figures::Figure;
@@ -187,7 +188,7 @@ pub(crate) fn run(options: Options) -> Outcome {
     let target = workspace::metadata(false)?.target_directory;
     let binary = match &options.binary {
         Some(binary) => binary.clone(),
-        None => compat::build(&root, &target, true)?,
+        None => compat::build(&root, &target, Profile::Release)?,
     };
     let folder = target.join("bench");
     std::fs::create_dir_all(&folder)
@@ -213,7 +214,7 @@ pub(crate) fn run(options: Options) -> Outcome {
     }
     let mut builds = vec![("Skep", binary.clone())];
     if let Some(commit) = &commit {
-        builds.push((commit, revision::build(&root, &target, commit, true)?));
+        builds.push((commit, revision::build(&root, &target, commit, Profile::Release)?));
     }
     builds.extend(options.baseline.clone().map(|baseline| ("baseline", baseline)));
     let table = if options.counts {

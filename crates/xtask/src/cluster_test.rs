@@ -1,6 +1,7 @@
 //! `cargo xtask cluster-test` and `cluster-bench`: the cluster of `tests/cluster`, with every scenario and an optimised server.
 
 use crate::compat;
+use crate::profile::Profile;
 use crate::shell::{self, Outcome};
 use crate::workspace;
 use std::path::PathBuf;
@@ -66,7 +67,7 @@ pub(crate) struct BenchOptions {
 
 /// Runs the test.
 pub(crate) fn test(options: &TestOptions) -> Outcome {
-    run(&options.common, !options.debug, |command| {
+    run(&options.common, Profile::of_test(options.debug), |command| {
         command
             .args(["--nocapture", "nothing_is_lost"])
             .env("SKEP_CLUSTER_TEST_SEED", options.seed.to_string())
@@ -79,7 +80,7 @@ pub(crate) fn test(options: &TestOptions) -> Outcome {
 
 /// Runs the measurements.
 pub(crate) fn bench(options: &BenchOptions) -> Outcome {
-    run(&options.common, true, |command| {
+    run(&options.common, Profile::Release, |command| {
         command
             .args(["--nocapture", "--ignored", "cluster_bench"])
             .env("SKEP_CLUSTER_TEST_ROUNDS", options.rounds.to_string());
@@ -89,13 +90,13 @@ pub(crate) fn bench(options: &BenchOptions) -> Outcome {
     })
 }
 
-fn run(common: &Common, release: bool, settle: impl Fn(&mut Command)) -> Outcome {
+fn run(common: &Common, profile: Profile, settle: impl Fn(&mut Command)) -> Outcome {
     let root = workspace::root();
     let target = workspace::metadata(false)?.target_directory;
     let binary = match &common.binary {
         Some(binary) => std::path::absolute(binary)
             .map_err(|error| format!("cannot find {}: {error}", binary.display()))?,
-        None => compat::build(&root, &target, release)?,
+        None => compat::build(&root, &target, profile)?,
     };
     let folder = target.join("cluster-test").join(std::process::id().to_string());
     std::fs::create_dir_all(&folder)
@@ -103,11 +104,8 @@ fn run(common: &Common, release: bool, settle: impl Fn(&mut Command)) -> Outcome
     let report = folder.join("report.json");
     let mut command = shell::cargo(&root);
     command.args(["test", "--locked", "--package", "skep-xtask", "--test", "cluster"]);
-    if release {
-        // The load is part of what is measured.
-        command.arg("--release");
-    }
-    command.arg("--");
+    // The load is part of what is measured.
+    command.args(profile.arguments()).arg("--");
     settle(&mut command);
     command
         .env("SKEP_CLUSTER_TEST_BINARY", binary)

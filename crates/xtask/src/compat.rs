@@ -11,6 +11,7 @@ mod process_test;
 pub(crate) mod toolchains;
 pub(crate) mod workers;
 
+use crate::profile::Profile;
 use crate::server::{Ports, Server};
 use crate::shell::{self, Outcome};
 use crate::workspace;
@@ -276,21 +277,24 @@ fn chosen(names: &[String], only_searches: bool) -> Result<Vec<Suite>, String> {
 fn server_binary(options: &Options, root: &Path, target: &Path) -> Result<PathBuf, String> {
     match &options.binary {
         Some(binary) => Ok(binary.clone()),
-        None => build(root, target, options.release),
+        None => {
+            build(root, target, if options.release { Profile::Release } else { Profile::Debug })
+        }
     }
 }
 
-/// Builds the server: with optimisation if asked for; the clients do not need it.
-pub(crate) fn build(root: &Path, target: &Path, release: bool) -> Result<PathBuf, String> {
+/// Builds the server.
+pub(crate) fn build(root: &Path, target: &Path, profile: Profile) -> Result<PathBuf, String> {
     let mut command = shell::cargo(root);
-    if release {
-        command.args(["build", "--locked", "--release", "--package", "skep-cli"]);
-    } else {
+    command.args(["build", "--locked"]).args(profile.arguments());
+    if profile == Profile::Debug {
         // With the features of the whole workspace, `cargo xtask test` reuses every artifact.
-        command.args(["build", "--locked", "--workspace", "--bin", "skep"]);
+        command.args(["--workspace", "--bin", "skep"]);
+    } else {
+        command.args(["--package", "skep-cli"]);
     }
     shell::run(&mut command)?;
-    Ok(target.join(if release { "release" } else { "debug" }).join("skep"))
+    Ok(target.join(profile.folder()).join("skep"))
 }
 
 fn run_suite(suite: &Suite, session: &Session<'_>) -> Verdict {

@@ -7,6 +7,7 @@ use std::process::Command;
 
 use serde::Deserialize;
 
+use crate::profile::Profile;
 use crate::server::{Ports, Server};
 use crate::shell::{self, Outcome};
 use crate::{compat, workspace};
@@ -98,7 +99,7 @@ pub(crate) fn test() -> Result<Counts, String> {
         return Ok(counts);
     };
     let target = workspace::metadata(false)?.target_directory;
-    let binary = compat::build(&workspace::root(), &target, false)?;
+    let binary = compat::build(&workspace::root(), &target, Profile::Debug)?;
     let made = target.join("console");
     std::fs::create_dir_all(&made)
         .map_err(|error| format!("cannot create {}: {error}", made.display()))?;

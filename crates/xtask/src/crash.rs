@@ -1,6 +1,7 @@
 //! `cargo xtask crash-test`: the crash test of `tests/crash`, with many rounds and an optimised server.
 
 use crate::compat;
+use crate::profile::Profile;
 use crate::shell::{self, Outcome};
 use crate::workspace;
 
@@ -8,7 +9,7 @@ use crate::workspace;
 pub(crate) fn run(rounds: u32, seed: u64, debug: bool) -> Outcome {
     let root = workspace::root();
     let target = workspace::metadata(false)?.target_directory;
-    let binary = compat::build(&root, &target, !debug)?;
+    let binary = compat::build(&root, &target, Profile::of_test(debug))?;
     shell::run(
         shell::cargo(&root)
             .args(["test", "--locked", "--package", "skep-xtask", "--test", "crash", "--"])

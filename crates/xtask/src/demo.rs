@@ -1,5 +1,6 @@
 //! `cargo xtask demo`: builds Skep without optimisation and runs `skep demo`.
 
+use crate::profile::Profile;
 use crate::shell::{self, Outcome};
 use crate::{compat, workspace};
 use std::process::Command;
@@ -11,7 +12,7 @@ pub(crate) fn run(arguments: &[String]) -> Outcome {
     if !target.join("debug").join("skep").exists() {
         eprintln!("Building Skep without optimisation. The first build takes a few minutes.");
     }
-    let binary = compat::build(&root, &target, false)?;
+    let binary = compat::build(&root, &target, Profile::Debug)?;
     // Keeps the terminal's input: the demo may be asked to leave its server running.
     shell::run(Command::new(binary).arg("demo").args(arguments).current_dir(root))
 }

@@ -2,7 +2,7 @@
 //!
 //! Bans, licences and sources are checked here, from what cargo says, so that the check needs no tool and no network
 //! and is the same everywhere. Advisories need cargo-deny and its database: they are checked where cargo-deny is
-//! installed, and their absence is said aloud.
+//! installed. With `--advisories`, as in `cargo xtask nightly`, it is a failure if they cannot be.
 
 use crate::licence;
 use crate::shell::{self, Outcome};
@@ -37,7 +37,7 @@ struct Licences {
 }
 
 /// Checks all packages of the graph and prints what is refused.
-pub(crate) fn run() -> Outcome {
+pub(crate) fn run(needs_advisories: bool) -> Outcome {
     let root = workspace::root();
     let text = std::fs::read_to_string(root.join("deny.toml"))
         .map_err(|error| format!("cannot read deny.toml: {error}"))?;
@@ -52,7 +52,14 @@ pub(crate) fn run() -> Outcome {
         return Err(format!("{} packages are refused by deny.toml", refusals.len()));
     }
     println!("{} packages: bans, licences and sources are fine", packages.len());
-    check_advisories(&root)
+    match fetch_advisories(&root) {
+        Ok(()) => shell::run(shell::cargo(&root).args(["deny", "--locked", "check", "advisories"])),
+        Err(reason) if needs_advisories => Err(format!("cannot check the advisories: {reason}")),
+        Err(reason) => {
+            println!("ADVISORIES NOT CHECKED: {reason}");
+            Ok(())
+        }
+    }
 }
 
 fn refusals(package: &Package, rules: &Rules) -> Vec<String> {
@@ -83,19 +90,12 @@ fn refusals(package: &Package, rules: &Rules) -> Vec<String> {
     refusals
 }
 
-fn check_advisories(root: &std::path::Path) -> Outcome {
+fn fetch_advisories(root: &std::path::Path) -> Outcome {
     if !shell::is_installed("cargo-deny", "--version") {
-        println!(
-            "ADVISORIES NOT CHECKED: cargo-deny is not installed (`cargo install --locked cargo-deny`)"
-        );
-        return Ok(());
+        return Err("cargo-deny is not installed (`cargo install --locked cargo-deny`)".to_owned());
     }
-    let mut fetch = shell::cargo(root);
-    if shell::run(fetch.args(["deny", "--locked", "fetch", "db"])).is_err() {
-        println!("ADVISORIES NOT CHECKED: their database cannot be reached from here");
-        return Ok(());
-    }
-    shell::run(shell::cargo(root).args(["deny", "--locked", "check", "advisories"]))
+    shell::run(shell::cargo(root).args(["deny", "--locked", "fetch", "db"]))
+        .map_err(|error| format!("their database cannot be fetched: {error}"))
 }
 
 #[cfg(test)]

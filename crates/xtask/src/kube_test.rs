@@ -1,6 +1,7 @@
 //! `cargo xtask kube-test`: the Helm chart on the Kubernetes control plane of `tests/kube`.
 
 use crate::compat;
+use crate::profile::Profile;
 use crate::shell::{self, Outcome};
 use crate::workspace;
 use std::path::{Path, PathBuf};
@@ -40,7 +41,9 @@ pub(crate) fn run(options: &Options) -> Outcome {
             return Err(format!("{} is no file", binary.display()));
         }
         Some(binary) => absolute(binary)?,
-        None => compat::build(&root, &workspace::metadata(false)?.target_directory, true)?,
+        None => {
+            compat::build(&root, &workspace::metadata(false)?.target_directory, Profile::Quick)?
+        }
     };
     let test = if options.keep { "keep_a_cluster" } else { "the_chart_runs_a_cluster" };
     let mut command = shell::cargo(&root);

@@ -18,6 +18,7 @@ mod crash;
 mod demo;
 mod deny;
 mod dist;
+mod fuzz;
 mod http;
 mod install;
 mod keycloak;
@@ -25,10 +26,12 @@ mod kube_test;
 mod licence;
 mod lint;
 mod monitoring;
+mod nightly;
 mod notices;
 mod package;
 mod package_test;
 mod portable;
+mod profile;
 mod revision;
 mod server;
 mod shell;
@@ -77,7 +80,11 @@ enum Task {
     /// Lint and test the code for systems other than Linux, and the build without the lab feature
     Portable,
     /// Check the crates that we depend on against deny.toml: bans, licences, sources, advisories
-    Deny,
+    Deny {
+        /// Fail if the advisories cannot be checked; that needs cargo-deny and its database
+        #[arg(long)]
+        advisories: bool,
+    },
     /// Lint and type-check the example job workers in Java, Python, TypeScript and Go
     Lint,
     /// Run the official clients (Java, Node, Python, Go) against a real server
@@ -140,6 +147,10 @@ enum Task {
     },
     /// Run the single-server benchmarks of docs/benchmarks.md, or compare with another engine or commit
     Bench(bench::Options),
+    /// Run the libFuzzer targets; needs a nightly compiler and cargo-fuzz
+    Fuzz(fuzz::Options),
+    /// Run the long checks that a release has to pass: simulation, system tests, fuzzing and advisories
+    Nightly(nightly::Options),
     /// Everything a change has to pass, read-only: formatting, linters, docs, clients and tests
     Verify {
         /// Leave out a step; may be given several times
@@ -155,7 +166,7 @@ fn main() -> ExitCode {
         Task::Test { arguments } => suite::run(&arguments),
         Task::Tidy { fix } => tidy::run(fix),
         Task::Portable => portable::run(),
-        Task::Deny => deny::run(),
+        Task::Deny { advisories } => deny::run(advisories),
         Task::Lint => lint::run(),
         Task::Compat(options) => compat::run(&options),
         Task::LoginTest(options) => compat::login::run(&options),
@@ -173,6 +184,8 @@ fn main() -> ExitCode {
         Task::ChaosBroken => broken::run(),
         Task::Sim { arguments } => sim::run(&arguments),
         Task::Bench(options) => bench::run(options),
+        Task::Fuzz(options) => fuzz::run(&options),
+        Task::Nightly(options) => nightly::run(&options),
         Task::Verify { skip } => verify::run(&skip),
     };
     match outcome {

@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use crate::profile::Profile;
 use crate::shell;
 
 /// The abbreviated hash of a commit, branch or tag. Builds are cached by it, because a branch moves.
@@ -21,11 +22,11 @@ pub(crate) fn build(
     root: &Path,
     target: &Path,
     commit: &str,
-    release: bool,
+    profile: Profile,
 ) -> Result<PathBuf, String> {
     let cache = target.join("revisions");
-    let profile = if release { "release" } else { "debug" };
-    let binary = cache.join(format!("skep-{commit}-{profile}"));
+    let folder = profile.folder();
+    let binary = cache.join(format!("skep-{commit}-{folder}"));
     if binary.exists() {
         return Ok(binary);
     }
@@ -40,8 +41,12 @@ pub(crate) fn build(
     shell::run_quietly(Command::new("tar").arg("xf").arg(&archive).current_dir(&source))?;
     let mut build = shell::cargo(&source);
     build.args(["build", "--locked", "--package", "skep-cli", "--target-dir", "target"]);
-    shell::run(build.args(release.then_some("--release")).env("SKEP_CONSOLE", "off"))?;
-    std::fs::rename(source.join("target").join(profile).join("skep"), &binary).map_err(failed)?;
+    // Earlier commits do not define the quick profile.
+    for setting in ["inherits='release'", "lto=false", "codegen-units=16"] {
+        build.arg("--config").arg(format!("profile.quick.{setting}"));
+    }
+    shell::run(build.args(profile.arguments()).env("SKEP_CONSOLE", "off"))?;
+    std::fs::rename(source.join("target").join(folder).join("skep"), &binary).map_err(failed)?;
     std::fs::remove_dir_all(&source).map_err(failed)?;
     Ok(binary)
 }

@@ -7,7 +7,7 @@ use crate::workspace;
 pub(crate) fn run(arguments: &[String]) -> Outcome {
     let root = workspace::root();
     let mut command = shell::cargo(&root);
-    command.args(["run", "--release", "--locked", "--quiet", "--package", "skep-sim"]);
+    command.args(["run", "--profile", "quick", "--locked", "--quiet", "--package", "skep-sim"]);
     if arguments.iter().any(|argument| argument == "--mutations") {
         command.args(["--features", "mutation"]);
     }

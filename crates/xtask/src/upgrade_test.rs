@@ -1,18 +1,22 @@
 //! `cargo xtask upgrade-test`: a rolling upgrade from the previous release, in `tests/cluster/upgrade`.
 
 use crate::compat;
+use crate::profile::Profile;
 use crate::shell::{self, Outcome};
 use crate::{revision, workspace};
 use std::path::PathBuf;
 
 /// The commit of the previous release.
-const PREVIOUS_RELEASE: &str = "11899db";
+const PREVIOUS_RELEASE: &str = "393a4a5c";
 
 /// Arguments of `upgrade-test`.
 #[derive(clap::Args)]
 pub(crate) struct Options {
-    /// The binary to upgrade from [default: built from the previous release's commit, and cached]
-    #[arg(long, value_name = "FILE")]
+    /// The release to upgrade from, such as 11899db; it is built from the git history, and cached
+    #[arg(long, value_name = "COMMIT", default_value = PREVIOUS_RELEASE)]
+    from: String,
+    /// The binary to upgrade from instead
+    #[arg(long, value_name = "FILE", conflicts_with = "from")]
     from_binary: Option<PathBuf>,
     /// The binary to upgrade to [default: built from this source]
     #[arg(long, value_name = "FILE")]
@@ -38,13 +42,16 @@ pub(crate) fn run(options: &Options) -> Outcome {
     let find = |binary: &PathBuf| {
         binary.canonicalize().map_err(|error| format!("cannot find {}: {error}", binary.display()))
     };
+    let profile = Profile::of_test(options.debug);
     let from_binary = match &options.from_binary {
         Some(binary) => find(binary)?,
-        None => revision::build(&root, &target, PREVIOUS_RELEASE, !options.debug)?,
+        None => {
+            revision::build(&root, &target, &revision::resolve(&root, &options.from)?, profile)?
+        }
     };
     let binary = match &options.binary {
         Some(binary) => find(binary)?,
-        None => compat::build(&root, &target, !options.debug)?,
+        None => compat::build(&root, &target, profile)?,
     };
     let mut command = shell::cargo(&root);
     command

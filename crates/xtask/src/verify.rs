@@ -86,7 +86,7 @@ fn run_step(step: Step) -> Outcome {
         Step::Portable => portable::lint(),
         Step::Lint => lint::run(),
         Step::Tidy => tidy::run(false),
-        Step::Deny => deny::run(),
+        Step::Deny => deny::run(false),
         Step::Doc => shell::run(
             cargo
                 .args(["doc", "--workspace", "--no-deps", "--locked"])

@@ -14,6 +14,7 @@ use serde_json::json;
 
 use super::{Session, Verdict, conclude};
 use crate::keycloak::{self, Keycloak};
+use crate::profile::Profile;
 use crate::server::{Ports, Server};
 use crate::shell::{self, Outcome, run_quietly};
 use crate::workspace;
@@ -54,7 +55,8 @@ pub(crate) fn run(options: &Options) -> Outcome {
 
     let root = workspace::root();
     let target = workspace::metadata(false)?.target_directory;
-    let binary = options.binary.clone().map_or_else(|| super::build(&root, &target, false), Ok)?;
+    let binary =
+        options.binary.clone().map_or_else(|| super::build(&root, &target, Profile::Debug), Ok)?;
     let session = Session {
         root: &root,
         target: &target,

@@ -18,23 +18,26 @@ use std::path::PathBuf;
 enum Release {
     Previous,
     Present,
-    /// The present one with `--max-feature-level 1`.
+    /// The present one with `--max-feature-level` at the level of the previous one.
     Held,
 }
 
-/// Each step: its name, the node, its release, and the feature level afterwards.
-const STEPS: [(&str, &str, Release, u8); 11] = [
-    ("restart without an upgrade", "broker-2", Release::Previous, 1),
-    ("upgrade", "broker-0", Release::Present, 1),
-    ("upgrade", "broker-1", Release::Present, 1),
-    ("upgrade", "gateway-0", Release::Present, 1),
-    ("roll back", "broker-0", Release::Previous, 1),
-    ("upgrade", "broker-0", Release::Present, 1),
-    ("upgrade and hold", "broker-2", Release::Held, 1),
-    ("upgrade", "gateway-1", Release::Present, 1),
-    ("roll back", "broker-1", Release::Previous, 1),
-    ("upgrade", "broker-1", Release::Present, 1),
-    ("release the hold of", "broker-2", Release::Present, 2),
+/// The feature level of the present release.
+const PRESENT_LEVEL: u64 = 3;
+
+/// Each step: its name, the node, its release, and whether the feature level has risen afterwards.
+const STEPS: [(&str, &str, Release, bool); 11] = [
+    ("restart without an upgrade", "broker-2", Release::Previous, false),
+    ("upgrade", "broker-0", Release::Present, false),
+    ("upgrade", "broker-1", Release::Present, false),
+    ("upgrade", "gateway-0", Release::Present, false),
+    ("roll back", "broker-0", Release::Previous, false),
+    ("upgrade", "broker-0", Release::Present, false),
+    ("upgrade and hold", "broker-2", Release::Held, false),
+    ("upgrade", "gateway-1", Release::Present, false),
+    ("roll back", "broker-1", Release::Previous, false),
+    ("upgrade", "broker-1", Release::Present, false),
+    ("release the hold of", "broker-2", Release::Present, true),
 ];
 
 /// Offset of the exporter's sink from the base port, above the ports of the nodes.
@@ -43,6 +46,7 @@ const SINK_PORT: u64 = 90;
 struct Upgrade<'a> {
     settings: &'a Settings,
     previous: PathBuf,
+    previous_level: u64,
     cluster: Cluster,
     /// A node of the present release, once there is one.
     upgraded: Option<&'static str>,
@@ -59,12 +63,18 @@ pub(crate) fn run(settings: &Settings) -> Result<(), String> {
     options.extend(["--".to_owned(), format!("--config={}", config.display())]);
     let folder = settings.folder.join("upgrade");
     let cluster = Cluster::start_from(previous.as_ref(), settings, &folder, &options)?;
-    let mut upgrade = Upgrade { settings, previous: previous.into(), cluster, upgraded: None };
+    let previous_level = Api::of(&cluster, "broker-0")?.supported_feature_level()?;
+    expect(previous_level < PRESENT_LEVEL, || {
+        format!("{previous} supports feature level {previous_level}, so it is no earlier release")
+    })?;
+    println!("from feature level {previous_level} to {PRESENT_LEVEL}");
+    let previous = previous.into();
+    let mut upgrade = Upgrade { settings, previous, previous_level, cluster, upgraded: None };
 
     let (runtime, mut report) = (work::runtime(), Report::new(settings));
     let load = runtime.block_on(Load::start(&upgrade.cluster, settings.rate_per_s));
     std::thread::sleep(CALM);
-    for (verb, node, release, level) in STEPS {
+    for (verb, node, release, has_risen) in STEPS {
         let (name, before) = (format!("{verb} {node}"), load.counts());
         println!("{name}");
         let began = load.clock.now_us();
@@ -72,7 +82,7 @@ pub(crate) fn run(settings: &Settings) -> Result<(), String> {
             // Every partition has a leader of each release at some time.
             upgrade.cluster.run(&["rebalance"])?;
             std::thread::sleep(2 * CALM);
-            upgrade.check_level(level)?;
+            upgrade.check_level(if has_risen { PRESENT_LEVEL } else { previous_level })?;
             let finished = load.ledger.lock().finished_instances();
             checks::history_of(&upgrade.cluster, node, &finished)
         });
@@ -111,7 +121,8 @@ impl Upgrade<'_> {
     fn restart(&mut self, node: &'static str, release: Release) -> Result<(), String> {
         let is_previous = release == Release::Previous;
         let binary = if is_previous { &self.previous } else { &self.settings.binary };
-        let hold = (release == Release::Held).then_some(("SKEP_MAX_FEATURE_LEVEL", "1"));
+        let level = self.previous_level.to_string();
+        let hold = (release == Release::Held).then_some(("SKEP_MAX_FEATURE_LEVEL", level.as_str()));
         let binary = format!("--binary={}", binary.display());
         self.cluster.run_with(&["restart", node, &binary, "--wait=120"], hold.as_slice())?;
         self.cluster.wait_until_it_serves(self.settings.heal_max)?;
@@ -122,8 +133,8 @@ impl Upgrade<'_> {
         Ok(())
     }
 
-    /// An upgraded node reports this level, and accepts a record type of level 2 exactly at that level.
-    fn check_level(&self, level: u8) -> Result<(), String> {
+    /// An upgraded node reports this level, and accepts a record type of level 2 from that level on.
+    fn check_level(&self, level: u64) -> Result<(), String> {
         let Some(node) = self.upgraded else { return Ok(()) };
         let api = Api::of(&self.cluster, node)?;
         let mut status = json!(null);
@@ -149,13 +160,14 @@ impl Upgrade<'_> {
         expect(is_expected, || format!("creating a group at level {level} gives {code}: {body}"))
     }
 
-    /// At level 2 the previous release gets neither a data folder nor a link.
+    /// At the present level the previous release gets neither a data folder nor a link.
     fn previous_release_is_refused(&mut self) -> Result<(), String> {
         let refused = |outcome: Result<(), String>, words: &str| match outcome {
             Err(message) if message.contains(words) => Ok(()),
             other => Err(format!("the previous release was not refused with '{words}': {other:?}")),
         };
-        refused(self.restart("broker-0", Release::Previous), "format 2, feature level 2")?;
+        let level = format!("feature level {PRESENT_LEVEL}");
+        refused(self.restart("broker-0", Release::Previous), &level)?;
         let wiped = self.cluster.run(&["wipe", "broker-0", "--wait=60"]).map(drop);
         refused(wiped, "can no longer be rolled back")?;
         self.restart("broker-0", Release::Present)?;

@@ -55,6 +55,18 @@ impl Api {
         ok(read(self.agent.get(&url).call(), &url)?)
     }
 
+    /// Releases of level 1 do not have the endpoint.
+    pub(super) fn supported_feature_level(&self) -> Result<u64, String> {
+        let url = format!("http://{}/actuator/upgrade", self.management);
+        match read(self.agent.get(&url).call(), &url)? {
+            (404, _) => Ok(1),
+            response => {
+                let status = ok(response)?;
+                status["supportedFeatureLevel"].as_u64().ok_or(format!("no level in {status}"))
+            }
+        }
+    }
+
     pub(super) fn post(&self, path: &str, body: &Value) -> Result<(u16, Value), String> {
         let url = format!("http://{}{path}", self.rest);
         read(self.agent.post(&url).content_type("application/json").send(body.to_string()), &url)

@@ -1,0 +1,82 @@
+name: Nightly
+
+on:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_call:
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  check:
+    strategy:
+      fail-fast: false
+      matrix:
+        step: [advisories, sim, mutations, crash, cluster, upgrade, s3, login, kubernetes, fuzz]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 300
+    # The cluster and Kubernetes tests need root, namespaces, and an init that reaps processes.
+    container:
+      image: rust:1.95.0-bookworm
+      options: --privileged --init
+      volumes:
+        - /usr/share/miniconda:/usr/share/miniconda
+    env:
+      STEP: ${{ matrix.step }}
+      SKEP_CONSOLE: ${{ matrix.step == 'login' && 'required' || 'off' }}
+    steps:
+      - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
+        with:
+          # The upgrade test builds earlier releases from the history.
+          fetch-depth: 0
+          persist-credentials: false
+      - if: matrix.step == 'login'
+        uses: actions/setup-node@2028fbc5c25fe9cf00d9f06a71cc4710d4507903 # v6.0.0
+        with:
+          node-version: 22
+          package-manager-cache: false
+      - if: matrix.step == 'login'
+        uses: actions/setup-go@44694675825211faa026b3c33043df3e48a5fa00 # v6.0.0
+        with:
+          go-version: stable
+          cache: false
+      - if: matrix.step == 'login'
+        uses: actions/setup-java@dded0888837ed1f317902acf8a20df0ad188d165 # v5.0.0
+        with:
+          distribution: temurin
+          java-version: 21
+      - name: Install what the step needs
+        run: |
+          git config --global --add safe.directory "$GITHUB_WORKSPACE"
+          apt-get update
+          apt-get install --yes --no-install-recommends iproute2 procps
+          conda_forge() {
+            /usr/share/miniconda/bin/conda create --yes --quiet --prefix /opt/tools --override-channels --channel conda-forge "$@"
+            echo /opt/tools/bin >> "$GITHUB_PATH"
+          }
+          case $STEP in
+            advisories) cargo install --locked cargo-deny ;;
+            s3) conda_forge seaweedfs=4.18 ;;
+            login) apt-get install --yes --no-install-recommends maven python3-venv ;;
+            kubernetes)
+              apt-get install --yes --no-install-recommends bubblewrap
+              conda_forge etcd kubernetes-server=1.34 kubernetes-client=1.34 kubernetes-helm=4.2
+              ;;
+            fuzz)
+              rustup toolchain install nightly --profile minimal
+              cargo install --locked cargo-fuzz
+              ;;
+          esac
+      - run: cargo xtask nightly --only "$STEP"
+      - if: failure()
+        uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
+        with:
+          name: nightly-${{ matrix.step }}
+          path: |
+            fuzz/artifacts
+            target/cluster-test/**/*.log
+            target/cluster-test/**/report.json
+            target/tmp/**/*.log
+          if-no-files-found: ignore
