@@ -44,6 +44,22 @@ tests:
               summary: "Node a of skep cannot be scraped."
               runbook: docs/operating/runbook.md#skepnodedown
 
+  - name: a clock that jumps, beside a small offset and a step that NTP corrects
+    interval: 1m
+    input_series:
+      - {series: 'skep_clock_skew_seconds{job="pay", instance="a"}', values: 0x2 90x10}
+      - {series: 'skep_clock_skew_seconds{job="pay", instance="b"}', values: 0x2 89x10}
+      - {series: 'skep_clock_skew_seconds{job="ok", instance="a"}', values: 0.4x4 3 0.4x10}
+    alert_rule_test:
+      - {eval_time: 4m, alertname: SkepClockSkew, exp_alerts: []}
+      - eval_time: 5m
+        alertname: SkepClockSkew
+        exp_alerts:
+          - exp_labels: {severity: warning, job: pay}
+            exp_annotations:
+              summary: "Clocks of pay differ by at least 1m 30s."
+              runbook: docs/operating/runbook.md#skepclockskew
+
   - name: a broker whose pod is gone, and a gateway that is cut off
     interval: 1m
     input_series:

@@ -87,6 +87,16 @@ groups:
           summary: "{{ $labels.job }} rejects {{ $value | humanizePercentage }} of its commands."
           runbook: docs/operating/runbook.md#skepbackpressure
 
+      # The metric already allows for the round-trip time. Both nodes of a pair report it, so the alert is per cluster.
+      - alert: SkepClockSkew
+        expr: max by (cluster, namespace, job, app_kubernetes_io_instance) (skep_clock_skew_seconds) > 0.5
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Clocks of {{ $labels.job }} differ by at least {{ $value | humanizeDuration }}."
+          runbook: docs/operating/runbook.md#skepclockskew
+
   - name: skep-data
     rules:
       - alert: SkepReplicaDiverged

@@ -57,6 +57,7 @@
 //! | `jobs` | job streams and long-polling notifications |
 //! | `feed` | readers of the committed log, and log retention for them |
 //! | `divergence` | comparison of the replicas' state digests (ADR 22) |
+//! | `clock_skew` | the offsets of the brokers' clocks, with their uncertainty |
 //! | `features` | the feature level, which keeps new records off during a rolling upgrade (ADR 32) |
 //! | [`backup`] | a consistent cut through all partitions, and its restore |
 //! | `node` | the process and its replicas, which follow the configuration |
@@ -65,6 +66,7 @@
 
 pub mod backup;
 pub mod chaos;
+mod clock_skew;
 pub mod cluster;
 mod config;
 mod divergence;
@@ -83,6 +85,7 @@ mod timeouts;
 mod topology;
 mod transport;
 
+pub use clock_skew::ClockOffset;
 pub use cluster::{CLUSTER_ID_DEFAULT, ClusterSettings, SettingsError};
 pub use config::{BrokerConfig, DataLocation, Environment, GatewayConfig, NodeClock, OpenState};
 pub use divergence::Divergence;

@@ -126,6 +126,21 @@ pub const INCIDENT_KINDS_MAX: usize = 100;
 /// Characters of an incident's cause that the log shows: all of usual ones, and a line stays readable.
 pub const INCIDENT_CAUSE_CHARS_MAX: usize = 1_000;
 
+/// Clocks of two nodes that differ by more are reported, in milliseconds. NTP keeps them within tens of milliseconds,
+/// and a timer can fire this much early after a failover.
+pub const CLOCK_SKEW_MAX_MS: u64 = 500;
+
+/// Pause between two requests for a broker's time: a jump is reported within seconds, for a twentieth of the frames
+/// that heartbeats take.
+pub const CLOCK_POLL_INTERVAL: std::time::Duration = std::time::Duration::from_secs(2);
+
+/// Longest wait for a broker's time. A slower response would prove only a gross skew, and it delays the next poll.
+pub const CLOCK_POLL_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(10);
+
+/// How long a precise sample of a clock outranks later, slower ones, in microseconds: it outlasts a burst of load, and
+/// a clock that NTP slews at 500 ppm moves 15 ms meanwhile.
+pub const CLOCK_SAMPLE_AGE_MAX_US: u64 = 30_000_000;
+
 /// Pause between two looks at distributions that are pending, in microseconds: they are counted, and
 /// people look at them.
 pub const DISTRIBUTION_LOOK_US: u64 = 500_000;

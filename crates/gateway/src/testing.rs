@@ -8,11 +8,12 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use parking_lot::Mutex;
-use skep_broker::metadata::{ManageRequest, Managed};
+use skep_broker::metadata::{ManageRequest, Managed, Refusal};
 use skep_broker::read::{Finding, Question};
 use skep_broker::{
-    ActivatedJob, BrokerStatus, DistributionStatus, Inspection, PartitionHealth, PartitionRole,
-    PartitionStatus, ReplicaControl, ReplicaReport, Response, StateSummary, Topology,
+    ActivatedJob, BrokerStatus, ClockOffset, DistributionStatus, Inspection, PartitionHealth,
+    PartitionRole, PartitionStatus, ReplicaControl, ReplicaReport, Response, StateSummary,
+    Topology,
 };
 use skep_env::SystemClock;
 use skep_protocol::{
@@ -73,6 +74,7 @@ pub(crate) struct FakeBroker {
     pub(crate) health: Mutex<PartitionHealth>,
     pub(crate) fatal_error: Mutex<Option<String>>,
     pub(crate) divergence: Mutex<Option<skep_broker::Divergence>>,
+    pub(crate) clock_offsets: Mutex<Vec<ClockOffset>>,
     pub(crate) clock: Option<Arc<FakeClock>>,
     /// Requests about the cluster, and what they are answered with.
     pub(crate) managed: Mutex<Vec<ManageRequest>>,
@@ -104,6 +106,7 @@ impl FakeBroker {
             announcements: Arc::default(),
             fate: Arc::default(),
             health: Mutex::new(PartitionHealth::Healthy),
+            clock_offsets: Mutex::default(),
             fatal_error: Mutex::default(),
             divergence: Mutex::default(),
             clock: None,
@@ -384,8 +387,13 @@ impl Backend for FakeBroker {
         self.fatal_error.lock().clone()
     }
 
-    fn control_replicas(&self, control: ReplicaControl) {
+    fn control_replicas(&self, control: ReplicaControl) -> Result<(), Refusal> {
         self.controls.lock().push(control);
+        Ok(())
+    }
+
+    fn clock_offsets(&self) -> Vec<ClockOffset> {
+        self.clock_offsets.lock().clone()
     }
 
     async fn summarize(&self, partition: PartitionId) -> Option<StateSummary> {

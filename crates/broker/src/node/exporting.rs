@@ -21,7 +21,7 @@ const ANSWER_TIMEOUT: Duration = Duration::from_secs(3);
 /// What is not in the configuration of a cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Here {
-    /// The exporters of this node stand still until it ends.
+    /// The exporters of this node are paused.
     pub(super) is_paused: bool,
     /// The wishes of a node that is alone.
     alone: Exporting,

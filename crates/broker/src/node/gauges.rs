@@ -8,6 +8,7 @@ use skep_view::Phase;
 
 use crate::metrics::{COMMANDS_REFUSED, figure, seconds};
 use crate::node::RunningNode;
+use crate::node::pause::Activity;
 use crate::topology::{PartitionHealth, PartitionRole, Topology};
 
 impl RunningNode {
@@ -15,6 +16,7 @@ impl RunningNode {
     pub fn publish_metrics(&self) {
         let topology = self.topology();
         publish_cluster(&topology);
+        self.publish_clock_offsets();
         metrics::gauge!("skep_feature_level").set(self.0.features.effective().number());
         metrics::gauge!("skep_feature_level_supported").set(crate::FeatureLevel::LATEST.number());
         if topology.node_id.is_some() {
@@ -45,6 +47,10 @@ impl RunningNode {
             [("searchable", searchable), ("seeding", seeding), ("stopped", stopped)]
         {
             gauge!("skep_views", "state" => state).set(figure(count));
+        }
+        for activity in Activity::ALL {
+            let is_paused = self.0.is_paused(activity);
+            gauge!("skep_paused", "activity" => activity.name()).set(u8::from(is_paused));
         }
         // `rate` misses the first increment of a counter that does not start at 0.
         for reason in ["exhausted", "unavailable", "paused"] {

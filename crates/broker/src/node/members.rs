@@ -48,6 +48,8 @@ pub(crate) struct Members {
     clock: Arc<dyn Clock>,
     map: RwLock<BTreeMap<PartitionId, Arc<Member>>>,
     accepting: AtomicBool,
+    /// Processing is paused, also on replicas that are added. Changed under the lock of `map`.
+    paused: AtomicBool,
     /// Who asks the partitions that this node leads for jobs.
     pub(crate) workers: Workers,
     /// Workers that poll without the right to get any job.
@@ -69,6 +71,7 @@ impl Members {
             clock: clock.clone(),
             map: RwLock::default(),
             accepting: AtomicBool::new(true),
+            paused: AtomicBool::new(false),
             workers: Workers::default(),
             unauthorized_workers: Workers::default(),
             changed: Arc::default(),
@@ -92,13 +95,30 @@ impl Members {
             parts: Mutex::default(),
             digested: Mutex::default(),
         });
-        self.map.write().insert(id, member.clone());
+        let mut map = self.map.write();
+        member.status.set_paused(self.is_paused());
+        map.insert(id, member.clone());
+        drop(map);
         if !self.is_accepting() {
             // It missed the stop of the node, which waits for its end.
             member.inbox.control(Control::Stop);
         }
         self.changed.notify_one();
         member
+    }
+
+    /// Pauses or resumes processing on the present and future replicas.
+    pub(super) fn set_paused(&self, paused: bool) {
+        let map = self.map.write();
+        self.paused.store(paused, Ordering::Release);
+        for member in map.values() {
+            member.status.set_paused(paused);
+            member.inbox.wake.notify_one();
+        }
+    }
+
+    pub(super) fn is_paused(&self) -> bool {
+        self.paused.load(Ordering::Acquire)
     }
 
     /// Forgets a replica.
@@ -210,4 +230,19 @@ impl Members {
 fn refused(reason: &'static str, error: BrokerError) -> BrokerError {
     metrics::counter!(COMMANDS_REFUSED, "reason" => reason).increment(1);
     error
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_replica_that_starts_during_a_pause_is_paused() {
+        let members = Members::new(Arc::new(skep_env::SystemClock));
+        members.set_paused(true);
+        let added = members.add(1);
+        assert!(added.status.is_paused());
+        members.set_paused(false);
+        assert!(!added.status.is_paused() && !members.add(2).status.is_paused());
+    }
 }

@@ -11,6 +11,7 @@ mod local;
 mod manage;
 mod members;
 mod operate;
+mod pause;
 mod portrait;
 mod purge;
 mod read;

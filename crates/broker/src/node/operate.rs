@@ -1,10 +1,12 @@
-//! What operators may do to the replicas of this node. It ends with the process.
+//! What operators may do to the replicas of this node.
 
 use skep_protocol::PartitionId;
 use skep_storage::journal::JournalHealth;
 
 use crate::divergence::Divergence;
+use crate::metadata::Refusal;
 use crate::node::RunningNode;
+use crate::node::pause::Activity;
 use crate::topology::PartitionStatus;
 
 /// A replica of this node, for operators.
@@ -27,9 +29,9 @@ pub struct ReplicaReport {
 /// What the replicas of this node shall do.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ReplicaControl {
-    /// Refuse commands and let due dates wait, or not.
+    /// Refuse commands and let due dates wait, or not. It survives a restart.
     PauseProcessing(bool),
-    /// Let exporters stand still, or not.
+    /// Let exporters stand still, or not. It survives a restart.
     PauseExporting(bool),
     /// Write a checkpoint of what is new.
     TakeSnapshot,
@@ -47,7 +49,7 @@ impl RunningNode {
                 status: member.status.read(),
                 divergence: self.0.findings.get(member.id),
                 processing_paused: member.status.is_paused(),
-                exporting_paused: member.status.is_exporting_paused(),
+                exporting_paused: self.0.is_paused(Activity::Exporting),
                 requests,
                 requests_limit,
             }
@@ -66,24 +68,36 @@ impl RunningNode {
         Some(format!("the replica of the metadata group has stopped: {failure}"))
     }
 
-    /// Tells all replicas of this node, and those only, what to do; says which they are.
+    /// [`RunningNode::try_control_replicas`] that logs a failure, and then returns no replica.
     pub fn control_replicas(&self, control: ReplicaControl) -> Vec<PartitionId> {
-        let mut told = Vec::new();
-        self.0.members.each(|member| {
-            match control {
-                ReplicaControl::PauseProcessing(pause) => member.status.set_paused(pause),
-                ReplicaControl::PauseExporting(pause) => {
-                    member.status.set_exporting_paused(pause);
-                    self.0.exporting.send_modify(|here| here.is_paused = pause);
-                }
-                ReplicaControl::TakeSnapshot => member.status.want_checkpoint(),
-                ReplicaControl::LimitRequests(limit) => {
-                    member.limiter.set_limit(limit.map(|limit| limit as usize));
-                }
+        self.try_control_replicas(control).unwrap_or_else(|refusal| {
+            tracing::error!("{}", refusal.reason);
+            Vec::new()
+        })
+    }
+
+    /// Tells all replicas of this node, and those only, what to do; says which they are.
+    ///
+    /// # Errors
+    /// When a pause or its end cannot be stored; then it is not applied.
+    pub fn try_control_replicas(
+        &self,
+        control: ReplicaControl,
+    ) -> Result<Vec<PartitionId>, Refusal> {
+        let members = &self.0.members;
+        match control {
+            ReplicaControl::PauseProcessing(it) => self.0.set_paused(Activity::Processing, it)?,
+            ReplicaControl::PauseExporting(it) => self.0.set_paused(Activity::Exporting, it)?,
+            ReplicaControl::TakeSnapshot => members.each(|member| member.status.want_checkpoint()),
+            ReplicaControl::LimitRequests(limit) => {
+                members.each(|member| member.limiter.set_limit(limit.map(|it| it as usize)));
             }
+        }
+        let mut told = Vec::new();
+        members.each(|member| {
             member.inbox.wake.notify_one();
             told.push(member.id);
         });
-        told
+        Ok(told)
     }
 }

@@ -261,6 +261,7 @@ fn start_replicas(
     partitions: u32,
     beginnings: Vec<(PartitionId, Beginning)>,
 ) -> Result<(), BrokerError> {
+    inner.restore_pauses(&data)?;
     let replica = |(id, beginning)| (inner.members.add(id), beginning);
     let members: Vec<_> = beginnings.into_iter().map(replica).collect();
     let (replicas, writer) = Replicas::new(ReplicasParts {

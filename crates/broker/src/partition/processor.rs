@@ -449,8 +449,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         self.leading.is_some()
             && !self.needs_rebuild
             && self.stalled.is_none()
-            // A node that stops finishes what it accepted.
-            && (self.stopping || !self.parts.status.is_paused())
+            && !self.parts.status.is_paused()
             && !self.handing_over
             && self.held.len() < skep_env::knob!(limits::ROUNDS_IN_FLIGHT_MAX)
             && self.held_bytes < limits::ROUNDS_IN_FLIGHT_BYTES_MAX
@@ -482,10 +481,10 @@ impl<E: Processing, R: Replication> Partition<E, R> {
     }
 
     fn has_drained(&mut self) -> bool {
-        let idle = self.held.is_empty()
-            && self.turns.is_empty()
-            && self.commands.is_empty()
-            && self.parts.inbox.is_empty();
+        let is_queue_empty =
+            self.turns.is_empty() && self.commands.is_empty() && self.parts.inbox.is_empty();
+        // A paused partition hands its queue back when it ends.
+        let idle = self.held.is_empty() && (is_queue_empty || self.parts.status.is_paused());
         // What a full disk holds up was never acknowledged.
         self.stalled.is_some() || self.leading.is_none() || (idle && self.is_checkpointed())
     }
@@ -532,6 +531,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         self.publish_metrics();
         let mut wait_ms = skep_env::knob!(limits::DUE_SLEEP_MAX_MS);
         if self.leading.is_some()
+            && !self.parts.status.is_paused()
             && let Some(due_ms) = self.engine.next_due_ms()
         {
             let until_due = due_ms.saturating_sub(self.parts.clock.now_ms());

@@ -36,8 +36,6 @@ pub(crate) struct Status {
     resyncing: Mutex<Option<String>>,
     /// An operator wants nothing to be processed.
     paused: AtomicBool,
-    /// An operator wants nothing to be exported from this replica.
-    exporting_paused: AtomicBool,
     /// An operator wants a checkpoint now.
     checkpoint_wanted: AtomicBool,
 }
@@ -58,7 +56,6 @@ impl Status {
             broken: Mutex::default(),
             resyncing: Mutex::default(),
             paused: AtomicBool::new(false),
-            exporting_paused: AtomicBool::new(false),
             checkpoint_wanted: AtomicBool::new(false),
         }
     }
@@ -70,15 +67,6 @@ impl Status {
 
     pub(crate) fn is_paused(&self) -> bool {
         self.paused.load(Ordering::Acquire)
-    }
-
-    /// What exporters of this replica obey.
-    pub(crate) fn set_exporting_paused(&self, paused: bool) {
-        self.exporting_paused.store(paused, Ordering::Release);
-    }
-
-    pub(crate) fn is_exporting_paused(&self) -> bool {
-        self.exporting_paused.load(Ordering::Acquire)
     }
 
     /// Makes a checkpoint due, if there is anything new.

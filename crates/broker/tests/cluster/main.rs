@@ -4,6 +4,7 @@
 
 mod backup;
 mod backup_store;
+mod clocks;
 mod divergence;
 mod dns;
 mod exporters;

@@ -13,6 +13,7 @@ mod full_disk;
 mod jobs;
 #[path = "../support/noting.rs"]
 mod noting;
+mod pause;
 mod purge;
 mod readers;
 mod stop;

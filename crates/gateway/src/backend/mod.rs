@@ -12,8 +12,8 @@ use async_trait::async_trait;
 use skep_broker::metadata::{ManageRequest, Managed, Refusal, RefusalKind};
 use skep_broker::read::{Finding, Question};
 use skep_broker::{
-    ActivatedJob, DistributionStatus, Portrait, ReplicaControl, ReplicaReport, Response,
-    StateSummary, Topology, UpgradeStatus,
+    ActivatedJob, ClockOffset, DistributionStatus, Portrait, ReplicaControl, ReplicaReport,
+    Response, StateSummary, Topology, UpgradeStatus,
 };
 use skep_env::fault::Targets;
 use skep_protocol::{Caller, Command, JobBatchRecord, PartitionId};
@@ -242,8 +242,17 @@ pub trait Backend: Send + Sync + 'static {
     }
 
     /// Sends a control command to this node's replicas.
-    fn control_replicas(&self, control: ReplicaControl) {
+    ///
+    /// # Errors
+    /// When a pause or its end cannot be stored.
+    fn control_replicas(&self, control: ReplicaControl) -> Result<(), Refusal> {
         let _ = control;
+        Ok(())
+    }
+
+    /// The offsets of the connected brokers' clocks from this node's.
+    fn clock_offsets(&self) -> Vec<ClockOffset> {
+        Vec::new()
     }
 
     /// A summary of the state of this node's replica of a partition, if it has one.

@@ -7,12 +7,12 @@ use std::task::{Context, Poll};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use skep_broker::metadata::{ManageRequest, Managed};
+use skep_broker::metadata::{ManageRequest, Managed, Refusal};
 use skep_broker::read::{Finding, Question};
 use skep_broker::{
-    ActivatedJob, ActivatedJobs, BrokerError, DistributionStatus, JobStreamSpec, JobsAvailable,
-    Portrait, ReplicaControl, ReplicaReport, Response, RunningNode, StateSummary, Topology,
-    UpgradeStatus,
+    ActivatedJob, ActivatedJobs, BrokerError, ClockOffset, DistributionStatus, JobStreamSpec,
+    JobsAvailable, Portrait, ReplicaControl, ReplicaReport, Response, RunningNode, StateSummary,
+    Topology, UpgradeStatus,
 };
 use skep_protocol::{Caller, Command, JobBatchRecord, PartitionId};
 use skep_view::{Answer, Asked};
@@ -234,8 +234,12 @@ impl Backend for RunningNode {
         Self::replicas(self)
     }
 
-    fn control_replicas(&self, control: ReplicaControl) {
-        Self::control_replicas(self, control);
+    fn control_replicas(&self, control: ReplicaControl) -> Result<(), Refusal> {
+        self.try_control_replicas(control).map(drop)
+    }
+
+    fn clock_offsets(&self) -> Vec<ClockOffset> {
+        Self::clock_offsets(self)
     }
 
     async fn summarize(&self, partition: PartitionId) -> Option<StateSummary> {

@@ -32,7 +32,8 @@ impl Inner {
         }
     }
 
-    /// Who lacks the least of what this node leads, rather one that may vote by now.
+    /// Who lacks the least of what this node leads, rather one that may vote by now. A broker whose clock disagrees
+    /// with the majority comes last: it would fire timers at the wrong time.
     async fn heir(&self, raft: &Arc<RaftReplication>) -> Option<u64> {
         let cluster = self.cluster.as_ref()?;
         let status = raft.look();
@@ -43,7 +44,9 @@ impl Inner {
         let lags = status.lag.iter().filter(|(node, _)| status.voters.contains(*node));
         let mut heirs: Vec<(u64, u64)> =
             lags.filter(|(node, _)| is_there(**node)).map(|(node, lag)| (*lag, *node)).collect();
-        heirs.sort_unstable();
+        let outliers = self.control.clocks.filter.lock().outliers();
+        let is_outlier = |node: u64| outliers.iter().any(|it| u64::from(*it) == node);
+        heirs.sort_unstable_by_key(|(lag, node)| (is_outlier(*node), *lag, *node));
         let nodes: Vec<u64> = heirs.into_iter().map(|(_, node)| node).collect();
         let voting = raft.voting(&nodes).await;
         let ready = nodes.iter().find(|node| voting.contains(node));

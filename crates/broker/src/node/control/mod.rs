@@ -1,6 +1,7 @@
 //! This node's part in deciding about the cluster: its replica of the metadata group while it has one,
 //! the coordinator on top of it, and its own replicas made what the configuration says.
 
+mod clocks;
 mod export_backlog;
 mod hand_over;
 mod host;
@@ -54,6 +55,7 @@ pub(super) struct ControlPlane {
     running: Mutex<Option<Running>>,
     /// The newest configuration that asked for something, by partition.
     seen: Mutex<BTreeMap<PartitionId, u64>>,
+    clocks: clocks::PeerClocks,
     /// Held while replicas of this node are started, removed or set aside.
     pub(super) replica_changes: tokio::sync::Mutex<()>,
 }
@@ -88,6 +90,7 @@ pub(super) fn start(inner: &Arc<Inner>) {
     let (serve, tell) = (weak.clone(), weak.clone());
     cluster.on_manage(Box::new(move |document| answer_node(&serve, &document)));
     cluster.tell_metadata(Box::new(move || tell.upgrade()?.metadata_state()));
+    cluster.spawn(clocks::poll(weak.clone()));
     if inner.shape.node_id.is_some() {
         zones::start(inner, cluster);
         cluster.spawn(follow_configs(weak));
@@ -232,6 +235,7 @@ impl Inner {
             NodeRequest::BackupFailures { id, url } => {
                 encode(&self.part_failures_here(id, url.as_deref()))
             }
+            NodeRequest::Clock => encode(&self.clock.clock().now_ms()),
             NodeRequest::Exporters => encode(&self.exporters_here()),
             NodeRequest::DeadLetters(request) => encode(&self.dead_letters_here(&request)),
             NodeRequest::Portrait => encode(&self.portrait()),

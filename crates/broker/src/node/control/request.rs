@@ -28,6 +28,8 @@ pub(in crate::node) enum NodeRequest {
         /// The coordinator's object storage, if it uses one.
         url: Option<String>,
     },
+    /// For a broker that supports feature level 3; answered with its wall clock, in epoch milliseconds.
+    Clock,
     /// For any broker: what its exporters tell.
     Exporters,
     /// For any broker: the dead letters of the partitions that it leads.

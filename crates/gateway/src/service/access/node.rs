@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use skep_broker::metadata::{ManageRequest, Managed};
+use skep_broker::metadata::{ManageRequest, Managed, Refusal};
 use skep_broker::read::{Finding as StateResult, Question as StateQuery};
 use skep_broker::read::{IdentityPage, IdentityQuery};
 use skep_broker::{
-    DistributionStatus, Portrait, ReplicaControl, ReplicaReport, Response, StateSummary, Topology,
-    UpgradeStatus,
+    ClockOffset, DistributionStatus, Portrait, ReplicaControl, ReplicaReport, Response,
+    StateSummary, Topology, UpgradeStatus,
 };
 use skep_env::fault::Targets;
 use skep_protocol::{
@@ -59,7 +59,8 @@ impl Node {
         fn views() -> Vec<skep_view::Report>;
         fn fault_targets() -> Targets;
         fn replicas() -> Vec<ReplicaReport>;
-        fn control_replicas(control: ReplicaControl);
+        fn control_replicas(control: ReplicaControl) -> Result<(), Refusal>;
+        fn clock_offsets() -> Vec<ClockOffset>;
         fn summarize(partition: PartitionId) -> BoxFuture<'_, Option<StateSummary>>;
         fn manage(request: ManageRequest) -> BoxFuture<'_, Managed>;
         fn portraits(timeout: Duration) -> BoxFuture<'_, BTreeMap<u32, Option<Portrait>>>;

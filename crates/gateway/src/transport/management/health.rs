@@ -134,6 +134,7 @@ pub(super) async fn overall(State(management): State<Management>, request: Exten
         component.string("reason", &late);
         components.raw("distribution", &component.end());
     }
+    super::warnings::add_components(&management, &mut components);
     // A reason can quote a record, so a probe without SYSTEM READ gets only the status.
     let call = Call::new(management.gateway(), Protocol::Rest, &request);
     answer(up, call.authorize(Operation::ReadManagement).is_ok().then(|| components.end()))

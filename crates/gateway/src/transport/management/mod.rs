@@ -20,6 +20,7 @@ mod replicas;
 pub(crate) mod route;
 mod upgrade;
 mod view;
+mod warnings;
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};

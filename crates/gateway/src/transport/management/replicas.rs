@@ -80,7 +80,7 @@ async fn control(
             ));
         }
     };
-    management.gateway().node().control_replicas(control);
+    management.gateway().node().control_replicas(control)?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -147,7 +147,7 @@ async fn set_flow(
         ));
     }
     let control = ReplicaControl::LimitRequests(flow.request.limit);
-    management.gateway().node().control_replicas(control);
+    management.gateway().node().control_replicas(control)?;
     Ok(flow_json(&management))
 }
 

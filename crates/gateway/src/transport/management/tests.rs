@@ -14,7 +14,7 @@ use crate::testing::{FakeBroker, FakeClock};
 
 pub(super) struct Fixture {
     pub(super) broker: Arc<FakeBroker>,
-    management: Management,
+    pub(super) management: Management,
     pub(super) router: Router,
     applied: Arc<Mutex<Vec<String>>>,
 }

@@ -1,0 +1,74 @@
+//! Health components for conditions that need an operator, but that neither a restart nor less traffic would cure.
+//!
+//! Each is present only while its condition holds, and leaves the status UP.
+
+use skep_broker::ClockOffset;
+
+use super::Management;
+use crate::json::Json;
+
+/// Adds those that apply.
+pub(super) fn add_components(management: &Management, components: &mut Json) {
+    let node = management.gateway().node();
+    let offsets = node.clock_offsets();
+    if let Some(skew) = ClockOffset::describe_skew(&offsets) {
+        let mut component = warning(&skew);
+        component.list("offsets", offsets.iter().map(offset));
+        components.raw("clock", &component.end());
+    }
+    let replicas = node.replicas();
+    for (name, resume, is_paused) in [
+        ("processing", "resumeProcessing", replicas.iter().any(|it| it.processing_paused)),
+        ("exporting", "resumeExporting", replicas.iter().any(|it| it.exporting_paused)),
+    ] {
+        if is_paused {
+            let reason = format!(
+                "{name} is paused on this broker; resume it with POST /actuator/partitions/{resume}"
+            );
+            components.raw(name, &warning(&reason).end());
+        }
+    }
+}
+
+fn warning(reason: &str) -> Json {
+    let mut component = Json::object();
+    component.string("status", "UP");
+    component.string("reason", reason);
+    component
+}
+
+fn offset(offset: &ClockOffset) -> String {
+    let mut json = Json::object();
+    json.integer("nodeId", offset.node_id.into());
+    json.integer("offsetMs", offset.offset_ms);
+    json.integer("uncertaintyMs", i64::try_from(offset.uncertainty_ms).unwrap_or(i64::MAX));
+    json.end()
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use super::*;
+    use crate::testing::FakeBroker;
+    use crate::transport::management::tests::{Fixture, call, fixture};
+
+    #[tokio::test]
+    async fn clock_skew_is_reported_and_fails_no_probe() {
+        let Fixture { broker, management, router, .. } = fixture(FakeBroker::echo(1));
+        management.set_started();
+        for (uncertainty_ms, is_skewed) in [(3, true), (4_000, false)] {
+            let offset = ClockOffset { node_id: 2, offset_ms: -4_000, uncertainty_ms };
+            *broker.clock_offsets.lock() = vec![offset];
+            let (status, body) = call(&router, "GET", "/health", "").await;
+            assert_eq!(status, 200);
+            assert_eq!(body.contains("broker 2 is 4000 ms behind"), is_skewed, "{body}");
+            let offsets = json!([{"nodeId": 2, "offsetMs": -4_000, "uncertaintyMs": 3}]);
+            let body: Value = serde_json::from_str(&body).unwrap();
+            assert_eq!(body["components"]["clock"]["offsets"] == offsets, is_skewed);
+            for probe in ["/ready", "/actuator/health/liveness"] {
+                assert_eq!(call(&router, "GET", probe, "").await.0, 200);
+            }
+        }
+    }
+}
