@@ -126,6 +126,8 @@ pub(crate) struct Context<'a> {
     pub(crate) source_position: u64,
     /// Counter part of the last key that was given out; state has it when an event carries the key.
     key_counter: u64,
+    /// See [`crate::Engine::set_key_floor`].
+    key_floor: u64,
     /// About how many bytes the records so far take.
     pub(crate) bytes: usize,
     intent: &'static str,
@@ -147,6 +149,7 @@ impl<'a> Context<'a> {
         settings: Settings,
         limits: RunawayLimits,
         feature_level: FeatureLevel,
+        key_floor: u64,
         now_ms: i64,
         request: Option<RequestId>,
         command: &Command,
@@ -154,6 +157,7 @@ impl<'a> Context<'a> {
     ) -> Self {
         Self {
             key_counter: state.meta.key_counter,
+            key_floor,
             state: ReadOnly(state),
             definitions,
             waiting,
@@ -213,7 +217,7 @@ impl<'a> Context<'a> {
 
     /// A new key of this partition. It must become the key of the next event.
     pub(crate) fn next_key(&mut self) -> Key {
-        self.key_counter += 1;
+        self.key_counter = self.key_counter.max(self.key_floor) + 1;
         key::compose(self.settings.partition_id, self.key_counter)
     }
 

@@ -54,6 +54,7 @@ pub struct Engine {
     resending: Resending,
     limits: RunawayLimits,
     feature_level: FeatureLevel,
+    key_floor: u64,
     scheduler: schedule::Scheduler,
     stored_position: u64,
     checkpoint: Option<Arc<Checkpoint>>,
@@ -76,6 +77,7 @@ impl Engine {
             resending: Resending::default(),
             limits: RunawayLimits::default(),
             feature_level: FeatureLevel::LATEST,
+            key_floor: 0,
             scheduler: schedule::Scheduler::default(),
             checkpoint: None,
         })
@@ -90,6 +92,12 @@ impl Engine {
     /// leader's decisions: [`Engine::replay`] does not depend on it.
     pub fn set_feature_level(&mut self, level: FeatureLevel) {
         self.feature_level = level;
+    }
+
+    /// Makes the counter of every new key exceed this one. It is an input of the leader's decisions too: a replay takes
+    /// the counter from the keys in the records.
+    pub fn set_key_floor(&mut self, counter: u64) {
+        self.key_floor = counter;
     }
 
     /// Processes one command as of `now_ms` and adds what it gives to `outcome`, whose records must
@@ -190,6 +198,7 @@ impl Engine {
             self.settings,
             self.limits,
             self.feature_level,
+            self.key_floor,
             now_ms,
             request,
             command,
