@@ -73,6 +73,7 @@ mod divergence;
 mod error;
 mod features;
 mod feed;
+mod incarnation;
 mod inspection;
 mod jobs;
 pub mod limits;
@@ -91,6 +92,7 @@ pub use config::{BrokerConfig, DataLocation, Environment, GatewayConfig, NodeClo
 pub use divergence::Divergence;
 pub use error::BrokerError;
 pub use features::{NodeVersion, UpgradeStatus};
+pub use incarnation::Lineage;
 pub use inspection::{Inspection, StateSummary};
 pub use jobs::{ActivatedJobs, JobStream, JobStreamSpec, JobStreamStatus, JobsAvailable};
 pub use node::{

@@ -466,3 +466,21 @@ pub const PURGE_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(10
 
 /// Longest wait for a broker to say whether it allows a purge. One that is silent for longer counts as down.
 pub const PURGE_CONSENT_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(3);
+
+/// Keys by which a new incarnation's floor rises per millisecond: ten times what a partition can issue. The floor stays
+/// within the 51 bits of a key's counter until 2085.
+pub const KEYS_PER_MS: u64 = 1_024;
+
+/// Least jump of an incarnation's start when the clock is behind the previous one, in milliseconds. It leaves that one
+/// 2^40 keys per partition.
+pub const INCARNATION_FALLBACK_JUMP_MS: u64 = 1 << 30;
+
+/// Configuration versions that a forced reconfiguration skips: more than the old coordinator can commit before the
+/// survivors have left it.
+pub const FORCED_VERSION_JUMP: u64 = 1_000;
+
+/// Longest wait for a survivor's report of its logs, which reads each from its last checkpoint.
+pub const FORCE_REPORT_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(10);
+
+/// How often the coordinator looks for brokers at new addresses, while its flags differ from the configuration.
+pub const ADDRESS_UPDATE_POLL: std::time::Duration = std::time::Duration::from_secs(1);

@@ -404,3 +404,7 @@ pub const DOCUMENT_LINK_MS_DEFAULT: i64 = 3_600_000;
 
 /// Longest lifetime of a document link in milliseconds. It outlives its creator's rights; S3 allows the same week.
 pub const DOCUMENT_LINK_MS_MAX: i64 = 7 * 24 * 3_600_000;
+
+/// How long after a change of the cluster's incarnation a response of the previous one may still be handled, in
+/// microseconds. Its link is closed by then, so this only covers scheduling.
+pub(crate) const LATE_RESPONSE_US_MAX: u64 = 2_000_000;

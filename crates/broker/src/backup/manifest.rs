@@ -4,7 +4,6 @@ use std::io::{self, Read};
 
 use serde::{Deserialize, Serialize};
 use skep_protocol::PartitionId;
-use skep_storage::FolderLevel;
 
 use crate::backup::store::BackupStore;
 use crate::backup::{BackupError, BackupId};
@@ -170,15 +169,6 @@ impl Manifest {
         Ok(manifest)
     }
 
-    /// The feature level of a restored folder. Data of level 2 must not adopt level 1 from a peer.
-    pub(crate) fn folder_level(&self) -> FolderLevel {
-        if self.format_version >= FORMAT_OF_LEVEL_2 {
-            FolderLevel::Level(FeatureLevel::V2.number())
-        } else {
-            FolderLevel::Pending
-        }
-    }
-
     fn check(&self, id: BackupId) -> Result<(), ManifestError> {
         if self.checksum != self.checksum_of() {
             return Err(ManifestError::Damaged("checksum mismatch".to_owned()));
@@ -342,8 +332,6 @@ pub(crate) mod tests {
         parts[0].history = Some(parts[0].log.clone());
         assert_eq!(format_of(&parts, FeatureLevel::V1), 2);
         assert_eq!(format_of(&parts, FeatureLevel::V2), 3);
-        let level = |format_version| Manifest { format_version, ..manifest(7) }.folder_level();
-        assert_eq!([level(2), level(3)], [FolderLevel::Pending, FolderLevel::Level(2)]);
     }
 
     #[test]

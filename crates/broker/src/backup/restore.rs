@@ -13,11 +13,12 @@ use std::sync::Arc;
 
 use skep_engine::{Engine, Settings};
 use skep_env::OpenMode;
-use skep_protocol::{PartitionId, codec};
+use skep_protocol::{FeatureLevel, PartitionId, codec, fnv};
 use skep_storage::journal::MarkOptions;
 use skep_storage::state::DiskStoreOptions;
 use skep_storage::{
-    DiskStore, Journal, JournalOptions, StateStore, StreamHandle, UnfinishedDataDir, WriteBatch,
+    DiskStore, FolderLevel, Journal, JournalOptions, StateStore, StreamHandle, UnfinishedDataDir,
+    WriteBatch,
 };
 use skep_view::{RestoredHistory, VIEW_FOLDER, ViewError, adopt_restored, database_name};
 use tokio::sync::oneshot;
@@ -32,6 +33,7 @@ use crate::backup::{
 use crate::cluster::CLUSTER_ID_DEFAULT;
 use crate::config::{Environment, OpenState};
 use crate::feed::mark_restored;
+use crate::incarnation::{self, BackupRef};
 use crate::limits;
 use crate::metadata::{ClusterConfig, Identity, METADATA_PARTITION, MetadataStore};
 use crate::node::{CLUSTER_FOLDER, journal_name, keep_history_by_default, write_partitions};
@@ -118,9 +120,9 @@ pub async fn restore(
     });
     match filled {
         Ok((histories, partitions, documents)) => {
-            folder
-                .finish(&*env.disk, target.manifest.folder_level())
-                .map_err(BackupError::target)?;
+            // Earlier releases would reuse keys, and accept the nodes of the previous incarnation.
+            let level = FolderLevel::Level(FeatureLevel::V3.number());
+            folder.finish(&*env.disk, level).map_err(BackupError::target)?;
             Ok(Restored {
                 manifest: target.manifest,
                 replication_factor,
@@ -295,6 +297,7 @@ impl Target<'_> {
             let cluster = folder.join(CLUSTER_FOLDER);
             MetadataStore::open(disk.clone(), cluster, METADATA_PARTITION)?.remember(config)?;
         }
+        incarnation::mark_restored(&**disk, folder, backup_ref(&self.manifest), &*self.env.random)?;
         keep_history_by_default(&**disk, folder)?;
         write_partitions(&**disk, folder, self.manifest.partition_count)
     }
@@ -454,6 +457,15 @@ impl Target<'_> {
             reason: format!("partition {}: {error}", part.partition_id),
         }
     }
+}
+
+/// What all brokers of a restored cluster must have in common.
+fn backup_ref(manifest: &Manifest) -> BackupRef {
+    let cuts = manifest.partitions.iter().map(|part| part.checkpoint_position);
+    let fingerprint = cuts
+        .chain([manifest.created_at_ms.cast_unsigned()])
+        .fold(fnv::EMPTY, |hash, number| fnv::add(hash, &number.to_le_bytes()));
+    BackupRef { id: manifest.backup_id, fingerprint, started_ms: 0 }
 }
 
 /// The error of a copy from the store into the data folder.

@@ -28,8 +28,8 @@ pub(super) async fn dial_all(cluster: Arc<Cluster>, contacts: Vec<String>) {
     let mut dialled = BTreeSet::new();
     loop {
         let config = configs.borrow_and_update().clone();
-        let wanted: BTreeSet<u32> =
-            config.iter().flat_map(|config| config.brokers.keys().copied()).collect();
+        let wanted: BTreeSet<u32> = config
+            .map_or_else(|| dialled.clone(), |config| config.brokers.keys().copied().collect());
         dialled.retain(|id| wanted.contains(id));
         for id in wanted {
             if cluster.parts.name != NodeName::Broker(id) && dialled.insert(id) {
@@ -49,24 +49,37 @@ async fn keep_linked(cluster: Arc<Cluster>, id: u32) {
     let mut attempts = Attempts::default();
     // Introductions in a row after which a broker with a newer configuration did not dial back.
     let mut ignored = 0;
+    // Failed attempts select the next address.
+    let mut turn = 0_usize;
     let is_known = |config: &Option<Arc<crate::metadata::ClusterConfig>>| {
-        config.as_ref().is_some_and(|config| config.brokers.contains_key(&id))
+        // A gateway has none while it changes its incarnation.
+        config.as_ref().is_none_or(|config| config.brokers.contains_key(&id))
     };
     while is_known(&cluster.config()) {
         if let Some(link) = cluster.link(NodeName::Broker(id)) {
             link.broken().await;
             (attempts, ignored) = (Attempts::default(), 0);
-        } else if let Some(address) = cluster.address_of(id) {
+        } else if let addresses @ [_, ..] = cluster.addresses_of(id).as_slice() {
+            let address = &addresses[turn % addresses.len()];
             let is_dialled = is_dialled(&cluster) && ignored < INTRODUCTIONS_IGNORED_MAX;
             let purpose = purpose(cluster.parts.name, is_dialled, id);
-            let result = attempt(&cluster, &address, Some(id), purpose).await;
+            let result = attempt(&cluster, address, Some(id), purpose).await;
+            let result = result.map_err(|error| match error {
+                // One of two addresses is outdated, and anybody may be there by now.
+                HandshakeError::Refused(refusal) if addresses.len() > 1 => {
+                    HandshakeError::Refused(Refusal { fatal: false, ..refusal })
+                }
+                error => error,
+            });
             let version = cluster.config().map_or(0, |config| config.version);
             let is_newer = result.as_ref().is_ok_and(|theirs| theirs.config_version > version);
             ignored = if is_newer { ignored + 1 } else { 0 };
-            if result.is_err() {
+            if matches!(result, Err(HandshakeError::Away(_) | HandshakeError::Refused(_))) {
+                turn = turn.wrapping_add(1);
                 cluster.forget_told(id);
+                cluster.forget_claim(id);
             }
-            attempts.note(&cluster, &address, result);
+            attempts.note(&cluster, address, result);
         }
         tokio::select! {
             biased;
@@ -114,6 +127,7 @@ async fn attempt(
     if cluster.is_cut(name) {
         return Err(cut());
     }
+    cluster.meet(&mine, &theirs, expected.is_some()).map_err(HandshakeError::Apart)?;
     // It is the other node that has to stop.
     let refused = |refusal| HandshakeError::Refused(Refusal { fatal: false, ..refusal });
     cluster.admit_level(&theirs).map_err(refused)?;
@@ -184,7 +198,7 @@ impl Attempts {
     fn note(&mut self, cluster: &Cluster, address: &str, result: Result<Hello, HandshakeError>) {
         match result {
             Ok(_) => *self = Self::default(),
-            Err(HandshakeError::Away(reason)) => {
+            Err(HandshakeError::Away(reason) | HandshakeError::Apart(reason)) => {
                 self.failures = self.failures.saturating_add(1);
                 if self.said != reason {
                     tracing::info!(address, reason, "peer not reached; retrying");
@@ -228,17 +242,19 @@ pub(super) async fn introduce_to_all(cluster: &Arc<Cluster>) -> Result<(), Refus
 }
 
 async fn introduce_to(cluster: &Arc<Cluster>, id: u32) -> Option<Refusal> {
-    let address = cluster.address_of(id)?;
+    let (address, is_certain) = (cluster.address_of(id)?, cluster.addresses_of(id).len() == 1);
     let mut connection = cluster.parts.network.connect(&address).await.ok()?;
     let mine = hello_to(cluster, Purpose::Introduction, &address, Some(id));
     let result = introduce(&mut connection, &mine).await;
     match result.and_then(|theirs| check_expected(&theirs, Some(id), &address).map(|()| theirs)) {
         Ok(theirs) => {
             // Learns the level before the replicas start. A node that is too old is reported when it is dialled.
-            let _ = cluster.admit_level(&theirs);
+            if cluster.meet(&mine, &theirs, true).is_ok() {
+                let _ = cluster.admit_level(&theirs);
+            }
             None
         }
-        Err(HandshakeError::Refused(refusal)) if refusal.fatal => Some(refusal),
+        Err(HandshakeError::Refused(refusal)) if refusal.fatal && is_certain => Some(refusal),
         Err(_) => None,
     }
 }

@@ -15,6 +15,8 @@ use crate::cluster::limits::HANDSHAKE_TIMEOUT;
 pub(crate) enum HandshakeError {
     /// Nobody is there, or the connection broke: it may work the next time.
     Away(String),
+    /// The other side is there, but the two do not have the same incarnation.
+    Apart(String),
     /// The other side does not let this node in, or this node does not want the other.
     Refused(Refusal),
 }
@@ -130,6 +132,9 @@ fn check_shape(mine: &Hello, theirs: &Hello) -> Result<(), Refusal> {
     if mine.config_version == 0 || mine.config_version != theirs.config_version {
         return Ok(());
     }
+    if !mine.claim().is_comparable(&theirs.claim()) {
+        return Ok(());
+    }
     let differ = |what: &str, flag: &str, mine_is: u32, theirs_is: u32| {
         Err(Refusal::fatal(format!(
             "{} has {what} {mine_is}, and {} has {theirs_is}; start every broker with the same {flag}",
@@ -185,6 +190,7 @@ pub(super) mod tests {
             members: 7,
             levels: crate::features::Levels::LEGACY,
             destination: None,
+            claim: None,
         }
     }
 

@@ -77,3 +77,20 @@ pub const HELD_OVERHEAD_BYTES: usize = 128;
 /// Introductions, [`BACKOFF_MIN`] apart, after which a broker stops waiting to be dialled by one with a newer
 /// configuration: it may have been removed. A member is dialled back after the first.
 pub const INTRODUCTIONS_IGNORED_MAX: u32 = 25;
+
+/// How long a starting broker waits before it founds a cluster. It exceeds [`BACKOFF_MAX`], so every running broker that
+/// counts it as a member has dialled it by then.
+pub const FORMATION_DELAY: Duration = Duration::from_millis(400);
+
+/// How often a broker without an incarnation evaluates its peers' claims: a fraction of an election.
+pub const FORMATION_POLL: Duration = Duration::from_millis(25);
+
+/// How long a cluster may take to form before its brokers warn: they rarely start at the same instant.
+pub const FORMATION_WARNING_DELAY: Duration = Duration::from_secs(3);
+
+/// How long a broker of a conflicting incarnation affects health after its last handshake: many times [`BACKOFF_MAX`].
+pub const CONFLICT_MEMORY: Duration = Duration::from_secs(5);
+
+/// How long a gateway finds only brokers of an earlier incarnation before it follows them: longer than a restart of the
+/// later one's.
+pub const GATEWAY_FALLBACK_DELAY: Duration = Duration::from_secs(10);

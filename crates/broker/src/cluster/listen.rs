@@ -16,6 +16,7 @@ use crate::cluster::link::Link;
 use crate::cluster::metrics::REFUSED;
 use crate::cluster::node::Cluster;
 use crate::cluster::stale_address;
+use crate::incarnation::Status;
 
 /// How long frames of an earlier life may still be on their way: what is heard later is a living
 /// node.
@@ -61,9 +62,20 @@ async fn admit(cluster: Arc<Cluster>, mut connection: Connection, stranger: Owne
         let _ = send(&mut connection, &Frame::Refused(refusal)).await;
         return;
     }
-    let refusal = match check(&mine, &theirs).and_then(|()| cluster.admit_level(&theirs)) {
+    let refusal = match check(&mine, &theirs).map(|()| cluster.meet(&mine, &theirs, false)) {
         Err(refusal) => Some(refusal),
-        Ok(()) => taken_by_another(&cluster, &theirs).await,
+        // An earlier release cannot judge this node's claim.
+        Ok(Err(reason)) if theirs.claim.is_none() => {
+            let fatal = cluster.parts.local.id().is_some_and(|id| id != 0);
+            let _ = send(&mut connection, &Frame::Refused(Refusal { fatal, reason })).await;
+            return;
+        }
+        Ok(Err(_)) if theirs.claim().status != Status::Empty => None,
+        Ok(Err(_)) => taken_by_another(&cluster, &theirs).await,
+        Ok(Ok(())) => match cluster.admit_level(&theirs) {
+            Err(refusal) => Some(refusal),
+            Ok(()) => taken_by_another(&cluster, &theirs).await,
+        },
     };
     if let Some(refusal) = refusal {
         metrics::counter!(REFUSED).increment(1);
@@ -71,20 +83,32 @@ async fn admit(cluster: Arc<Cluster>, mut connection: Connection, stranger: Owne
         let _ = send(&mut connection, &Frame::Refused(refusal)).await;
         return;
     }
-    if let Err(error) = welcome(&cluster, mine, theirs, connection).await {
+    if let Err(error) = welcome(&cluster, theirs, connection).await {
         tracing::debug!(peer, ?error, "a peer disconnected during the handshake");
     }
 }
 
 async fn welcome(
     cluster: &Arc<Cluster>,
-    mine: Hello,
-    theirs: Hello,
+    mut theirs: Hello,
     mut connection: Connection,
 ) -> Result<(), HandshakeError> {
+    // Meeting the peer may have changed this node's claim. The peer judges it in turn.
+    let mine = cluster.hello(theirs.purpose);
+    let (own, other) = (mine.claim(), theirs.claim());
+    if theirs.name.broker().is_none() && other.id() != own.id() {
+        // A gateway confirms only once it has adopted this incarnation, and forgotten its configuration.
+        (theirs.claim, theirs.config_version) = (mine.claim.clone(), 0);
+    }
     send(&mut connection, &Frame::Hello(mine)).await?;
-    cluster.introduced(&theirs);
-    if theirs.purpose == Purpose::Introduction {
+    // A broker of another incarnation must not redirect the links to its successor.
+    if own.is_comparable(&other) {
+        cluster.introduced(&theirs);
+    }
+    if theirs.purpose == Purpose::Introduction
+        || own.id().is_none()
+        || own.id() != theirs.claim().id()
+    {
         return Ok(());
     }
     let early = expect_confirmation(&mut connection).await?;

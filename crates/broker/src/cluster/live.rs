@@ -20,7 +20,15 @@ impl Cluster {
         self.add_link(&link);
         // The level may have risen since the handshake.
         self.drop_if_unsupported(&link);
+        if !self.is_current(&link) {
+            link.give_up("this node has a new incarnation");
+        }
         link
+    }
+
+    /// Whether a link was made in this node's current incarnation.
+    pub(super) fn is_current(&self, link: &Link) -> bool {
+        link.peer.claim().id() == self.parts.local.id()
     }
 
     /// Carries frames until the link breaks. `early` came with the handshake.

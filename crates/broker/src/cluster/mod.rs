@@ -8,6 +8,7 @@
 
 mod dial;
 mod features;
+mod formation;
 pub(crate) mod frame;
 mod handshake;
 pub mod limits;

@@ -8,12 +8,12 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures::future::BoxFuture;
 use parking_lot::{Mutex, RwLock};
-use skep_env::Network;
 use skep_env::fault::FaultPoints;
-use skep_env::watch;
+use skep_env::{Clock, Network, Random, watch};
 use skep_protocol::{PartitionId, fnv};
 use tokio::sync::Notify;
 
+use crate::cluster::formation::Unlinked;
 use crate::cluster::frame::{
     Frame, FrameKind, Hello, NodeName, NodeStatus, PROTOCOL_VERSION, PROTOCOL_VERSION_MIN, Purpose,
     ReplicaState,
@@ -23,6 +23,7 @@ use crate::cluster::tasks::NodeTasks;
 use crate::cluster::view::View;
 use crate::cluster::{NoAnswer, ReplicaReceiver, metrics as names};
 use crate::features::Features;
+use crate::incarnation::LocalIncarnation;
 use crate::jobs::JobHub;
 use crate::metadata::{ClusterConfig, KnownConfig, Zone, Zones};
 use crate::node::Members;
@@ -31,7 +32,14 @@ use crate::node::Members;
 pub(crate) struct ClusterParts {
     pub(crate) name: NodeName,
     pub(crate) cluster_id: String,
+    /// Random number of this process.
     pub(crate) incarnation: u64,
+    /// The cluster's incarnation.
+    pub(crate) local: Arc<LocalIncarnation>,
+    /// The addresses of `--peers`, which may be newer than those of the configuration.
+    pub(crate) peers: BTreeMap<u32, String>,
+    pub(crate) clock: Arc<dyn Clock>,
+    pub(crate) random: Arc<dyn Random>,
     /// Where brokers dial this node; empty for gateways.
     pub(crate) address: String,
     pub(crate) client_address: String,
@@ -60,6 +68,7 @@ pub(crate) struct Cluster {
     pub(crate) view: View,
     /// The zone that each broker named last, also of those that are down.
     pub(crate) zones: watch::Sender<Zones>,
+    pub(super) unlinked: Unlinked,
     links: RwLock<BTreeMap<NodeName, Arc<Link>>>,
     /// Replicas that take messages of the replication.
     replicas: RwLock<BTreeMap<PartitionId, Arc<dyn ReplicaReceiver>>>,
@@ -81,6 +90,7 @@ impl Cluster {
         let cluster = Arc::new(Self {
             view: View::new(),
             zones: watch::Sender::new(Zones::default()),
+            unlinked: Unlinked::default(),
             links: RwLock::default(),
             replicas: RwLock::default(),
             manage: OnceLock::new(),
@@ -123,6 +133,7 @@ impl Cluster {
             members,
             levels: self.parts.features.levels(),
             destination: None,
+            claim: Some(Box::new(self.parts.local.stored().claim.clone())),
         }
     }
 
@@ -155,6 +166,20 @@ impl Cluster {
         if !self.was_linked.load(Ordering::Acquire) {
             self.failed.send_replace(Some(reason.to_owned()));
         }
+    }
+
+    /// Stops serving at once, whatever links there are, and returns the reason.
+    pub(super) fn halt(&self, reason: String) -> String {
+        tracing::error!(reason, "this broker stops");
+        self.failed.send_replace(Some(reason.clone()));
+        self.parts.members.stop();
+        self.stop();
+        reason
+    }
+
+    /// Why this node cannot go on.
+    pub(crate) fn halted(&self) -> Option<String> {
+        self.failed.borrow().clone()
     }
 
     /// Resolves with the reason when this node cannot go on.
@@ -249,12 +274,22 @@ impl Cluster {
         self.replicas.read().values().cloned().collect()
     }
 
-    /// Where a broker is dialled: what it told last, else what the configuration says.
+    /// Where a broker is dialled first.
     pub(crate) fn address_of(&self, id: u32) -> Option<String> {
+        self.addresses_of(id).into_iter().next()
+    }
+
+    /// Where a broker may be: at the address that it told last, else at that of `--peers` or of the configuration.
+    pub(super) fn addresses_of(&self, id: u32) -> Vec<String> {
         if let Some(told) = self.told.lock().get(&id) {
-            return Some(told.clone());
+            return vec![told.clone()];
         }
-        self.config()?.brokers.get(&id).map(|broker| broker.address.clone())
+        let Some(stored) = self.config().and_then(|it| Some(it.brokers.get(&id)?.address.clone()))
+        else {
+            return Vec::new();
+        };
+        let configured = self.parts.peers.get(&id).filter(|it| **it != stored).cloned();
+        configured.into_iter().chain([stored]).collect()
     }
 
     /// A broker has told where it is dialled: who dials it need not wait any longer.
@@ -267,6 +302,11 @@ impl Cluster {
     /// Forgets what a broker told about its address: it was not there.
     pub(super) fn forget_told(&self, id: u32) {
         self.told.lock().remove(&id);
+    }
+
+    /// Lets every dialler try again at once.
+    pub(super) fn wake_all(&self) {
+        self.wakes.lock().values().for_each(|wake| wake.notify_one());
     }
 
     pub(super) fn wake(&self, id: u32) -> Arc<Notify> {

@@ -52,6 +52,16 @@ impl Peers for LinkPeers {
         members.map(|member| u64::from(member.node)).collect()
     }
 
+    fn has_original_disk(&self, node_id: u64) -> bool {
+        let (Some(cluster), Ok(node)) = (self.cluster.upgrade(), u32::try_from(node_id)) else {
+            return false;
+        };
+        if cluster.parts.name == NodeName::Broker(node) {
+            return cluster.parts.local.stored().claim.is_original(node);
+        }
+        cluster.link(NodeName::Broker(node)).is_some_and(|link| link.peer.claim().is_original(node))
+    }
+
     fn possible(&self) -> Vec<u64> {
         let config = self.cluster.upgrade().and_then(|cluster| cluster.config());
         config

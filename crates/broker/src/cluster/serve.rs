@@ -64,7 +64,10 @@ impl Cluster {
             }
             Frame::Config { version, document } => {
                 link.note_config_version(version);
-                self.learn(version, &document);
+                let _switching = self.unlinked.switching.lock();
+                if self.is_current(link) {
+                    self.learn(version, &document);
+                }
             }
             Frame::Manage { request, document } => self.serve_management(link, request, document),
             Frame::Hello(_) | Frame::Refused(_) => link.give_up("unexpected second handshake"),

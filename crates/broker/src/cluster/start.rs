@@ -8,6 +8,7 @@ use skep_env::net::Listener;
 use skep_env::net::dns::host_name;
 
 use crate::cluster::dial::{dial_all, introduce_to_all};
+use crate::cluster::formation::form;
 use crate::cluster::limits::{BACKOFF_MAX, BIND_ATTEMPTS_PER_WARNING};
 use crate::cluster::listen::listen;
 use crate::cluster::node::Cluster;
@@ -58,12 +59,14 @@ pub(crate) async fn start(
     if let Some(listener) = listener {
         cluster.spawn(listen(cluster.clone(), listener));
     }
-    if let Err(refusal) = introduce_to_all(cluster).await {
+    let introduced = introduce_to_all(cluster).await.map_err(|refusal| refusal.reason);
+    if let Some(reason) = cluster.halted().or(introduced.err()) {
         cluster.stop();
         // The port is free again when this returns.
         cluster.ended().await;
-        return Err(BrokerError::internal(refusal.reason));
+        return Err(BrokerError::internal(reason));
     }
+    cluster.spawn(form(cluster.clone()));
     cluster.spawn(tell_status(cluster.clone()));
     cluster.spawn(tell_config(cluster.clone()));
     cluster.spawn(repeat(cluster.clone()));

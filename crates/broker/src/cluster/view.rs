@@ -192,6 +192,7 @@ mod tests {
             members: 7,
             levels: crate::features::Levels::LEGACY,
             destination: None,
+            claim: None,
         }
     }
 

@@ -137,6 +137,11 @@ impl Features {
         true
     }
 
+    /// On a gateway that follows another incarnation, whose level may be lower.
+    pub(crate) fn forget(&self) {
+        self.current.store(0, Ordering::Release);
+    }
+
     /// Makes the known level durable, unless it is.
     pub(crate) fn store(&self) -> io::Result<()> {
         let _changing = self.changing.lock();

@@ -18,4 +18,4 @@ mod values;
 pub(crate) use backlog::Backlog;
 pub(crate) use places::KeptPlaces;
 pub(crate) use run::{FeedError, FeedParts, Feeds};
-pub(crate) use timelines::mark_restored;
+pub(crate) use timelines::{Epoch, mark_restored};

@@ -15,13 +15,13 @@ use skep_protocol::{Command, NO_KEY, PartitionId, Payload, ReaderIntent, ReaderR
 use skep_storage::StreamHandle;
 use tokio::sync::mpsc;
 
-use crate::feed::Backlog;
 use crate::feed::cursor::{Cursor, Given, OlderLog};
 use crate::feed::dead_letter_file;
 use crate::feed::log::CommittedLog;
 use crate::feed::outage::Outage;
 use crate::feed::places::{KeptPlaces, Places};
 use crate::feed::values::Values;
+use crate::feed::{Backlog, Epoch};
 use crate::limits;
 use crate::partition::{Committed, Inbox, Store};
 use crate::replication::EntryId;
@@ -39,6 +39,8 @@ pub(crate) struct FeedParts<'a> {
     pub(crate) tasks: &'a dyn Tasks,
     /// Fault points, when the node was started for chaos.
     pub(crate) faults: Option<Arc<FaultPoints>>,
+    /// Set after a restore or a forced reconfiguration.
+    pub(crate) epoch: Option<Epoch>,
 }
 
 /// The readers of a replica cannot begin, and without them it must not go on: the log that they need would be lost.
@@ -93,8 +95,9 @@ impl Feeds {
     /// # Errors
     /// When their places cannot be read, or there is no thread to be had.
     pub(crate) fn start(parts: FeedParts<'_>) -> Result<Self, FeedError> {
-        let FeedParts { partition, readers, store, journal, stream, clock, inbox, tasks, faults } =
+        let FeedParts { partition, readers, store, journal, stream, clock, inbox, tasks, .. } =
             parts;
+        let (faults, epoch) = (parts.faults, parts.epoch);
         if readers.is_empty() {
             return Ok(Self::none());
         }
@@ -115,6 +118,7 @@ impl Feeds {
                 store: store.clone(),
                 inbox: inbox.clone(),
                 outage: Outage::of(&**reader, faults.as_ref()),
+                epoch,
                 _alive: alive.clone(),
             };
             let name = format!("skep-read-{partition}");
@@ -214,6 +218,7 @@ struct Seat {
     values: Arc<Mutex<Values>>,
     stream: StreamHandle,
     clock: Arc<dyn Clock>,
+    epoch: Option<Epoch>,
     _alive: mpsc::Sender<()>,
 }
 
@@ -241,7 +246,7 @@ impl Seat {
             });
             let (partition, reader) = (self.partition, self.reader.name());
             if self.reader.runs_on() == RunsOn::Leaders {
-                match feed.agree_on_timelines(&*self.clock).await {
+                match feed.agree_on_timelines(&*self.clock, self.epoch).await {
                     Ok(()) => {}
                     Err(StoreError::NotLeader) => continue,
                     Err(reason) => {

@@ -220,6 +220,7 @@ async fn open_and_run(settings: MetadataSettings, ends: Ends) -> Result<(), Ende
         wake: wake.clone(),
         members: settings.members,
         joins: settings.joins,
+        forced: None,
         peers: settings.peers,
         timeouts: settings.timeouts,
         tasks: settings.tasks,

@@ -50,6 +50,16 @@ impl KnownConfig {
         })
     }
 
+    /// Replaces the document, whatever its version: the node has entered another incarnation.
+    pub(crate) fn replace(&self, config: Option<ClusterConfig>) -> std::io::Result<()> {
+        let store = self.store.lock();
+        if let (Some(store), Some(config)) = (&*store, &config) {
+            store.remember(config)?;
+        }
+        self.sender.send_replace(config.map(Arc::new));
+        Ok(())
+    }
+
     /// The newest document.
     #[must_use]
     pub fn current(&self) -> Option<Arc<ClusterConfig>> {

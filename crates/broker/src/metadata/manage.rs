@@ -94,12 +94,7 @@ impl Coordinator {
             ManageRequest::Cluster => {
                 Ok(view::cluster(&*self.config()?, self.waiting_for().as_deref()))
             }
-            ManageRequest::Change { wanted, dry_run, force } => {
-                if force {
-                    self.check_majorities().await?;
-                }
-                self.change(&wanted, dry_run).await
-            }
+            ManageRequest::Change { wanted, dry_run, .. } => self.change(&wanted, dry_run).await,
             ManageRequest::ShowChange { id } => {
                 let view = view::change(&*self.config()?, id, self.waiting_for().as_deref());
                 view.ok_or_else(|| Refusal::not_found(format!("there is no change {id}")))
@@ -182,22 +177,6 @@ impl Coordinator {
             }
         }
         Err(Refusal::unavailable("the cluster configuration keeps changing; try again"))
-    }
-
-    /// Force is for clusters that lost brokers. While every partition has a majority nothing needs
-    /// it; without one it would invent a past that some replica may contradict.
-    async fn check_majorities(&self) -> Result<(), Refusal> {
-        let config = self.config()?;
-        for &partition in config.partitions.keys() {
-            if let Err(error) = self.host.status(partition).await {
-                return Err(Refusal::unsupported(format!(
-                    "partition {partition} has no quorum ({error}), and Skep does not force a \
-                     reconfiguration: entries that only the lost replicas had would be lost \
-                     silently. Bring one of them back, or restore the newest backup"
-                )));
-            }
-        }
-        Ok(())
     }
 
     async fn rebalance(&self) -> Managed {

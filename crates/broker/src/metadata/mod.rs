@@ -11,6 +11,7 @@ mod coordinator;
 mod exporting;
 #[cfg(test)]
 mod fake;
+mod forced;
 mod group;
 mod history;
 mod host;
@@ -33,6 +34,7 @@ pub use config::{
 };
 pub use coordinator::Coordinator;
 pub use exporting::{ExporterChange, ExporterWish, Exporting};
+pub(crate) use forced::forced_config;
 pub use group::{MetadataGroup, MetadataSettings, ProposeError};
 pub use history::ReplicaHistory;
 pub use host::{

@@ -75,7 +75,7 @@ pub enum WantedBrokers {
 }
 
 impl WantedBrokers {
-    fn resolve(&self, config: &ClusterConfig) -> Result<BTreeSet<u32>, Refusal> {
+    pub(crate) fn resolve(&self, config: &ClusterConfig) -> Result<BTreeSet<u32>, Refusal> {
         let current = config.brokers.keys().copied();
         match self {
             Self::Exactly(brokers) => Ok(brokers.clone()),

@@ -13,6 +13,7 @@ use skep_storage::{DataDir, Journal, JournalOptions, MemoryStore, StateStore, St
 use crate::config::{BrokerConfig, DataLocation, Environment};
 use crate::error::BrokerError;
 use crate::features::Features;
+use crate::incarnation::LocalIncarnation;
 use crate::limits;
 use crate::metadata::{Identity, METADATA_PARTITION, MetadataStore};
 use crate::node::keep_history_by_default;
@@ -32,6 +33,7 @@ pub(crate) struct Data {
     pub(crate) dir: Arc<DataDir>,
     pub(crate) journal: Arc<Journal>,
     pub(crate) features: Arc<Features>,
+    pub(crate) incarnation: Arc<LocalIncarnation>,
     slots: Slots,
 }
 
@@ -75,11 +77,13 @@ impl Data {
         let dir = DataDir::open(&*disk, &folder, &holder()).map_err(|error| failed(&error))?;
         let dir = Arc::new(dir);
         let features = Features::open(&disk, &dir, config.max_feature_level)?;
+        let has_partitions = dir.has_partitions(&*disk).map_err(|error| failed(&error))?;
+        let incarnation = LocalIncarnation::open(&disk, &folder, has_partitions, &*env.random)
+            .map_err(|error| failed(&error))?;
         identity.claim(&*disk, &folder).map_err(|error| failed(&error))?;
         if disk.free_bytes(&folder).is_ok_and(|free| free < limits::SMALL_DISK_BYTES) {
             options.segment_bytes = options.segment_bytes.min(limits::SMALL_SEGMENT_BYTES);
         }
-        let has_partitions = dir.has_partitions(&*disk).map_err(|error| failed(&error))?;
         if !has_partitions {
             keep_history_by_default(&*disk, &folder).map_err(|error| failed(&error))?;
         }
@@ -100,7 +104,7 @@ impl Data {
         }
         tracing::info!(folder = %folder.display(), journal_us, "opened the data folder");
         let slots = Slots::open(disk.clone(), folder.clone()).map_err(|error| failed(&error))?;
-        Ok(Self { disk, folder, dir, journal: Arc::new(journal), features, slots })
+        Ok(Self { disk, folder, dir, journal: Arc::new(journal), features, incarnation, slots })
     }
 
     /// The state of a partition.
@@ -128,6 +132,11 @@ impl Data {
             (DataLocation::Memory, None) => Arc::new(MemoryStore::new()),
         };
         Ok(Store::new(tables, self.disk.clone(), snapshots))
+    }
+
+    /// Tells a replica from earlier ones of the same partition.
+    pub(crate) fn slot(&self, partition: PartitionId) -> u32 {
+        self.slots.slot(partition)
     }
 
     /// The log of a replica.

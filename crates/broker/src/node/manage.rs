@@ -28,7 +28,21 @@ impl RunningNode {
                     .ok_or_else(|| Refusal::not_found(format!("there is no change {id}")))
             }
             request => {
-                let mut response = self.0.manage(request).await?;
+                let forced = match &request {
+                    ManageRequest::Change { wanted, dry_run, force: true } => {
+                        self.0.force(wanted, *dry_run).await?
+                    }
+                    _ => None,
+                };
+                let shows_cluster = request == ManageRequest::Cluster;
+                let mut response = match forced {
+                    Some(response) => response,
+                    None => self.0.manage(request).await?,
+                };
+                if let Some(incarnation) = self.0.local.current().filter(|_| shows_cluster) {
+                    response["incarnation"] = incarnation.view();
+                    response["outages"] = self.outages().into();
+                }
                 self.0.zones().annotate(&mut response);
                 Ok(response)
             }

@@ -5,12 +5,14 @@ mod control;
 mod data;
 mod exporting;
 mod first_partition;
+mod force;
 mod gauges;
 mod history;
 mod local;
 mod manage;
 mod members;
 mod operate;
+mod outage;
 mod pause;
 mod portrait;
 mod purge;
@@ -46,6 +48,7 @@ use crate::config::{BrokerConfig, Environment, GatewayConfig, NodeClock};
 use crate::divergence::Findings;
 use crate::error::BrokerError;
 use crate::features::Features;
+use crate::incarnation::LocalIncarnation;
 use crate::jobs::{
     ActivatedJobs, JobHub, JobStream, JobStreamSpec, JobStreamStatus, JobsAvailable,
 };
@@ -90,6 +93,8 @@ struct Inner {
     /// The others, when this node is not alone.
     cluster: Option<Arc<Cluster>>,
     features: Arc<Features>,
+    /// The incarnation that this node belongs to.
+    local: Arc<LocalIncarnation>,
     /// What can be searched in.
     view: Option<View>,
     replicas: Mutex<Option<Replicas>>,

@@ -20,10 +20,10 @@ use crate::cluster::{Cluster, LinkPeers, NoAnswer, ReplicaReceiver};
 use crate::config::BrokerConfig;
 use crate::error::BrokerError;
 use crate::features::Features;
-use crate::feed::{FeedParts, Feeds};
+use crate::feed::{Epoch, FeedParts, Feeds};
 use crate::jobs::JobHub;
 use crate::limits;
-use crate::metadata::{ClusterConfig, ReplicaStart};
+use crate::metadata::{ClusterConfig, MemberState, ReplicaStart};
 use crate::node::backups::store_of;
 use crate::node::data::Data;
 use crate::node::members::Member;
@@ -33,7 +33,7 @@ use crate::partition::{
     CheckpointError, CheckpointJob, CheckpointSettings, Control, EngineFactory, Inbox, Partition,
     Parts, ReplicaFailure, StateChanges, Status, Store,
 };
-use crate::replication::{NoPeers, Peers, RaftReplication, RaftSettings};
+use crate::replication::{ForcedMembership, NoPeers, Peers, RaftReplication, RaftSettings};
 use crate::topology::PartitionHealth;
 use crate::transport::Transport;
 
@@ -148,7 +148,9 @@ impl Replicas {
             member: member.clone(),
             hub: self.parts.hub.clone(),
             transport: self.parts.transport.clone(),
-            beginning,
+            beginning: self.restrict(member.id, beginning),
+            forced: self.forced(member.id),
+            epoch: self.epoch(member.id),
             peers: self.peers(member.id),
             cluster: self.parts.cluster.clone(),
             tasks: self.parts.tasks.clone(),
@@ -166,6 +168,41 @@ impl Replicas {
         };
         let name = format!("skep-part-{}", member.id);
         spawn(&*self.parts.tasks, &name, Box::new(move || Box::pin(run(seed))))
+    }
+
+    /// An only replica is created once: on another disk it waits for data.
+    pub(super) fn restrict(&self, partition: PartitionId, beginning: Beginning) -> Beginning {
+        let node = self.parts.config.node_id;
+        let config = self.parts.cluster.as_ref().and_then(Weak::upgrade).and_then(|it| it.config());
+        let state = config.and_then(|config| Some(config.member(partition, node)?.state));
+        let is_lost = beginning.members.len() == 1
+            && state.is_some_and(|state| state != MemberState::Bootstrapping)
+            && !self.parts.data.incarnation.stored().claim.is_original(node);
+        Beginning { joins: beginning.joins || is_lost, ..beginning }
+    }
+
+    /// What a forced reconfiguration has decided for this replica.
+    fn forced(&self, partition: PartitionId) -> Option<ForcedMembership> {
+        let stored = self.parts.data.incarnation.stored();
+        let applies = stored.slots.contains(&self.parts.data.slot(partition));
+        let takeover = stored.plan.as_ref().filter(|_| applies)?.get(&partition)?;
+        takeover.voters.contains(&self.parts.config.node_id).then(|| ForcedMembership {
+            term: takeover.term,
+            voters: takeover.voters.iter().copied().map(u64::from).collect(),
+            is_source: takeover.source == self.parts.config.node_id,
+        })
+    }
+
+    /// Where a partition's keys and export positions continue, if an earlier incarnation may have issued some.
+    fn epoch(&self, partition: PartitionId) -> Option<Epoch> {
+        let stored = self.parts.data.incarnation.stored();
+        let incarnation = stored.claim.incarnation().filter(|it| it.follows_loss())?;
+        Some(Epoch {
+            incarnation: incarnation.id,
+            started_ms: incarnation.lineage.started_ms,
+            key_floor: incarnation.key_floor(),
+            cut: stored.plan.as_ref().and_then(|plan| Some(plan.get(&partition)?.position)),
+        })
     }
 
     /// How a replica writes its parts of backups; not at all without a place for them.
@@ -224,6 +261,8 @@ struct Seed {
     clock: Arc<dyn Clock>,
     member: Arc<Member>,
     beginning: Beginning,
+    forced: Option<ForcedMembership>,
+    epoch: Option<Epoch>,
     peers: Arc<dyn Peers>,
     cluster: Option<Weak<Cluster>>,
     tasks: Arc<dyn Tasks>,
@@ -284,6 +323,7 @@ async fn run_partition(seed: Seed) -> Result<(), ReplicaFailure> {
         wake: inbox.wake.clone(),
         members: seed.beginning.members,
         joins: seed.beginning.joins,
+        forced: seed.forced,
         peers: seed.peers,
         timeouts: seed.config.timeouts,
         tasks: seed.tasks.clone(),
@@ -305,7 +345,9 @@ async fn run_partition(seed: Seed) -> Result<(), ReplicaFailure> {
         inbox: inbox.clone(),
         tasks: &*seed.tasks,
         faults: seed.faults,
+        epoch: seed.epoch,
     })?;
+    let key_floor = seed.epoch.map_or(0, |epoch| epoch.key_floor);
     let partition = Partition::new(Parts {
         id,
         clock: seed.clock,
@@ -315,7 +357,13 @@ async fn run_partition(seed: Seed) -> Result<(), ReplicaFailure> {
         hub: seed.hub,
         transport: seed.transport,
         replication,
-        factory: engine_factory(id, seed.partitions, seed.store.clone(), seed.config.runaway),
+        factory: engine_factory(
+            id,
+            seed.partitions,
+            seed.store.clone(),
+            seed.config.runaway,
+            key_floor,
+        ),
         checkpoints: checkpoint_settings(&seed.config, seed.dirty_bytes, seed.store, seed.writer),
         checkpoint: stored.map(|meta| meta.entry),
         backup: seed.backup,
@@ -386,11 +434,13 @@ fn engine_factory(
     partitions: u32,
     store: Store,
     runaway: RunawayLimits,
+    key_floor: u64,
 ) -> EngineFactory<Engine> {
     Box::new(move || {
         let settings = Settings { partition_id, partitions };
         let mut engine = Engine::new(settings, Arc::new(store.clone()))?;
         engine.set_limits(runaway);
+        engine.set_key_floor(key_floor);
         Ok(engine)
     })
 }

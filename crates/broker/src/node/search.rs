@@ -119,6 +119,14 @@ impl Inner {
     /// Asks this node's view.
     async fn search_here(&self, partition: PartitionId, mut asked: Asked) -> Answer {
         if asked.question.as_ref().is_some_and(Question::is_search) {
+            if self.is_stranded(partition) {
+                // Its view would report that there is nothing.
+                let reason = format!(
+                    "partition {partition} has no leader, and this replica does not have its data; see /health"
+                );
+                let problem = Problem { kind: ProblemKind::Unavailable.into(), reason };
+                return Answer { problem: Some(problem), ..Answer::default() };
+            }
             let committed = self.committed_here(partition).unwrap_or_default();
             asked.position = asked.position.max(committed);
         }

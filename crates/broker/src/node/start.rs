@@ -1,5 +1,6 @@
 //! Start of a node: settings checked, data folder, cluster, one body for each replica.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 
@@ -16,6 +17,7 @@ use crate::config::{BrokerConfig, Environment, GatewayConfig, NodeClock};
 use crate::divergence::Findings;
 use crate::error::BrokerError;
 use crate::features::Features;
+use crate::incarnation::{Incarnation, LocalIncarnation, Status};
 use crate::jobs::JobHub;
 use crate::metadata::{ClusterConfig, Identity, KnownConfig, replicas_of};
 use crate::node::control::ControlPlane;
@@ -65,7 +67,7 @@ fn idle(
     hub: Arc<JobHub>,
     transport: Arc<dyn Transport>,
     cluster: Option<Arc<Cluster>>,
-    features: Arc<Features>,
+    (features, local): (Arc<Features>, Arc<LocalIncarnation>),
 ) -> Inner {
     Inner {
         shape,
@@ -75,6 +77,7 @@ fn idle(
         transport,
         cluster,
         features,
+        local,
         view: None,
         replicas: Mutex::default(),
         bodies: Mutex::default(),
@@ -98,6 +101,8 @@ fn start_alone(
     let identity = Identity { cluster_id: CLUSTER_ID_DEFAULT.to_owned(), node_id: config.node_id };
     let data = Data::open(&config, &env, &identity)?;
     data.keep_partitions(config.partitions)?;
+    form_alone(&data, config.node_id, &env)?;
+    let shared = (data.features.clone(), data.incarnation.clone());
     let partitions = config.partitions;
     let shape = Shape {
         node_id: Some(config.node_id),
@@ -105,13 +110,30 @@ fn start_alone(
         client_address: config.client_address.clone(),
     };
     let transport: Arc<dyn Transport> = Arc::new(LocalTransport(members.clone()));
-    let inner = idle(shape, &env, members, hub, transport, None, data.features.clone());
+    let inner = idle(shape, &env, members, hub, transport, None, shared);
     let beginnings = (1..=partitions).map(|id| (id, Beginning::alone(config.node_id)));
     start_replicas(&inner, config.clone(), &env, data, partitions, beginnings.collect())?;
     inner.remember_exporting().map_err(|error| {
         BrokerError::internal(format!("cannot read the stored exporting state: {error}"))
     })?;
     Ok(inner)
+}
+
+/// Gives a new or restored standalone broker its incarnation.
+fn form_alone(data: &Data, node_id: u32, env: &Environment) -> Result<(), BrokerError> {
+    let before = data.incarnation.stored();
+    if before.claim.incarnation().is_some() {
+        return Ok(());
+    }
+    let founders = [(node_id, before.claim.folder)].into();
+    let (level, now_ms) = (data.features.effective(), env.clock.clock().now_ms());
+    let incarnation = Incarnation::found(&before.claim, founders, level, now_ms, &*env.random);
+    data.incarnation.enter(&before, incarnation).map(drop).map_err(|error| {
+        BrokerError::internal(format!(
+            "cannot write to {}: {error}; check the disk",
+            data.folder.display()
+        ))
+    })
 }
 
 /// A broker of a cluster.
@@ -138,6 +160,10 @@ async fn start_member(
         name: NodeName::Broker(node_id),
         cluster_id: settings.cluster_id.clone(),
         incarnation: env.random.next_u64(),
+        local: data.incarnation.clone(),
+        peers: settings.peers.clone(),
+        clock: env.clock.clock(),
+        random: env.random.clone(),
         address,
         client_address: config.client_address.clone(),
         zone: config.zone.clone(),
@@ -158,8 +184,11 @@ async fn start_member(
     if let (Some(view), Some(document)) = (&config.view, &document) {
         history::remove_orphaned_views(view, document, node_id);
     }
+    // Otherwise `follow_config` starts them later.
+    let is_active = data.incarnation.stored().is_active(node_id);
     let mine: Vec<_> = document
         .iter()
+        .filter(|_| is_active)
         .flat_map(|document| {
             let replicas = replicas_of(document, node_id).into_iter();
             replicas.map(|(id, start)| (id, Beginning::of(document, id, node_id, start)))
@@ -168,7 +197,8 @@ async fn start_member(
     let partitions = document.map_or(config.partitions, |document| document.partition_count);
     let shape =
         Shape { node_id: Some(node_id), partitions, client_address: config.client_address.clone() };
-    let inner = idle(shape, &env, members, hub, transport, Some(cluster), data.features.clone());
+    let shared = (data.features.clone(), data.incarnation.clone());
+    let inner = idle(shape, &env, members, hub, transport, Some(cluster), shared);
     start_replicas(&inner, config, &env, data, partitions, mine)?;
     Ok(inner)
 }
@@ -215,12 +245,18 @@ fn known_config(
         check_flags(stored, config, settings)?;
     }
     let known = KnownConfig::new(Some(store));
+    let incarnation = data.incarnation.stored();
+    // Until the cluster has formed, the operator can correct --peers.
+    let stored = stored.filter(|_| first.is_none() || incarnation.claim.status != Status::Empty);
     let founding = stored.is_none();
     if let Some(newest) = stored.or(first) {
         if founding || newest.version == 1 {
             data.keep_partitions(newest.partition_count)?;
         }
         known.learn(Arc::new(newest));
+    }
+    if let Some(forced) = &incarnation.config {
+        known.learn(Arc::new(forced.clone()));
     }
     Ok(known)
 }
@@ -264,8 +300,10 @@ fn start_replicas(
     inner.restore_pauses(&data)?;
     let replica = |(id, beginning)| (inner.members.add(id), beginning);
     let members: Vec<_> = beginnings.into_iter().map(replica).collect();
+    let planned = inner.cluster.as_ref().and_then(|cluster| cluster.config());
+    let planned = planned.map_or(members.len(), |it| it.partitions_of(config.node_id).count());
     let (replicas, writer) = Replicas::new(ReplicasParts {
-        dirty_bytes: config.memory_bytes / members.len().max(1),
+        dirty_bytes: config.memory_bytes / planned.max(1),
         config,
         clock: env.clock.clock(),
         tasks: env.tasks.clone(),
@@ -298,11 +336,15 @@ pub(super) async fn start_gateway(
     let members = Members::new(env.clock.clock());
     let hub = hub(&members);
     let incarnation = env.random.next_u64();
-    let features = Features::of_gateway();
+    let (features, local) = (Features::of_gateway(), LocalIncarnation::of_gateway());
     let cluster = Cluster::new(ClusterParts {
         name: NodeName::Gateway(incarnation),
         cluster_id: config.cluster_id.clone(),
         incarnation,
+        local: local.clone(),
+        peers: BTreeMap::new(),
+        clock: env.clock.clock(),
+        random: env.random.clone(),
         address: String::new(),
         client_address: config.client_address.clone(),
         zone: None,
@@ -318,5 +360,5 @@ pub(super) async fn start_gateway(
     let transport: Arc<dyn Transport> =
         Arc::new(ClusterTransport { members: members.clone(), cluster: Arc::downgrade(&cluster) });
     let shape = Shape { node_id: None, partitions: 0, client_address: config.client_address };
-    Ok(idle(shape, &env, members, hub, transport, Some(cluster), features))
+    Ok(idle(shape, &env, members, hub, transport, Some(cluster), (features, local)))
 }

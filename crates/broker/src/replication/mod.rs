@@ -20,10 +20,10 @@ pub use memory::MemoryReplication;
 pub use peers::{NoPeers, PeerError, Peers};
 pub use queue::EventQueue;
 pub use raft::{
-    CheckpointView, OpenError, OpenSnapshot, RaftReplication, RaftSettings, ReplicaStatus,
-    RestoredReplica, SnapshotSink, SnapshotStore, restored_entry, restored_replica,
+    CheckpointView, ForcedMembership, OpenError, OpenSnapshot, RaftReplication, RaftSettings,
+    ReplicaStatus, RestoredReplica, SnapshotSink, SnapshotStore, restored_entry, restored_replica,
 };
-pub(crate) use raft::{LogReplay, message_kind, quorum};
+pub(crate) use raft::{LogReplay, LogTail, flush, message_kind, quorum, read_tail};
 
 /// Place of an entry in the replicated log.
 #[derive(

@@ -43,6 +43,12 @@ pub trait Peers: Send + Sync + 'static {
         Vec::new()
     }
 
+    /// Whether a node, this one included, has had its disk since the cluster formed. Only then does its lack of data show
+    /// that it never had any.
+    fn has_original_disk(&self, _node_id: u64) -> bool {
+        true
+    }
+
     /// All nodes that could have a replica, whether they are to have one or not; none when there is only
     /// this one.
     fn possible(&self) -> Vec<u64> {

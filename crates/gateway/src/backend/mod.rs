@@ -205,6 +205,16 @@ pub trait Backend: Send + Sync + 'static {
         UpgradeStatus::default()
     }
 
+    /// Identifies the cluster's incarnation. Log positions of different incarnations are not comparable.
+    fn incarnation(&self) -> Option<u64> {
+        None
+    }
+
+    /// Why acknowledged data may not be served; empty if all of it is.
+    fn outages(&self) -> Vec<String> {
+        Vec::new()
+    }
+
     /// A failure of this node that requires a restart.
     fn fatal_error(&self) -> Option<String> {
         None

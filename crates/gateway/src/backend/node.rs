@@ -210,6 +210,14 @@ impl Backend for RunningNode {
         Self::distributions(self)
     }
 
+    fn incarnation(&self) -> Option<u64> {
+        Self::incarnation(self)
+    }
+
+    fn outages(&self) -> Vec<String> {
+        Self::outages(self)
+    }
+
     fn fatal_error(&self) -> Option<String> {
         Self::fatal_error(self)
     }

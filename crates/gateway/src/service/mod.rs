@@ -10,14 +10,14 @@ pub(crate) mod documents;
 pub mod identity;
 pub mod metrics;
 pub(crate) mod query;
+mod seen_positions;
 pub(crate) mod validate;
 
-use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::sync::{Arc, OnceLock};
 
-use parking_lot::Mutex;
+use parking_lot::{Mutex, MutexGuard};
 use skep_broker::BrokerStatus;
 use skep_env::Clock;
 use skep_protocol::{Key, PartitionId, key};
@@ -31,6 +31,7 @@ pub use self::command::Accepted;
 pub use self::documents::DocumentSettings;
 use self::identity::IdentityReplica;
 use self::metrics::Metrics;
+use self::seen_positions::SeenPositions;
 use crate::backend::Backend;
 use crate::error::{ErrorKind, GatewayError};
 
@@ -47,8 +48,7 @@ struct Inner {
     rate_limiter: OnceLock<access::RateLimiter>,
     documents: OnceLock<Arc<documents::Store>>,
     next_partition: AtomicU32,
-    /// Per partition, the highest log position that a client of this gateway has seen.
-    acknowledged: Mutex<BTreeMap<PartitionId, u64>>,
+    acknowledged: Mutex<SeenPositions>,
     stop: CancellationToken,
     address: Address,
     policy: AccessPolicy,
@@ -203,13 +203,17 @@ impl Gateway {
 
     /// Records a position that a client has seen, so that later searches include it.
     fn acknowledge(&self, partition: PartitionId, position: u64) {
-        let mut acknowledged = self.inner.acknowledged.lock();
-        let last = acknowledged.entry(partition).or_default();
-        *last = (*last).max(position);
+        self.seen_positions().record(partition, position, || self.inner.clock.monotonic_us());
     }
 
     fn acknowledged(&self, partition: PartitionId) -> u64 {
-        self.inner.acknowledged.lock().get(&partition).copied().unwrap_or_default()
+        self.seen_positions().get(partition)
+    }
+
+    fn seen_positions(&self) -> MutexGuard<'_, SeenPositions> {
+        let mut seen = self.inner.acknowledged.lock();
+        seen.follow(self.node().incarnation(), || self.inner.clock.monotonic_us());
+        seen
     }
 
     fn partitions(&self) -> Result<u32, GatewayError> {

@@ -7,6 +7,7 @@ use skep_protocol::FeatureLevel;
 
 use super::wire::{FrameError, Reader, put_text};
 use crate::features::Levels;
+use crate::incarnation::Claim;
 use crate::metadata::Zone;
 
 /// Version of the frames that this code speaks.
@@ -89,6 +90,8 @@ pub(crate) struct Hello {
     pub(crate) levels: Levels,
     /// Whom the dialling side wants to reach. Earlier releases do not send it.
     pub(crate) destination: Option<Destination>,
+    /// Its cluster's incarnation. Earlier releases do not send it, and skip it.
+    pub(crate) claim: Option<Box<Claim>>,
 }
 
 /// The address that a node has dialled, before name resolution.
@@ -119,6 +122,11 @@ impl Destination {
 }
 
 impl Hello {
+    /// Its claim, or the one that its release implies.
+    pub(crate) fn claim(&self) -> Claim {
+        self.claim.as_deref().cloned().unwrap_or_else(Claim::legacy)
+    }
+
     pub(super) fn encode(&self, out: &mut BytesMut) {
         out.put_u16_le(self.protocol);
         out.put_u16_le(self.protocol_min);
@@ -154,6 +162,10 @@ impl Hello {
         if let Some(zone) = &self.zone {
             out.put_u8(ZONE_TAG);
             put_text(out, zone.as_str());
+        }
+        if let Some(claim) = &self.claim {
+            out.put_u8(CLAIM_TAG);
+            put_text(out, &serde_json::to_string(claim).unwrap_or_default());
         }
     }
 
@@ -194,6 +206,7 @@ impl Hello {
             },
             destination: Destination::decode(reader)?,
             zone: zone(reader)?,
+            claim: claim(reader)?,
         };
         reader.rest();
         Ok(hello)
@@ -220,6 +233,18 @@ fn zone(reader: &mut Reader) -> Result<Option<Zone>, FrameError> {
     }
     reader.u8()?;
     reader.text()?.parse().map(Some).map_err(|_| FrameError::Malformed("an invalid zone name"))
+}
+
+/// Tells the claim, which is JSON, from other optional fields at the end of a hello.
+const CLAIM_TAG: u8 = b'I';
+
+fn claim(reader: &mut Reader) -> Result<Option<Box<Claim>>, FrameError> {
+    if reader.0.first() != Some(&CLAIM_TAG) {
+        return Ok(None);
+    }
+    reader.u8()?;
+    serde_json::from_str(&reader.text()?)
+        .map_err(|_| FrameError::Malformed("an invalid incarnation"))
 }
 
 /// Why a node is not let in.

@@ -26,6 +26,7 @@ fn hello(name: NodeName, purpose: Purpose) -> Hello {
         members: 7,
         levels: Levels { supported: FeatureLevel::V2, allowed: FeatureLevel::V1, current: None },
         destination: None,
+        claim: None,
     }
 }
 

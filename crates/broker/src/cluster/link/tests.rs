@@ -54,6 +54,7 @@ fn peer() -> Hello {
         levels: crate::features::Levels::LEGACY,
         members: 1,
         destination: None,
+        claim: None,
     }
 }
 

@@ -1,6 +1,7 @@
 //! This node's part in deciding about the cluster: its replica of the metadata group while it has one,
 //! the coordinator on top of it, and its own replicas made what the configuration says.
 
+mod addresses;
 mod clocks;
 mod export_backlog;
 mod hand_over;
@@ -23,10 +24,10 @@ use tokio::task::AbortHandle;
 use crate::cluster::{Cluster, NoAnswer, ReplicaState};
 use crate::metadata::{
     ClusterConfig, Coordinator, GroupStatus, HostError, METADATA_PARTITION, ManageRequest, Managed,
-    Member, MetadataGroup, MetadataSettings, Reconfiguration, Refusal, ReplicaStart, follow,
-    start_of,
+    Member, MetadataGroup, MetadataSettings, Reconfiguration, Refusal, follow, start_of,
 };
-use crate::node::replica::{Receiver, priorities};
+use crate::node::force::BrokerLogs;
+use crate::node::replica::{Beginning, Receiver, priorities};
 use crate::node::{Inner, Members};
 use crate::replication::{RaftReplication, Replication};
 use crate::topology::{PartitionHealth, PartitionRole, PartitionStatus};
@@ -36,6 +37,9 @@ use request::{NodeRequest, decode, encode};
 
 /// Pause before what could not be done (a full disk) is tried again.
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
+
+/// The same while the survivors of a forced reconfiguration wait for each other.
+const TAKEOVER_RETRY_PAUSE: Duration = Duration::from_millis(100);
 
 /// Longest wait for a coordinator to be found, and for its answer.
 const COORDINATOR_PATIENCE: Duration = Duration::from_secs(5);
@@ -58,6 +62,10 @@ pub(super) struct ControlPlane {
     clocks: clocks::PeerClocks,
     /// Held while replicas of this node are started, removed or set aside.
     pub(super) replica_changes: tokio::sync::Mutex<()>,
+    /// An incarnation that was begun by force, and the logs of the replicas that have stopped for it.
+    pub(super) stopped_logs: Mutex<Option<(u64, BrokerLogs)>>,
+    /// Why the configuration could not be applied last time.
+    pub(super) last_error: Mutex<Option<String>>,
 }
 
 impl ControlPlane {
@@ -107,28 +115,27 @@ fn answer_node(
 }
 
 async fn follow_configs(inner: Weak<Inner>) {
-    let mut known = match inner.upgrade().as_ref().and_then(|inner| inner.cluster.as_ref()) {
-        Some(cluster) => cluster.parts.known.subscribe(),
-        None => return,
-    };
+    let Some(cluster) = inner.upgrade().and_then(|inner| inner.cluster.clone()) else { return };
+    let (mut known, mut stored) =
+        (cluster.parts.known.subscribe(), cluster.parts.local.subscribe());
+    drop(cluster);
     loop {
         known.borrow_and_update();
+        stored.borrow_and_update();
         let Some(inner) = inner.upgrade() else { return };
-        let done = inner.follow_config().await;
+        let error = inner.follow_config().await.err().map(|error| error.to_string());
+        let before = std::mem::replace(&mut *inner.control.last_error.lock(), error.clone());
+        let is_forcing = inner.shape.node_id.is_some_and(|it| inner.local.stored().awaits_plan(it));
         drop(inner);
-        if let Err(error) = &done {
-            tracing::warn!(%error, "this node cannot apply the cluster configuration yet");
+        if let Some(error) = error.as_ref().filter(|_| before != error) {
+            tracing::warn!(error, "this node cannot apply the cluster configuration yet");
         }
-        let retry = async {
-            match done {
-                Ok(()) => std::future::pending().await,
-                Err(_) => tokio::time::sleep(RETRY_PAUSE).await,
-            }
-        };
+        let pause = if is_forcing { TAKEOVER_RETRY_PAUSE } else { RETRY_PAUSE };
         tokio::select! {
             biased;
             changed = known.changed() => if changed.is_err() { return },
-            () = retry => {}
+            changed = stored.changed() => if changed.is_err() { return },
+            () = tokio::time::sleep(pause), if error.is_some() => {}
         }
     }
 }
@@ -137,8 +144,15 @@ impl Inner {
     /// Makes the replicas of this node, and the priorities in them, those of the configuration.
     pub(super) async fn follow_config(self: &Arc<Self>) -> Result<(), HostError> {
         let _exclusive = self.control.replica_changes.lock().await;
-        let config = self.cluster.as_ref().and_then(|cluster| cluster.config());
-        let (Some(node), Some(config)) = (self.shape.node_id, &config) else { return Ok(()) };
+        let (Some(node), Some(cluster)) = (self.shape.node_id, &self.cluster) else {
+            return Ok(());
+        };
+        let stored = self.local.stored();
+        if stored.awaits_plan(node) {
+            self.take_over(cluster, node, &stored).await?;
+        }
+        let config = cluster.config().filter(|_| self.local.stored().is_active(node));
+        let Some(config) = &config else { return Ok(()) };
         let metadata = self.follow_metadata(config, node).await;
         let replicas = follow(config, node, &Hosted { inner: self, config }).await;
         self.members.each(|member| {
@@ -190,13 +204,16 @@ impl Inner {
         let Some(cluster) = &self.cluster else { return Ok(()) };
         let replicas = self.replicas.lock();
         let Some(replicas) = replicas.as_ref() else { return Ok(()) };
+        let start = start_of(config, METADATA_PARTITION, member);
+        let beginning = Beginning::of(config, METADATA_PARTITION, member.node, start);
+        let Beginning { members, joins } = replicas.restrict(METADATA_PARTITION, beginning);
         let settings = MetadataSettings {
             node_id: member.node,
             stream: replicas.parts.data.stream(METADATA_PARTITION),
             store: replicas.parts.data.metadata_store().map_err(failed)?,
             known: cluster.parts.known.clone(),
-            members: priorities(config, METADATA_PARTITION),
-            joins: start_of(config, METADATA_PARTITION, member) == ReplicaStart::Join,
+            members,
+            joins,
             peers: replicas.peers(METADATA_PARTITION),
             timeouts: replicas.parts.config.timeouts,
             tasks: replicas.parts.tasks.clone(),
@@ -206,6 +223,7 @@ impl Inner {
         let host = Arc::new(Nodes::new(Arc::downgrade(self)));
         let coordinator = Coordinator::new(group.clone(), host, self.clock.clock());
         let tasks = vec![
+            task::spawn(addresses::run(group.clone(), Arc::downgrade(cluster))).abort_handle(),
             task::spawn(coordinator.clone().run()).abort_handle(),
             task::spawn(attach(group.clone(), Arc::downgrade(cluster))).abort_handle(),
             task::spawn(tell_leading(group.clone(), Arc::downgrade(&self.members))).abort_handle(),
@@ -236,6 +254,11 @@ impl Inner {
                 encode(&self.part_failures_here(id, url.as_deref()))
             }
             NodeRequest::Clock => encode(&self.clock.clock().now_ms()),
+            NodeRequest::Force { wanted, dry_run } => {
+                encode(&self.force_here(&wanted, dry_run).await)
+            }
+            NodeRequest::Logs => encode(&self.running_logs()?),
+            NodeRequest::Takeover => encode(&self.takeover_progress()?),
             NodeRequest::Exporters => encode(&self.exporters_here()),
             NodeRequest::DeadLetters(request) => encode(&self.dead_letters_here(&request)),
             NodeRequest::Portrait => encode(&self.portrait()),
@@ -377,7 +400,7 @@ impl Inner {
             }
             _ => Err(Refusal::unavailable(
                 "the metadata group has no leader: a quorum of its brokers is not connected; \
-                 bring one back",
+                 bring one back, or see `skep recover --dry-run` if they are lost for good",
             )),
         }
     }

@@ -10,7 +10,7 @@ use skep_protocol::PartitionId;
 use crate::backup::BackupCall;
 use crate::cluster::NoAnswer;
 use crate::divergence::Comparison;
-use crate::metadata::{ManageRequest, Reconfiguration};
+use crate::metadata::{ManageRequest, Reconfiguration, Wanted};
 use crate::replication::EntryId;
 
 /// A question, as JSON in a Manage frame.
@@ -30,6 +30,17 @@ pub(in crate::node) enum NodeRequest {
     },
     /// For a broker that supports feature level 3; answered with its wall clock, in epoch milliseconds.
     Clock,
+    /// For a broker that stays; answered with a `Forced`. Earlier releases refuse it.
+    Force {
+        /// The brokers that stay.
+        wanted: Wanted,
+        /// Only report what may be lost.
+        dry_run: bool,
+    },
+    /// For any broker; answered with its `BrokerLogs`. Earlier releases refuse it.
+    Logs,
+    /// For a survivor of a forced reconfiguration; answered with its `Progress`.
+    Takeover,
     /// For any broker: what its exporters tell.
     Exporters,
     /// For any broker: the dead letters of the partitions that it leads.

@@ -387,6 +387,7 @@ async fn start_node(start: Start) -> Node {
     let stored = store.stored_meta().unwrap();
     let (inbox, stream) = (Inbox::new(), journal.stream(1));
     let replica = RaftReplication::open(RaftSettings {
+        forced: None,
         node_id: start.node,
         name: "partition-1".to_owned(),
         stream: stream.clone(),

@@ -18,8 +18,8 @@
 //!    like every other. In a group of two the log of the other one is enough: from then on it would vote for the
 //!    same candidates anyway, and it has to campaign when its log is the longer one.
 //!
-//! What remains: when more members lose their data at a time than the group can spare, committed
-//! entries are gone. Nothing in the group can notice that; a backup is the answer.
+//! When more members lose their data at a time than the group can spare, step 1 never ends and the group has no leader.
+//! An operator then forces a reconfiguration (`forced`), or restores a backup.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;

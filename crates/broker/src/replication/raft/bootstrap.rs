@@ -2,7 +2,7 @@
 //!
 //! See `admission` for why it matters. It asks all others until it knows:
 //! - one of them has a leader, or entries: the group exists, and this node recovers;
-//! - all of them are new too, or after a while so many that no quorum of an earlier group can have
+//! - so many are new, on the disks that the cluster formed with, that no quorum of an earlier group can have
 //!   been without one of them: the group is new. The member with the highest priority begins it, as
 //!   soon as enough others take part to elect it; the others wait for it, for a while.
 //!
@@ -138,18 +138,23 @@ impl Core {
         loop {
             let answers = self.ask(Request::Probe, self.and_known(others.iter().copied())).await;
             let mut new = 0;
+            let mut original = usize::from(self.peers.has_original_disk(self.node_id));
             let mut has_left = false;
             for (node, answer) in answers {
                 match answer {
                     Ok(Reply::Probe(reply)) if reply.has_group() => return true,
-                    Ok(Reply::Probe(_)) if others.contains(&node) => new += 1,
+                    Ok(Reply::Probe(_)) if others.contains(&node) => {
+                        new += 1;
+                        original += usize::from(self.peers.has_original_disk(node));
+                    }
                     Err(PeerError::NoReplica(_)) => has_left |= others.contains(&node),
                     _ => {}
                 }
             }
             let waited = started.elapsed() >= Duration::from_millis(timing::PROBE_ALL_MS);
             let enough = new >= fewest_new(others.len()) && waited && !has_left;
-            if new == others.len() || enough {
+            let members = others.len() + 1;
+            if (new == others.len() || enough) && original + quorum(members) > members {
                 return false;
             }
             pause().await;
@@ -191,7 +196,7 @@ impl Core {
                 tracing::warn!(
                     missing = ?promises.missing(),
                     "this replica cannot recover its last vote until more members of its Raft \
-                     group respond; start them"
+                     group respond; start them. If they are lost for good, see `skep recover --dry-run`"
                 );
             }
             pause().await;

@@ -21,6 +21,7 @@ mod core;
 mod deadline;
 mod election_hold;
 mod fits;
+mod forced;
 mod hard_state;
 mod heartbeats;
 mod inbox;
@@ -65,6 +66,8 @@ use crate::replication::{EntryId, EventQueue, Replication, ReplicationError, Rep
 pub(crate) use bootstrap::quorum;
 use campaign::Link;
 use core::Core;
+pub use forced::ForcedMembership;
+pub(crate) use forced::{LogTail, flush, read_tail};
 use inbox::Incoming;
 use log_storage::LogReader;
 pub use open::{OpenError, RaftSettings};

@@ -16,6 +16,7 @@ use crate::replication::raft::applied::Applied;
 use crate::replication::raft::bootstrap::FirstMembers;
 use crate::replication::raft::core::Core;
 use crate::replication::raft::election_hold::ElectionHold;
+use crate::replication::raft::forced::ForcedMembership;
 use crate::replication::raft::heartbeats::Acknowledged;
 use crate::replication::raft::inbox::RaftInbox;
 use crate::replication::raft::log_storage::LogStorage;
@@ -47,6 +48,8 @@ pub struct RaftSettings {
     pub members: BTreeMap<u64, u32>,
     /// The group certainly exists: a node without data must not begin another one.
     pub joins: bool,
+    /// The outcome of a forced reconfiguration that this replica has survived.
+    pub forced: Option<ForcedMembership>,
     /// The way to the other members.
     pub peers: Arc<dyn Peers>,
     /// When other members are given up.
@@ -95,6 +98,9 @@ impl RaftReplication {
         let alone = settings.members.keys().all(|member| *member == node_id) && !settings.joins;
         let purged = hard.read().purged;
         fits::Parts { applied: applied.last, purged, last, is_alone: alone }.check()?;
+        if let Some(forced) = &settings.forced {
+            forced.adopt_term(&hard).await?;
+        }
         let checkpoint = Mutex::new(applied.last.map(|last| last.index()));
         let is_only_node = settings.peers.possible().iter().all(|node| *node == node_id);
         let applied = Arc::new(Mutex::new(applied));
@@ -110,6 +116,10 @@ impl RaftReplication {
         let network = Network { peers, tasks, random, timeouts, hold: hold.clone() };
         let config = timing::config(name, timeouts, !alone).map_err(refused)?;
         let raft = Raft::new(node_id, config, network, log, machine).await.map_err(refused)?;
+        if let Some(forced) = &settings.forced {
+            raft.runtime_config().elect(false);
+            forced.append(&raft).await?;
+        }
         let has_data = raft.is_initialized().await.map_err(refused)?;
         let is_started = has_data || alone && is_only_node;
         let core = Arc::new(Core {

@@ -55,6 +55,8 @@ impl Node {
         fn job_streams() -> Vec<OpenStream>;
         fn distributions() -> Vec<DistributionStatus>;
         fn upgrade_status() -> UpgradeStatus;
+        fn incarnation() -> Option<u64>;
+        fn outages() -> Vec<String>;
         fn fatal_error() -> Option<String>;
         fn views() -> Vec<skep_view::Report>;
         fn fault_targets() -> Targets;

@@ -56,6 +56,8 @@ pub(crate) struct IdentityReplica {
 }
 
 struct Progress {
+    /// Versions and positions of different incarnations are not comparable.
+    incarnation: Option<u64>,
     version: IdentityVersion,
     /// The log position that the last refresh has read.
     position: u64,
@@ -88,8 +90,14 @@ impl IdentityReplica {
             directory: RwLock::new(Directory::new()),
             cache: Mutex::new(RightsCache::new()),
             confirmed_us: AtomicI64::new(NEVER),
-            progress: Progress { version, position: 0, started_us: NEVER, changed_us: NEVER }
-                .into(),
+            progress: Progress {
+                incarnation: None,
+                version,
+                position: 0,
+                started_us: NEVER,
+                changed_us: NEVER,
+            }
+            .into(),
             changes: watch::Sender::default(),
         }
     }
@@ -150,6 +158,11 @@ impl IdentityReplica {
         timeout: Duration,
     ) -> Result<(), GatewayError> {
         let (mut version, mut replacement, mut pages) = (progress.version, None, Vec::new());
+        let incarnation = node.incarnation();
+        if progress.incarnation.is_some() && progress.incarnation != incarnation {
+            let (directory, base) = self.load_all(node, NEVER, timeout).await?;
+            (replacement, version) = (Some(directory), base);
+        }
         let confirmed_us = loop {
             let query = IdentityQuery { version: Some(version), after: None };
             let (page, confirmed_us) = self.read(node, query, timeout).await?;
@@ -169,7 +182,12 @@ impl IdentityReplica {
                 break confirmed_us;
             }
         };
-        let is_changed = version != progress.version;
+        // The pages may be of two incarnations.
+        if incarnation != node.incarnation() && incarnation.is_some() {
+            return Err(changed_leader());
+        }
+        progress.incarnation = node.incarnation();
+        let is_changed = version != progress.version || replacement.is_some();
         if is_changed {
             self.publish(replacement, pages);
             (progress.version, progress.changed_us) = (version, self.now_us());

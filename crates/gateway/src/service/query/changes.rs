@@ -61,7 +61,11 @@ impl ChangeFeed {
     /// Polls the views until the last subscriber is gone.
     async fn poll(self, gateway: Gateway) {
         let mut positions: BTreeMap<PartitionId, u64> = BTreeMap::new();
+        let mut incarnation = gateway.node().incarnation();
         loop {
+            if std::mem::replace(&mut incarnation, gateway.node().incarnation()) != incarnation {
+                positions.clear();
+            }
             let next = Instant::now() + CHANGES_PAUSE;
             let partitions = gateway.node().partitions();
             let pending = (1..=partitions).map(|partition| {

@@ -100,8 +100,7 @@ pub(super) async fn overall(State(management): State<Management>, request: Exten
     for partition in topology.missing() {
         let mut component = Json::object();
         component.string("status", "DOWN");
-        component
-            .string("reason", "the partition is being added, and its replica has not started yet");
+        component.string("reason", "the replica has not started yet");
         components.raw(&format!("partition-{partition}"), &component.end());
     }
     for replica in management.gateway().node().replicas() {
@@ -111,6 +110,14 @@ pub(super) async fn overall(State(management): State<Management>, request: Exten
         component.string("status", if divergence.is_repaired { "UP" } else { "DOWN" });
         component.string("reason", &divergence.reason);
         components.raw(&format!("divergence-{}", replica.status.id), &component.end());
+    }
+    let outages = management.gateway().node().outages();
+    if !outages.is_empty() {
+        up = false;
+        let mut component = Json::object();
+        component.string("status", "DOWN");
+        component.string("reason", &outages.join(". "));
+        components.raw("cluster", &component.end());
     }
     if let Some(failure) = management.gateway().node().fatal_error() {
         up = false;

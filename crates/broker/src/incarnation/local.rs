@@ -1,0 +1,190 @@
+//! This node's incarnation: `incarnation.json` in a broker's data folder, or the memory of a gateway.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use parking_lot::Mutex;
+use serde::{Deserialize, Serialize};
+use skep_env::{Disk, Random, read_file, replace_file, watch};
+use skep_protocol::PartitionId;
+
+use crate::incarnation::{BackupRef, Claim, Incarnation, LEGACY_FOLDER, Status, new_id};
+use crate::metadata::{ClusterConfig, Identity};
+
+const FILE_NAME: &str = "incarnation.json";
+
+/// Exists once a forced reconfiguration has removed the broker, and says so.
+const FENCE_NAME: &str = "fenced.txt";
+
+/// How one partition continues after a forced reconfiguration.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct Takeover {
+    /// The broker whose log is kept.
+    pub(crate) source: u32,
+    /// Above the terms of all survivors.
+    pub(crate) term: u64,
+    pub(crate) voters: BTreeSet<u32>,
+    /// Position of the last record in that log.
+    pub(crate) position: u64,
+}
+
+/// The same for all partitions.
+pub(crate) type TakeoverPlan = BTreeMap<PartitionId, Takeover>;
+
+/// The content of the file.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct Stored {
+    pub(crate) claim: Claim,
+    /// On the broker that has begun a forced reconfiguration: its configuration, stored atomically with the incarnation.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) config: Option<ClusterConfig>,
+    /// On the survivors of a forced reconfiguration, once they have compared their logs.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) plan: Option<TakeoverPlan>,
+    /// The slots of the replicas that the plan applies to; a later replica of the same partition has another.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) slots: BTreeSet<u32>,
+}
+
+impl Stored {
+    pub(crate) fn of(claim: Claim) -> Self {
+        Self { claim, config: None, plan: None, slots: BTreeSet::new() }
+    }
+
+    /// Whether this broker survives a forced reconfiguration whose plan it does not have yet.
+    pub(crate) fn awaits_plan(&self, node: u32) -> bool {
+        let is_survivor = |it: &Incarnation| {
+            it.generation > 0 && it.founders.get(&node) == Some(&self.claim.folder)
+        };
+        self.plan.is_none() && self.claim.incarnation().is_some_and(is_survivor)
+    }
+
+    /// Whether this broker's replicas may run.
+    pub(crate) fn is_active(&self, node: u32) -> bool {
+        self.claim.incarnation().is_some() && !self.awaits_plan(node)
+    }
+
+    fn write(&self, disk: &dyn Disk, folder: &Path) -> io::Result<()> {
+        replace_file(disk, folder, FILE_NAME, &serde_json::to_vec(self)?)
+    }
+}
+
+/// Marks a data folder as restored from this backup.
+pub(crate) fn mark_restored(
+    disk: &dyn Disk,
+    folder: &Path,
+    backup: BackupRef,
+    random: &dyn Random,
+) -> io::Result<()> {
+    Stored::of(Claim { folder: new_id(random), status: Status::Restored(backup) })
+        .write(disk, folder)
+}
+
+/// Owns this node's claim, and publishes it once it is durable.
+pub(crate) struct LocalIncarnation {
+    /// `None` on a gateway.
+    folder: Option<(Arc<dyn Disk>, PathBuf)>,
+    stored: watch::Sender<Arc<Stored>>,
+    changing: Mutex<()>,
+}
+
+impl LocalIncarnation {
+    fn new(folder: Option<(Arc<dyn Disk>, PathBuf)>, stored: Stored) -> Arc<Self> {
+        let stored = watch::Sender::new(Arc::new(stored));
+        Arc::new(Self { folder, stored, changing: Mutex::default() })
+    }
+
+    pub(crate) fn of_gateway() -> Arc<Self> {
+        Self::new(None, Stored::of(Claim { folder: LEGACY_FOLDER, status: Status::Empty }))
+    }
+
+    /// Reads a broker's folder, before anything else marks it as used.
+    ///
+    /// # Errors
+    /// When the broker is fenced, or the file cannot be read or written.
+    pub(crate) fn open(
+        disk: &Arc<dyn Disk>,
+        folder: &Path,
+        has_partitions: bool,
+        random: &dyn Random,
+    ) -> io::Result<Arc<Self>> {
+        if let Some(reason) = read_file(&**disk, &folder.join(FENCE_NAME))? {
+            return Err(io::Error::other(format!(
+                "{}. Only if the survivors are lost in turn, delete {} to run this broker's data again",
+                String::from_utf8_lossy(&reason).trim(),
+                folder.join(FENCE_NAME).display()
+            )));
+        }
+        let path = folder.join(FILE_NAME);
+        let failed = |error: io::Error| {
+            io::Error::other(format!("cannot use {}: {error}; check the disk", path.display()))
+        };
+        let read = |bytes: Vec<u8>| serde_json::from_slice::<Stored>(&bytes);
+        let found = read_file(&**disk, &path).map_err(failed)?.map(read).transpose();
+        let stored = match found.map_err(|error| failed(error.into()))? {
+            // An earlier release has filled the folder meanwhile.
+            Some(it) if it.claim.status == Status::Empty && has_partitions => {
+                Stored::of(Claim::legacy())
+            }
+            Some(stored) => stored,
+            None if has_partitions || !matches!(Identity::of(&**disk, folder), Ok(None)) => {
+                Stored::of(Claim::legacy())
+            }
+            None => {
+                let stored = Stored::of(Claim { folder: new_id(random), status: Status::Empty });
+                stored.write(&**disk, folder).map_err(failed)?;
+                stored
+            }
+        };
+        Ok(Self::new(Some((disk.clone(), folder.to_owned())), stored))
+    }
+
+    pub(crate) fn stored(&self) -> Arc<Stored> {
+        self.stored.borrow().clone()
+    }
+
+    pub(crate) fn current(&self) -> Option<Incarnation> {
+        self.stored.borrow().claim.incarnation().cloned()
+    }
+
+    /// The id of the current incarnation.
+    pub(crate) fn id(&self) -> Option<u64> {
+        self.stored.borrow().claim.id()
+    }
+
+    pub(crate) fn subscribe(&self) -> watch::Receiver<Arc<Stored>> {
+        self.stored.subscribe()
+    }
+
+    /// Replaces `before` durably. Returns false, and does nothing, if it was replaced meanwhile.
+    ///
+    /// # Errors
+    /// When the disk fails.
+    pub(crate) fn replace(&self, before: &Arc<Stored>, next: Stored) -> io::Result<bool> {
+        let _changing = self.changing.lock();
+        if !Arc::ptr_eq(before, &self.stored()) {
+            return Ok(false);
+        }
+        if let Some((disk, folder)) = &self.folder {
+            next.write(&**disk, folder)?;
+        }
+        self.stored.send_replace(Arc::new(next));
+        Ok(true)
+    }
+
+    /// [`LocalIncarnation::replace`] with membership of another incarnation.
+    pub(crate) fn enter(&self, before: &Arc<Stored>, incarnation: Incarnation) -> io::Result<bool> {
+        let claim = Claim { folder: before.claim.folder, status: Status::Member(incarnation) };
+        self.replace(before, Stored::of(claim))
+    }
+
+    /// Makes every later start fail with this reason.
+    pub(crate) fn fence(&self, reason: &str) -> io::Result<()> {
+        let Some((disk, folder)) = &self.folder else { return Ok(()) };
+        replace_file(&**disk, folder, FENCE_NAME, format!("{reason}\n").as_bytes())
+    }
+}

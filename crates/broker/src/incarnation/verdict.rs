@@ -1,0 +1,97 @@
+//! What a broker does about the incarnation that another broker claims. Pure.
+
+use crate::incarnation::{Claim, Incarnation, Status};
+
+/// How a broker of a superseded incarnation gets back.
+const REJOIN: &str = "To use this broker again, move its data folder away and start it empty; if it is no longer a \
+                      member, start it with --join and add it";
+
+/// The outcome for the broker that judges.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Verdict {
+    /// Both have the same incarnation.
+    Link,
+    /// It takes over the peer's.
+    Adopt(Incarnation),
+    /// One of the two has no incarnation yet, or is about to adopt the other's.
+    Wait,
+    /// The peer is outdated, for this reason.
+    Refuse(String),
+    /// Neither supersedes the other, so each may have data that the other lacks.
+    Conflict(String),
+    /// A restore has superseded its incarnation.
+    Superseded(String),
+    /// A forced reconfiguration has removed it.
+    Fenced(String),
+}
+
+/// Judges the claim of the broker `peer`.
+pub(crate) fn judge((node, mine): (u32, &Claim), (peer, theirs): (u32, &Claim)) -> Verdict {
+    let Some(other) = theirs.incarnation() else { return Verdict::Wait };
+    #[cfg(feature = "mutation")]
+    if skep_engine::mutation::is("nodes of an earlier incarnation are accepted")
+        && mine.incarnation().is_some()
+    {
+        return Verdict::Link;
+    }
+    let is_founder = other.founders.get(&node) == Some(&mine.folder);
+    match &mine.status {
+        Status::Empty => Verdict::Adopt(other.clone()),
+        Status::Restored(backup) if is_founder && other.admits(backup) => {
+            Verdict::Adopt(other.clone())
+        }
+        Status::Restored(_) => Verdict::Wait,
+        Status::Member(own) if own.id == other.id => Verdict::Link,
+        Status::Member(own) => {
+            let is_their_next = own.lineage.id == other.lineage.id
+                && own.generation > 0
+                && own.founders.get(&peer) == Some(&theirs.folder);
+            let is_my_next =
+                own.lineage.id == other.lineage.id && other.generation > 0 && is_founder;
+            let are_twins = are_twins(own, other);
+            if other.rank() > own.rank() && (is_my_next || are_twins) {
+                Verdict::Adopt(other.clone())
+            } else if own.rank() > other.rank() && (is_their_next || are_twins) {
+                Verdict::Wait
+            } else {
+                between_strangers(own, peer, other)
+            }
+        }
+    }
+}
+
+/// Whether two brokers have founded the same cluster concurrently. Their founders overlap then, and never otherwise.
+fn are_twins(own: &Incarnation, other: &Incarnation) -> bool {
+    (own.generation, other.generation) == (0, 0)
+        && own.founders.iter().any(|(node, folder)| other.founders.get(node) == Some(folder))
+}
+
+fn between_strangers(own: &Incarnation, peer: u32, other: &Incarnation) -> Verdict {
+    let facts = format!("node {peer} belongs to {other}, and this node to {own}");
+    let supersedes = |newer: &Incarnation, older: &Incarnation| {
+        if newer.lineage.id == older.lineage.id {
+            newer.generation > older.generation
+        } else {
+            newer.backup.is_some() && newer.lineage.started_ms > older.lineage.started_ms
+        }
+    };
+    if supersedes(own, other) {
+        Verdict::Refuse(format!(
+            "node {peer} belongs to {other}, which was superseded by {own}; stop it, move its data folder away and \
+             start it empty"
+        ))
+    } else if !supersedes(other, own) {
+        Verdict::Conflict(format!(
+            "{facts}. Each may have data that the other lacks, so they do not connect and nothing was changed. Decide \
+             which to keep, then stop the brokers of the other and move their data folders away"
+        ))
+    } else if own.lineage.id == other.lineage.id {
+        Verdict::Fenced(format!(
+            "this broker was removed by a forced reconfiguration: {facts}. Its data was not changed. {REJOIN}"
+        ))
+    } else {
+        Verdict::Superseded(format!(
+            "the cluster was restored without this broker: {facts}. Its data was not changed. {REJOIN}"
+        ))
+    }
+}

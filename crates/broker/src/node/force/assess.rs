@@ -1,0 +1,173 @@
+//! Compares the survivors' logs: which one is kept, and what may be lost. Pure.
+
+use std::collections::BTreeMap;
+
+use serde_json::{Value, json};
+use skep_env::rfc3339;
+use skep_protocol::PartitionId;
+
+use crate::incarnation::{Takeover, TakeoverPlan};
+use crate::metadata::{ClusterConfig, MemberState};
+use crate::node::force::{BrokerLogs, ReplicaLog};
+use crate::replication::{LogTail, quorum};
+
+/// The logs of the survivors, by broker.
+pub(super) type Reports = BTreeMap<u32, BrokerLogs>;
+
+/// The surviving replicas of a partition.
+fn replicas<'a>(
+    config: &'a ClusterConfig,
+    reports: &'a Reports,
+    partition: PartitionId,
+) -> impl Iterator<Item = (u32, &'a ReplicaLog)> + Clone {
+    let members = config.members(partition).iter();
+    members.filter_map(move |it| Some((it.node, reports.get(&it.node)?.get(&partition)?)))
+}
+
+/// Whether a log has another entry where `other` has a committed one. A leader that was deposed can leave such a log.
+fn contradicts(log: &LogTail, other: &LogTail) -> bool {
+    let (Some(last), Some(committed)) = (log.last, other.committed) else { return false };
+    last.term > committed.term && log.last_term_from.is_some_and(|from| from <= committed.index)
+}
+
+/// The most up-to-date log, as a Raft election would choose it; of equal ones that of the preferred leader.
+fn source<'a>(
+    replicas: impl Iterator<Item = (u32, &'a ReplicaLog)> + Clone,
+) -> Option<(u32, &'a ReplicaLog)> {
+    let is_valid = |log: &LogTail| !replicas.clone().any(|(_, it)| contradicts(log, &it.tail));
+    let candidates =
+        replicas.clone().filter(|(_, it)| it.tail.last.is_some() && is_valid(&it.tail));
+    candidates.min_by_key(|(_, log)| std::cmp::Reverse(log.tail.last))
+}
+
+/// The voters of a partition that have all that they acknowledged, and the number of all voters.
+fn intact(config: &ClusterConfig, reports: &Reports, partition: PartitionId) -> (usize, usize) {
+    let members = config.members(partition);
+    let is_intact = |node: u32| {
+        replicas(config, reports, partition).any(|(id, log)| id == node && log.tail.is_intact)
+    };
+    let voters = members.iter().filter(|it| it.state != MemberState::Joining);
+    (voters.clone().filter(|it| is_intact(it.node)).count(), voters.count())
+}
+
+/// Whether the reported replicas can elect a leader without force.
+pub(super) fn has_quorum(
+    config: &ClusterConfig,
+    reports: &Reports,
+    partition: PartitionId,
+) -> bool {
+    let (intact, voters) = intact(config, reports, partition);
+    intact >= quorum(voters)
+}
+
+/// Whether any survivor has data of a partition.
+pub(super) fn has_data(config: &ClusterConfig, reports: &Reports, partition: PartitionId) -> bool {
+    source(replicas(config, reports, partition)).is_some()
+}
+
+/// What an operator is told about a partition. `config` is the one before the reconfiguration.
+pub(super) fn describe(config: &ClusterConfig, reports: &Reports, partition: PartitionId) -> Value {
+    let (intact, voters) = intact(config, reports, partition);
+    let members = config.members(partition);
+    // While voters change, the configuration does not say which quorum has acknowledged a command.
+    let is_changing = members.iter().any(|it| it.state != MemberState::Active);
+    let is_complete = intact + quorum(voters) > voters + usize::from(is_changing);
+    let source = source(replicas(config, reports, partition));
+    let (loss, detail) = match source {
+        None => ("TOTAL", "no surviving replica has its data; restore a backup".to_owned()),
+        Some(_) if is_complete => ("NONE", "every quorum included a surviving replica".to_owned()),
+        Some((node, log)) => {
+            let time = log.timestamp_ms.map(|ms| format!(" ({})", rfc3339(ms))).unwrap_or_default();
+            let detail = format!(
+                "broker {node} has the log up to position {}{time}, and later commands may have been acknowledged",
+                log.position
+            );
+            ("POSSIBLE", detail)
+        }
+    };
+    let nodes = |survives: bool| -> Vec<u32> {
+        let nodes = members.iter().map(|it| it.node);
+        nodes.filter(|node| reports.contains_key(node) == survives).collect()
+    };
+    json!({
+        "partitionId": partition,
+        "survivingBrokers": nodes(true),
+        "removedBrokers": nodes(false),
+        "intactReplicas": intact,
+        "replicas": voters,
+        "sourceBroker": source.map(|(node, _)| node),
+        "lastPosition": source.map(|(_, log)| log.position),
+        "dataLoss": loss,
+        "detail": detail,
+    })
+}
+
+/// How each partition of the new configuration continues. One without data stays as it is: without a leader.
+pub(super) fn plan(config: &ClusterConfig, reports: &Reports) -> TakeoverPlan {
+    let takeover = |&partition: &PartitionId| {
+        let replicas = replicas(config, reports, partition);
+        let (source, log) = source(replicas.clone())?;
+        let terms = replicas.map(|(_, it)| it.tail.term.max(it.tail.last.map_or(0, |it| it.term)));
+        let voters = config.members(partition).iter().map(|member| member.node).collect();
+        Some((
+            partition,
+            Takeover { source, term: terms.max()? + 1, voters, position: log.position },
+        ))
+    };
+    config.partitions.keys().filter_map(takeover).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::replication::EntryId;
+
+    fn config(brokers: u32) -> ClusterConfig {
+        let addresses = (0..brokers).map(|id| (id, format!("b{id}:1"))).collect();
+        ClusterConfig::initial("c", &addresses, 1, brokers).unwrap()
+    }
+
+    fn log(term: u64, index: u64) -> ReplicaLog {
+        let last = Some(EntryId { term, index });
+        let tail = LogTail { last, term, is_intact: true, ..LogTail::default() };
+        ReplicaLog { tail, position: index * 10, timestamp_ms: None }
+    }
+
+    fn reports(logs: impl IntoIterator<Item = (u32, ReplicaLog)>) -> Reports {
+        logs.into_iter().map(|(node, log)| (node, BrokerLogs::from([(1, log)]))).collect()
+    }
+
+    #[test]
+    fn nothing_is_lost_only_if_every_quorum_included_an_intact_survivor() {
+        let empty = ReplicaLog::default;
+        for (brokers, logs, loss) in [
+            (4, vec![(0, log(1, 5)), (2, log(1, 4))], "NONE"),
+            (2, vec![(1, log(1, 5))], "NONE"),
+            (3, vec![(2, log(1, 5))], "POSSIBLE"),
+            (3, vec![(0, empty()), (1, empty()), (2, log(1, 5))], "POSSIBLE"),
+            (5, vec![(0, log(1, 5)), (1, log(1, 5))], "POSSIBLE"),
+            (3, vec![(0, empty())], "TOTAL"),
+        ] {
+            let (config, reports) = (config(brokers), reports(logs));
+            assert!(!has_quorum(&config, &reports, 1));
+            assert_eq!(describe(&config, &reports, 1)["dataLoss"], loss, "{reports:?}");
+        }
+    }
+
+    #[test]
+    fn the_most_recent_log_is_kept_in_a_term_above_all() {
+        let mut voted = log(2, 9);
+        voted.tail.term = 7;
+        let reports = reports([(0, ReplicaLog::default()), (1, voted), (2, log(3, 8))]);
+        let takeover = &plan(&config(3), &reports)[&1];
+        assert_eq!((takeover.source, takeover.term, takeover.position), (2, 8, 80));
+    }
+
+    #[test]
+    fn a_log_that_contradicts_a_committed_entry_is_not_kept() {
+        let (mut committed, mut deposed) = (log(2, 5), log(3, 5));
+        committed.tail.committed = committed.tail.last;
+        deposed.tail.last_term_from = Some(5);
+        assert_eq!(plan(&config(5), &reports([(0, deposed), (1, committed)]))[&1].source, 1);
+    }
+}

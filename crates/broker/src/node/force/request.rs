@@ -1,0 +1,287 @@
+//! An operator's request with `force=true`.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use futures::future::join_all;
+use serde_json::{Value, json};
+use skep_protocol::{Feature, FeatureLevel};
+
+use crate::cluster::{Cluster, NoAnswer, NodeName};
+use crate::incarnation::{Claim, FolderId, Status, Stored};
+use crate::limits::FORCE_REPORT_TIMEOUT;
+use crate::metadata::{
+    ClusterConfig, METADATA_PARTITION, Plan, Refusal, Wanted, forced_config, planned_view,
+};
+use crate::node::Inner;
+use crate::node::control::request::{NodeRequest, decode, encode};
+use crate::node::force::assess::{self, Reports};
+use crate::node::force::{BrokerLogs, ReplicaLog};
+use crate::replication::LogTail;
+
+/// The response to a forced request; `None` if an ordinary change can do it.
+pub(in crate::node) type Forced = Result<Option<Value>, Refusal>;
+
+impl Inner {
+    /// Passes the request to the lowest connected broker, so that concurrent requests meet there.
+    pub(in crate::node) async fn force(&self, wanted: &Wanted, dry_run: bool) -> Forced {
+        let Some(cluster) = &self.cluster else { return Ok(None) };
+        if let Some(reason) = cluster.waiting_for_formation() {
+            return Err(Refusal::unavailable(format!("there is nothing to reconfigure: {reason}")));
+        }
+        let Some(config) = cluster.config() else { return Ok(None) };
+        let stays = survivors(&config, wanted).unwrap_or_default();
+        let here = |id: u32| self.shape.node_id == Some(id);
+        let Some(&first) = stays.iter().find(|id| here(**id) || supports_force(cluster, **id))
+        else {
+            return Ok(None);
+        };
+        if here(first) {
+            return self.force_here(wanted, dry_run).await;
+        }
+        let forward = async |dry_run| {
+            let request = encode(&NodeRequest::Force { wanted: wanted.clone(), dry_run })?;
+            cluster.manage(first, request, 2 * FORCE_REPORT_TIMEOUT).await
+        };
+        let (before, mut changes) = (self.local.id(), self.local.subscribe());
+        let planned = decode::<Forced>(&forward(true).await?)??;
+        if dry_run || planned.is_none() {
+            return Ok(planned);
+        }
+        let error = match forward(false).await {
+            Ok(response) => return decode(&response)?,
+            Err(error) => error,
+        };
+        // A broker that enters an incarnation closes its links, so success shows as a new incarnation here.
+        let followed = changes.wait_for(|stored| stored.claim.id() != before);
+        match tokio::time::timeout(FORCE_REPORT_TIMEOUT, followed).await.is_ok() {
+            true => Ok(planned),
+            false => Err(Refusal::unavailable(format!(
+                "{error}; the reconfiguration may have begun: see /actuator/cluster on broker {first}"
+            ))),
+        }
+    }
+
+    /// Handles the request on one of the survivors.
+    pub(in crate::node) async fn force_here(&self, wanted: &Wanted, dry_run: bool) -> Forced {
+        let Some(cluster) = &self.cluster else { return Ok(None) };
+        let before = cluster.parts.local.stored();
+        let Some(config) = cluster.config() else { return Ok(None) };
+        let stays = survivors(&config, wanted)?;
+        let (mut reports, failures) = self.collect_logs(cluster, &config).await;
+        let mut groups = config.partitions.keys().copied().chain([METADATA_PARTITION]);
+        let has_quorums = groups.all(|it| assess::has_quorum(&config, &reports, it))
+            // Brokers of an earlier release report nothing, but their groups may work.
+            || !failures.is_empty() && is_led(cluster, &config);
+        let removes_only_lost =
+            config.brokers.keys().all(|id| stays.contains(id) || !cluster.is_linked(*id));
+        let factor = replication_factor(wanted).unwrap_or(config.replication_factor);
+        if has_quorums && !(removes_only_lost && stays.len() < factor as usize) {
+            return Ok(None);
+        }
+        check_shape(&config, wanted, &stays)?;
+        reports.retain(|id, _| stays.contains(id));
+        if let Some(failure) = stays.iter().find_map(|id| failures.get(id)) {
+            return Err(Refusal::unavailable(failure.clone()));
+        }
+        let missing: Vec<_> = stays.iter().filter(|id| !reports.contains_key(id)).collect();
+        if !missing.is_empty() {
+            return Err(Refusal::conflict(format!(
+                "a forced reconfiguration needs every broker that stays, and the brokers {missing:?} are not \
+                 connected; start them, or remove them too (`skep recover --remove`)"
+            )));
+        }
+        let now_ms = self.clock.clock().now_ms();
+        let next = forced_config(&config, &stays, factor, now_ms);
+        let lost: Vec<_> = next
+            .partitions
+            .keys()
+            .filter(|it| !assess::has_data(&config, &reports, **it))
+            .collect();
+        let response = response(&config, &next, &reports);
+        if dry_run {
+            return Ok(Some(response));
+        }
+        if !lost.is_empty() {
+            return Err(Refusal::invalid(format!(
+                "no broker that stays has data of the partitions {lost:?}, so nothing was changed. Bring back a broker \
+                 that has it, or restore a backup with `skep restore`"
+            )));
+        }
+        next.validate()?;
+        self.begin_force(cluster, &before, next, &stays)?;
+        tracing::warn!(partitions = %response["forced"]["partitions"], "forcing a reconfiguration");
+        Ok(Some(response))
+    }
+
+    /// Enters the next incarnation. The other survivors follow when they reconnect.
+    fn begin_force(
+        &self,
+        cluster: &Cluster,
+        before: &Arc<Stored>,
+        config: ClusterConfig,
+        stays: &BTreeSet<u32>,
+    ) -> Result<(), Refusal> {
+        let changed = || Refusal::conflict("the cluster has changed meanwhile; try again");
+        let mut folders = BTreeMap::<u32, FolderId>::new();
+        for &id in stays {
+            let (claim, levels) = match cluster.link(NodeName::Broker(id)) {
+                Some(link) => (link.peer.claim(), link.peer.levels),
+                None if self.shape.node_id == Some(id) => {
+                    (before.claim.clone(), self.features.levels())
+                }
+                None => return Err(changed()),
+            };
+            if levels.allowed.max(self.features.effective()) < FeatureLevel::V3 {
+                let Feature { name, level } = Feature::FORCED_RECONFIGURATION;
+                return Err(Refusal::forbidden(format!(
+                    "{name} needs feature level {level}; restart broker {id} without --max-feature-level"
+                )));
+            }
+            folders.insert(id, claim.folder);
+        }
+        let failed = |error: std::io::Error| {
+            Refusal::unavailable(format!("nothing was changed: {error}; check this broker's disk"))
+        };
+        self.features.decide(FeatureLevel::V3).map_err(failed)?;
+        let (now_ms, random) = (self.clock.clock().now_ms(), &*cluster.parts.random);
+        let own = before.claim.incarnation().ok_or_else(changed)?;
+        let status = Status::Member(own.forced(folders, config.version, now_ms, random));
+        let claim = Claim { folder: before.claim.folder, status };
+        let next = Stored { config: Some(config), ..Stored::of(claim) };
+        cluster.switch(before, next).map_err(failed)?.then_some(()).ok_or_else(changed)
+    }
+
+    /// The logs of the connected brokers, and why others of them have reported none.
+    async fn collect_logs(
+        &self,
+        cluster: &Cluster,
+        config: &ClusterConfig,
+    ) -> (Reports, BTreeMap<u32, String>) {
+        let here = |id: u32| self.shape.node_id == Some(id);
+        let report = async |id: u32| {
+            if here(id) {
+                return self.running_logs();
+            }
+            if !supports_force(cluster, id) {
+                return Err(NoAnswer::refused("it runs an earlier release; upgrade it"));
+            }
+            decode(&cluster.manage(id, encode(&NodeRequest::Logs)?, FORCE_REPORT_TIMEOUT).await?)
+        };
+        let connected: Vec<u32> = config
+            .brokers
+            .keys()
+            .copied()
+            .filter(|id| here(*id) || cluster.is_linked(*id))
+            .collect();
+        let results = join_all(connected.iter().map(|id| report(*id))).await;
+        let (mut reports, mut failures) = (Reports::new(), BTreeMap::new());
+        for (id, result) in connected.into_iter().zip(results) {
+            match result {
+                Ok(logs) => drop(reports.insert(id, logs)),
+                Err(error) => drop(
+                    failures.insert(id, format!("broker {id} cannot report its logs: {error}")),
+                ),
+            }
+        }
+        (reports, failures)
+    }
+
+    /// This broker's logs, without stopping its replicas.
+    pub(in crate::node) fn running_logs(&self) -> Result<BrokerLogs, NoAnswer> {
+        if let Some(logs) = self.stopped_logs() {
+            return Ok(logs);
+        }
+        let mut logs = BrokerLogs::new();
+        for member in self.members.all() {
+            let stream = self.replicas.lock().as_ref().map(|it| it.parts.data.stream(member.id));
+            let Some((stream, (_, store))) = stream.zip(member.parts()) else {
+                // One that has stopped for good is reported as empty.
+                if member.status.death().is_some() {
+                    continue;
+                }
+                return Err(NoAnswer::refused(format!(
+                    "partition {} is starting; try again",
+                    member.id
+                )));
+            };
+            let log = ReplicaLog::read(&stream, &store).map_err(|error| {
+                NoAnswer::refused(format!("partition {}: {error}; try again", member.id))
+            })?;
+            logs.insert(member.id, log);
+        }
+        // The metadata group is founded anew, so only its quorum matters.
+        let metadata = self.control.group().and_then(|group| group.replica().borrow().clone());
+        let tail =
+            LogTail { is_intact: metadata.is_some_and(|it| it.may_vote()), ..LogTail::default() };
+        logs.insert(METADATA_PARTITION, ReplicaLog { tail, ..ReplicaLog::default() });
+        Ok(logs)
+    }
+}
+
+fn supports_force(cluster: &Cluster, node: u32) -> bool {
+    cluster.link(NodeName::Broker(node)).is_some_and(|link| link.peer.claim.is_some())
+}
+
+fn is_led(cluster: &Cluster, config: &ClusterConfig) -> bool {
+    (METADATA_PARTITION..=config.partition_count).all(|it| cluster.view.leader(it).is_some())
+}
+
+/// The brokers that the request keeps or adds.
+fn survivors(config: &ClusterConfig, wanted: &Wanted) -> Result<BTreeSet<u32>, Refusal> {
+    let all = config.brokers.keys().copied();
+    match wanted {
+        Wanted::Shape { brokers: Some(brokers), .. } => brokers.resolve(config),
+        Wanted::RemoveBroker(removed) => Ok(all.filter(|id| id != removed).collect()),
+        _ => Ok(all.collect()),
+    }
+}
+
+fn replication_factor(wanted: &Wanted) -> Option<u32> {
+    match wanted {
+        Wanted::Shape { replication_factor, .. } => *replication_factor,
+        _ => None,
+    }
+}
+
+/// Without a quorum, brokers can only be removed.
+fn check_shape(
+    config: &ClusterConfig,
+    wanted: &Wanted,
+    stays: &BTreeSet<u32>,
+) -> Result<(), Refusal> {
+    let only_removes = stays.iter().all(|id| config.brokers.contains_key(id))
+        && match wanted {
+            Wanted::Shape { partition_count, replication_factor, .. } => {
+                partition_count.is_none_or(|count| count == config.partition_count)
+                    && replication_factor
+                        .is_none_or(|it| (1..=stays.len()).contains(&(it as usize)))
+            }
+            Wanted::RemoveBroker(broker) => config.brokers.contains_key(broker),
+            Wanted::AddBroker(_) | Wanted::Join { .. } | Wanted::Leave { .. } => false,
+        };
+    only_removes.then_some(()).ok_or_else(|| {
+        Refusal::invalid(
+            "a forced reconfiguration can only remove brokers of the cluster, and lower the replication factor to \
+             their number. Run `skep recover` first, then request this change",
+        )
+    })
+}
+
+/// The response of an ordinary change, and what may be lost.
+fn response(config: &ClusterConfig, next: &ClusterConfig, reports: &Reports) -> Value {
+    let plan = Plan { operations: Vec::new(), expected: next.clone() };
+    let mut response = planned_view(config, &plan, config.next_change_id());
+    let reconfigure = next.partitions.iter().map(|(id, members)| {
+        let brokers: Vec<u32> = members.iter().map(|member| member.node).collect();
+        json!({ "operation": "PARTITION_FORCE_RECONFIGURE", "partitionId": id, "brokers": brokers })
+    });
+    let removed = config.brokers.keys().filter(|id| !next.brokers.contains_key(id));
+    let remove = removed.map(|id| json!({ "operation": "BROKER_REMOVE", "brokerId": id }));
+    response["plannedChanges"] = reconfigure.chain(remove).collect();
+    let partitions: Vec<Value> =
+        next.partitions.keys().map(|id| assess::describe(config, reports, *id)).collect();
+    response["forced"] =
+        json!({ "replicationFactor": next.replication_factor, "partitions": partitions });
+    response
+}

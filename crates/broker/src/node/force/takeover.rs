@@ -1,0 +1,150 @@
+//! A survivor's part in a forced reconfiguration.
+//!
+//! Its replicas do not run from the moment it has entered the new incarnation until it has stored the plan, also across
+//! restarts. The first survivor computes the plan from the logs of all, and the others fetch it.
+
+use std::io;
+use std::sync::Arc;
+
+use crate::cluster::{Cluster, NoAnswer, NodeName};
+use crate::incarnation::{Stored, TakeoverPlan};
+use crate::limits::FORCE_REPORT_TIMEOUT;
+use crate::metadata::{ClusterConfig, HostError, METADATA_PARTITION};
+use crate::node::Inner;
+use crate::node::control::request::{NodeRequest, decode, encode};
+use crate::node::data::Data;
+use crate::node::force::assess::{self, Reports};
+use crate::node::force::{BrokerLogs, Progress, ReplicaLog};
+use crate::partition::Control;
+use crate::replication::flush;
+
+fn failed(error: impl std::fmt::Display) -> HostError {
+    HostError(error.to_string())
+}
+
+impl Inner {
+    /// Takes the next steps, and succeeds once the plan is stored. The caller holds `replica_changes`.
+    pub(in crate::node) async fn take_over(
+        &self,
+        cluster: &Cluster,
+        node: u32,
+        stored: &Arc<Stored>,
+    ) -> Result<(), HostError> {
+        let incarnation =
+            stored.claim.incarnation().ok_or_else(|| failed("it has no incarnation"))?;
+        cluster.remove_replica(METADATA_PARTITION);
+        self.control.stop().await;
+        let running = self.members.all();
+        for member in &running {
+            member.inbox.control(Control::Stop);
+        }
+        for member in &running {
+            self.stop_replica(member, Control::Stop).await;
+        }
+        let config = cluster.config().filter(|it| it.version >= incarnation.config_version);
+        let config = config.ok_or_else(|| failed("waiting for the forced configuration"))?;
+        for member in running {
+            // Only partitions that were being added are dropped, and no command has reached them.
+            if config.member(member.id, node).is_none() {
+                self.with_data(|data| data.forget(member.id))?;
+            }
+            self.findings.clear(member.id);
+            self.members.remove(member.id);
+        }
+        let logs = match self.stopped_logs() {
+            Some(logs) => logs,
+            None => self.read_stopped_logs(&config, node).await?,
+        };
+        *self.control.stopped_logs.lock() = Some((incarnation.id, logs.clone()));
+        let plan = self.agree_on_plan(cluster, (node, logs), stored, &config).await?;
+        self.with_data(|data| data.forget(METADATA_PARTITION))?;
+        let slots = self.with_data(|data| Ok(plan.keys().map(|it| data.slot(*it)).collect()))?;
+        tracing::warn!(?plan, "the forced reconfiguration continues from these logs");
+        let next = Stored { plan: Some(plan), slots, ..Stored::clone(stored) };
+        match cluster.parts.local.replace(stored, next).map_err(failed)? {
+            true => Ok(()),
+            false => Err(failed("another forced reconfiguration has begun")),
+        }
+    }
+
+    fn with_data<T>(&self, with: impl FnOnce(&Data) -> io::Result<T>) -> Result<T, HostError> {
+        let replicas = self.replicas.lock();
+        let replicas = replicas.as_ref().ok_or_else(|| failed("this node is stopping"))?;
+        with(&replicas.parts.data).map_err(failed)
+    }
+
+    async fn read_stopped_logs(
+        &self,
+        config: &ClusterConfig,
+        node: u32,
+    ) -> Result<BrokerLogs, HostError> {
+        let mut logs = BrokerLogs::new();
+        for (partition, _) in config.partitions_of(node) {
+            let (stream, store) = {
+                let replicas = self.replicas.lock();
+                let parts =
+                    &replicas.as_ref().ok_or_else(|| failed("this node is stopping"))?.parts;
+                (
+                    parts.data.stream(partition),
+                    parts.data.store(&parts.config, partition).map_err(failed)?,
+                )
+            };
+            store.recover().map_err(failed)?;
+            flush(&stream).await.map_err(failed)?;
+            logs.insert(partition, ReplicaLog::read(&stream, &store).map_err(failed)?);
+        }
+        Ok(logs)
+    }
+
+    async fn agree_on_plan(
+        &self,
+        cluster: &Cluster,
+        (node, logs): (u32, BrokerLogs),
+        stored: &Stored,
+        config: &ClusterConfig,
+    ) -> Result<TakeoverPlan, HostError> {
+        let survivors =
+            stored.claim.incarnation().map(|it| it.founders.clone()).unwrap_or_default();
+        let mut reports = Reports::from([(node, logs)]);
+        let mut missing = Vec::new();
+        for (&id, &folder) in survivors.iter().filter(|(id, _)| **id != node) {
+            let link = cluster.link(NodeName::Broker(id));
+            let progress = match link.filter(|link| link.peer.claim().folder == folder) {
+                Some(_) => {
+                    cluster.manage(id, encode(&NodeRequest::Takeover)?, FORCE_REPORT_TIMEOUT).await
+                }
+                None => Err(NoAnswer::NotConnected(id)),
+            };
+            match progress.and_then(|bytes| decode(&bytes)) {
+                Ok(Progress::Planned(plan)) => return Ok(plan),
+                Ok(Progress::Stopped(logs)) => drop(reports.insert(id, logs)),
+                Err(_) => missing.push(id),
+            }
+        }
+        match survivors.keys().next() {
+            _ if !missing.is_empty() => Err(failed(format!(
+                "the forced reconfiguration waits for the brokers {missing:?}; if they are lost too, run `skep recover` \
+                 again"
+            ))),
+            Some(first) if *first != node => Err(failed(format!(
+                "the forced reconfiguration waits for the plan of broker {first}"
+            ))),
+            _ => Ok(assess::plan(config, &reports)),
+        }
+    }
+
+    /// This broker's logs, while its replicas are stopped for the current incarnation.
+    pub(super) fn stopped_logs(&self) -> Option<BrokerLogs> {
+        let (stored, node) = (self.local.stored(), self.shape.node_id?);
+        let stopped = self.control.stopped_logs.lock();
+        let (id, logs) = stopped.as_ref()?;
+        (stored.claim.id() == Some(*id) && stored.awaits_plan(node)).then(|| logs.clone())
+    }
+
+    /// The response to [`NodeRequest::Takeover`].
+    pub(in crate::node) fn takeover_progress(&self) -> Result<Progress, NoAnswer> {
+        let planned = self.local.stored().plan.clone().map(Progress::Planned);
+        let progress = planned.or_else(|| self.stopped_logs().map(Progress::Stopped));
+        progress.ok_or_else(|| NoAnswer::refused("this broker's replicas have not stopped yet"))
+    }
+}

@@ -1,0 +1,82 @@
+//! Explains why the cluster does not serve its data, and names the way back.
+
+use skep_protocol::PartitionId;
+
+use crate::cluster::Cluster;
+use crate::incarnation::Lineage;
+use crate::metadata::ClusterConfig;
+use crate::node::{Inner, RunningNode};
+
+impl RunningNode {
+    /// Identifies the cluster's incarnation; `None` until this node has one. Log positions of different incarnations are
+    /// not comparable.
+    #[must_use]
+    pub fn incarnation(&self) -> Option<u64> {
+        self.0.local.id()
+    }
+
+    /// Why acknowledged data may not be served, as this node sees it; empty if all of it is.
+    #[must_use]
+    pub fn outages(&self) -> Vec<String> {
+        let Some(cluster) = &self.0.cluster else { return Vec::new() };
+        if let Some(reason) = self.0.inactive_because() {
+            return vec![reason];
+        }
+        let mut outages = cluster.conflicts();
+        if let Some(config) = cluster.config() {
+            let leaderless =
+                (1..=config.partition_count).filter(|it| cluster.view.leader(*it).is_none());
+            outages.extend(leaderless.map(|it| self.0.explain(cluster, &config, it)));
+        }
+        outages
+    }
+}
+
+impl Inner {
+    /// The lineage that owns this cluster's backups; `None` until the cluster has formed.
+    #[allow(dead_code, reason = "backups use it")]
+    pub(super) fn lineage(&self) -> Option<Lineage> {
+        self.local.current().map(|incarnation| incarnation.lineage)
+    }
+
+    /// Why this broker runs no replicas.
+    pub(super) fn inactive_because(&self) -> Option<String> {
+        let (cluster, node) = (self.cluster.as_ref()?, self.shape.node_id?);
+        let forcing = || {
+            let reason = self.control.last_error.lock().clone();
+            reason.unwrap_or_else(|| "a forced reconfiguration is in progress".to_owned())
+        };
+        cluster
+            .halted()
+            .or_else(|| cluster.waiting_for_formation())
+            .or_else(|| self.local.stored().awaits_plan(node).then(forcing))
+    }
+
+    /// Whether this broker's replica has lost its data, and no leader is there to bring it back.
+    pub(super) fn is_stranded(&self, partition: PartitionId) -> bool {
+        let Some(cluster) = &self.cluster else { return false };
+        let raft = self.members.get(partition).and_then(|member| member.raft());
+        cluster.view.leader(partition).is_none() && raft.is_none_or(|raft| !raft.may_vote())
+    }
+
+    fn explain(&self, cluster: &Cluster, config: &ClusterConfig, partition: PartitionId) -> String {
+        let members = config.members(partition);
+        let is_away = |id: &u32| self.shape.node_id != Some(*id) && !cluster.is_linked(*id);
+        let away: Vec<u32> = members.iter().map(|member| member.node).filter(is_away).collect();
+        let is_empty = self.members.get(partition).is_some() && self.is_stranded(partition);
+        let mut text = format!("partition {partition} has no leader");
+        if is_empty {
+            text += ", and this broker's replica has no complete data and does not vote";
+        }
+        if !away.is_empty() {
+            text += &format!(". Start the brokers {away:?}");
+        }
+        text + match members.len() {
+            1 => ". If its only replica is lost, restore a backup with `skep restore`",
+            _ => {
+                ". If half or more of its replicas are lost for good, `skep recover --dry-run` shows how the others \
+                 can continue; otherwise restore a backup with `skep restore`"
+            }
+        }
+    }
+}
