@@ -39,7 +39,7 @@ const GROUPS: [(&str, &[&str]); 7] = [
         "Jobs and user tasks",
         &["worker", "activate", "complete", "fail", "throw", "update", "assign"],
     ),
-    ("Operations", &["status", "health", "can", "exporters", "backup", "restore"]),
+    ("Operations", &["status", "health", "can", "exporters", "backup", "restore", "recover"]),
     ("Testing", &["cluster", "chaos", "zbchaos", "testbench", "bench", "compat"]),
     ("Shell", &["completion", "man"]),
 ];

@@ -68,3 +68,12 @@ pub(crate) const COMPAT_PATIENCE_SECONDS_ALONE: u64 = 10;
 
 /// How much longer than its patience the answer of a probe of `skep compat` is awaited.
 pub(crate) const COMPAT_ANSWER_WAIT: Duration = Duration::from_secs(30);
+
+/// How long `skep recover` waits for a response: the node collects the logs of all survivors, twice.
+pub(crate) const RECOVER_REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// How long it then waits for leaders. Replicas have to stop, write their checkpoints and start again.
+pub(crate) const RECOVER_WAIT_MAX: Duration = Duration::from_secs(120);
+
+/// Pause between two of its checks: a fraction of an election.
+pub(crate) const RECOVER_POLL: Duration = Duration::from_millis(200);

@@ -32,6 +32,7 @@ mod man;
 mod migrate;
 mod modify;
 mod publish;
+mod recover;
 mod resolve;
 mod restore;
 mod serve;
@@ -150,6 +151,8 @@ pub(crate) enum Command {
     Backup(backup::BackupCommand),
     /// Restore a node's data folder from a backup
     Restore(Box<restore::RestoreArgs>),
+    /// Force a cluster that has lost its quorum to continue with the surviving brokers
+    Recover(recover::RecoverArgs),
     /// Print a shell completion script
     Completion(completion::CompletionArgs),
     /// Write the man pages of all commands
@@ -176,6 +179,7 @@ impl Command {
             Self::Health(args) => args.run(format),
             Self::Lint(args) => args.run(format),
             Self::Restore(args) => args.run(format),
+            Self::Recover(args) => args.run(format),
             Self::Exporters(args) => args.run(format),
             Self::Backup(command) => command.run(format),
             #[cfg(all(feature = "lab", target_os = "linux"))]
@@ -226,6 +230,7 @@ impl Command {
             Self::Health(args) => args.run(format),
             Self::Lint(args) => args.run(format),
             Self::Restore(args) => args.run(format),
+            Self::Recover(args) => args.run(format),
             Self::Exporters(args) => args.run(format),
             Self::Backup(command) => command.run(format),
             #[cfg(all(feature = "lab", target_os = "linux"))]

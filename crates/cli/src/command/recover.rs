@@ -1,0 +1,145 @@
+//! `skep recover`: a forced reconfiguration, with a report of what it may lose.
+
+use std::time::Instant;
+
+use clap::Args;
+use serde_json::{Value, json};
+use skep_terminal::http;
+
+use crate::connection::GlobalConnection;
+use crate::failure::Failure;
+use crate::limits::{RECOVER_POLL, RECOVER_REQUEST_TIMEOUT, RECOVER_WAIT_MAX};
+use crate::output::{Format, print_line};
+
+#[derive(Debug, Args)]
+#[command(
+    after_help = "Examples:\n  skep recover --remove 1,3 --dry-run\n  skep recover --remove 1,3\n  skep recover --accept-data-loss   # all brokers run, but most have lost their disks"
+)]
+pub(crate) struct RecoverArgs {
+    /// Brokers that are lost for good; all others must be running
+    #[arg(long, value_name = "IDS", value_delimiter = ',')]
+    remove: Vec<u32>,
+
+    /// Only report, per partition, what may be lost
+    #[arg(long)]
+    dry_run: bool,
+
+    /// Continue even if acknowledged commands may be lost
+    #[arg(long)]
+    accept_data_loss: bool,
+
+    /// Management address of a surviving node
+    #[arg(
+        long,
+        env = "SKEP_MANAGEMENT",
+        value_name = "HOST:PORT",
+        default_value = "127.0.0.1:9600"
+    )]
+    management: String,
+
+    #[command(flatten)]
+    connection: GlobalConnection,
+}
+
+impl RecoverArgs {
+    pub(crate) fn run(self, format: Format) -> Result<(), Failure> {
+        let planned = self.force(true)?;
+        let Some(partitions) = planned["forced"]["partitions"].as_array() else {
+            let message = "every partition has a quorum, so there is nothing to force".to_owned();
+            let advice =
+                "Remove or replace brokers with an ordinary change: see docs/operating/cluster.md.";
+            return Err(Failure::guided(5, message, advice));
+        };
+        let has = |loss: &str| partitions.iter().any(|partition| partition["dataLoss"] == loss);
+        let is_refused = has("TOTAL") || has("POSSIBLE") && !self.accept_data_loss;
+        if format != Format::Json {
+            partitions.iter().try_for_each(|partition| print_line(&describe(partition)))?;
+        } else if self.dry_run || is_refused {
+            format.record(&planned)?;
+        }
+        if self.dry_run {
+            return if format == Format::Json {
+                Ok(())
+            } else {
+                print_line("Nothing was changed.")
+            };
+        }
+        if is_refused {
+            let (message, advice) = if has("TOTAL") {
+                (
+                    "a partition has no surviving data",
+                    "Bring back a broker that has it, or run `skep restore`.",
+                )
+            } else {
+                (
+                    "acknowledged commands may be lost",
+                    "Bring back a lost broker, or pass --accept-data-loss.",
+                )
+            };
+            return Err(Failure::guided(5, format!("{message}; nothing was changed"), advice));
+        }
+        let forced = self.force(false)?;
+        self.wait_for_leaders(forced["changeId"].as_u64())?;
+        if format == Format::Json {
+            return format.record(&forced);
+        }
+        print_line(
+            "Every partition has a leader again. Take a backup, then add brokers and raise the replication factor.",
+        )
+    }
+
+    fn force(&self, dry_run: bool) -> Result<Value, Failure> {
+        let path = format!("/actuator/cluster?force=true&dryRun={dry_run}");
+        let body = match self.remove.as_slice() {
+            [] => json!({}),
+            lost => json!({ "brokers": { "remove": lost } }),
+        };
+        self.request("PATCH", &path, Some(&body))
+    }
+
+    fn request(&self, method: &str, path: &str, body: Option<&Value>) -> Result<Value, Failure> {
+        let addresses = self.connection.management(&self.management)?;
+        let advice = |status| match status {
+            503 => "Check /health on the surviving brokers, then retry.",
+            _ => "Nothing was changed.",
+        };
+        http::ask(&addresses, (method, path), body, RECOVER_REQUEST_TIMEOUT, advice)
+    }
+
+    fn wait_for_leaders(&self, change: Option<u64>) -> Result<(), Failure> {
+        let (started, mut state) = (Instant::now(), "the node does not respond".to_owned());
+        while started.elapsed() < RECOVER_WAIT_MAX {
+            if let Ok(cluster) = self.request("GET", "/actuator/cluster", None) {
+                let known = cluster["lastChange"]["id"]
+                    .as_u64()
+                    .max(cluster["pendingChange"]["id"].as_u64());
+                if known >= change && cluster["outages"] == json!([]) {
+                    return Ok(());
+                }
+                state = cluster["outages"].to_string();
+            }
+            std::thread::sleep(RECOVER_POLL);
+        }
+        let message = format!("the reconfiguration has begun, but has not finished: {state}");
+        Err(Failure::guided(
+            7,
+            message,
+            "It continues by itself. Check /health on the surviving brokers.",
+        ))
+    }
+}
+
+fn describe(partition: &Value) -> String {
+    let loss = match partition["dataLoss"].as_str() {
+        Some("NONE") => "nothing is lost",
+        Some("POSSIBLE") => "data may be lost",
+        _ => "all data is lost",
+    };
+    format!(
+        "Partition {}, {} of {} replicas intact: {loss}; {}.",
+        partition["partitionId"],
+        partition["intactReplicas"],
+        partition["replicas"],
+        partition["detail"].as_str().unwrap_or_default()
+    )
+}
