@@ -96,8 +96,8 @@ pub use incarnation::Lineage;
 pub use inspection::{Inspection, StateSummary};
 pub use jobs::{ActivatedJobs, JobStream, JobStreamSpec, JobStreamStatus, JobsAvailable};
 pub use node::{
-    DiskRoom, Portrait, Remembered, ReplicaControl, ReplicaReport, RunningNode, Steering,
-    ViewState, keeps_history_by_default,
+    DataLoss, DiskRoom, LossKind, NotReady, Portrait, Remembered, ReplicaControl, ReplicaReport,
+    RunningNode, Steering, ViewState, keeps_history_by_default,
 };
 #[cfg(feature = "mutation")]
 pub use skep_engine::mutation;

@@ -292,6 +292,13 @@ pub const FEED_VALUES_IN_FLIGHT: usize = 256;
 /// Pause before a replica is asked again for log that only it may have, in milliseconds: each attempt logs a warning.
 pub const FEED_RETRY_MS: u64 = 2_000;
 
+/// Pause between two checks of a replica that has or lacks copied log, in milliseconds: exporters commit their
+/// positions no more often.
+pub const BACKFILL_POLL_MS: u64 = 1_000;
+
+/// Pause before a check of the export backlog that had no result is repeated, in milliseconds: readiness waits for it.
+pub const BACKFILL_RETRY_MS: u64 = 100;
+
 /// Longest wait for readers of the log when a replica ends, in milliseconds.
 pub const FEED_END_MS: u64 = 5_000;
 
@@ -415,6 +422,10 @@ pub const METADATA_DECISION_TIMEOUT_MS: u64 = 5_000;
 /// Entries that a new replica may lack when it becomes a voter: less than a tenth of a second of
 /// work at full load, so that the partition does not wait for it.
 pub const LEARNER_LAG_MAX: u64 = 128;
+
+/// Forced removals of replicas that the cluster configuration remembers: it is sent whole with every change, and this
+/// many take about 100 kB.
+pub const GIVEN_UP_MAX: usize = 256;
 
 /// Pause between two looks at an operation of a cluster change that waits, in milliseconds: a
 /// change takes seconds, and looking costs a message to a leader.

@@ -75,6 +75,8 @@ pub(crate) struct FakeBroker {
     pub(crate) fatal_error: Mutex<Option<String>>,
     pub(crate) divergence: Mutex<Option<skep_broker::Divergence>>,
     pub(crate) clock_offsets: Mutex<Vec<ClockOffset>>,
+    pub(crate) not_ready: Mutex<Vec<skep_broker::NotReady>>,
+    pub(crate) data_losses: Mutex<Vec<skep_broker::DataLoss>>,
     pub(crate) clock: Option<Arc<FakeClock>>,
     /// Requests about the cluster, and what they are answered with.
     pub(crate) managed: Mutex<Vec<ManageRequest>>,
@@ -109,6 +111,8 @@ impl FakeBroker {
             clock_offsets: Mutex::default(),
             fatal_error: Mutex::default(),
             divergence: Mutex::default(),
+            not_ready: Mutex::default(),
+            data_losses: Mutex::default(),
             clock: None,
             managed: Mutex::default(),
             manage_answer: Mutex::new(Ok(serde_json::Value::Null)),
@@ -385,6 +389,14 @@ impl Backend for FakeBroker {
 
     fn fatal_error(&self) -> Option<String> {
         self.fatal_error.lock().clone()
+    }
+
+    fn not_ready(&self) -> Vec<skep_broker::NotReady> {
+        [self.topology().not_ready(), self.not_ready.lock().clone()].concat()
+    }
+
+    fn data_losses(&self) -> Vec<skep_broker::DataLoss> {
+        self.data_losses.lock().clone()
     }
 
     fn control_replicas(&self, control: ReplicaControl) -> Result<(), Refusal> {

@@ -41,6 +41,12 @@ pub struct Inventory {
     /// It knows a replica that has more.
     #[prost(bool, tag = "4")]
     pub is_outdone: bool,
+    /// Every other replica has confirmed that it cannot fill the gaps. Earlier releases never say so.
+    #[prost(bool, tag = "5")]
+    pub are_gaps_confirmed: bool,
+    /// Its disk has no room for the database of a replica that has more.
+    #[prost(bool, tag = "6")]
+    pub needs_space: bool,
 }
 
 impl Coverage {

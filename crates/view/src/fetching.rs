@@ -19,6 +19,7 @@ use crate::limits::{
     COPY_ANSWER_TIMEOUT, COPY_MADE_MAX, COPY_PATIENCE, COPY_PAUSE, SPACE_LOW_BYTES,
 };
 use crate::others::Others;
+use crate::partition::Partition;
 use crate::question::{Answer, Asked, Copied, Copying, ProblemKind, Question};
 use crate::sending::copy_number;
 use crate::view::View;
@@ -33,6 +34,8 @@ pub(crate) struct Fetching<'a> {
     pub(crate) view: &'a View,
     pub(crate) others: Arc<dyn Others>,
     pub(crate) partition: PartitionId,
+    /// The view that is to be replaced.
+    pub(crate) local: &'a Partition,
     /// The copy has to reach it: the log of this replica continues there.
     pub(crate) position: u64,
     /// The copy has to include it, or replacing the local database would lose history.
@@ -101,12 +104,17 @@ impl Fetching<'_> {
     }
 
     async fn fetch(&self, node: u32) -> Result<Replacement, FetchError> {
+        let answer = self.query(node, Question::Inventory(())).await?;
         // An earlier release has no inventory.
-        if let Some(inventory) = self.query(node, Question::Inventory(())).await?.inventory {
-            if !inventory.coverage.includes(&self.coverage) {
+        if let Some(inventory) = answer.inventory {
+            let includes = inventory.coverage.includes(&self.coverage);
+            self.local.sources().responded(node, includes && !inventory.is_rebuilding);
+            if !includes {
                 return Err(FetchError::Lacking);
             }
             self.check_room(inventory.bytes)?;
+        } else if answer.problem.is_some_and(|it| it.kind() == ProblemKind::Off) {
+            self.local.sources().responded(node, false);
         }
         let mut download = Download::new(self.view.path(self.partition));
         let mut heard = Instant::now();
@@ -149,6 +157,7 @@ impl Fetching<'_> {
 
     fn check_room(&self, bytes: u64) -> Result<(), FetchError> {
         let free = self.view.free_bytes();
+        self.local.sources().needs_space = !has_room(free, bytes);
         if has_room(free, bytes) {
             return Ok(());
         }

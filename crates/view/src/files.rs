@@ -91,6 +91,20 @@ pub(crate) fn set_aside(database: &Path, suffix: &str) -> Result<PathBuf, ViewEr
     Ok(aside)
 }
 
+/// Renames a database to a name that is never listed, replaced or removed.
+pub(crate) fn keep_removed(database: &Path) -> Result<PathBuf, ViewError> {
+    let name = database.file_name().unwrap_or_default().to_string_lossy();
+    let mut paths = (1_u32..).map(|n| database.with_file_name(format!("removed-{n}-{name}")));
+    let kept = paths.find(|path| !path.exists()).unwrap_or_default();
+    // The database last: after a crash in between, the next start finds it and the same free name.
+    for suffix in SIDECARS.iter().chain(&[""]) {
+        let from = with_suffix(database, suffix);
+        unless_missing(std::fs::rename(&from, with_suffix(&kept, suffix)), &from)?;
+    }
+    sync_folder(database)?;
+    Ok(kept)
+}
+
 fn sync_folder(file: &Path) -> Result<(), ViewError> {
     let folder = file.parent().unwrap_or(file);
     OsDisk.sync_dir(folder).map_err(ViewError::disk(folder))

@@ -14,6 +14,7 @@ use tokio::time::{Instant, sleep_until};
 use crate::batch::Batch;
 use crate::changes::Touched;
 use crate::chores::Chores;
+use crate::completeness::Sources;
 use crate::coverage::Gap;
 use crate::database::Written;
 use crate::error::ViewError;
@@ -288,6 +289,10 @@ impl<'a> Filling<'a> {
     /// there is.
     async fn begin_anew(&mut self, place: Place) -> Result<Option<End>, ViewError> {
         self.write()?;
+        let nodes = self.view.others().map(|others| others.nodes(self.partition.number()));
+        let at_gap = Some(nodes.unwrap_or_default());
+        let is_first_view = self.feed.acknowledged().position == 0;
+        *self.partition.sources() = Sources { at_gap, is_first_view, ..Sources::default() };
         self.partition.note_gap(true);
         self.upgrade = None;
         if let Some(others) = self.view.others() {
@@ -297,7 +302,9 @@ impl<'a> Filling<'a> {
                 coverage.evicted_ms = Some(i64::MAX);
             }
             let (view, partition, position) = (self.view, self.partition.number(), place.position);
-            let fetching = Fetching { view, others, partition, position, coverage, audited: None };
+            let local = &*self.partition;
+            let fetching =
+                Fetching { view, others, partition, local, position, coverage, audited: None };
             let end = tokio::select! {
                 biased;
                 () = self.feed.ended() => Some(End::Feed),
@@ -332,6 +339,7 @@ impl<'a> Filling<'a> {
             view: self.view,
             others: self.view.others().ok_or(ViewError::NoHistory)?,
             partition,
+            local: &self.partition,
             position: self.place.position,
             coverage: self.partition.coverage(),
             audited: donor.by_audit.then(|| self.partition.database()),

@@ -38,6 +38,7 @@ mod changes;
 mod checksum;
 mod chores;
 mod clock;
+mod completeness;
 mod count;
 mod coverage;
 mod database;
@@ -83,6 +84,7 @@ mod view;
 
 pub use access::Access;
 pub use clock::RetentionTime;
+pub use completeness::{Completeness, MissingHistory};
 pub use coverage::{Coverage, Gap, Inventory};
 pub use entity::Entity;
 pub use error::ViewError;

@@ -1,6 +1,6 @@
 //! The life of a partition's database: opened, replaced, set aside, removed.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use metrics::counter;
@@ -122,6 +122,19 @@ impl View {
     pub fn set_aside(&self, partition: PartitionId) -> Result<(), ViewError> {
         self.set_seat(partition, None);
         self.path(partition).map_or(Ok(()), |path| files::set_aside(&path, ".diverged").map(drop))
+    }
+
+    /// Moves the database of a removed replica to `removed-N-partition-P.sqlite`, because it may be the only copy of some history.
+    /// Returns its new path, if there was one. Call it while the replica is stopped.
+    ///
+    /// # Errors
+    /// When the files cannot be renamed.
+    pub fn keep_removed(&self, partition: PartitionId) -> Result<Option<PathBuf>, ViewError> {
+        self.set_seat(partition, None);
+        self.path(partition)
+            .filter(|path| path.exists())
+            .map(|it| files::keep_removed(&it))
+            .transpose()
     }
 
     /// Removes all files of the partitions whose replica has left this node, also those that were set aside.

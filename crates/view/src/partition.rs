@@ -4,7 +4,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use parking_lot::Mutex;
+use parking_lot::{Mutex, MutexGuard};
 use rusqlite::Connection;
 use skep_protocol::PartitionId;
 use tokio::sync::watch;
@@ -13,6 +13,7 @@ use tokio::time::Instant;
 use crate::access::Caller;
 use crate::batch::Batch;
 use crate::changes::Changes;
+use crate::completeness::Sources;
 use crate::coverage::{Coverage, Gap, Inventory};
 use crate::database::{Database, Written};
 use crate::error::ViewError;
@@ -30,6 +31,9 @@ pub(crate) struct Partition {
     database: Database,
     /// The position up to which everything can be searched; none while it is made anew.
     written: watch::Sender<Option<u64>>,
+    /// The entry that follows what is written.
+    next_entry: AtomicU64,
+    sources: Mutex<Sources>,
     /// What was committed when the first search came.
     first_seen: OnceLock<u64>,
     last_search: Mutex<Option<Instant>>,
@@ -77,6 +81,8 @@ impl Partition {
             coverage: Mutex::new(database.coverage()?),
             database,
             written: watch::Sender::new(searchable(written)),
+            next_entry: AtomicU64::new(written.next_entry),
+            sources: Mutex::default(),
             first_seen: OnceLock::new(),
             last_search: Mutex::default(),
             deferred: AtomicU64::new(0),
@@ -106,6 +112,14 @@ impl Partition {
     /// The position up to which everything is written; 0 while it is rebuilt.
     pub(crate) fn position(&self) -> u64 {
         self.written.borrow().unwrap_or_default()
+    }
+
+    pub(crate) fn next_entry(&self) -> u64 {
+        self.next_entry.load(Ordering::SeqCst)
+    }
+
+    pub(crate) fn sources(&self) -> MutexGuard<'_, Sources> {
+        self.sources.lock()
     }
 
     /// How it is.
@@ -141,11 +155,14 @@ impl Partition {
     pub(crate) fn inventory(&self) -> Answer {
         // First the position: a gap is recorded before the position passes it.
         let written = *self.written.borrow();
+        let needs_space = self.sources().needs_space;
         let inventory = Inventory {
             coverage: self.coverage(),
             bytes: self.progress.lock().bytes,
             is_rebuilding: written.is_none() || self.has_gap() || self.database.is_damaged(),
             is_outdone: self.is_outdone(),
+            are_gaps_confirmed: self.are_gaps_confirmed(),
+            needs_space,
         };
         Answer {
             position: written.unwrap_or_default(),
@@ -319,6 +336,7 @@ impl Partition {
         }
         self.is_blocked.store(false, Ordering::Relaxed);
         self.changes.written(written.position, batch.touched.clone());
+        self.next_entry.store(written.next_entry, Ordering::SeqCst);
         self.written.send_replace(searchable(written));
         Ok(())
     }

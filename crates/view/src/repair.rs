@@ -63,8 +63,9 @@ impl Repair {
         loop {
             let mut donors = self.donors(&*others).await;
             self.partition.set_outdone(!donors.is_empty());
-            let free = self.view.free_bytes();
+            let (free, has_donors) = (self.view.free_bytes(), !donors.is_empty());
             donors.retain(|(_, bytes)| has_room(free, *bytes));
+            self.partition.sources().needs_space = has_donors && donors.is_empty();
             donors.sort_by_key(|(it, _)| self.failed.is_some_and(|(node, _)| node == it.node));
             let is_due =
                 self.failed.is_none_or(|(_, at)| at.elapsed() >= knob!(REPAIR_RETRY_PAUSE));
@@ -95,14 +96,20 @@ impl Repair {
                 // It has no view, or runs a release that cannot send one.
                 if problem.kind() != ProblemKind::Unavailable {
                     self.without_more.insert(node);
+                    self.partition.sources().responded(node, false);
                 }
                 continue;
             }
+            // One that has only evicted less is a donor, but fills no gap.
+            let own = self.partition.coverage();
+            let may_fill = answer.inventory.as_ref().is_some_and(|it| {
+                !it.is_rebuilding && it.coverage.includes(&own) && it.coverage.gaps != own.gaps
+            });
+            self.partition.sources().responded(node, may_fill);
             let Some(Inventory { coverage, bytes, is_rebuilding: false, .. }) = answer.inventory
             else {
                 continue;
             };
-            let own = self.partition.coverage();
             let by_audit = coverage == own;
             if coverage.includes(&own)
                 && (!by_audit || self.has_counted_more(others, node).await == Some(true))

@@ -317,7 +317,7 @@ impl View {
             .release_snapshots(self.others().is_none_or(|it| it.is_leader(partition.number())));
     }
 
-    fn seat(&self, number: PartitionId) -> Result<Arc<Partition>, ViewError> {
+    pub(crate) fn seat(&self, number: PartitionId) -> Result<Arc<Partition>, ViewError> {
         match self.0.partitions.lock().get(&number).cloned() {
             Some(Seat::Open(partition)) => Ok(partition),
             Some(Seat::Stopped(reason)) => Err(ViewError::Stopped { partition: number, reason }),

@@ -14,10 +14,12 @@ use skep_protocol::{PartitionId, Payload};
 use skep_storage::StreamHandle;
 use tokio::time::timeout;
 
+use crate::feed::backfill::lost_records;
 use crate::feed::dead_letter_file;
 use crate::feed::log::{CommittedLog, Head};
 use crate::feed::outage::Outage;
 use crate::feed::places::Places;
+use crate::feed::status::FeedStatus;
 use crate::feed::stored::Stored;
 use crate::feed::values::Values;
 use crate::limits;
@@ -88,6 +90,7 @@ pub(crate) struct Cursor {
     pub(super) store: Store,
     pub(super) places: Arc<Places>,
     pub(super) given: Arc<Given>,
+    pub(super) status: Arc<FeedStatus>,
     pub(super) outage: Outage,
     pub(super) stream: StreamHandle,
     pub(super) inbox: Arc<Inbox>,
@@ -206,7 +209,12 @@ impl Cursor {
             } else {
                 None
             };
-            return Ok(Some(News::Gap(start.unwrap_or(stored))));
+            let start = start.unwrap_or(stored);
+            // After a reset an exporter reads what it has sent already.
+            if resumes && start.position > after.position && after >= self.acknowledged() {
+                self.status.report_lost(&self.name, lost_records(&self.store, after));
+            }
+            return Ok(Some(News::Gap(start)));
         };
         Ok(Some(News::Entries(accepted(after, read)?)))
     }

@@ -5,6 +5,7 @@ use std::collections::VecDeque;
 use parking_lot::Mutex;
 use skep_env::watch;
 use skep_feed::{Entry, Place};
+use tokio::sync::Notify;
 
 use crate::limits;
 
@@ -25,6 +26,9 @@ pub(crate) struct Head {
 pub(crate) struct CommittedLog {
     newest: Mutex<Newest>,
     head: watch::Sender<Head>,
+    /// Rare events, for the backfill: the head changes with every entry.
+    replaced: Notify,
+    ended: Notify,
 }
 
 #[derive(Default)]
@@ -40,7 +44,8 @@ struct Newest {
 
 impl CommittedLog {
     pub(crate) fn new() -> Self {
-        Self { newest: Mutex::default(), head: watch::Sender::new(Head::default()) }
+        let (newest, replaced, ended) = Default::default();
+        Self { newest, head: watch::Sender::new(Head::default()), replaced, ended }
     }
 
     /// The next entry is committed.
@@ -76,6 +81,7 @@ impl CommittedLog {
         drop(newest);
         if is_ahead {
             self.head.send_modify(|head| head.end = place);
+            self.replaced.notify_one();
         }
     }
 
@@ -89,6 +95,17 @@ impl CommittedLog {
     /// No entry follows.
     pub(crate) fn end(&self) {
         self.head.send_modify(|head| head.has_ended = true);
+        self.ended.notify_one();
+    }
+
+    /// Resolves when a snapshot has replaced the log since the last call. For one task.
+    pub(super) async fn replaced(&self) {
+        self.replaced.notified().await;
+    }
+
+    /// Resolves when the replica has ended. For one task.
+    pub(super) async fn ended(&self) {
+        self.ended.notified().await;
     }
 
     pub(super) fn head(&self) -> watch::Receiver<Head> {

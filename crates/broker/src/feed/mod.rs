@@ -4,6 +4,7 @@
 //! behind them reads the journal. Readers run on threads of their own, so whatever they do costs the partition a
 //! push into a queue. The log is purged behind the place that the slowest reader has acknowledged.
 
+mod backfill;
 mod backlog;
 mod cursor;
 mod dead_letter_file;
@@ -11,6 +12,7 @@ mod log;
 mod outage;
 mod places;
 mod run;
+mod status;
 mod stored;
 mod timelines;
 mod values;
@@ -18,4 +20,5 @@ mod values;
 pub(crate) use backlog::Backlog;
 pub(crate) use places::KeptPlaces;
 pub(crate) use run::{FeedError, FeedParts, Feeds};
+pub(crate) use status::{BacklogState, FeedStatus};
 pub(crate) use timelines::{Epoch, mark_restored};

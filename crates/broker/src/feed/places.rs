@@ -113,20 +113,18 @@ impl Places {
         }
     }
 
-    /// The place of the slowest reader on leaders in a state with these rows; `None` without such readers.
-    pub(super) fn slowest(&self, on_leaders: &[ReaderRecord]) -> Option<Place> {
+    /// The readers on leaders in a state with these rows, the slowest first.
+    pub(super) fn on_leaders(&self, rows: &[ReaderRecord]) -> Vec<(Place, String)> {
         let place = |(name, _): (&String, _)| {
-            let known = on_leaders.iter().find(|reader| reader.name == *name);
-            known
-                .map_or(Place::default(), |it| Place { next: it.next_entry, position: it.position })
+            let known = rows.iter().find(|reader| reader.name == *name);
+            let place = known.map(|it| Place { next: it.next_entry, position: it.position });
+            (place.unwrap_or_default(), name.clone())
         };
-        self.0.lock().iter().filter(|(_, it)| it.runs_on == RunsOn::Leaders).map(place).min()
-    }
-
-    /// The first entry that a reader on leaders has not acknowledged; `None` without such readers.
-    pub(super) fn first_unsent(&self) -> Option<u64> {
         let readers = self.0.lock();
-        readers.values().filter(|it| it.runs_on == RunsOn::Leaders).map(|it| it.place.next).min()
+        let mut places: Vec<_> =
+            readers.iter().filter(|(_, it)| it.runs_on == RunsOn::Leaders).map(place).collect();
+        places.sort();
+        places
     }
 
     /// The places to keep with a checkpoint whose state has these of readers on leaders.

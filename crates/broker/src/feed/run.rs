@@ -15,16 +15,18 @@ use skep_protocol::{Command, NO_KEY, PartitionId, Payload, ReaderIntent, ReaderR
 use skep_storage::StreamHandle;
 use tokio::sync::mpsc;
 
+use crate::feed::backfill::Backfill;
 use crate::feed::cursor::{Cursor, Given, OlderLog};
 use crate::feed::dead_letter_file;
 use crate::feed::log::CommittedLog;
 use crate::feed::outage::Outage;
 use crate::feed::places::{KeptPlaces, Places};
+use crate::feed::status::{BacklogState, FeedStatus};
 use crate::feed::values::Values;
 use crate::feed::{Backlog, Epoch};
 use crate::limits;
 use crate::partition::{Committed, Inbox, Store};
-use crate::replication::EntryId;
+use crate::replication::{EntryId, LogCopy, RaftReplication};
 
 /// What the readers of one replica are started with.
 pub(crate) struct FeedParts<'a> {
@@ -32,7 +34,9 @@ pub(crate) struct FeedParts<'a> {
     pub(crate) readers: &'a Readers,
     /// Beside it their places are kept.
     pub(crate) store: &'a Store,
-    pub(crate) journal: Arc<dyn OlderLog>,
+    pub(crate) raft: Arc<RaftReplication>,
+    /// `None` on a standalone broker, which has nobody to copy from.
+    pub(crate) copy: Option<Arc<LogCopy>>,
     pub(crate) stream: StreamHandle,
     pub(crate) clock: Arc<dyn Clock>,
     pub(crate) inbox: Arc<Inbox>,
@@ -54,6 +58,14 @@ pub(crate) enum FeedError {
         /// What is wrong with it.
         reason: String,
     },
+    /// The replica would not know which part of the export backlog it has.
+    #[error("cannot open the copy of the unexported log in {}: {source}; check the disk", .path.display())]
+    Copy {
+        /// The folder of the replica.
+        path: PathBuf,
+        /// What the system said.
+        source: io::Error,
+    },
     /// The system has no room for another thread.
     #[error("cannot start {name}: {source}")]
     Thread {
@@ -73,6 +85,7 @@ struct Running {
     values: Arc<Mutex<Values>>,
     journal: Arc<dyn OlderLog>,
     stream: StreamHandle,
+    status: Arc<FeedStatus>,
     /// Closed when all readers have ended.
     ended: mpsc::Receiver<()>,
 }
@@ -90,20 +103,38 @@ impl Feeds {
         Self(None)
     }
 
+    /// Opens the unexported log that a replica has copied, and lets it serve that. Without exporters it is removed.
+    pub(crate) fn open_copy(
+        readers: &Readers,
+        store: &Store,
+        raft: &RaftReplication,
+    ) -> Result<Arc<LogCopy>, FeedError> {
+        let failed = |source| FeedError::Copy { path: store.home().to_owned(), source };
+        let copy = Arc::new(store.log_copy().map_err(failed)?);
+        if !has_exporters(readers) {
+            copy.remove_before(u64::MAX).map_err(failed)?;
+        }
+        raft.serve_copy(copy.clone());
+        Ok(copy)
+    }
+
     /// Starts each reader on a thread of its own.
     ///
     /// # Errors
     /// When their places cannot be read, or there is no thread to be had.
     pub(crate) fn start(parts: FeedParts<'_>) -> Result<Self, FeedError> {
-        let FeedParts { partition, readers, store, journal, stream, clock, inbox, tasks, .. } =
-            parts;
+        let FeedParts {
+            partition, readers, store, raft, copy, stream, clock, inbox, tasks, ..
+        } = parts;
         let (faults, epoch) = (parts.faults, parts.epoch);
+        let journal: Arc<dyn OlderLog> = raft.clone();
         if readers.is_empty() {
             return Ok(Self::none());
         }
         let log = Arc::new(CommittedLog::new());
         let places = Arc::new(Places::open(partition, readers, store)?);
         let values = Arc::<Mutex<Values>>::default();
+        let status = Arc::new(FeedStatus::new(log.clone(), stream.clone()));
         let (alive, ended) = mpsc::channel(1);
         for reader in readers {
             let seat = Seat {
@@ -113,6 +144,7 @@ impl Feeds {
                 places: places.clone(),
                 journal: journal.clone(),
                 values: values.clone(),
+                status: status.clone(),
                 stream: stream.clone(),
                 clock: clock.clone(),
                 store: store.clone(),
@@ -125,7 +157,27 @@ impl Feeds {
             let body = tasks.dedicated(&name, Box::new(move || Box::pin(seat.run())));
             body.map_err(|source| FeedError::Thread { name, source })?;
         }
-        Ok(Self(Some(Running { log, places, values, journal, stream, ended })))
+        let running = Running { log, places, values, journal, stream, status, ended };
+        if let Some(copy) = copy.filter(|_| has_exporters(readers)) {
+            running.status.set_backlog(BacklogState::Fetching, 0);
+            let (log, places, status) =
+                (running.log.clone(), running.places.clone(), running.status.clone());
+            let store = store.clone();
+            let backfill = Backfill { partition, raft, copy, log, places, status, inbox, store };
+            let run = async move {
+                backfill.run().await;
+                drop(alive);
+            };
+            let name = format!("skep-fill-{partition}");
+            let body = tasks.dedicated(&name, Box::new(move || Box::pin(run)));
+            body.map_err(|source| FeedError::Thread { name, source })?;
+        }
+        Ok(Self(Some(running)))
+    }
+
+    /// `None` without readers.
+    pub(crate) fn status(&self) -> Option<Arc<FeedStatus>> {
+        self.0.as_ref().map(|running| running.status.clone())
     }
 
     /// An entry is committed, and its last record is at this position.
@@ -179,7 +231,7 @@ impl Feeds {
     /// The log that readers on leaders need when they are at these places.
     pub(crate) fn backlog(&self, on_leaders: &[ReaderRecord]) -> Option<Backlog> {
         let Running { log, places, journal, stream, .. } = self.0.as_ref()?;
-        let place = places.slowest(on_leaders)?;
+        let place = places.on_leaders(on_leaders).first()?.0;
         Some(Backlog {
             journal: journal.clone(),
             begins: log.begins(),
@@ -187,11 +239,6 @@ impl Feeds {
             place,
             stored: log.last_stored(),
         })
-    }
-
-    /// On a leader, the first entry that an exporter has not sent.
-    pub(crate) fn first_unsent(&self) -> Option<u64> {
-        self.0.as_ref()?.places.first_unsent()
     }
 
     /// No entry follows: waits until readers have what there is, but not for one that stands still.
@@ -205,6 +252,10 @@ impl Feeds {
     }
 }
 
+fn has_exporters(readers: &Readers) -> bool {
+    readers.iter().any(|reader| reader.runs_on() == RunsOn::Leaders)
+}
+
 /// One reader of one replica.
 struct Seat {
     partition: PartitionId,
@@ -216,6 +267,7 @@ struct Seat {
     inbox: Arc<Inbox>,
     outage: Outage,
     values: Arc<Mutex<Values>>,
+    status: Arc<FeedStatus>,
     stream: StreamHandle,
     clock: Arc<dyn Clock>,
     epoch: Option<Epoch>,
@@ -237,6 +289,7 @@ impl Seat {
                 store: self.store.clone(),
                 places: self.places.clone(),
                 given: given.clone(),
+                status: self.status.clone(),
                 outage: self.outage.clone(),
                 stream: self.stream.clone(),
                 inbox: self.inbox.clone(),

@@ -15,6 +15,7 @@ use crate::metadata::exporting::{ExporterWish, Exporting};
 use crate::metadata::operation::{Change, FinishedChange};
 use crate::metadata::placement;
 use crate::metadata::refusal::Refusal;
+use crate::metadata::removal::GivenUp;
 
 /// The layout of the document that this release reads and writes.
 pub const CONFIG_FORMAT: u32 = 1;
@@ -111,6 +112,9 @@ pub struct ClusterConfig {
     /// do not know.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub exporters: BTreeMap<String, ExporterWish>,
+    /// The replicas that were removed by force, until their broker gets that partition again. Needs feature level 3.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub given_up: Vec<GivenUp>,
     /// The change that is under way.
     pub pending: Option<Change>,
     /// The change that ended last.
@@ -153,6 +157,7 @@ impl ClusterConfig {
             metadata: active_members(&metadata_nodes),
             exporting: ExportingState::Exporting,
             exporters: BTreeMap::new(),
+            given_up: Vec::new(),
             pending: None,
             last: None,
         };

@@ -4,11 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use async_trait::async_trait;
 use serde::{Deserialize, Serialize};
-use skep_protocol::PartitionId;
+use skep_protocol::{FeatureLevel, PartitionId};
 
 use crate::cluster::NoAnswer;
 use crate::metadata::config::{ClusterConfig, Member, MemberState};
 use crate::metadata::history::ReplicaHistory;
+use crate::metadata::removal::BacklogReport;
 use crate::metadata::zones::Zones;
 
 /// A partition as its leader sees it.
@@ -79,6 +80,21 @@ pub trait ReplicaHost: Send + Sync {
     /// Queries a broker's view of a partition. It is current when it has what was committed at the first query for the
     /// configuration `as_of`.
     async fn history(&self, as_of: u64, partition: PartitionId, node: u32) -> ReplicaHistory;
+
+    /// Asks the leader of a partition whether it holds the log that exporters have not sent.
+    async fn backlog(&self, _partition: PartitionId) -> Result<BacklogReport, HostError> {
+        Ok(BacklogReport::default())
+    }
+
+    /// What a broker's replica has yet to copy from the others; nothing if it does not respond.
+    async fn missing_data(&self, _partition: PartitionId, _node: u32) -> Option<String> {
+        None
+    }
+
+    /// The cluster's feature level.
+    fn feature_level(&self) -> FeatureLevel {
+        FeatureLevel::LATEST
+    }
 
     /// Tells partition 1 that there are so many partitions.
     async fn scale_up(&self, partition_count: u32) -> Result<(), HostError>;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use skep_feed::DeadLetterRequest;
-use skep_protocol::PartitionId;
+use skep_protocol::{FeatureLevel, PartitionId};
 
 use crate::backup::BackupCall;
 use crate::metadata::config::{ClusterConfig, ExportingState, METADATA_PARTITION};
@@ -13,8 +13,9 @@ use crate::metadata::coordinator::Coordinator;
 use crate::metadata::exporting::ExporterChange;
 use crate::metadata::group::ProposeError;
 use crate::metadata::host::{HostError, Reconfiguration};
-use crate::metadata::planner::{Wanted, check_idle, plan, plan_purge};
+use crate::metadata::planner::{Plan, Wanted, check_idle, plan, plan_purge};
 use crate::metadata::refusal::Refusal;
+use crate::metadata::removal::repeats_pending;
 use crate::metadata::step::first_choice;
 use crate::metadata::{transition, view};
 use crate::node::shown_wish;
@@ -31,7 +32,7 @@ pub enum ManageRequest {
         wanted: Wanted,
         /// Only plan it.
         dry_run: bool,
-        /// Do it without those that are lost.
+        /// Do it without those that are lost, and give up data that cannot be copied.
         force: bool,
     },
     /// How far a change is.
@@ -79,6 +80,9 @@ pub type Managed = Result<Value, Refusal>;
 /// Attempts to decide on a change when others decide at the same time.
 const ATTEMPTS_MAX: usize = 5;
 
+const FORCE_NEEDS_LEVEL: &str = "force=true gives up no data below feature level 3; finish the upgrade first \
+                                 (see /actuator/upgrade), or start the broker that has the data";
+
 impl Coordinator {
     /// Answers a request, when this node coordinates.
     ///
@@ -94,7 +98,9 @@ impl Coordinator {
             ManageRequest::Cluster => {
                 Ok(view::cluster(&*self.config()?, self.waiting_for().as_deref()))
             }
-            ManageRequest::Change { wanted, dry_run, .. } => self.change(&wanted, dry_run).await,
+            ManageRequest::Change { wanted, dry_run, force } => {
+                self.change(&wanted, dry_run, force).await
+            }
             ManageRequest::ShowChange { id } => {
                 let view = view::change(&*self.config()?, id, self.waiting_for().as_deref());
                 view.ok_or_else(|| Refusal::not_found(format!("there is no change {id}")))
@@ -124,20 +130,40 @@ impl Coordinator {
         known.ok_or_else(|| Refusal::unavailable("the cluster configuration is not known yet"))
     }
 
-    async fn change(&self, wanted: &Wanted, dry_run: bool) -> Managed {
+    async fn change(&self, wanted: &Wanted, dry_run: bool, force: bool) -> Managed {
         let now_ms = self.clock.now_ms();
-        if dry_run {
-            let config = self.config()?;
-            let plan = plan(&config, wanted, &self.host.zones())?;
-            return Ok(view::planned(&config, &plan, config.next_change_id()));
-        }
+        let may_force = self.host.feature_level() >= FeatureLevel::V3;
         let mut answer = Value::Null;
-        self.decide(|config| {
-            let plan = plan(config, wanted, &self.host.zones())?;
-            answer = view::planned(config, &plan, config.next_change_id());
-            Ok(transition::start(config, plan.operations, now_ms))
-        })
-        .await?;
+        let mut next = |config: &ClusterConfig| {
+            let repeated =
+                config.pending.as_ref().filter(|_| force && repeats_pending(config, wanted));
+            let mut next = match repeated {
+                Some(_) if !may_force => return Err(Refusal::conflict(FORCE_NEEDS_LEVEL)),
+                Some(change) => {
+                    let expected = transition::expected(config, &change.pending);
+                    let plan = Plan { operations: change.pending.clone(), expected };
+                    answer = view::planned(config, &plan, change.id);
+                    config.next()
+                }
+                None => {
+                    let plan = plan(config, wanted, &self.host.zones())?;
+                    answer = view::planned(config, &plan, config.next_change_id());
+                    transition::start(config, plan.operations, now_ms)
+                }
+            };
+            if let Some(change) = &mut next.pending {
+                change.force = force && may_force;
+            }
+            Ok(next)
+        };
+        if dry_run {
+            next(&*self.config()?)?;
+        } else {
+            self.decide(next).await?;
+        }
+        if force && !may_force {
+            answer["warning"] = json!(FORCE_NEEDS_LEVEL);
+        }
         Ok(answer)
     }
 

@@ -22,6 +22,7 @@ mod operation;
 pub mod placement;
 mod planner;
 mod refusal;
+mod removal;
 mod step;
 mod store;
 mod transition;
@@ -48,6 +49,7 @@ pub use operation::{Change, ChangeStatus, CompletedOperation, FinishedChange, Op
 pub(crate) use planner::plan_purge;
 pub use planner::{Plan, Wanted, WantedBrokers, plan};
 pub use refusal::{Refusal, RefusalKind};
+pub use removal::{BacklogReport, GivenUp, Obstacle};
 pub use skep_feed::{DeadLetterAction, DeadLetterRequest};
 pub use store::MetadataStore;
 pub(crate) use store::learned;

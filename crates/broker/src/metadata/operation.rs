@@ -145,6 +145,9 @@ pub struct Change {
     pub pending: Vec<Operation>,
     /// The first pending operation may have had effects.
     pub begun: bool,
+    /// Replicas may leave with data that cannot be copied. Needs feature level 3.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub force: bool,
 }
 
 /// The change that ended last.

@@ -10,11 +10,10 @@ use std::collections::BTreeSet;
 use skep_protocol::PartitionId;
 
 use crate::limits::LEARNER_LAG_MAX;
-use crate::metadata::METADATA_PARTITION;
 use crate::metadata::config::ClusterConfig;
-use crate::metadata::history;
 use crate::metadata::host::{GroupStatus, HostError, Reconfiguration, ReplicaHost};
 use crate::metadata::operation::Operation;
+use crate::metadata::removal::{self, Verdict};
 use crate::metadata::transition::{self, Finding};
 
 /// What a step came to.
@@ -34,13 +33,15 @@ pub(crate) async fn step(
 ) -> Option<Step> {
     let change = config.pending.as_ref()?;
     let operation = change.pending.first()?;
-    if !change.begun && has_beginning(operation) {
-        return Some(Step::Propose(Box::new(transition::begin(config))));
-    }
-    Some(match reach(config, operation, host).await {
+    let reached = match !change.begun && has_beginning(operation) {
+        true => begin(config, operation, host).await,
+        false => reach(config, operation, host).await,
+    };
+    Some(match reached {
         Ok(Reached::Done(finding)) => {
             Step::Propose(Box::new(transition::complete(config, &finding, now_ms)))
         }
+        Ok(Reached::Next(config)) => Step::Propose(config),
         Ok(Reached::NotYet(reason)) => Step::Wait(reason),
         Err(error) => Step::Wait(error.to_string()),
     })
@@ -59,7 +60,39 @@ fn has_beginning(operation: &Operation) -> bool {
 
 enum Reached {
     Done(Finding),
+    /// It continues when this configuration is decided.
+    Next(Box<ClusterConfig>),
     NotYet(String),
+}
+
+/// A removal that has begun cannot be cancelled, so one that would lose data waits before that.
+async fn begin(
+    config: &ClusterConfig,
+    operation: &Operation,
+    host: &dyn ReplicaHost,
+) -> Result<Reached, HostError> {
+    if let Operation::PartitionLeave { broker_id, partition_id } = *operation {
+        let status = host.status(partition_id).await?;
+        if let Some(held) = guard(config, partition_id, broker_id, &status, host).await? {
+            return Ok(held);
+        }
+    }
+    Ok(Reached::Next(Box::new(transition::begin(config))))
+}
+
+/// What has to happen before a replica may leave with its data.
+async fn guard(
+    config: &ClusterConfig,
+    partition: PartitionId,
+    node: u32,
+    status: &GroupStatus,
+    host: &dyn ReplicaHost,
+) -> Result<Option<Reached>, HostError> {
+    Ok(match removal::check(config, (partition, node), status, host).await? {
+        Verdict::Leave => None,
+        Verdict::Wait(reason) => Some(Reached::NotYet(reason)),
+        Verdict::GiveUp(next) => Some(Reached::Next(next)),
+    })
 }
 
 fn done() -> Result<Reached, HostError> {
@@ -150,7 +183,12 @@ async fn join(
         return go_on(config, partition, status.voters, host).await;
     }
     if status.voters.contains(&node) {
-        return done();
+        // Its broker is not ready meanwhile, so one replica is copied at a time.
+        let is_forced = config.pending.as_ref().is_some_and(|change| change.force);
+        return match host.missing_data(partition, node).await.filter(|_| !is_forced) {
+            Some(reason) => not_yet(format!("broker {node}, partition {partition}: {reason}")),
+            None => done(),
+        };
     }
     if !status.learners.contains(&node) {
         reconfigure(Reconfiguration::AddLearner(node)).await?;
@@ -200,8 +238,8 @@ async fn leave(
             rest.len()
         ));
     }
-    if let Some(reason) = history_obstacle(config, partition, node, &status, host).await {
-        return not_yet(reason);
+    if let Some(held) = guard(config, partition, node, &status, host).await? {
+        return Ok(held);
     }
     if status.leader == node {
         let heir = first_choice(config, partition, &status, Some(node));
@@ -213,32 +251,6 @@ async fn leave(
     }
     reconfigure(Reconfiguration::ChangeVoters(rest)).await?;
     not_yet(format!("removing broker {node} from the voters of partition {partition}"))
-}
-
-/// Why history would be lost if this voter left now.
-async fn history_obstacle(
-    config: &ClusterConfig,
-    partition: PartitionId,
-    node: u32,
-    status: &GroupStatus,
-    host: &dyn ReplicaHost,
-) -> Option<String> {
-    #[cfg(feature = "mutation")]
-    if skep_engine::mutation::is("replica leaves before history is copied") {
-        return None;
-    }
-    if partition == METADATA_PARTITION {
-        return None;
-    }
-    let leaving = host.history(config.version, partition, node).await;
-    let mut staying = Vec::new();
-    for &other in status.voters.iter().filter(|it| **it != node) {
-        staying.push((other, host.history(config.version, partition, other).await));
-    }
-    tracing::debug!(partition, node, ?leaving, ?staying, "history of the replicas");
-    // One of two voters has to come back anyway: its removal needs its vote.
-    let is_lost = staying.len() > 1 && node != status.leader && !status.lag.contains_key(&node);
-    history::obstacle(partition, (node, &leaving), is_lost, &staying)
 }
 
 /// Has all that matters.

@@ -31,6 +31,7 @@ pub(super) fn start(
         completed: Vec::new(),
         pending: operations,
         begun: false,
+        force: false,
     });
     finish_if_done(&mut next, now_ms);
     next
@@ -45,6 +46,7 @@ pub(super) fn begin(config: &ClusterConfig) -> ClusterConfig {
     };
     match operation {
         Operation::PartitionJoin { broker_id, partition_id, priority } => {
+            next.given_up.retain(|it| (it.partition_id, it.broker_id) != (partition_id, broker_id));
             place(&mut next, partition_id, broker_id, Some(priority), MemberState::Joining);
         }
         Operation::PartitionBootstrap { broker_id, partition_id, priority } => {

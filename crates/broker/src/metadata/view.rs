@@ -27,6 +27,9 @@ pub(crate) fn cluster(config: &ClusterConfig, waiting_for: Option<&str>) -> Valu
         },
         "exporting": config.exporting,
     });
+    if !config.given_up.is_empty() {
+        view["givenUp"] = json!(config.given_up);
+    }
     if let Some(change) = &config.last {
         view["lastChange"] = finished(change);
     }
@@ -75,6 +78,9 @@ fn pending(change: &Change, version: u64, waiting_for: Option<&str>) -> Value {
         "completed": completed,
         "pending": operations(&change.pending),
     });
+    if change.force {
+        view["force"] = json!(true);
+    }
     if let Some(reason) = waiting_for {
         view["waitingFor"] = json!(reason);
     }
@@ -103,6 +109,15 @@ pub(crate) fn planned(config: &ClusterConfig, plan: &Plan, change_id: u64) -> Va
 
 /// How far a change is; none when there never was such a change.
 pub(crate) fn change(config: &ClusterConfig, id: u64, waiting_for: Option<&str>) -> Option<Value> {
+    let mut view = progress(config, id, waiting_for)?;
+    let given_up: Vec<_> = config.given_up.iter().filter(|it| it.change_id == id).collect();
+    if !given_up.is_empty() {
+        view["givenUp"] = json!(given_up);
+    }
+    Some(view)
+}
+
+fn progress(config: &ClusterConfig, id: u64, waiting_for: Option<&str>) -> Option<Value> {
     if let Some(change) = config.pending.as_ref().filter(|change| change.id == id) {
         return Some(pending(change, config.version, waiting_for));
     }

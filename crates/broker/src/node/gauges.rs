@@ -7,8 +7,8 @@ use skep_protocol::PartitionId;
 use skep_view::Phase;
 
 use crate::metrics::{COMMANDS_REFUSED, figure, seconds};
-use crate::node::RunningNode;
 use crate::node::pause::Activity;
+use crate::node::{LossKind, RunningNode};
 use crate::topology::{PartitionHealth, PartitionRole, Topology};
 
 impl RunningNode {
@@ -51,6 +51,11 @@ impl RunningNode {
         for activity in Activity::ALL {
             let is_paused = self.0.is_paused(activity);
             gauge!("skep_paused", "activity" => activity.name()).set(u8::from(is_paused));
+        }
+        let losses = self.data_losses();
+        for kind in [LossKind::History, LossKind::Export] {
+            let count = losses.iter().filter(|it| it.kind == kind && !it.is_accepted).count();
+            gauge!("skep_data_losses", "kind" => kind.name()).set(figure(count as u64));
         }
         // `rate` misses the first increment of a counter that does not start at 0.
         for reason in ["exhausted", "unavailable", "paused"] {

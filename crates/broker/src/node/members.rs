@@ -1,8 +1,8 @@
 //! The replicas of this node: what callers and links need of each.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, OnceLock};
 
 use parking_lot::{Mutex, RwLock};
 use skep_env::Clock;
@@ -10,8 +10,10 @@ use skep_protocol::{Command, JobBatchIntent, PartitionId, Payload};
 use tokio::sync::{Notify, oneshot};
 
 use crate::error::BrokerError;
+use crate::feed::FeedStatus;
 use crate::jobs::{Workers, access};
 use crate::metrics::COMMANDS_REFUSED;
+use crate::node::readiness::CatchUp;
 use crate::partition::{Accepted, Control, Inbox, Limiter, Request, Status, Store};
 use crate::replication::{EntryId, RaftReplication};
 
@@ -25,6 +27,9 @@ pub(crate) struct Member {
     parts: Mutex<Option<(Arc<RaftReplication>, Store)>>,
     /// The entry of its last digest, until the comparison is judged.
     pub(crate) digested: Mutex<Option<EntryId>>,
+    /// Set when its log readers have started; `None` if it has none.
+    pub(super) feeds: OnceLock<Option<Arc<FeedStatus>>>,
+    pub(super) catch_up: Mutex<CatchUp>,
 }
 
 impl Member {
@@ -52,6 +57,8 @@ pub(crate) struct Members {
     paused: AtomicBool,
     /// Who asks the partitions that this node leads for jobs.
     pub(crate) workers: Workers,
+    /// The replica of the metadata group has reached its leader since the start.
+    pub(super) has_joined_metadata_group: AtomicBool,
     /// Workers that poll without the right to get any job.
     pub(crate) unauthorized_workers: Workers,
     /// Told when a role or a health changes, and when a replica comes or goes.
@@ -73,6 +80,7 @@ impl Members {
             accepting: AtomicBool::new(true),
             paused: AtomicBool::new(false),
             workers: Workers::default(),
+            has_joined_metadata_group: AtomicBool::new(false),
             unauthorized_workers: Workers::default(),
             changed: Arc::default(),
         });
@@ -94,6 +102,8 @@ impl Members {
             status: Arc::new(Status::new(id, self.changed.clone())),
             parts: Mutex::default(),
             digested: Mutex::default(),
+            feeds: OnceLock::new(),
+            catch_up: Mutex::default(),
         });
         let mut map = self.map.write();
         member.status.set_paused(self.is_paused());

@@ -9,6 +9,7 @@ mod force;
 mod gauges;
 mod history;
 mod local;
+mod losses;
 mod manage;
 mod members;
 mod operate;
@@ -17,6 +18,7 @@ mod pause;
 mod portrait;
 mod purge;
 mod read;
+mod readiness;
 mod remembered;
 mod replica;
 mod resync;
@@ -65,9 +67,11 @@ pub use exporting::Steering;
 pub(crate) use exporting::shown_wish;
 pub(crate) use history::keep_history_by_default;
 pub use history::keeps_history_by_default;
+pub use losses::{DataLoss, LossKind};
 pub(crate) use members::Members;
 pub use operate::{ReplicaControl, ReplicaReport};
 pub use portrait::{DiskRoom, Portrait, ViewState};
+pub use readiness::NotReady;
 pub use remembered::Remembered;
 
 /// A broker or a standalone gateway at work. Clones are the same node; it is stopped by [`RunningNode::shutdown`], or when the

@@ -332,6 +332,11 @@ async fn run_partition(seed: Seed) -> Result<(), ReplicaFailure> {
     .await?;
     let replication = Arc::new(replication);
     let mut space = seed.space.watch(id, seed.store.tables.clone());
+    let copy = seed
+        .cluster
+        .as_ref()
+        .map(|_| Feeds::open_copy(&seed.config.readers, &seed.store, &replication));
+    let copy = copy.transpose()?;
     let attached = Attached::new(&seed.member, seed.cluster, &replication, seed.store.clone());
     let watched = replication.clone();
     let watch = task::spawn(async move { watched.watch_for_failure().await });
@@ -339,7 +344,8 @@ async fn run_partition(seed: Seed) -> Result<(), ReplicaFailure> {
         partition: id,
         readers: &seed.config.readers,
         store: &seed.store,
-        journal: replication.clone(),
+        raft: replication.clone(),
+        copy,
         stream: seed.stream,
         clock: seed.clock.clone(),
         inbox: inbox.clone(),
@@ -347,6 +353,7 @@ async fn run_partition(seed: Seed) -> Result<(), ReplicaFailure> {
         faults: seed.faults,
         epoch: seed.epoch,
     })?;
+    seed.member.feeds.get_or_init(|| feeds.status());
     let key_floor = seed.epoch.map_or(0, |epoch| epoch.key_floor);
     let partition = Partition::new(Parts {
         id,

@@ -161,9 +161,10 @@ impl Inner {
         let Ok(answer) = answer else { return ReplicaHistory::Unreachable };
         let problem = answer.problem.unwrap_or_default();
         match (answer.inventory, problem.kind()) {
-            (Some(it), _) if it.is_rebuilding || answer.position < position => {
-                ReplicaHistory::NotReady("its view is catching up".to_owned())
+            (Some(it), _) if it.is_rebuilding => {
+                ReplicaHistory::NotReady("it is being fetched or rebuilt".to_owned())
             }
+            (Some(it), _) if answer.position < position => ReplicaHistory::Behind(it),
             (Some(inventory), _) => ReplicaHistory::Current(inventory),
             (None, ProblemKind::Off) => ReplicaHistory::Off,
             // An earlier release waits for the position, and then rejects the query.

@@ -21,6 +21,7 @@ use skep_view::{SpaceDemand, View};
 
 use crate::limits;
 use crate::partition::{Admits, Pending, Room};
+use crate::replication::LOG_COPY_FOLDER;
 
 /// See the module.
 pub(crate) struct Space {
@@ -88,8 +89,11 @@ impl Space {
             let names = self.disk.list(&folder).unwrap_or_default();
             names.into_iter().map(move |name| folder.join(name))
         };
-        let snapshots = children(self.folder.clone()).flat_map(|it| children(it.join("snapshots")));
-        let sizes = snapshots.flat_map(|path| self.disk.open(&path, OpenMode::Read)?.len_bytes());
+        let folders = children(self.folder.clone());
+        let folders = folders.flat_map(|it| [it.join("snapshots"), it.join(LOG_COPY_FOLDER)]);
+        let sizes = folders
+            .flat_map(children)
+            .flat_map(|path| self.disk.open(&path, OpenMode::Read)?.len_bytes());
         let log = self.journal.disk_bytes().saturating_sub(self.journal.segment_bytes());
         sizes.sum::<u64>() + if has_exporters { log } else { 0 }
     }

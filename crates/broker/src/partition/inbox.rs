@@ -43,8 +43,8 @@ pub(crate) struct Request {
 pub(crate) enum Control {
     /// Answer with the number of things done so far, as soon as there is nothing to do.
     Quiesce(oneshot::Sender<u64>),
-    /// Asks a leader for the first entry that an exporter has not sent.
-    FirstUnsent(oneshot::Sender<Option<u64>>),
+    /// Asks for the committed positions of the readers on leaders. It replaces an earlier request.
+    CommittedReaders(oneshot::Sender<Vec<skep_protocol::ReaderRecord>>),
     /// Show the state, as soon as no round is under way.
     Inspect(crate::inspection::Inspector),
     /// Answer a question about the state.

@@ -7,6 +7,7 @@
 mod batching;
 mod captures;
 mod checkpoint;
+mod committed_readers;
 mod contention;
 mod distributions;
 mod due_queue;

@@ -20,6 +20,7 @@ use crate::metrics::{PartitionMetrics, figure, seconds};
 use crate::partition::batching::Batching;
 use crate::partition::captures::Captures;
 use crate::partition::checkpoint::{CheckpointSettings, Checkpoints};
+use crate::partition::committed_readers::PendingReaders;
 use crate::partition::contention::CpuContention;
 use crate::partition::distributions::Distributions;
 use crate::partition::incident_log::IncidentLog;
@@ -147,6 +148,7 @@ pub(crate) struct Partition<E, R> {
     quiesce: Vec<oneshot::Sender<u64>>,
     /// Who wants to see the state.
     inspections: Vec<Inspector>,
+    pub(super) pending_readers: Option<PendingReaders>,
     pub(super) needs_rebuild: bool,
     /// The engine could not read its state: the partition must not go on.
     pub(super) failure: Option<BackingError>,
@@ -215,6 +217,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             activity: 0,
             quiesce: Vec::new(),
             inspections: Vec::new(),
+            pending_readers: None,
             needs_rebuild: false,
             failure: None,
             stopping: false,
@@ -255,11 +258,13 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         }
         self.take_controls().await?;
         if self.needs_rebuild {
+            self.pending_readers = None;
             self.rebuild()?;
         }
         if !self.needs_rebuild {
             self.take_events()?;
         }
+        self.answer_readers();
         self.watch_space();
         self.show_distributions();
         self.turn_away();
@@ -302,10 +307,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
                 Control::StateDamaged(damage) => return Err(StoreError::from(damage).into()),
                 Control::Diverged(reason) => return Err(ReplicaFailure::Stopped(reason).into()),
                 Control::Backup(step) => self.captures.step(step),
-                Control::FirstUnsent(reply) if self.leading.is_some() => {
-                    let _ = reply.send(self.parts.feeds.first_unsent());
-                }
-                Control::FirstUnsent(_) => {}
+                Control::CommittedReaders(reply) => self.request_readers(reply),
                 Control::Stop => self.stopping = true,
             }
         }

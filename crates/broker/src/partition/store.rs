@@ -14,7 +14,7 @@ use skep_storage::{StateError, StateStore, WriteBatch};
 
 use crate::feed::KeptPlaces;
 use crate::partition::{CheckpointJob, StateChanges, StoreError, StoredMeta};
-use crate::replication::{CheckpointView, OpenSnapshot, SnapshotSink, SnapshotStore};
+use crate::replication::{CheckpointView, LogCopy, OpenSnapshot, SnapshotSink, SnapshotStore};
 
 /// The store of one partition.
 #[derive(Clone)]
@@ -113,6 +113,11 @@ impl Store {
     /// The disk that it is on.
     pub(crate) fn disk(&self) -> &dyn Disk {
         &*self.disk
+    }
+
+    /// Opens the unexported log that was copied from other replicas.
+    pub(crate) fn log_copy(&self) -> io::Result<LogCopy> {
+        LogCopy::open(self.disk.clone(), self.home())
     }
 
     fn keep_places(&self, places: &KeptPlaces) -> Result<(), StateError> {

@@ -23,7 +23,9 @@ pub use raft::{
     CheckpointView, ForcedMembership, OpenError, OpenSnapshot, RaftReplication, RaftSettings,
     ReplicaStatus, RestoredReplica, SnapshotSink, SnapshotStore, restored_entry, restored_replica,
 };
-pub(crate) use raft::{LogReplay, LogTail, flush, message_kind, quorum, read_tail};
+pub(crate) use raft::{
+    LOG_COPY_FOLDER, LogCopy, LogReplay, LogTail, RemoteLog, flush, message_kind, quorum, read_tail,
+};
 
 /// Place of an entry in the replicated log.
 #[derive(
@@ -136,7 +138,7 @@ pub trait Replication: Send + Sync + 'static {
         max_bytes: usize,
     ) -> Result<Option<Vec<(EntryId, Bytes)>>, ReplicationError>;
 
-    /// [`Replication::log`] from another replica that still has it: empty when none has, and
+    /// [`Replication::log`] from the local backfill, or another replica that still has it: empty when none has, and
     /// `None` when one that may have it does not respond.
     fn log_elsewhere(
         &self,

@@ -17,6 +17,7 @@ mod noting;
 mod portraits;
 mod purge;
 mod readers;
+mod readiness;
 mod refusals;
 mod replicated;
 mod requests;

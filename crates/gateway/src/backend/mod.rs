@@ -220,6 +220,16 @@ pub trait Backend: Send + Sync + 'static {
         None
     }
 
+    /// Why this node is not ready.
+    fn not_ready(&self) -> Vec<skep_broker::NotReady> {
+        self.topology().not_ready()
+    }
+
+    /// History and unexported records that this node neither has nor can fetch.
+    fn data_losses(&self) -> Vec<skep_broker::DataLoss> {
+        Vec::new()
+    }
+
     /// The status of this node's views; empty if the view is off.
     fn views(&self) -> Vec<skep_view::Report> {
         Vec::new()

@@ -222,6 +222,14 @@ impl Backend for RunningNode {
         Self::fatal_error(self)
     }
 
+    fn not_ready(&self) -> Vec<skep_broker::NotReady> {
+        Self::not_ready(self)
+    }
+
+    fn data_losses(&self) -> Vec<skep_broker::DataLoss> {
+        Self::data_losses(self)
+    }
+
     fn views(&self) -> Vec<skep_view::Report> {
         Self::views(self)
     }

@@ -1,41 +1,67 @@
-//! The rule that a replica stays while only its log has records that an exporter has not sent.
+//! The rule that a replica stays while the leader lacks log that an exporter has not sent.
 //!
-//! A replica that joins by snapshot lacks the log before it, and exporters read that from the others.
+//! The leader itself never leaves, and copies that log from the others. So no record leaves with a replica once the
+//! leader's backfill is complete.
 
 use std::collections::BTreeSet;
 
 use skep_protocol::PartitionId;
-use tokio::sync::oneshot;
 
 use crate::cluster::NoAnswer;
+use crate::feed::BacklogState;
+use crate::metadata::{BacklogReport, Obstacle};
 use crate::node::Inner;
-use crate::partition::Control;
 use crate::replication::RaftReplication;
 
 impl Inner {
-    /// On the leader: rejects a change to these voters that would drop unsent records.
-    pub(super) async fn check_export_backlog(
+    /// On the leader: whether it holds the log after the exporters' committed positions.
+    pub(super) fn backlog_report(&self, partition: PartitionId) -> BacklogReport {
+        let Some(member) = self.members.get(partition) else { return BacklogReport::default() };
+        let state = match member.feeds.get() {
+            Some(feeds) => feeds.as_ref().map_or(BacklogState::Complete, |it| it.backlog()),
+            None => BacklogState::Fetching,
+        };
+        let lacks = format!(
+            "the leader of partition {partition} lacks records that exporters have not sent"
+        );
+        let obstacle = match state {
+            BacklogState::Complete => None,
+            BacklogState::Fetching => {
+                Some(Obstacle::Copying(format!("{lacks}, and is fetching them")))
+            }
+            BacklogState::Unreachable(nodes) => Some(Obstacle::Stuck(format!(
+                "{lacks}, and only the brokers {nodes:?} may have them; start those"
+            ))),
+            BacklogState::Failed(reason) => {
+                Some(Obstacle::Stuck(format!("{lacks}, and cannot store them: {reason}")))
+            }
+        };
+        BacklogReport { obstacle, position: member.status.read().last_position }
+    }
+
+    /// On the leader: rejects a change to these voters that could drop unsent records. The coordinator has checked
+    /// that too, but perhaps with another leader, and not if it runs an earlier release.
+    pub(super) fn check_export_backlog(
         &self,
         partition: PartitionId,
         raft: &RaftReplication,
         voters: &BTreeSet<u64>,
     ) -> Result<(), NoAnswer> {
-        let removes_voter = !raft.look().voters.is_subset(voters);
-        let Some(member) = self.members.get(partition).filter(|_| removes_voter) else {
-            return Ok(());
+        let config = self.cluster.as_ref().and_then(|cluster| cluster.config());
+        let is_given_up = |node: &u64| {
+            let node = u32::try_from(*node).ok();
+            let given_up =
+                config.as_ref().zip(node).and_then(|(it, node)| it.given_up_with(partition, node));
+            given_up.is_some_and(|it| it.unexported_before.is_some())
         };
-        let (reply, first_unsent) = oneshot::channel();
-        member.inbox.control(Control::FirstUnsent(reply));
-        let not_leading =
-            |_| NoAnswer::refused(format!("the leader of partition {partition} is not ready yet"));
-        let Some(index) = first_unsent.await.map_err(not_leading)? else { return Ok(()) };
-        // Entry 0 has no records.
-        match raft.last_holder(index.max(1), voters).await {
+        if raft.look().voters.difference(voters).all(is_given_up) {
+            return Ok(());
+        }
+        match self.backlog_report(partition).obstacle {
             None => Ok(()),
-            Some(node) => Err(NoAnswer::refused(format!(
-                "broker {node} keeps partition {partition} until exporters have sent the records that only its log \
-                 has; see `skep exporters`"
-            ))),
+            Some(
+                Obstacle::Copying(reason) | Obstacle::Redundancy(reason) | Obstacle::Stuck(reason),
+            ) => Err(NoAnswer::refused(reason)),
         }
     }
 }

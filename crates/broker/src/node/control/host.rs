@@ -7,11 +7,11 @@ use std::time::Duration;
 use async_trait::async_trait;
 use bytes::Bytes;
 use parking_lot::Mutex;
-use skep_protocol::{PartitionId, Payload, PurgeIntent, ScaleIntent, ScaleRecord};
+use skep_protocol::{FeatureLevel, PartitionId, Payload, PurgeIntent, ScaleIntent, ScaleRecord};
 
 use super::request::{NodeRequest, decode, encode};
 use crate::metadata::{
-    GroupStatus, HostError, Reconfiguration, ReplicaHistory, ReplicaHost, Zones,
+    BacklogReport, GroupStatus, HostError, Reconfiguration, ReplicaHistory, ReplicaHost, Zones,
 };
 use crate::node::first_partition::unexpected_response;
 use crate::node::{Inner, RunningNode};
@@ -115,6 +115,29 @@ impl ReplicaHost for Nodes {
             (Ok(position), Ok(inner)) => inner.history_at(node, partition, position).await,
             (Err(error), _) | (_, Err(error)) => ReplicaHistory::NotReady(error.to_string()),
         }
+    }
+
+    async fn backlog(&self, partition: PartitionId) -> Result<BacklogReport, HostError> {
+        match self.ask(partition, NodeRequest::Backlog { partition }).await {
+            Ok(answer) => Ok(decode(&answer)?),
+            // The leader may run an earlier release, which checks only when it changes the voters.
+            Err(_) if self.feature_level() < FeatureLevel::V3 => Ok(BacklogReport::default()),
+            Err(error) => Err(error),
+        }
+    }
+
+    async fn missing_data(&self, partition: PartitionId, node: u32) -> Option<String> {
+        let inner = self.inner.upgrade()?;
+        if inner.shape.node_id == Some(node) {
+            return inner.data_obstacle(partition);
+        }
+        let request = encode(&NodeRequest::MissingData { partition }).ok()?;
+        let answer = inner.cluster.as_ref()?.manage(node, request, COMMAND_TIMEOUT).await;
+        decode(&answer.ok()?).ok()?
+    }
+
+    fn feature_level(&self) -> FeatureLevel {
+        self.inner.upgrade().map_or(FeatureLevel::V1, |inner| inner.features.effective())
     }
 
     async fn scale_up(&self, partition_count: u32) -> Result<(), HostError> {

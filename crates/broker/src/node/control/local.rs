@@ -7,9 +7,9 @@ use async_trait::async_trait;
 use skep_protocol::PartitionId;
 
 use crate::metadata::{ClusterConfig, HostError, LocalReplicas, ReplicaStart};
-use crate::node::Inner;
 use crate::node::members::Member;
 use crate::node::replica::Beginning;
+use crate::node::{Inner, history};
 use crate::partition::Control;
 
 /// This node, following a configuration.
@@ -71,8 +71,11 @@ impl LocalReplicas for Hosted<'_> {
         self.inner.members.remove(partition);
         let replicas = self.inner.replicas.lock();
         let Some(replicas) = replicas.as_ref() else { return Ok(()) };
+        let node = replicas.parts.config.node_id;
+        let kept = history::keep_given_up(self.inner.view.as_ref(), self.config, partition, node);
         let forgotten = replicas.parts.data.forget(partition).map_err(failed);
-        let view = self.inner.view.as_ref();
-        forgotten.and(view.map_or(Ok(()), |view| view.remove(|it| it == partition).map_err(failed)))
+        let view = self.inner.view.as_ref().filter(|_| kept.is_ok());
+        let removed = view.map_or(kept, |view| view.remove(|it| it == partition));
+        forgotten.and(removed.map_err(failed))
     }
 }

@@ -281,6 +281,8 @@ impl Inner {
                 self.judge(partition, &comparison);
                 Ok(Bytes::new())
             }
+            NodeRequest::Backlog { partition } => encode(&self.backlog_report(partition)),
+            NodeRequest::MissingData { partition } => encode(&self.data_obstacle(partition)),
             NodeRequest::Reconfigure { as_of, partition, change } => {
                 skep_env::simulation::probe("group.reconfiguring", partition, 0);
                 self.reconfigure(as_of, partition, change).await?;
@@ -342,8 +344,7 @@ impl Inner {
             Reconfiguration::RemoveLearner(node) => raft.remove_learner(u64::from(node)).await,
             Reconfiguration::ChangeVoters(voters) => {
                 let voters = voters.into_iter().map(u64::from).collect();
-                self.check_export_backlog(partition, &raft, &voters).await?;
-                self.check_newest(as_of, partition)?;
+                self.check_export_backlog(partition, &raft, &voters)?;
                 raft.change_members(voters).await
             }
             Reconfiguration::TransferLeader(node) => raft.transfer_leader(u64::from(node)).await,

@@ -87,6 +87,16 @@ pub(in crate::node) enum NodeRequest {
         /// The digests of all.
         comparison: Comparison,
     },
+    /// For the leader of a partition; answered with a `BacklogReport`. Earlier releases refuse it.
+    Backlog {
+        /// The partition.
+        partition: PartitionId,
+    },
+    /// For a replica; answered with what it has yet to copy, a text or null. Earlier releases refuse it.
+    MissingData {
+        /// The partition.
+        partition: PartitionId,
+    },
     /// For the leader of a partition; answered with nothing.
     Reconfigure {
         /// Version of the configuration that asks for it.

@@ -151,7 +151,12 @@ impl RaftInbox {
         let bytes = (range.bytes as usize).min(limits::FEED_READ_BYTES);
         let read = self.log.read(range.from, end, bytes);
         if range.from < self.log.first_index() {
-            return Reply::Log(range.from, Vec::new());
+            let copied = self.log.read_copy(range.from, end, bytes);
+            return copied.map_or_else(stopped, |entries| Reply::Log(range.from, entries));
+        }
+        if range.from >= applied {
+            // An empty reply would say that it is gone. After a restart it may only wait for the leader's commit index.
+            return stopped("the replica has not applied that entry yet");
         }
         let entries = read.and_then(|entries| entries.iter().map(types::encode).collect());
         entries.map_or_else(stopped, |entries| Reply::Log(range.from, entries))

@@ -3,9 +3,10 @@
 use std::fmt::Debug;
 use std::io;
 use std::ops::{Bound, RangeBounds};
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
+use bytes::Bytes;
 use futures::Stream;
 use openraft::storage::{IOFlushed, RaftLogStorage};
 use openraft::{LogState, OptionalSend, RaftLogReader};
@@ -17,6 +18,7 @@ use crate::limits;
 use crate::replication::raft::appender::Appender;
 use crate::replication::raft::election_hold::ElectionHold;
 use crate::replication::raft::hard_state::Hard;
+use crate::replication::raft::log_copy::LogCopy;
 use crate::replication::raft::types::{self, Entry, LogId, TypeConfig, Vote};
 use crate::replication::{EventQueue, ReplicationEvent};
 
@@ -36,6 +38,8 @@ pub(crate) struct LogReader {
     stream: StreamHandle,
     appender: Appender,
     hard: Hard,
+    /// Entries from before the stream; shared by the clones of this reader.
+    pub(super) copy: Arc<OnceLock<Arc<LogCopy>>>,
 }
 
 impl LogStorage {
@@ -61,7 +65,7 @@ impl LogStorage {
 
     pub(crate) fn reader(&self) -> LogReader {
         let (stream, appender) = (self.stream.clone(), self.appender.clone());
-        LogReader { stream, appender, hard: self.hard.clone() }
+        LogReader { stream, appender, hard: self.hard.clone(), copy: Arc::default() }
     }
 }
 
@@ -102,6 +106,16 @@ impl LogReader {
     /// Index of the first entry that is there, or will be.
     pub(crate) fn first_index(&self) -> u64 {
         self.stream.first_index()
+    }
+
+    /// See [`LogCopy::read`].
+    pub(super) fn read_copy(
+        &self,
+        from: u64,
+        to_exclusive: u64,
+        max_bytes: usize,
+    ) -> io::Result<Vec<Bytes>> {
+        self.copy.get().map_or(Ok(Vec::new()), |copy| copy.read(from, to_exclusive, max_bytes))
     }
 
     /// Entries of `[from, to_exclusive)`, at least one if there is one, of about `max_bytes`.

@@ -25,6 +25,7 @@ mod forced;
 mod hard_state;
 mod heartbeats;
 mod inbox;
+mod log_copy;
 mod log_storage;
 mod members;
 mod network;
@@ -33,6 +34,7 @@ mod open;
 mod promises;
 mod proposals;
 mod purge;
+mod remote_log;
 mod replay;
 mod restored;
 mod runtime;
@@ -49,7 +51,6 @@ mod types;
 mod watched;
 mod wire;
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -69,16 +70,17 @@ use core::Core;
 pub use forced::ForcedMembership;
 pub(crate) use forced::{LogTail, flush, read_tail};
 use inbox::Incoming;
+pub(crate) use log_copy::{LOG_COPY_FOLDER, LogCopy};
 use log_storage::LogReader;
 pub use open::{OpenError, RaftSettings};
 use proposals::Proposal;
+pub(crate) use remote_log::RemoteLog;
 pub(crate) use replay::LogReplay;
 pub use restored::{RestoredReplica, restored_entry, restored_replica};
 pub use state_machine::{CheckpointView, OpenSnapshot, SnapshotSink, SnapshotStore};
 pub use status::ReplicaStatus;
 use types::Batch;
 pub(crate) use wire::message_kind;
-use wire::{LogRange, Reply, Request};
 
 /// A replica that openraft runs.
 pub struct RaftReplication {
@@ -137,6 +139,11 @@ impl RaftReplication {
     /// Whether this node may vote: it does not recover from the loss of its data.
     pub fn may_vote(&self) -> bool {
         self.core.admission.may_vote()
+    }
+
+    /// Whether it leads, or has accepted an append since its start: its log matched the leader's then.
+    pub(crate) fn has_followed_or_leads(&self) -> bool {
+        self.core.contact.has_occurred() || self.look().is_leader
     }
 
     /// Those of these other nodes who say that they may vote; one that does not answer does not.
@@ -246,47 +253,6 @@ fn stopped(error: impl std::fmt::Display) -> ReplicationError {
     ReplicationError(error.to_string())
 }
 
-impl RaftReplication {
-    /// Entries from the log of another replica: none when it lacks the first, `None` when it does
-    /// not respond.
-    async fn log_of(
-        &self,
-        node: u64,
-        from: u64,
-        to_exclusive: u64,
-        max_bytes: usize,
-    ) -> Option<Vec<(EntryId, Bytes)>> {
-        let bytes = u32::try_from(max_bytes).unwrap_or(u32::MAX);
-        let request = Request::Log(LogRange { from, to_exclusive, bytes }).encode().ok()?;
-        let timeout = self.core.timeouts.flush;
-        let answer = self.core.peers.request(node, request, timeout).await;
-        let Ok(Ok(Reply::Log(first, entries))) = answer.map(Reply::decode) else { return None };
-        let read = (first..).zip(entries).map(|(index, bytes)| types::decode(index, bytes));
-        let entries = read.collect::<Result<Vec<_>, _>>().ok()?;
-        let has_first = entries.first().is_some_and(|entry| entry.log_id.index() == from);
-        Some(if has_first { entries.into_iter().map(batch_of).collect() } else { Vec::new() })
-    }
-
-    /// A voter that is not among `staying`, and is the only one whose log has the entry `index`.
-    /// One that does not respond counts only where its removal needs its vote anyway.
-    pub(crate) async fn last_holder(&self, index: u64, staying: &BTreeSet<u64>) -> Option<u64> {
-        if index >= self.reader.first_index() {
-            return None;
-        }
-        let mut holder = None;
-        let voters = self.core.look().voters;
-        for node in voters.into_iter().filter(|node| *node != self.core.node_id) {
-            let has_it = self.log_of(node, index, index + 1, 1).await.map(|it| !it.is_empty());
-            if !staying.contains(&node) {
-                holder = holder.or(has_it.unwrap_or(staying.len() == 1).then_some(node));
-            } else if has_it == Some(true) {
-                return None;
-            }
-        }
-        holder
-    }
-}
-
 impl Replication for RaftReplication {
     async fn propose(&self, term: u64, batch: Bytes) -> Result<(), ReplicationError> {
         self.wait_for_lease(term).await;
@@ -346,16 +312,7 @@ impl Replication for RaftReplication {
         to_exclusive: u64,
         max_bytes: usize,
     ) -> Option<Vec<(EntryId, Bytes)>> {
-        let mut none_has_it = Some(Vec::new());
-        let voters = self.core.look().voters;
-        for node in voters.into_iter().filter(|node| *node != self.core.node_id) {
-            match self.log_of(node, from, to_exclusive, max_bytes).await {
-                Some(entries) if entries.is_empty() => {}
-                Some(entries) => return Some(entries),
-                None => none_has_it = None,
-            }
-        }
-        none_has_it
+        self.copied_or_remote_log(from, to_exclusive, max_bytes).await
     }
 
     async fn checkpointed(&self, entry: EntryId, needed: u64) -> Result<(), ReplicationError> {

@@ -19,6 +19,10 @@ impl LeaderContact {
         *last = (*last).max(Some(arrived));
     }
 
+    pub(crate) fn has_occurred(&self) -> bool {
+        self.0.lock().is_some()
+    }
+
     /// Until when no election timer can expire; `None` if one may have.
     pub(crate) fn quiet_until(&self, election_min: Duration) -> Option<Instant> {
         self.0.lock().map(|last| last + election_min).filter(|until| Instant::now() < *until)

@@ -59,6 +59,8 @@ impl Node {
         fn outages() -> Vec<String>;
         fn fatal_error() -> Option<String>;
         fn views() -> Vec<skep_view::Report>;
+        fn not_ready() -> Vec<skep_broker::NotReady>;
+        fn data_losses() -> Vec<skep_broker::DataLoss>;
         fn fault_targets() -> Targets;
         fn replicas() -> Vec<ReplicaReport>;
         fn control_replicas(control: ReplicaControl) -> Result<(), Refusal>;

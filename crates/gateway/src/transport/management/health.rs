@@ -1,13 +1,13 @@
 //! Health probes.
 //!
 //! *Startup* is up once the data is recovered and every port is served. *Liveness* is up unless a replica of this node is dead,
-//! the only case in which a restart helps. *Readiness* is up while all replicas assigned to this
-//! node are healthy, including those of new partitions, and their partitions have leaders; after
-//! a start they also have to catch up once (`catch_up`), and a shutdown ends it. A
-//! standalone gateway is ready while any partition has a leader. With authentication, both also need
-//! current identity data. The overall status combines them
-//! and gives the reason for each replica. It is also down while replicas diverge without a
-//! majority, which does not take them out of service.
+//! the only case in which a restart helps. *Readiness* of a broker means that the next one may be stopped and lose its
+//! disk; the node decides that (ADR 42). A standalone gateway is ready while any partition has a leader. With
+//! authentication, both also need current identity data. The overall status combines them and gives the reasons. It is
+//! also down while replicas diverge without a majority, and while data is missing that no operator has given up. Neither
+//! takes a node out of service.
+
+use std::collections::BTreeSet;
 
 use axum::extract::State;
 use axum::response::{IntoResponse, Response};
@@ -32,19 +32,6 @@ fn topology(management: &Management) -> Topology {
     management.gateway().node().topology()
 }
 
-/// Whether a local replica is healthy and its partition has a leader.
-fn works(topology: &Topology, replica: &PartitionStatus) -> bool {
-    replica.health == PartitionHealth::Healthy && topology.leader(replica.id).is_some()
-}
-
-fn is_ready(topology: &Topology) -> bool {
-    if topology.node_id.is_none() {
-        return (1..=topology.partition_count).any(|id| topology.leader(id).is_some());
-    }
-    topology.missing().next().is_none()
-        && topology.local().iter().all(|replica| works(topology, replica))
-}
-
 /// The response to a probe before the node has started. A restart would only repeat the recovery, so it is live.
 pub(crate) fn probe_while_starting(path: &str) -> Response {
     answer(path == "/actuator/health/liveness", None)
@@ -65,43 +52,59 @@ pub(super) async fn liveness(State(management): State<Management>) -> Response {
     answer(is_intact && !topology(&management).local().iter().any(dead), None)
 }
 
-pub(super) async fn readiness(State(management): State<Management>) -> Response {
+/// A reason can quote a record, so a probe without SYSTEM READ gets only the status.
+fn may_read_reasons(management: &Management, request: &Extensions) -> bool {
+    let call = Call::new(management.gateway(), Protocol::Rest, request);
+    call.authorize(Operation::ReadManagement).is_ok()
+}
+
+fn add_component(components: &mut Json, name: &str, up: bool, reason: Option<&str>) {
+    let mut component = Json::object();
+    component.string("status", if up { "UP" } else { "DOWN" });
+    if let Some(reason) = reason {
+        component.string("reason", reason);
+    }
+    components.raw(name, &component.end());
+}
+
+/// Adds a component for each replica, and one for the node if it has a reason of its own. Returns whether it is ready.
+fn add_readiness(management: &Management, components: &mut Json) -> bool {
+    let (topology, not_ready) = (topology(management), management.gateway().node().not_ready());
+    let local = topology.local().iter().map(|replica| replica.id);
+    let partitions: BTreeSet<_> =
+        local.chain(not_ready.iter().filter_map(|it| it.partition)).collect();
+    for partition in partitions.into_iter().map(Some).chain([None]) {
+        let reason =
+            not_ready.iter().find(|it| it.partition == partition).map(|it| it.reason.as_str());
+        match partition {
+            Some(id) => {
+                add_component(components, &format!("partition-{id}"), reason.is_none(), reason);
+            }
+            None if reason.is_some() => add_component(components, "readiness", false, reason),
+            None => {}
+        }
+    }
+    not_ready.is_empty()
+}
+
+pub(super) async fn readiness(
+    State(management): State<Management>,
+    request: Extensions,
+) -> Response {
     let can_check_access = management.gateway().identity_replica().check().is_ok();
-    let topology = topology(&management);
-    let is_ready = is_ready(&topology) && management.inner.catch_up.lagging(&topology).is_empty();
-    answer(is_serving(&management) && can_check_access && is_ready, None)
+    let mut components = Json::object();
+    let is_ready = add_readiness(&management, &mut components);
+    let details = (!is_ready && may_read_reasons(&management, &request)).then(|| components.end());
+    answer(is_serving(&management) && can_check_access && is_ready, details)
 }
 
 pub(super) async fn overall(State(management): State<Management>, request: Extensions) -> Response {
-    let topology = topology(&management);
-    let is_ready = is_ready(&topology);
-    let lagging = if is_ready { management.inner.catch_up.lagging(&topology) } else { Vec::new() };
-    let mut up = is_serving(&management) && is_ready && lagging.is_empty();
     let mut components = Json::object();
-    for partition in topology.local() {
-        let mut component = Json::object();
-        let works = works(&topology, partition);
-        let lags = lagging.contains(&partition.id);
-        component.string("status", if works && !lags { "UP" } else { "DOWN" });
-        match &partition.health {
-            PartitionHealth::Unhealthy { reason } | PartitionHealth::Dead { reason } => {
-                component.string("reason", reason);
-            }
-            PartitionHealth::Healthy if !works => {
-                component.string("reason", "the partition has no known leader");
-            }
-            PartitionHealth::Healthy if lags => {
-                component.string("reason", "the replica is catching up with its leader");
-            }
-            PartitionHealth::Healthy => {}
-        }
-        components.raw(&format!("partition-{}", partition.id), &component.end());
-    }
-    for partition in topology.missing() {
-        let mut component = Json::object();
-        component.string("status", "DOWN");
-        component.string("reason", "the replica has not started yet");
-        components.raw(&format!("partition-{partition}"), &component.end());
+    let mut up = add_readiness(&management, &mut components) && is_serving(&management);
+    for loss in management.gateway().node().data_losses() {
+        up &= loss.is_accepted;
+        let name = format!("{}-{}", loss.kind.name(), loss.partition);
+        add_component(&mut components, &name, loss.is_accepted, Some(&loss.reason));
     }
     for replica in management.gateway().node().replicas() {
         let Some(divergence) = replica.divergence else { continue };
@@ -142,7 +145,5 @@ pub(super) async fn overall(State(management): State<Management>, request: Exten
         components.raw("distribution", &component.end());
     }
     super::warnings::add_components(&management, &mut components);
-    // A reason can quote a record, so a probe without SYSTEM READ gets only the status.
-    let call = Call::new(management.gateway(), Protocol::Rest, &request);
-    answer(up, call.authorize(Operation::ReadManagement).is_ok().then(|| components.end()))
+    answer(up, may_read_reasons(&management, &request).then(|| components.end()))
 }

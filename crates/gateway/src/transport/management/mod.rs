@@ -4,7 +4,6 @@
 //! listens on `--bind`, like the others.
 
 mod backups;
-mod catch_up;
 mod clock;
 mod cluster;
 mod distributions;
@@ -49,7 +48,6 @@ struct Inner {
     metrics: MetricsHandle,
     logs: LogControl,
     started: AtomicBool,
-    catch_up: catch_up::CatchUp,
     chaos: OnceLock<Chaos>,
     records: OnceLock<Arc<dyn PullRecords>>,
     recovery_token: OnceLock<String>,
@@ -70,7 +68,6 @@ impl Management {
                 metrics,
                 logs,
                 started,
-                catch_up: catch_up::CatchUp::default(),
                 chaos,
                 records,
                 recovery_token,

@@ -79,6 +79,32 @@ async fn probes_tell_starting_unhealthy_and_dead_apart() {
 }
 
 #[tokio::test]
+async fn missing_data_fails_readiness_while_it_is_fetched_and_health_while_it_is_lost() {
+    let Fixture { broker, management, router, .. } = fixture(FakeBroker::echo(1));
+    management.set_started();
+    let fetching = skep_broker::NotReady { partition: Some(1), reason: "fetching".to_owned() };
+    *broker.not_ready.lock() = vec![fetching];
+    for path in ["/ready", "/health"] {
+        let (status, body) = call(&router, "GET", path, "").await;
+        assert_eq!(status, 503);
+        assert!(body.contains(r#""partition-1":{"status":"DOWN","reason":"fetching"}"#), "{body}");
+    }
+    broker.not_ready.lock().clear();
+    for (is_accepted, expected, shown) in [(false, 503, "DOWN"), (true, 200, "UP")] {
+        let (kind, reason) = (skep_broker::LossKind::History, "lost".to_owned());
+        *broker.data_losses.lock() =
+            vec![skep_broker::DataLoss { partition: 1, kind, reason, is_accepted }];
+        assert_eq!(call(&router, "GET", "/ready", "").await.0, 200);
+        let (status, body) = call(&router, "GET", "/health", "").await;
+        assert_eq!(status, expected);
+        assert!(
+            body.contains(&format!(r#""history-1":{{"status":"{shown}","reason":"lost"}}"#)),
+            "{body}"
+        );
+    }
+}
+
+#[tokio::test]
 async fn log_levels_are_read_and_changed() {
     let Fixture { router, applied, .. } = fixture(FakeBroker::echo(1));
     let path = "/actuator/loggers/skep_broker";

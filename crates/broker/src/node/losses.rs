@@ -1,0 +1,129 @@
+//! History and unexported records that no connected replica has. Health reports them; readiness does not wait for them.
+
+use skep_protocol::PartitionId;
+use skep_view::{Completeness, MissingHistory};
+
+use crate::feed::{BacklogState, FeedStatus};
+use crate::node::{Inner, RunningNode};
+
+/// What a [`DataLoss`] is about.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum LossKind {
+    /// Ended instances, and other rows of the view.
+    History,
+    /// Records that an exporter has not sent.
+    Export,
+}
+
+impl LossKind {
+    /// Its name in health components and metrics.
+    #[must_use]
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::History => "history",
+            Self::Export => "export",
+        }
+    }
+}
+
+/// Acknowledged data of a partition that this broker neither has nor can fetch.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct DataLoss {
+    /// The partition.
+    pub partition: PartitionId,
+    /// What is missing.
+    pub kind: LossKind,
+    /// The details, and the remedy.
+    pub reason: String,
+    /// An operator has chosen the loss, or has restarted the broker since.
+    pub is_accepted: bool,
+}
+
+const HOW_TO_ACCEPT: &str = "; restart this broker to acknowledge the loss";
+
+impl RunningNode {
+    /// The data that is lost, or only on brokers that are down; at most one entry for each partition and kind.
+    #[must_use]
+    pub fn data_losses(&self) -> Vec<DataLoss> {
+        let mut losses = Vec::new();
+        for member in self.0.members.all() {
+            let Some(Some(feeds)) = member.feeds.get() else { continue };
+            let partition = member.id;
+            let found = [
+                (LossKind::History, self.0.history_loss(partition, feeds)),
+                (LossKind::Export, self.0.export_loss(partition, feeds)),
+            ];
+            losses.extend(found.into_iter().filter_map(|(kind, loss)| {
+                loss.map(|(reason, is_accepted)| DataLoss { partition, kind, reason, is_accepted })
+            }));
+        }
+        losses
+    }
+}
+
+impl Inner {
+    fn is_any_connected(&self, nodes: &[u32]) -> bool {
+        self.cluster.as_ref().is_some_and(|it| nodes.iter().any(|node| it.is_linked(*node)))
+    }
+
+    fn history_loss(&self, partition: PartitionId, feeds: &FeedStatus) -> Option<(String, bool)> {
+        let history = self.view.as_ref()?.completeness(partition, feeds.log_start());
+        let Completeness::Incomplete(MissingHistory {
+            gaps, sources, is_new, is_first_view, ..
+        }) = history
+        else {
+            return None;
+        };
+        if self.is_any_connected(&sources) {
+            return None;
+        }
+        if !sources.is_empty() {
+            return Some((only_elsewhere("history", &sources), false));
+        }
+        let ranges: Vec<_> =
+            gaps.iter().map(|it| format!("{} to {}", it.after + 1, it.last)).collect();
+        let extent = match ranges.as_slice() {
+            [] => "from before the local log".to_owned(),
+            ranges => format!("of the positions {}", ranges.join(", ")),
+        };
+        // The view was turned on, or a backup was restored without history.
+        let is_chosen = is_first_view && !feeds.has_installed_snapshot();
+        let is_accepted = !is_new || is_chosen;
+        let remedy = if is_accepted { "" } else { HOW_TO_ACCEPT };
+        let reason = format!(
+            "the history {extent} is missing, and no replica can supply it: searches lack the instances that \
+             ended there. Only a backup may have them{remedy}"
+        );
+        Some((reason, is_accepted))
+    }
+
+    fn export_loss(&self, partition: PartitionId, feeds: &FeedStatus) -> Option<(String, bool)> {
+        if let BacklogState::Unreachable(nodes) = feeds.backlog()
+            && !self.is_any_connected(&nodes)
+        {
+            return Some((only_elsewhere("unexported log", &nodes), false));
+        }
+        let config = self.cluster.as_ref().and_then(|cluster| cluster.config());
+        let given_up = config.iter().flat_map(|config| &config.given_up);
+        let given_up = given_up.filter(|it| it.partition_id == partition);
+        let accepted_before = given_up.filter_map(|it| it.unexported_before).max();
+        let (mut reasons, mut is_accepted) = (Vec::new(), true);
+        for (reader, lost) in feeds.lost() {
+            is_accepted &= lost.is_before_restore || Some(lost.after) < accepted_before;
+            reasons.push(format!("{reader} has lost records after log position {}", lost.after));
+        }
+        let remedy = if is_accepted { "" } else { HOW_TO_ACCEPT };
+        let reason = format!(
+            "{}: no replica has that part of the log. The sink gets an ERROR record with the range{remedy}",
+            reasons.join(", ")
+        );
+        (!reasons.is_empty()).then_some((reason, is_accepted))
+    }
+}
+
+fn only_elsewhere(what: &str, nodes: &[u32]) -> String {
+    format!(
+        "only the brokers {nodes:?} may have {what} that this replica lacks, and they are not connected; start \
+         them, or remove them with force=true to give it up"
+    )
+}

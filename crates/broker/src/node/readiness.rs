@@ -1,0 +1,237 @@
+//! Readiness: whether the next broker may be stopped, and lose its disk (ADR 42).
+//!
+//! A broker is ready when each of its replicas has caught up, votes, and holds the history and the unexported log that any
+//! connected replica has. Lag under load and a blocked exporter do not count: they affect all brokers at once. Neither
+//! does data that no connected replica has: waiting would not bring it back, and `losses` reports it.
+
+use std::fmt;
+use std::sync::atomic::Ordering;
+
+use skep_protocol::PartitionId;
+use skep_view::Completeness;
+
+use crate::cluster::Cluster;
+use crate::feed::BacklogState;
+use crate::metadata::{ClusterConfig, METADATA_PARTITION, MemberState};
+use crate::node::members::Member;
+use crate::node::{Inner, RunningNode};
+use crate::replication::RaftReplication;
+use crate::topology::{PartitionHealth, Topology};
+
+/// One reason why a node is not ready.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct NotReady {
+    /// The partition whose replica it concerns.
+    pub partition: Option<PartitionId>,
+    /// The cause, and the remedy if there is one.
+    pub reason: String,
+}
+
+impl fmt::Display for NotReady {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.partition {
+            Some(partition) => write!(f, "partition {partition}: {}", self.reason),
+            None => f.write_str(&self.reason),
+        }
+    }
+}
+
+impl NotReady {
+    fn node(reason: impl Into<String>) -> Self {
+        Self { partition: None, reason: reason.into() }
+    }
+
+    fn replica(partition: PartitionId, reason: impl Into<String>) -> Self {
+        Self { partition: Some(partition), reason: reason.into() }
+    }
+}
+
+/// Whether a replica has reached its leader since its start.
+#[derive(Default)]
+pub(super) struct CatchUp {
+    is_done: bool,
+    /// The leader's position at the previous check: under load, a follower never has the current one.
+    target: Option<u64>,
+}
+
+impl CatchUp {
+    fn check(&mut self, position: u64, leader_position: u64) -> bool {
+        let previous = self.target.replace(leader_position).unwrap_or(leader_position);
+        self.is_done |= position >= previous.min(leader_position);
+        self.is_done
+    }
+}
+
+impl Topology {
+    /// Why this node cannot serve requests; at most one reason for each partition.
+    #[must_use]
+    pub fn not_ready(&self) -> Vec<NotReady> {
+        if self.node_id.is_none() {
+            let is_led = (1..=self.partition_count).any(|id| self.leader(id).is_some());
+            let reason = (!is_led).then(|| NotReady::node("no partition has a known leader"));
+            return reason.into_iter().collect();
+        }
+        let local = self.local().iter().filter_map(|replica| match &replica.health {
+            PartitionHealth::Unhealthy { reason } | PartitionHealth::Dead { reason } => {
+                Some(NotReady::replica(replica.id, reason))
+            }
+            PartitionHealth::Healthy if self.leader(replica.id).is_none() => {
+                Some(NotReady::replica(replica.id, "the partition has no known leader"))
+            }
+            PartitionHealth::Healthy => None,
+        });
+        let missing = "the replica has not started yet";
+        local.chain(self.missing().map(|id| NotReady::replica(id, missing))).collect()
+    }
+}
+
+impl RunningNode {
+    /// Why this node is not ready, with at most one reason for each partition. When no broker has any, one of them may
+    /// be stopped and lose its disk. It sends no request.
+    #[must_use]
+    pub fn not_ready(&self) -> Vec<NotReady> {
+        let topology = self.topology();
+        let mut reasons = topology.not_ready();
+        reasons.extend(self.fatal_error().map(NotReady::node));
+        if !self.0.members.is_accepting() {
+            reasons.push(NotReady::node("the node is stopping"));
+        }
+        let (Some(cluster), Some(node)) = (&self.0.cluster, self.0.shape.node_id) else {
+            return reasons;
+        };
+        reasons.extend(self.0.inactive_because().map(NotReady::node));
+        let Some(config) = cluster.config() else {
+            reasons
+                .push(NotReady::node("the cluster configuration is not known yet; check --peers"));
+            return reasons;
+        };
+        reasons.extend(self.0.membership_obstacle(cluster, &config, node).map(NotReady::node));
+        for member in self.0.members.all() {
+            if reasons.iter().all(|it| it.partition != Some(member.id)) {
+                let reason = self.0.replica_obstacle(&member, &topology, &config, node);
+                reasons.extend(reason.map(|reason| NotReady::replica(member.id, reason)));
+            }
+        }
+        reasons
+    }
+
+    /// [`RunningNode::not_ready`] as text.
+    #[must_use]
+    pub fn not_ready_reasons(&self) -> Vec<String> {
+        self.not_ready().iter().map(ToString::to_string).collect()
+    }
+}
+
+impl Inner {
+    /// Whether this broker knows its replicas, and takes part in the metadata group.
+    fn membership_obstacle(
+        &self,
+        cluster: &Cluster,
+        config: &ClusterConfig,
+        node: u32,
+    ) -> Option<String> {
+        if cluster.links().iter().any(|link| link.peer.config_version > config.version) {
+            return Some("a newer cluster configuration is on its way".to_owned());
+        }
+        let Some(member) = config.member(METADATA_PARTITION, node) else {
+            // Without replicas nothing else would show that its configuration comes from flags, and is outdated.
+            let is_isolated = config.partitions_of(node).next().is_none()
+                && !config.brokers.keys().any(|other| cluster.is_linked(*other));
+            return is_isolated.then(|| "no other broker is connected".to_owned());
+        };
+        if member.state == MemberState::Leaving {
+            return None;
+        }
+        let raft = self.control.group().and_then(|group| group.replica().borrow().clone());
+        let Some(raft) = raft.filter(|raft| votes(raft, node)) else {
+            return Some("the replica of the metadata group does not vote yet".to_owned());
+        };
+        // Once is enough: partitions serve without a coordinator.
+        let has_joined = &self.members.has_joined_metadata_group;
+        if cluster.view.leader(METADATA_PARTITION).is_some() && raft.has_followed_or_leads() {
+            has_joined.store(true, Ordering::Relaxed);
+        }
+        let reason = "the replica of the metadata group has not reached a leader yet";
+        (!has_joined.load(Ordering::Relaxed)).then(|| reason.to_owned())
+    }
+
+    fn replica_obstacle(
+        &self,
+        member: &Member,
+        topology: &Topology,
+        config: &ClusterConfig,
+        node: u32,
+    ) -> Option<String> {
+        if config.member(member.id, node)?.state == MemberState::Leaving {
+            return None;
+        }
+        let Some(raft) = member.raft() else { return Some("the replica is starting".to_owned()) };
+        let position = member.status.read().last_position;
+        let leader = topology.leader(member.id);
+        if !leader.is_some_and(|it| member.catch_up.lock().check(position, it.last_position)) {
+            return Some("the replica is catching up with its leader".to_owned());
+        }
+        if !votes(&raft, node) {
+            return Some("the replica is catching up, and does not vote yet".to_owned());
+        }
+        self.data_obstacle(member.id)
+    }
+
+    /// What this broker's replica has yet to copy from a connected one.
+    pub(super) fn data_obstacle(&self, partition: PartitionId) -> Option<String> {
+        let cluster = self.cluster.as_ref()?;
+        if cluster.config()?.members(partition).len() < 2 {
+            return None;
+        }
+        let member = self.members.get(partition);
+        let Some(feeds) = member.and_then(|member| member.feeds.get().cloned()) else {
+            return Some("the replica is starting".to_owned());
+        };
+        let feeds = feeds?;
+        let connected = |mut nodes: Vec<u32>| {
+            nodes.retain(|node| cluster.is_linked(*node));
+            (!nodes.is_empty()).then_some(nodes)
+        };
+        let history = self.view.as_ref().map(|it| it.completeness(partition, feeds.log_start()));
+        let history = match history {
+            None | Some(Completeness::Complete) => None,
+            Some(Completeness::Closed(reason)) => Some(format!("its view is not open: {reason}")),
+            Some(Completeness::Incomplete(missing)) => connected(missing.sources).map(|nodes| {
+                let remedy = if missing.needs_space { ", and needs more disk space" } else { "" };
+                format!("the replica is fetching history from the brokers {nodes:?}{remedy}")
+            }),
+        };
+        history.or_else(|| match feeds.backlog() {
+            BacklogState::Complete => None,
+            BacklogState::Fetching => {
+                Some("the replica is fetching the log that exporters have not sent".to_owned())
+            }
+            BacklogState::Unreachable(nodes) => connected(nodes).map(|nodes| {
+                format!("the replica waits for unexported log from the brokers {nodes:?}")
+            }),
+            BacklogState::Failed(reason) => {
+                Some(format!("the replica cannot store the unexported log: {reason}"))
+            }
+        })
+    }
+}
+
+fn votes(raft: &RaftReplication, node: u32) -> bool {
+    raft.may_vote() && raft.look().voters.contains(&u64::from(node))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_follower_has_to_reach_a_recent_position_of_its_leader_once() {
+        let mut catch_up = CatchUp::default();
+        assert!(!catch_up.check(10, 500));
+        assert!(!catch_up.check(400, 600));
+        assert!(!catch_up.check(550, 700));
+        assert!(catch_up.check(700, 800));
+        assert!(catch_up.check(700, 9_000));
+        assert!(CatchUp::default().check(500, 500));
+    }
+}
