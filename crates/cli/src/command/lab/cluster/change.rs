@@ -98,6 +98,10 @@ pub(crate) struct ScaleArgs {
     #[arg(long)]
     dry_run: bool,
 
+    /// Remove replicas even if they may have the only copy of history or unexported records; also forces the same change if it is pending
+    #[arg(long)]
+    force: bool,
+
     /// Return as soon as the change is accepted
     #[arg(long)]
     no_wait: bool,
@@ -112,7 +116,7 @@ impl ScaleArgs {
         let mut body = self.body();
         if let Some(first) = self.remove_from {
             let cluster = self.target.cluster()?;
-            let surplus = brokers_from(&cluster, first)?;
+            let surplus = brokers_from(&cluster, first, self.force)?;
             if surplus.is_empty() {
                 let sentence = format!("Nothing to do: no broker has the ID {first} or higher.");
                 return format.done(&sentence, &cluster);
@@ -120,12 +124,18 @@ impl ScaleArgs {
             body["brokers"] = json!({ "remove": surplus });
         }
         let planned = self.target.ask("PATCH", &self.path(), Some(&body))?;
+        if let Some(warning) = planned["warning"].as_str() {
+            note!("{warning}");
+        }
         if self.dry_run || self.no_wait {
             return show_plan(format, &planned);
         }
         let id = planned["changeId"].as_u64().unwrap_or(0);
         let steps = planned["plannedChanges"].as_array().map_or(0, Vec::len);
         let ended = wait_for(&self.target, id, self.timeout)?;
+        for line in given_up(&ended) {
+            note!("{line}");
+        }
         let status = ended["status"].as_str().unwrap_or("").to_lowercase();
         let sentence = format!("Change {id} is {status}: {steps} operations.");
         // The caller may stop brokers next, so only a completed change is a success.
@@ -138,7 +148,8 @@ impl ScaleArgs {
     }
 
     fn path(&self) -> String {
-        format!("/actuator/cluster?dryRun={}", self.dry_run)
+        let force = if self.force { "&force=true" } else { "" };
+        format!("/actuator/cluster?dryRun={}{force}", self.dry_run)
     }
 
     fn body(&self) -> Value {
@@ -156,9 +167,15 @@ impl ScaleArgs {
     }
 }
 
-/// The members with this ID or a higher one. A pending change may still add some, so it is a conflict.
-fn brokers_from(cluster: &Value, first: u64) -> Result<Vec<u64>, Failure> {
-    if let Some(id) = cluster["pendingChange"]["id"].as_u64() {
+/// The members with this ID or a higher one. A pending change may still add some, so it is a conflict,
+/// unless it removes some of them and is to be forced: the coordinator then checks that it is the same change.
+fn brokers_from(cluster: &Value, first: u64, force: bool) -> Result<Vec<u64>, Failure> {
+    let mut pending = cluster["pendingChange"]["pending"].as_array().into_iter().flatten();
+    let removes =
+        |it: &Value| it["operation"] == "BROKER_REMOVE" && it["brokerId"].as_u64() >= Some(first);
+    if let Some(id) = cluster["pendingChange"]["id"].as_u64()
+        && !(force && pending.any(removes))
+    {
         let remedy = "Wait for it, or cancel it with `skep cluster changes --cancel`.";
         return Err(Failure::guided(5, format!("cluster change {id} is in progress"), remedy));
     }
@@ -197,6 +214,17 @@ fn wait_for(target: &TargetArgs, id: u64, patience: Duration) -> Result<Value, F
         }
         std::thread::sleep(LOOK_PAUSE);
     }
+}
+
+/// The data that forced changes have given up, a line for each replica.
+fn given_up(json: &Value) -> impl Iterator<Item = String> {
+    json["givenUp"].as_array().into_iter().flatten().map(|it| {
+        let reason = it["reason"].as_str().unwrap_or("");
+        let (change, broker, partition) = (&it["changeId"], &it["brokerId"], &it["partitionId"]);
+        format!(
+            "Change {change} gave up partition {partition} on broker {broker}, although: {reason}"
+        )
+    })
 }
 
 fn progress(change: &Value) -> String {
@@ -308,6 +336,7 @@ impl ChangesArgs {
                 text("completedAt")
             ))?;
         }
+        given_up(&cluster).try_for_each(|line| print_line(&line))?;
         if cluster["pendingChange"].is_null() {
             return print_line("No change is in progress.");
         }
@@ -327,11 +356,15 @@ mod tests {
     #[test]
     fn brokers_are_removed_by_id_and_only_from_a_settled_cluster() {
         let mut cluster = json!({"brokers": [{"id": 0}, {"id": 2}, {"id": 4}]});
-        assert_eq!(brokers_from(&cluster, 2).ok(), Some(vec![2, 4]));
-        assert_eq!(brokers_from(&cluster, 5).ok(), Some(vec![]));
+        assert_eq!(brokers_from(&cluster, 2, false).ok(), Some(vec![2, 4]));
+        assert_eq!(brokers_from(&cluster, 5, false).ok(), Some(vec![]));
         cluster["pendingChange"] = json!({"id": 7});
-        assert!(brokers_from(&cluster, 5).is_err());
-        assert!(brokers_from(&json!({}), 5).is_err());
+        assert!(brokers_from(&cluster, 5, false).is_err());
+        assert!(brokers_from(&cluster, 4, true).is_err());
+        cluster["pendingChange"]["pending"] =
+            json!([{"operation": "BROKER_REMOVE", "brokerId": 4}]);
+        assert_eq!(brokers_from(&cluster, 4, true).ok(), Some(vec![4]));
+        assert!(brokers_from(&json!({}), 5, false).is_err());
     }
 
     #[test]
