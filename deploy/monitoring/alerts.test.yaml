@@ -191,6 +191,21 @@ tests:
               summary: "Broker a of pay cannot write checkpoints."
               runbook: docs/operating/runbook.md#skepcheckpointsfailing
 
+  - name: data that stays missing, and data that a restarted broker brings back
+    interval: 1m
+    input_series:
+      - {series: 'skep_data_losses{job="pay", instance="a", kind="history"}', values: 0x2 1x10}
+      - {series: 'skep_data_losses{job="ok", instance="a", kind="export"}', values: 0x2 1x2 0x7}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: SkepDataMissing, exp_alerts: []}
+      - eval_time: 9m
+        alertname: SkepDataMissing
+        exp_alerts:
+          - exp_labels: {severity: critical, job: pay, instance: a, kind: history}
+            exp_annotations:
+              summary: "a of pay lacks history data that no connected replica has."
+              runbook: docs/operating/runbook.md#skepdatamissing
+
   - name: divergence that lasts, and divergence that is repaired
     interval: 1m
     input_series:

@@ -119,6 +119,15 @@ groups:
           summary: "The replica of partition {{ $labels.partition }} on {{ $labels.instance }} of {{ $labels.job }} diverged and was replaced."
           runbook: docs/operating/runbook.md#skepreplicaresynchronised
 
+      - alert: SkepDataMissing
+        expr: skep_data_losses > 0
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} of {{ $labels.job }} lacks {{ $labels.kind }} data that no connected replica has."
+          runbook: docs/operating/runbook.md#skepdatamissing
+
       - alert: SkepCheckpointsFailing
         expr: sum by (cluster, namespace, job, app_kubernetes_io_instance, instance) (increase(skep_checkpoint_failures_total[10m])) > 0
         for: 15m
