@@ -55,10 +55,11 @@ broker:
   spread:
     nodes: preferred
     zones: preferred
+  # A broker is ready once it has its history and the unexported log. Keep maxUnavailable at 1 with local disks.
   disruptionBudget:
     enabled: true
     maxUnavailable: 1
-  # Time for a restarted broker to catch up before a rolling update restarts the next.
+  # Time for clients to reconnect to a ready broker before a rolling update restarts the next.
   minReadySeconds: 10
   terminationGracePeriodSeconds: 60
   # Timing fields of the probes. The startup probe checks liveness, so it never ends a long recovery.

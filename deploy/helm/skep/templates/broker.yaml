@@ -18,7 +18,7 @@ metadata:
 spec:
   replicas: {{ ternary (int $own.replicas) 0 (empty .Values.restore.backupId) }}
   serviceName: {{ include "skep.name" . }}-broker
-  # No broker is ready before a quorum runs.
+  # No broker is ready before a quorum runs, and a new cluster needs all its brokers.
   podManagementPolicy: Parallel
   minReadySeconds: {{ int $own.minReadySeconds }}
   selector:

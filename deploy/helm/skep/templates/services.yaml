@@ -1,4 +1,4 @@
-# The brokers' DNS names. They must resolve before the pods are ready, because readiness needs a quorum.
+# The brokers' DNS names. They must resolve before the pods are ready, because readiness needs the other brokers.
 apiVersion: v1
 kind: Service
 metadata:

@@ -63,7 +63,7 @@ fn uids(release: &Release) -> Outcome<BTreeSet<String>> {
     Ok(items(&pods["items"]).iter().map(|pod| text(&pod["metadata"]["uid"]).to_owned()).collect())
 }
 
-/// Under load: a rolling restart, an eviction, a forced deletion and a lost volume.
+/// Under load: a rolling restart, an eviction, a forced deletion and new volumes.
 pub(super) fn restart(cluster: &Cluster) -> Outcome {
     let release = Release::prepare(cluster, "restart")?;
     release.install(&[PRODUCTION_S])?;
@@ -95,9 +95,11 @@ pub(super) fn restart(cluster: &Cluster) -> Outcome {
     wait_until_replaced(&release, "skep-broker-1")?;
     load.check(&release, "forced deletion")?;
 
-    release.kubectl(&["delete", "pvc/data-skep-broker-2", "pod/skep-broker-2"])?;
-    wait_until_replaced(&release, "skep-broker-2")?;
-    load.check(&release, "lost volume")?;
+    for pod in ["skep-broker-2", "skep-broker-1", "skep-broker-0"] {
+        release.kubectl(&["delete", &format!("pvc/data-{pod}"), &format!("pod/{pod}")])?;
+        wait_until_replaced(&release, pod)?;
+    }
+    load.check(&release, "new volumes")?;
     release.check_no_faults()
 }
 

@@ -14,6 +14,14 @@ const MINIMAL: &str = "--set=broker.replicas=1,cluster.replicationFactor=1,gatew
 
 const MONITORED: &str = "--set=metrics.serviceMonitor.enabled=true,tls.existingSecret=api-tls";
 
+/// Brokers find each other before any is ready, and none is evicted while another one is not.
+const WAITING_FOR_READINESS: [&str; 4] = [
+    "podManagementPolicy: Parallel",
+    "publishNotReadyAddresses: true",
+    "path: /actuator/health/readiness",
+    "unhealthyPodEvictionPolicy: IfHealthyBudget",
+];
+
 pub(super) fn run(cluster: &Cluster) -> Outcome {
     let release = Release::prepare(cluster, "manifests")?;
     cluster
@@ -37,8 +45,13 @@ pub(super) fn run(cluster: &Cluster) -> Outcome {
         let accepted = validate(&render(values)?)?;
         println!("  {} resources are valid", accepted.lines().count());
     }
-    // The checks themselves must be able to fail.
     let rendered = render(&[MINIMAL])?;
+    for needed in WAITING_FOR_READINESS {
+        if !rendered.contains(needed) {
+            return Err(format!("the chart lacks `{needed}`").into());
+        }
+    }
+    // The checks themselves must be able to fail.
     rejected(validate(&rendered.replace("minReadySeconds", "minReady")), "unknown field")?;
     rejected(validate(&rendered.replace("runAsNonRoot: true", "")), "would violate PodSecurity")
 }
