@@ -180,7 +180,7 @@ impl Inner {
     /// What this broker's replica has yet to copy from a connected one.
     pub(super) fn data_obstacle(&self, partition: PartitionId) -> Option<String> {
         let cluster = self.cluster.as_ref()?;
-        if cluster.config()?.members(partition).len() < 2 {
+        if partition == METADATA_PARTITION || cluster.config()?.members(partition).len() < 2 {
             return None;
         }
         let member = self.members.get(partition);
