@@ -110,3 +110,12 @@ experiments:
   - path: production-s/view-outage
     clusterPlans:
       - production-s
+  - path: production-s/disaster/disk-replacement
+    clusterPlans:
+      - production-s
+  - path: production-s/disaster/region-loss
+    clusterPlans:
+      - production-s
+  - path: production-s/disaster/restore
+    clusterPlans:
+      - production-s

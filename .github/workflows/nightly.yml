@@ -14,7 +14,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        step: [advisories, sim, mutations, crash, cluster, upgrade, s3, login, kubernetes, fuzz]
+        step: [advisories, sim, mutations, crash, cluster, chaos, upgrade, s3, login, kubernetes, fuzz]
     runs-on: ubuntu-24.04
     timeout-minutes: 300
     # The cluster and Kubernetes tests need root, namespaces, and an init that reaps processes.
@@ -78,5 +78,6 @@ jobs:
             fuzz/artifacts
             target/cluster-test/**/*.log
             target/cluster-test/**/report.json
+            target/testbench/runs
             target/tmp/**/*.log
           if-no-files-found: ignore

@@ -53,6 +53,9 @@ experiments! {
     "production-s/zeebe-9877/fail-over-after-delivery",
     "production-s/exporter-outage",
     "production-s/view-outage",
+    "production-s/disaster/disk-replacement",
+    "production-s/disaster/region-loss",
+    "production-s/disaster/restore",
 }
 
 /// An experiment, as the manifest names it.

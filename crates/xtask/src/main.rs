@@ -11,6 +11,7 @@ mod backup_test;
 mod bench;
 mod broken;
 mod chaos_compat;
+mod chaos_test;
 mod cluster_test;
 mod compat;
 mod console;
@@ -136,6 +137,8 @@ enum Task {
     ClusterBench(cluster_test::BenchOptions),
     /// Install the Helm chart on a real Kubernetes control plane, then restart, scale and restore it
     KubeTest(kube_test::Options),
+    /// Run the chaos experiments of Production-S in the testbench
+    ChaosTest(chaos_test::Options),
     /// Check that the experiment for zeebe#9877 fails on a build with that bug
     ChaosBroken,
     /// Run whole clusters in simulation, each under a seed: --seeds N, --minutes M, --seed S,
@@ -181,6 +184,7 @@ fn main() -> ExitCode {
         Task::UpgradeTest(options) => upgrade_test::run(&options),
         Task::ClusterBench(options) => cluster_test::bench(&options),
         Task::KubeTest(options) => kube_test::run(&options),
+        Task::ChaosTest(options) => chaos_test::run(&options),
         Task::ChaosBroken => broken::run(),
         Task::Sim { arguments } => sim::run(&arguments),
         Task::Bench(options) => bench::run(options),

@@ -22,6 +22,7 @@ enum Step {
     Mutations,
     Crash,
     Cluster,
+    Chaos,
     Upgrade,
     S3,
     Login,
@@ -43,6 +44,7 @@ impl Step {
             Self::Mutations => vec!["sim --mutations".to_owned()],
             Self::Crash => vec![format!("crash-test --seed {seed}")],
             Self::Cluster => vec![format!("cluster-test --seed {seed}")],
+            Self::Chaos => vec!["chaos-test".to_owned()],
             Self::Upgrade => {
                 vec!["upgrade-test".to_owned(), "upgrade-test --from 11899db".to_owned()]
             }

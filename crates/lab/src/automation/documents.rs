@@ -46,12 +46,13 @@ pub(crate) fn of_plan(wanted: &Wanted<'_>) -> Vec<(String, Value)> {
 }
 
 /// Verbs that start, end or load processes of the cluster, or reach into its folder.
-const OF_FOLDERS: [&[&str]; 10] = [
+const OF_FOLDERS: [&[&str]; 11] = [
     &["restart"],
     &["terminate"],
     &["stress"],
     &["dataloss"],
     &["backup"],
+    &["verify", "fenced"],
     &["cluster", "scale"],
     &["deploy", "worker"],
     &["exporting", "setup"],

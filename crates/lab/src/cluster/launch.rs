@@ -17,14 +17,14 @@ use super::state::{ClusterState, Node, Process};
 pub(super) fn arguments(cluster: &ClusterState, node: &Node) -> Vec<String> {
     let mut arguments: Vec<String> = Vec::new();
     let mut add = |name: &str, value: String| arguments.extend([name.to_owned(), value]);
-    let addresses = &node.addresses;
+    let (addresses, joins) = (&node.addresses, node.joins || node.rejoins);
     add("--bind", addresses.grpc.ip().to_string());
     add("--grpc-port", addresses.grpc.port().to_string());
     add("--rest-port", addresses.rest.port().to_string());
     add("--management-port", addresses.management.port().to_string());
     if let Some(folder) = &node.data_dir {
         add("--data-dir", folder.display().to_string());
-        if !node.joins {
+        if !joins {
             add("--partitions", cluster.partitions.to_string());
         }
     }
@@ -36,11 +36,12 @@ pub(super) fn arguments(cluster: &ClusterState, node: &Node) -> Vec<String> {
         match node.kind {
             NodeKind::Broker => {
                 add("--node-id", node.id.to_string());
+                let peers = brokers().filter(|peer| !(joins && peer.id == node.id));
                 add(
                     "--peers",
-                    joined(brokers().map(|node| format!("{}={}", node.id, node.addresses.cluster))),
+                    joined(peers.map(|node| format!("{}={}", node.id, node.addresses.cluster))),
                 );
-                if !node.joins {
+                if !joins {
                     add("--replication-factor", cluster.replication_factor.to_string());
                 }
                 add("--cluster-bind", addresses.cluster.to_string());
@@ -60,7 +61,7 @@ pub(super) fn arguments(cluster: &ClusterState, node: &Node) -> Vec<String> {
         NodeKind::Gateway => "gateway",
     };
     arguments.insert(0, command.to_owned());
-    if node.joins && node.kind == NodeKind::Broker {
+    if joins && node.kind == NodeKind::Broker {
         arguments.push("--join".to_owned());
     }
     if let (NodeKind::Broker, Some(folder)) = (node.kind, &cluster.evidence) {

@@ -94,6 +94,9 @@ pub struct Node {
     /// It came when the cluster was there: it is a part of it once the cluster says so.
     #[serde(default)]
     pub joins: bool,
+    /// It was force-removed, and is being added again with an empty folder.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub rejoins: bool,
     /// The binary that it runs instead of the cluster's.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub binary: Option<PathBuf>,
@@ -168,6 +171,7 @@ impl Node {
             process: None,
             starting: false,
             joins: false,
+            rejoins: false,
             binary: None,
             addresses,
             namespace: network.map(|place| place.namespace(seat)),

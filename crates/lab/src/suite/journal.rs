@@ -18,7 +18,7 @@ const FAULTS: [&str; 9] = [
 ];
 
 /// Verbs and options that end a fault or look at one.
-const NO_FAULTS: [&str; 5] = ["--end", "recover", "wait", "status", "prepare"];
+const NO_FAULTS: [&str; 6] = ["--end", "recover", "failback", "wait", "status", "prepare"];
 
 /// See the module.
 #[derive(Debug, Default, Clone, PartialEq, Eq)]
@@ -66,7 +66,9 @@ fn makes_fault(step: &Value) -> bool {
     let mut words = arguments.iter().filter_map(Value::as_str);
     let ends = words.clone().any(|word| NO_FAULTS.contains(&word));
     let verb = if program == "zbchaos" { words.next().unwrap_or_default() } else { program };
-    step["status"] == "succeeded" && !ends && FAULTS.iter().any(|fault| verb.starts_with(fault))
+    let is_fault = FAULTS.iter().any(|fault| verb.starts_with(fault))
+        || (verb == "backup" && words.next() == Some("restore"));
+    step["status"] == "succeeded" && !ends && is_fault
 }
 
 #[cfg(test)]

@@ -5,7 +5,8 @@ use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
 use clap::{Args, Subcommand};
-use skep_env::{Clock, SystemClock};
+use skep_broker::Remembered;
+use skep_env::{Clock, OsDisk, SystemClock};
 use skep_terminal::failure::Failure;
 
 use super::context::Context;
@@ -13,6 +14,7 @@ use super::lifecycle::restart_one_by_one;
 use super::verify::readiness;
 use crate::cluster::layout::NodeKind;
 use crate::cluster::state::ClusterState;
+use crate::quiet::Quiet;
 
 /// How long a backup is waited for.
 const WAIT_MAX: Duration = Duration::from_secs(15 * 60);
@@ -45,8 +47,13 @@ pub(super) struct SetupArgs {}
 #[derive(Debug, Args)]
 #[command(after_help = "Example:\n  skep zbchaos backup take --backupId 42")]
 pub(super) struct TakeArgs {
-    #[command(flatten)]
-    id: IdArgs,
+    /// Backup id [default: milliseconds since 1970]
+    #[arg(long = "backupId", value_name = "ID")]
+    id: Option<u64>,
+
+    /// Wait until it is complete, with the witness paused; use it for a backup that will be restored
+    #[arg(long)]
+    wait: bool,
 }
 
 #[derive(Debug, Args)]
@@ -65,14 +72,33 @@ pub(super) struct RestoreArgs {
 
 #[derive(Debug, Args)]
 struct IdArgs {
-    /// Backup id [default: milliseconds since 1970]
+    /// Backup id [default: the last one that this run took]
     #[arg(long = "backupId", value_name = "ID")]
     id: Option<u64>,
 }
 
 impl IdArgs {
-    fn id(&self) -> u64 {
-        self.id.unwrap_or_else(|| u64::try_from(SystemClock.now_ms()).unwrap_or(1))
+    fn id(&self, context: &Context) -> Result<u64, Failure> {
+        self.id.or(context.memory()?.read().last_backup).ok_or_else(|| {
+            Failure::Usage("this run has taken no backup: name one with --backupId".to_owned())
+        })
+    }
+}
+
+impl TakeArgs {
+    async fn run(self, context: &Context) -> Result<(), Failure> {
+        readiness::wait(context, readiness::PATIENCE).await?;
+        // A job of the witness that is open in the backup would be done again after a restore.
+        let _quiet = self.wait.then(Quiet::of_environment).transpose()?;
+        let id = self.id.unwrap_or_else(|| u64::try_from(SystemClock.now_ms()).unwrap_or(1));
+        context.target.ask("POST", &format!("/actuator/backup-runtime/{id}"), None)?;
+        context.memory()?.change(|run| run.last_backup = Some(id))?;
+        context.say.line(&format!("Triggered backup {id}"))?;
+        if self.wait {
+            wait(context, id).await?;
+            context.memory()?.change(|run| run.note_backup(id))?;
+        }
+        Ok(())
     }
 }
 
@@ -80,14 +106,9 @@ impl BackupCommand {
     pub(super) async fn run(self, context: &Context) -> Result<(), Failure> {
         match self {
             Self::Setup(_) => setup(context).await,
-            Self::Take(args) => {
-                readiness::wait(context, readiness::PATIENCE).await?;
-                let id = args.id.id();
-                context.target.ask("POST", &format!("/actuator/backup-runtime/{id}"), None)?;
-                context.say.line(&format!("Triggered backup {id}"))
-            }
-            Self::Wait(args) => wait(context, args.id.id()).await,
-            Self::Restore(args) => restore(context, args.id.id()).await,
+            Self::Take(args) => args.run(context).await,
+            Self::Wait(args) => wait(context, args.id.id(context)?).await,
+            Self::Restore(args) => restore(context, args.id.id(context)?).await,
         }
     }
 }
@@ -139,6 +160,8 @@ async fn restore(context: &Context, id: u64) -> Result<(), Failure> {
     let folder = context.memory()?.shared().backups.clone().ok_or_else(|| {
         Failure::Usage("this cluster has no backups: `skep zbchaos backup setup`".to_owned())
     })?;
+    // What the witness has open would be lost.
+    let _quiet = Quiet::of_environment()?;
     let mut admin = context.target.admin()?;
     let brokers = admin.names(NodeKind::Broker);
     check(&admin.state, &folder, id)?;
@@ -146,6 +169,12 @@ async fn restore(context: &Context, id: u64) -> Result<(), Failure> {
     for name in &brokers {
         admin.delete_data(name)?;
         run_restore(&admin.state, &folder, id, name)?;
+    }
+    context.memory()?.change(|run| run.note_restore(id))?;
+    // The cluster may have been scaled, and the brokers' flags have to match the backup.
+    let mut folders = admin.state.nodes.iter().filter_map(|node| node.data_dir.as_deref());
+    if let Some(restored) = folders.find_map(|it| Remembered::read(&OsDisk, it).ok().flatten()) {
+        admin.state.partitions = restored.partitions;
     }
     for name in &brokers {
         admin.start_node(name)?;

@@ -143,7 +143,7 @@ fn progress(status: &Value, id: u64) -> Progress {
     }
 }
 
-async fn wait(context: &Context, id: u64, patience: Duration) -> Result<(), Failure> {
+pub(super) async fn wait(context: &Context, id: u64, patience: Duration) -> Result<(), Failure> {
     let began = Instant::now();
     let mut said = String::new();
     loop {
@@ -221,9 +221,18 @@ async fn add_brokers(context: &Context, wanted: usize) -> Result<(), Failure> {
         names.push(admin.add_node(NodeKind::Broker)?);
     }
     let (_, cluster) = admin.release();
+    await_responses(context, &cluster, &names).await
+}
+
+/// Waits until these nodes respond, ready or not.
+pub(super) async fn await_responses(
+    context: &Context,
+    cluster: &ClusterState,
+    names: &[String],
+) -> Result<(), Failure> {
     let began = Instant::now();
     for name in names {
-        while health::health(cluster.node(&name)?) == Health::Silent {
+        while health::health(cluster.node(name)?) == Health::Silent {
             if began.elapsed() > ANSWER_MAX {
                 return Err(Failure::Unreachable(format!("{name} does not respond")));
             }

@@ -1,4 +1,4 @@
-//! `zbchaos dataloss`: a broker loses its disk.
+//! `zbchaos dataloss`: a broker loses its disk, or a region its brokers.
 
 use std::time::Duration;
 
@@ -6,8 +6,11 @@ use clap::{ArgAction, Args, Subcommand};
 use skep_terminal::failure::Failure;
 
 use super::context::Context;
+use super::region::{FailbackArgs, OutageArgs};
 use super::select::broker_name;
-use super::verify::readiness;
+use super::verify::{readiness, until_right};
+use crate::cluster::health::{Health, health};
+use crate::cluster::layout::NodeKind;
 
 /// How long a broker may take until it has everything again, as in the original.
 const RECOVERY_MAX: Duration = Duration::from_secs(600);
@@ -20,7 +23,17 @@ pub(super) enum DatalossCommand {
     Delete(DeleteArgs),
     /// Restart a broker and wait until it has caught up
     Recover(RecoverArgs),
+    /// Delete the data of each broker in turn, as soon as the one before is ready
+    Replace(ReplaceArgs),
+    /// Kill the brokers of a region; they keep their data and stay down
+    Outage(OutageArgs),
+    /// Start all brokers; force-removed ones are emptied and added again
+    Failback(FailbackArgs),
 }
+
+#[derive(Debug, Args)]
+#[command(after_help = "Example:\n  skep zbchaos dataloss replace")]
+pub(super) struct ReplaceArgs {}
 
 #[derive(Debug, Args)]
 #[command(after_help = "Example:\n  skep zbchaos dataloss prepare")]
@@ -66,6 +79,9 @@ impl DatalossCommand {
                 context.say.line("Prepared: a broker whose data is deleted stays down.")
             }
             Self::Delete(args) => delete(context, args.node, args.stay_down),
+            Self::Replace(_) => replace(context).await,
+            Self::Outage(args) => args.run(context).await,
+            Self::Failback(args) => args.run(context).await,
             Self::Recover(args) => {
                 let name = broker_name(args.node);
                 context.target.admin()?.start_node(&name)?;
@@ -94,4 +110,25 @@ fn delete(context: &Context, node: u32, stay_down: bool) -> Result<(), Failure> 
         admin.start_node(&name)?;
     }
     context.say.line(&format!("Deleted the data of {name}"))
+}
+
+/// Between two brokers it waits for `/ready` and nothing else, as a rolling update of Kubernetes does.
+async fn replace(context: &Context) -> Result<(), Failure> {
+    readiness::wait(context, readiness::PATIENCE).await?;
+    let cluster = context.target.cluster()?;
+    if context.topology().await?.replication_factor < 2 {
+        let message = "the partitions have one replica, so their data would be lost".to_owned();
+        return Err(Failure::guided(5, message, "Nothing was changed."));
+    }
+    for node in cluster.of_kind(NodeKind::Broker) {
+        delete(context, node.id.into(), true)?;
+        context.target.admin()?.start_node(&node.name)?;
+        until_right("Awaited readiness of the emptied broker", RECOVERY_MAX, async || {
+            let health = health(node);
+            Ok((health != Health::Ready).then(|| format!("{} is {}", node.name, health.text())))
+        })
+        .await?;
+        context.say.line(&format!("{} is ready", node.name))?;
+    }
+    Ok(())
 }

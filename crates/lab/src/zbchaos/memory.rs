@@ -75,6 +75,41 @@ pub(super) struct Remembered {
     /// Instances whose records came out of the exporter.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub(super) exported: BTreeSet<i64>,
+    /// Instances that `verify acknowledged` has completed and taken out of `started`.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub(super) completed: BTreeSet<i64>,
+    /// Instances that were acknowledged after a backup that was then restored.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub(super) discarded: BTreeSet<i64>,
+    /// The id of the last backup that this run took.
+    pub(super) last_backup: Option<u64>,
+    /// The content of the last backup that this run took with `--wait`.
+    pub(super) backed_up: Option<BackedUp>,
+}
+
+/// The instances of a run that a backup has.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct BackedUp {
+    id: u64,
+    started: BTreeSet<i64>,
+    completed: BTreeSet<i64>,
+}
+
+impl Remembered {
+    /// This backup has the run's instances as they are now.
+    pub(super) fn note_backup(&mut self, id: u64) {
+        let (started, completed) = (self.started.clone(), self.completed.clone());
+        self.backed_up = Some(BackedUp { id, started, completed });
+    }
+
+    /// Expects the instances as they were in this backup, if that is known.
+    pub(super) fn note_restore(&mut self, id: u64) {
+        let Some(backup) = self.backed_up.clone().filter(|it| it.id == id) else { return };
+        let kept = &backup.started | &backup.completed;
+        self.discarded.extend(&(&self.started | &self.completed) - &kept);
+        (self.started, self.completed) = (backup.started, backup.completed);
+        self.worked.clear();
+    }
 }
 
 /// How a cluster was.
@@ -170,6 +205,19 @@ impl Memory {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_restore_discards_later_instances_and_reopens_those_completed_since() {
+        let mut run =
+            Remembered { started: [2].into(), completed: [1].into(), ..Default::default() };
+        run.note_backup(7);
+        (run.started, run.completed) = ([4].into(), [1, 2, 3].into());
+        run.note_restore(6);
+        assert!(run.discarded.is_empty(), "the content of another backup is unknown");
+        run.note_restore(7);
+        assert_eq!((run.started, run.completed), ([2].into(), [1].into()));
+        assert_eq!(run.discarded, [3, 4].into());
+    }
 
     #[test]
     fn runs_are_remembered_apart_and_the_oldest_are_forgotten() {

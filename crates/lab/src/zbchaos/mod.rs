@@ -26,6 +26,7 @@ mod memory;
 mod models;
 mod network;
 mod publish;
+mod region;
 mod run;
 mod say;
 mod script;

@@ -11,6 +11,7 @@ use super::deploy::DeployCommand;
 use super::exporting::ExportingCommand;
 use super::lifecycle::{RestartCommand, TerminateCommand};
 use super::script::{Line, translate};
+use super::verify::VerifyCommand;
 
 /// The error of a command that cannot work on Kubernetes.
 pub(super) fn refusal(verb: &Verb) -> Option<Failure> {
@@ -27,6 +28,10 @@ pub(super) fn refusal(verb: &Verb) -> Option<Failure> {
                 "it has no access to the volumes",
                 "Delete the PersistentVolumeClaim and the pod with kubectl.",
             ),
+        ),
+        Verb::Verify(VerifyCommand::Fenced(_)) => (
+            "verify fenced",
+            ("it starts stopped brokers", "Read the logs of the removed brokers' pods."),
         ),
         Verb::Backup(BackupCommand::Setup(_)) => (
             "backup setup",
@@ -99,6 +104,8 @@ mod tests {
         for (name, command) in [
             ("stress-cpu-on-gateway", "stress"),
             ("broker-dataloss", "dataloss"),
+            ("disaster/region-loss", "dataloss"),
+            ("disaster/restore", "backup setup"),
             ("scaling/broker-scaling", "cluster scale --brokers"),
             ("worker-restart", "deploy worker"),
             ("exporter-outage", "exporting setup"),

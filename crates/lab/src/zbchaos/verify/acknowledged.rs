@@ -41,6 +41,7 @@ impl AcknowledgedArgs {
             let found: BTreeSet<i64> = run.started.intersection(&run.worked).copied().collect();
             run.started.retain(|key| !found.contains(key));
             run.worked.retain(|key| !found.contains(key));
+            run.completed.extend(found);
         })?;
         ended?;
         context.say.line(&format!("All {} acknowledged instances were there.", started.len()))

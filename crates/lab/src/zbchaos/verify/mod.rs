@@ -3,9 +3,11 @@
 mod acknowledged;
 mod distribution;
 mod exporting;
+mod fenced;
 mod history;
 mod instances;
 mod jobs;
+mod kept;
 pub(super) mod readiness;
 mod replicas;
 mod unchanged;
@@ -51,6 +53,10 @@ pub(super) enum VerifyCommand {
     /// The exporter of `exporting setup` has exported every instance acknowledged to
     /// `instance-count`
     Exporting(exporting::ExportingArgs),
+    /// Every node finds every instance acknowledged to `instance-count`, and none that a restore discarded
+    History(kept::HistoryArgs),
+    /// Force-removed brokers exit when they are started with their old data
+    Fenced(fenced::FencedArgs),
     /// No partition leader has changed since `capture`
     Unchanged(unchanged::UnchangedArgs),
 }
@@ -73,13 +79,15 @@ impl VerifyCommand {
             Self::Search(args) => args.run(context).await,
             Self::View(args) => args.run(context).await,
             Self::Exporting(args) => args.run(context).await,
+            Self::History(args) => args.run(context).await,
+            Self::Fenced(args) => args.run(context).await,
             Self::Unchanged(args) => args.run(context).await,
         }
     }
 }
 
 /// Looks until there is nothing wrong; an error says what was wrong last, and after how long.
-async fn until_right(
+pub(super) async fn until_right(
     what: &str,
     patience: Duration,
     mut wrong: impl AsyncFnMut() -> Result<Option<String>, Failure>,

@@ -1,0 +1,116 @@
+//! `zbchaos verify history`: every node finds the acknowledged instances, also completed ones, and none that a restore
+//! discarded.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use clap::Args;
+use serde_json::{Value, json};
+use skep_client::Client;
+use skep_client::search_proto::SearchRequest;
+use skep_terminal::failure::Failure;
+
+use super::until_right;
+use crate::zbchaos::context::Context;
+
+/// Keys in one search: the default size of a page.
+const KEYS_PER_SEARCH: usize = 100;
+
+#[derive(Debug, Args)]
+#[command(after_help = "Example:\n  skep zbchaos verify history")]
+pub(crate) struct HistoryArgs {
+    /// Timeout in seconds
+    #[arg(long = "timeoutInSec", value_name = "SECONDS", default_value_t = 60)]
+    timeout: u64,
+}
+
+impl HistoryArgs {
+    pub(super) async fn run(self, context: &Context) -> Result<(), Failure> {
+        let run = context.memory()?.read();
+        let (kept, discarded) = (&run.started | &run.completed, run.discarded);
+        if kept.is_empty() {
+            let error =
+                "this run has no instances: start some with `skep zbchaos verify instance-count`";
+            return Err(Failure::Usage(error.to_owned()));
+        }
+        if let Some(key) = kept.intersection(&discarded).next() {
+            let message =
+                format!("the key {key} was issued before the restore, and again after it");
+            return Err(Failure::guided(
+                8,
+                message,
+                "A late request could hit the wrong instance.",
+            ));
+        }
+        let mut addresses = BTreeSet::from_iter(context.entrances()?);
+        if context.has_folder() && !context.connection.is_given() {
+            let nodes = context.target.cluster()?.nodes;
+            addresses.extend(nodes.iter().map(|node| node.addresses.grpc.to_string()));
+        }
+        let keys = Vec::from_iter(&kept | &discarded);
+        until_right("Expected the whole history", Duration::from_secs(self.timeout), async || {
+            for address in &addresses {
+                let found = find(&context.gateway().to(address).connect().await?, &keys).await?;
+                if let Some(difference) = difference(&kept, &found) {
+                    return Ok(Some(format!("{address} {difference}")));
+                }
+            }
+            Ok(None)
+        })
+        .await?;
+        context.say.line(&format!(
+            "{} nodes find all {} instances, and none of {} discarded ones.",
+            addresses.len(),
+            kept.len(),
+            discarded.len()
+        ))
+    }
+}
+
+/// Those of these instances that a node finds.
+async fn find(client: &Client, keys: &[i64]) -> Result<BTreeSet<i64>, Failure> {
+    let mut found = BTreeSet::new();
+    for keys in keys.chunks(KEYS_PER_SEARCH) {
+        let keys: Vec<_> = keys.iter().map(i64::to_string).collect();
+        let filter = json!({"processInstanceKey": {"$in": keys}});
+        let request = SearchRequest {
+            entity: "process-instances".to_owned(),
+            query: json!({"filter": filter, "page": {"limit": KEYS_PER_SEARCH}}).to_string(),
+            history: true,
+            ..SearchRequest::default()
+        };
+        let result: Value = serde_json::from_str(&client.search(request).await?.answer)
+            .map_err(|error| Failure::Answer(format!("a search result is not JSON: {error}")))?;
+        let items = result["items"].as_array().into_iter().flatten();
+        found.extend(items.filter_map(|it| it["processInstanceKey"].as_str()?.parse::<i64>().ok()));
+    }
+    Ok(found)
+}
+
+fn difference(kept: &BTreeSet<i64>, found: &BTreeSet<i64>) -> Option<String> {
+    let missing = kept - found;
+    if let Some(first) = missing.first() {
+        return Some(format!(
+            "lacks {} of {} instances, the first is {first}",
+            missing.len(),
+            kept.len()
+        ));
+    }
+    found.difference(kept).next().map(|key| format!("finds {key}, which a restore discarded"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn missing_and_discarded_instances_are_named() {
+        let kept = BTreeSet::from([1, 2]);
+        assert_eq!(difference(&kept, &kept), None);
+        assert_eq!(
+            difference(&kept, &[1].into()).unwrap(),
+            "lacks 1 of 2 instances, the first is 2"
+        );
+        assert!(difference(&kept, &[1, 2, 3].into()).unwrap().starts_with("finds 3"));
+    }
+}
