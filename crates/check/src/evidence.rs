@@ -1,7 +1,7 @@
 //! Everything that checkers look at: what replicas committed, what their states are, what clients
 //! were told, and how the run ended.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use bytes::Bytes;
@@ -121,6 +121,15 @@ impl Recorded {
             recorded.logs.entry(*partition).and_modify(|log| log.restored_at = Some(*position));
         }
         recorded
+    }
+
+    /// Forgets the entries that none of these nodes has told: the other nodes are lost.
+    pub fn keep_known_to(&mut self, nodes: &BTreeSet<u32>) {
+        self.folds = Folds::default();
+        for (partition, log) in &mut self.logs {
+            *log = log.known_to(nodes);
+            log.records.iter().for_each(|record| self.folds.note(*partition, record));
+        }
     }
 
     /// The records of a partition, as far as all before them are known and nobody has taken them.

@@ -222,6 +222,26 @@ impl Log {
         Bytes::from(batch)
     }
 
+    /// The log without the entries that none of these nodes has told.
+    pub(crate) fn known_to(&self, nodes: &BTreeSet<u32>) -> Self {
+        let reached = nodes.iter().filter_map(|node| self.reached.get(node)).max();
+        let read = reached.map_or(0, |index| index + 1).clamp(self.forgotten, self.read);
+        let end = read.checked_sub(1).and_then(|last| self.position_after(last)).unwrap_or(0);
+        let kept = usize::try_from(read - self.forgotten).unwrap_or(usize::MAX);
+        let mut log = Self {
+            entries: self.entries.range(..read).map(|(index, it)| (*index, *it)).collect(),
+            forgotten: self.forgotten,
+            ends: self.ends.iter().copied().take(kept).collect(),
+            read,
+            restored_at: self.restored_at,
+            damaged: self.damaged.clone(),
+            ..Self::new(self.reader.history.partition)
+        };
+        let records = self.records.iter().take_while(|record| record.position <= end);
+        records.for_each(|record| log.read_record(record.clone()));
+        log
+    }
+
     /// A distribution that is not finished.
     #[must_use]
     pub fn pending_distribution(&self) -> Option<Key> {

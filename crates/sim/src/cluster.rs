@@ -136,6 +136,11 @@ impl SimCluster {
         self.0.nodes.borrow_mut().insert(id, node);
     }
 
+    /// Takes over a node of an earlier cluster, as it is.
+    pub(crate) fn adopt(&self, id: NodeId, node: Rc<Node>) {
+        self.0.nodes.borrow_mut().insert(id, node);
+    }
+
     /// The machine that all brokers see.
     pub(crate) fn share(&self) -> SimDisk {
         self.0.share.clone()

@@ -24,6 +24,8 @@ struct State {
     rows: BTreeMap<(PartitionId, u64), Row>,
     /// The highest log position that an exporter of this cluster has passed.
     progress: BTreeMap<PartitionId, u64>,
+    /// Rows from before this time may be of records that were lost.
+    lost_before: Option<Instant>,
     latency: Duration,
     down_until: Option<Instant>,
 }
@@ -59,6 +61,13 @@ impl Sink {
         Self(Arc::new(Mutex::new(State { rows, ..State::default() })))
     }
 
+    /// A forced reconfiguration may drop records that were exported.
+    pub(crate) fn begin_incarnation(&self) {
+        let mut state = self.0.lock();
+        state.progress.clear();
+        state.lost_before = Some(Instant::now());
+    }
+
     /// The highest log position that was exported or skipped.
     pub(crate) fn progress(&self, partition: PartitionId) -> u64 {
         self.0.lock().progress.get(&partition).copied().unwrap_or(0)
@@ -72,7 +81,7 @@ impl Sink {
             let index = usize::try_from(row.record.position - 1).unwrap_or(usize::MAX);
             match log.get(index).zip(copies.get_mut(index)) {
                 Some((record, copies)) if *record == row.record => *copies += 1,
-                Some(_) if row.written.is_some() => {
+                Some(_) if row.written > state.lost_before => {
                     return Err(format!(
                         "{} was exported, but not committed",
                         describe(&row.record)

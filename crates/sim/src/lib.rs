@@ -21,6 +21,7 @@
 pub mod clock;
 pub mod cluster;
 pub mod coverage;
+pub mod disaster;
 pub mod disk;
 pub mod evidence;
 mod export;

@@ -121,6 +121,21 @@ pub const ALL: &[Mutation] = &[
         about: "a sink discards new records as duplicates of those that the restore lost",
         seeds: 500,
     },
+    Mutation {
+        name: "restore reuses keys",
+        about: "a late completion of a lost job completes another one",
+        seeds: 500,
+    },
+    Mutation {
+        name: "nodes of an earlier incarnation are accepted",
+        about: "a broker from before a restore or a forced reconfiguration takes part again",
+        seeds: 500,
+    },
+    Mutation {
+        name: "empty replicas found their partition again",
+        about: "brokers that lost their disks serve an empty cluster while the one with the data is down",
+        seeds: 500,
+    },
 ];
 
 /// Those that only backups show.
@@ -131,7 +146,9 @@ const OF_BACKUPS: [&str; 2] =
 const OF_MESSAGES: &str = "correlation is applied again";
 
 /// Mutations that test one invariant. A violation of another one does not count as finding them.
-const FOUND_BY: [(&str, &str); 3] = [
+const FOUND_BY: [(&str, &str); 5] = [
+    ("restore reuses keys", truth::KEYS),
+    ("empty replicas found their partition again", truth::REPORTED),
     ("replica leaves before history is copied", truth::VIEWS),
     ("view does not fetch missing history", truth::VIEWS),
     ("restore reuses record identities", truth::EXPORTS),

@@ -256,10 +256,18 @@ async fn serve(
     let backend: Arc<dyn Backend> = Arc::new(node.clone());
     let address = Address { host: format!("node-{}", port.node), port: 26_500 };
     let gateway = Gateway::new(backend, measure(&clock), address);
-    port.set(Some(Open { life, calls, node, gateway }));
+    port.set(Some(Open { life: life.clone(), calls, node: node.clone(), gateway }));
     let _ = tell.send(Ok(()));
-    while let Some(call) = waiting.recv().await {
-        tokio::task::spawn_local(call());
+    let serving = async {
+        while let Some(call) = waiting.recv().await {
+            tokio::task::spawn_local(call());
+        }
+    };
+    tokio::select! {
+        biased;
+        () = serving => {}
+        // The server exits when its cluster refuses it.
+        _ = node.failure() => life.end(Some(Crash::Kill)),
     }
 }
 

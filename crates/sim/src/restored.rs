@@ -2,7 +2,8 @@
 //! the last of them becomes a cluster, of the same shape or of another one, which has to come up, to
 //! finish what was under way, and to keep every promise as the first one has to.
 //!
-//! The time goes on, and the names of the machines are the same; their disks are new.
+//! The time goes on, and the names of the machines are the same; their disks are new. In half of the runs the gateways and
+//! one broker of the first cluster keep running, and workers complete jobs that the backup does not have.
 
 use std::cell::Cell;
 use std::collections::BTreeMap;
@@ -13,10 +14,10 @@ use std::time::Duration;
 
 use skep_broker::backup::{FolderStore, Manifest, RestoreSettings, Restored, restore as fill};
 use skep_check::backup::{Backup, BackupSaid, RestoredPart};
-use skep_check::evidence::{End, Evidence};
+use skep_check::evidence::{End, Evidence, Recorded};
 use skep_env::read_file;
 use skep_feed::Place;
-use skep_protocol::{JobBatchIntent, Payload};
+use skep_protocol::{JobBatchIntent, JobIntent, Payload};
 use skep_random::Chance;
 use skep_storage::state::StateView;
 use skep_view::{VIEW_FOLDER, database_name};
@@ -24,6 +25,7 @@ use tokio::time::Instant;
 
 use crate::clock::EPOCH_MS;
 use crate::cluster::{CLUSTER_ID, ClusterConfig, NodeId, SimCluster};
+use crate::disaster::{self, Membership};
 use crate::evidence::Recorder;
 use crate::fault::{Backups, Outages};
 use crate::history::{Call, Reply};
@@ -32,15 +34,23 @@ use crate::node::Node;
 use crate::run::{Observed, Run, START_MAX, Tasks, attach_readers, config_of, is_led};
 use crate::seeds::Seeds;
 use crate::share::BACKUPS;
-use crate::workload::{Client, Manner};
+use crate::truth;
+use crate::workload::{Client, Manner, finish_job};
 use crate::world::World;
 
 /// Lives that the nodes of the first cluster do not reach.
 const LIVES: u32 = 1_000;
 /// References that the clients of the first cluster do not reach.
 const REFERENCES: u64 = 1 << 40;
+/// Restores that nodes of the first cluster outlive, in percent.
+const LEFTOVERS_PERCENT: usize = 50;
+/// Lost jobs that workers complete after a restore, at most.
+const LATE_COMPLETIONS_MAX: usize = 3;
 /// The machine on which backups are restored to look into them.
 const LOOKING_GLASS: NodeId = NodeId(901);
+
+/// A broker of the first cluster that was not stopped.
+type Straggler = (NodeId, Rc<Node>);
 
 /// See the module. What came out of the backups goes into the evidence of the run; what is known of
 /// the cluster that was restored is evidence of its own.
@@ -49,8 +59,15 @@ pub(crate) async fn restore(run: &Run<'_>, evidence: &mut Evidence) -> Option<Ob
         return None;
     }
     evidence.backups = run.backups.known();
+    let members = Membership::of(&run.cluster).await.map(|it| it.brokers).unwrap_or_default();
+    let outlives = Chance::new(run.seeds.part("leftovers").value()).percent(LEFTOVERS_PERCENT);
+    // It has to lack a majority, and to meet the restored broker 0.
+    let straggler =
+        members.last().copied().filter(|it| outlives && *it > 0 && members.contains(&0));
     for node in run.cluster.nodes() {
-        run.cluster.crash(node, Crash::Kill);
+        if !(outlives && node.is_gateway() || straggler == Some(node.0)) {
+            run.cluster.crash(node, Crash::Kill);
+        }
     }
     let glass = run.cluster.machine(LOOKING_GLASS, LIVES);
     let mut last = None;
@@ -66,7 +83,7 @@ pub(crate) async fn restore(run: &Run<'_>, evidence: &mut Evidence) -> Option<Ob
         }
     }
     let (backup, manifest) = last?;
-    Some(live_again(run, evidence, &backup, &manifest).await)
+    Some(live_again(run, evidence, (&backup, &manifest), straggler.map(NodeId)).await)
 }
 
 /// Restores a backup onto one machine that has all partitions, and reads what is there.
@@ -136,8 +153,8 @@ async fn restore_on(node: &Rc<Node>, settings: RestoreSettings) -> Result<Restor
 async fn live_again(
     first: &Run<'_>,
     before: &Evidence,
-    backup: &Backup,
-    manifest: &Manifest,
+    (backup, manifest): (&Backup, &Manifest),
+    straggler: Option<NodeId>,
 ) -> Observed {
     let recorder = Recorder::default();
     let parts = backup.restored.iter().flatten().flatten();
@@ -152,6 +169,7 @@ async fn live_again(
     };
     let world = first.cluster.world();
     let cluster = SimCluster::with_share(world, config, first.cluster.share());
+    let straggler = keep_leftovers(&first.cluster, &cluster, straggler);
     let sink = first.sink.as_of(time_of_loss(world, seeds, backup));
     attach_readers(&cluster, &recorder, first.scenario.shape.export.then(|| sink.clone()));
     let run = Run {
@@ -167,13 +185,14 @@ async fn live_again(
     };
     let mut tasks = Tasks::default();
     let mut end = End::default();
-    match begin(&run, backup.id).await {
+    match begin(&run, backup.id, straggler).await {
         Ok(()) => {
             run.employ(&mut tasks);
             if let Some(burst) = run.scenario.burst {
                 // New records, at positions that the first cluster has used.
                 burst.send(run.client.clone(), seeds.part("burst"), None).await;
             }
+            complete_lost_jobs(&run, before, &cuts).await;
             end = run.finish(&mut tasks).await;
         }
         Err(reason) => end.left.push(reason),
@@ -181,8 +200,14 @@ async fn live_again(
     end.now_ms = EPOCH_MS + i64::try_from(world.elapsed().as_millis()).unwrap_or(0);
     drop(tasks);
     let states = if end.left.is_empty() { run.states().await } else { Vec::new() };
-    let readers = run.check_readers(&end, &states).await;
-    let mut calls = calls_up_to(before, &cuts);
+    let mut readers = run.check_readers(&end, &states).await;
+    for (&partition, &(cut, _)) in &cuts {
+        let recorded = run.recorder.0.lock();
+        let logs = (before.recorded.records(partition), recorded.records(partition));
+        readers.extend(truth::keys::check(partition, cut, logs));
+    }
+    let mut calls =
+        calls_up_to(&before.calls, &before.recorded, |it| cuts.get(&it).map_or(0, |cut| cut.0));
     calls.extend(run.client.take_calls());
     let evidence = Evidence {
         partitions: before.partitions,
@@ -231,30 +256,81 @@ fn shape(seeds: Seeds, manifest: &Manifest, first: ClusterConfig) -> ClusterConf
     ClusterConfig { brokers, gateways, replication_factor, ..first }
 }
 
-/// Fills the disks of all brokers, and starts everything.
-async fn begin(run: &Run<'_>, id: u64) -> Result<(), String> {
-    for node in run.cluster.brokers() {
+/// Lets the running gateways of the first cluster serve the new one. Returns the old broker if it can keep running: its
+/// address is free, or the new cluster can do without that broker.
+fn keep_leftovers(
+    first: &SimCluster,
+    next: &SimCluster,
+    straggler: Option<NodeId>,
+) -> Option<Straggler> {
+    let config = next.config();
+    let is_cluster = config.brokers > 1 || config.gateways > 0;
+    let fits =
+        |id: &NodeId| is_cluster && (id.0 >= config.brokers || config.replication_factor >= 3);
+    let straggler = straggler.filter(fits);
+    for id in first.nodes().into_iter().filter(|id| first.is_up(*id) && Some(*id) != straggler) {
+        if id.is_gateway() && is_cluster {
+            next.adopt(id, first.node(id));
+        } else {
+            first.crash(id, Crash::Kill);
+        }
+    }
+    straggler.map(|id| (id, first.node(id)))
+}
+
+/// Workers report jobs that were created after the backup.
+async fn complete_lost_jobs(run: &Run<'_>, before: &Evidence, cuts: &BTreeMap<u32, (u64, u64)>) {
+    let lost = before.recorded.all().filter(|(partition, record)| {
+        matches!(record.payload, Payload::Job(JobIntent::Created, _))
+            && cuts.get(partition).is_some_and(|cut| record.position > cut.0)
+    });
+    let mut chance = Chance::new(run.seeds.part("late workers").value());
+    for (_, record) in lost.take(LATE_COMPLETIONS_MAX) {
+        finish_job(&run.client, &mut chance, record.key, "").await;
+    }
+}
+
+/// Fills the disks of the brokers, and starts everything. The one whose address is taken starts empty, once it is free.
+async fn begin(run: &Run<'_>, id: u64, straggler: Option<Straggler>) -> Result<(), String> {
+    let is_taken = |node: &NodeId| straggler.as_ref().is_some_and(|(id, _)| id == node);
+    let restored: Vec<_> =
+        run.cluster.brokers().into_iter().filter(|node| !is_taken(node)).collect();
+    for &node in &restored {
         let machine = run.cluster.node(node);
         let restored = restore_on(&machine, settings(&run.cluster, id, node)).await;
         restored
             .and_then(|restored| adopt_views(&machine, &restored))
             .map_err(|reason| format!("{node:?} cannot be restored: {reason}"))?;
     }
+    if let Some((id, old)) = &straggler {
+        for node in &restored {
+            run.cluster.start(*node).await?;
+        }
+        if !run.cluster.wait_until(START_MAX, |_| old.life().is_none()).await {
+            return Err(format!("{id:?} of the first cluster still runs"));
+        }
+    }
     let started = run.cluster.start_all().await;
     started.map_err(|reason| format!("the restored cluster does not start: {reason}"))?;
     let partitions = run.cluster.config().partitions;
-    if run.cluster.wait_until(START_MAX, |it| is_led(it, partitions)).await {
+    let serves =
+        |it: &SimCluster| is_led(it, partitions) && disaster::agree_on_incarnation(it, &it.nodes());
+    if run.cluster.wait_until(START_MAX, serves).await {
         Ok(())
     } else {
         Err(format!("the restored cluster has no leaders within {START_MAX:?}"))
     }
 }
 
-/// What clients were told that the restored cluster knows; what came behind the cut never happened.
-fn calls_up_to(before: &Evidence, cuts: &BTreeMap<u32, (u64, u64)>) -> Vec<Call> {
-    let is_in = |partition: u32, at: u64| cuts.get(&partition).is_some_and(|cut| at <= cut.0);
+/// What clients were told that a later incarnation knows; what came behind the cut never happened.
+pub(crate) fn calls_up_to(
+    calls: &[Call],
+    recorded: &Recorded,
+    cut: impl Fn(u32) -> u64,
+) -> Vec<Call> {
+    let is_in = |partition: u32, at: u64| at <= cut(partition);
     let handed_out = |job: &u64| {
-        before.recorded.all().any(|(partition, record)| match &record.payload {
+        recorded.all().any(|(partition, record)| match &record.payload {
             Payload::JobBatch(JobBatchIntent::Activated, batch) => {
                 is_in(partition, record.position) && batch.job_keys.contains(job)
             }
@@ -266,5 +342,5 @@ fn calls_up_to(before: &Evidence, cuts: &BTreeMap<u32, (u64, u64)>) -> Vec<Call>
         Reply::Jobs(jobs) => jobs.iter().all(handed_out),
         _ => false,
     };
-    before.calls.iter().filter(happened).cloned().collect()
+    calls.iter().filter(happened).cloned().collect()
 }

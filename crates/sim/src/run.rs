@@ -16,6 +16,7 @@ use crate::check::{self, Violation};
 use crate::clock::EPOCH_MS;
 use crate::cluster::{ClusterConfig, NodeId, SHARE_NODE, SimCluster};
 use crate::coverage::Coverage;
+use crate::disaster;
 use crate::evidence::{End, Evidence, FinalState, Recorder};
 use crate::export::Sink;
 use crate::fault::{
@@ -106,6 +107,7 @@ pub fn run(scenario: &Scenario) -> Report {
     };
     match done.value {
         Ok(Outcome { mut first, restored, coverage, alarms }) => {
+            *report.faults.entry("disaster").or_default() += u64::from(scenario.disaster.is_some());
             first.evidence.end.panics = done.panics;
             report.violations = first.violations();
             report.violations.extend(alarms);
@@ -218,6 +220,22 @@ struct Outcome {
     alarms: Vec<Violation>,
 }
 
+impl Outcome {
+    /// Of a cluster that has lost data for good, and cannot keep the invariants across partitions.
+    fn unrecovered(run: &Run<'_>, alarms: &RefCell<Vec<Violation>>) -> Self {
+        let end = End { healed_after_ms: Some(0), ..End::default() };
+        let evidence = Evidence { end, ..Evidence::of(run.scenario.shape.partitions) };
+        let hooks = run.cluster.world().hooks();
+        let pairs: Vec<_> = hooks.overlaps().reached().collect();
+        Self {
+            first: Observed { evidence, readers: Vec::new() },
+            restored: None,
+            coverage: Coverage::of_run(pairs.into_iter(), hooks.knobs_read()),
+            alarms: alarms.take(),
+        }
+    }
+}
+
 /// Collects divergence alarms. Each is either false, or a fault that the repair would hide from the other checkers.
 fn watch_divergence(world: &World) -> Rc<RefCell<Vec<Violation>>> {
     let alarms = Rc::<RefCell<Vec<_>>>::default();
@@ -267,6 +285,12 @@ async fn drive(world: &World, scenario: &Scenario) -> Outcome {
     if started {
         run.unsafe_phase(&mut tasks).await;
         end = run.healing_phase(&mut tasks).await;
+        if let Some(disaster) = scenario.disaster.filter(|_| end.healed_after_ms.is_some()) {
+            let aftermath = disaster::strike(&run, disaster, &mut tasks).await;
+            alarms.borrow_mut().extend(aftermath.violations);
+            let Some(recovered) = aftermath.end else { return Outcome::unrecovered(&run, &alarms) };
+            end = recovered;
+        }
     } else {
         end.left.push(format!("the cluster did not start within {START_MAX:?}"));
         end.left.extend(run.outages.refusals());
@@ -417,7 +441,8 @@ impl Run<'_> {
         let partitions = self.cluster.partitions();
         let mut left = self.outages.refusals();
         let mut replication_factor = self.cluster.config().replication_factor;
-        if self.scenario.faults.iter().any(|planned| planned.fault.scales()) {
+        let scales = self.scenario.faults.iter().any(|planned| planned.fault.scales());
+        if scales || self.scenario.disaster.is_some() {
             match settled_replication_factor(&self.cluster).await {
                 Ok(factor) => replication_factor = factor,
                 Err(reason) => left.push(reason),
@@ -447,7 +472,7 @@ impl Run<'_> {
     }
 
     /// Replicas that do not have all that is committed.
-    async fn replicas_behind(&self, replication_factor: u32) -> Vec<String> {
+    pub(crate) async fn replicas_behind(&self, replication_factor: u32) -> Vec<String> {
         let mut behind = Vec::new();
         let states = self.states().await;
         for partition in 1..=self.cluster.partitions() {

@@ -4,6 +4,7 @@
 use serde::{Deserialize, Serialize};
 use skep_random::Chance;
 
+use crate::disaster::Disaster;
 use crate::fault::{self, Planned};
 use crate::seeds::Seeds;
 use crate::tuning::Tuning;
@@ -83,6 +84,9 @@ pub struct Scenario {
     pub burst: Option<Burst>,
     /// What goes wrong.
     pub faults: Vec<Planned>,
+    /// What happens once the cluster has recovered from those.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub disaster: Option<Disaster>,
 }
 
 /// Every so many seeds one is noise only.
@@ -127,6 +131,7 @@ impl Scenario {
             actions: workload::messages(seeds.part("actions").value(), duration_ms),
             burst: None,
             faults: vec![Planned::at(20, duration_ms - 20, fault)],
+            disaster: None,
         }
     }
 
@@ -162,6 +167,7 @@ impl Scenario {
             actions,
             burst,
             faults: fault::generate(seeds.part("faults").value(), &shape, duration_ms),
+            disaster: Disaster::random(seeds.part("disaster"), &shape),
         }
     }
 

@@ -47,6 +47,11 @@ impl Outages {
         self.0.borrow_mut().damaged.insert(node);
     }
 
+    /// The node's outage is over.
+    pub(crate) fn end(&self, node: NodeId) {
+        self.0.borrow_mut().down_until.remove(&node);
+    }
+
     /// Why nodes cannot start.
     pub(crate) fn refusals(&self) -> Vec<String> {
         let known = self.0.borrow();

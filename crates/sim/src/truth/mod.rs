@@ -3,6 +3,7 @@
 
 pub(crate) mod exports;
 pub(crate) mod identity;
+pub(crate) mod keys;
 mod list;
 mod searches;
 mod views;
@@ -19,6 +20,12 @@ pub(crate) const VIEWS: &str = "views are complete";
 
 /// The invariant of `exports`.
 pub(crate) const EXPORTS: &str = "exports are complete";
+
+/// The invariant of `keys`.
+pub(crate) const KEYS: &str = "no key is issued twice across incarnations";
+
+/// The invariant that `disaster` watches.
+pub(crate) const REPORTED: &str = "data is served or reported";
 
 /// Comparisons of one partition, at most: a late command or a timer may still add records.
 const ATTEMPTS_MAX: u32 = 4;

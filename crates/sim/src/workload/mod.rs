@@ -17,7 +17,7 @@ pub use files::File;
 pub use generate::{generate, messages};
 pub(crate) use janitor::{Janitor, left};
 pub(crate) use perform::perform;
-pub(crate) use worker::{Manner, work};
+pub(crate) use worker::{Manner, finish as finish_job, work};
 
 /// What a client does. Whatever names something that exists (`pick`) takes one of those that exist
 /// then: a number, so that the action means something in every history.

@@ -139,7 +139,7 @@ async fn answer(client: Client, mut chance: Chance, job: Key, manner: Manner) {
 }
 
 /// Completes a job, again and again until somebody answers.
-pub(super) async fn finish(client: &Client, chance: &mut Chance, job: Key, variables: &str) {
+pub(crate) async fn finish(client: &Client, chance: &mut Chance, job: Key, variables: &str) {
     let ask = || Ask {
         partition: key::partition_of(job),
         key: job,

@@ -17,14 +17,17 @@ async fn is_led(cluster: &SimCluster) -> bool {
 }
 
 #[test]
-fn a_quorum_elects_leaders_however_late_its_second_broker_starts() {
+fn a_new_cluster_waits_for_its_last_broker_however_late_it_starts() {
     let is_stuck = |seed: &u64| {
         let delay = Duration::from_millis(2_500 + seed * 7);
         !check(simulate(*seed, Options::default(), async move |world: World| {
             let cluster = three_brokers(&world);
             cluster.start(NodeId(0)).await.expect("it starts");
-            sleep(delay).await;
             cluster.start(NodeId(1)).await.expect("it starts");
+            sleep(delay).await;
+            let outages = cluster.broker(NodeId(0)).expect("it runs").outages();
+            assert!(outages.concat().contains("broker 2 is not reachable"), "{outages:?}");
+            cluster.start(NodeId(2)).await.expect("it starts");
             is_led(&cluster).await
         }))
     };
@@ -34,7 +37,7 @@ fn a_quorum_elects_leaders_however_late_its_second_broker_starts() {
 #[test]
 fn a_power_loss_during_the_first_election_leaves_no_partition_without_a_leader() {
     let is_stuck = |seed: &u64| {
-        let delay = Duration::from_millis(seed * 5);
+        let delay = Duration::from_millis(400 + seed * 5);
         !check(simulate(*seed, Options::default(), async move |world: World| {
             let cluster = three_brokers(&world);
             cluster.start_all().await.expect("it starts");
