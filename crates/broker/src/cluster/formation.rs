@@ -9,7 +9,7 @@ use tokio::time::{Instant, sleep};
 
 use crate::cluster::frame::{Hello, NodeName};
 use crate::cluster::limits::{
-    CONFLICT_MEMORY, FORMATION_DELAY, FORMATION_POLL, FORMATION_WARNING_DELAY,
+    BACKOFF_MAX, CONFLICT_MEMORY, FORMATION_MARGIN, FORMATION_POLL, FORMATION_WARNING_DELAY,
     GATEWAY_FALLBACK_DELAY,
 };
 use crate::cluster::node::Cluster;
@@ -30,6 +30,8 @@ pub(super) struct Unlinked {
     reports: Mutex<BTreeMap<u32, Report>>,
     /// Since when a gateway has met only brokers of an earlier incarnation.
     stranded_since: Mutex<Option<Instant>>,
+    /// On a gateway: its cluster was replaced by an empty one.
+    emptied: Mutex<Option<String>>,
     /// Held while the incarnation or the configuration changes, so that no configuration outlives its incarnation.
     pub(super) switching: Mutex<()>,
 }
@@ -143,8 +145,18 @@ impl Cluster {
                 self.links().is_empty() && since.elapsed() >= GATEWAY_FALLBACK_DELAY
             }
         };
-        if follows {
-            self.enter(before, theirs.clone()).map_err(|error| error.to_string())?;
+        if follows && self.enter(before, theirs.clone()).map_err(|error| error.to_string())? {
+            let is_emptied = |own: &&Incarnation| {
+                theirs.backup.is_none()
+                    && theirs.lineage.id != own.lineage.id
+                    && theirs.lineage.started_ms > own.lineage.started_ms
+            };
+            *self.unlinked.emptied.lock() = before.claim.incarnation().filter(is_emptied).map(|own| {
+                format!(
+                    "the brokers have started empty as {theirs}, without the data of {own}; restore a backup, or \
+                     restart this gateway if that was intended"
+                )
+            });
         }
         let is_followed = self.parts.local.id() == Some(theirs.id);
         is_followed.then_some(()).ok_or_else(|| format!("this gateway does not follow {theirs}"))
@@ -230,12 +242,12 @@ impl Cluster {
         self.unlinked.waiting_for.lock().clone().filter(|_| self.parts.local.id().is_none())
     }
 
-    /// The brokers that may have data which this node's incarnation lacks.
+    /// The signs that another incarnation has data which this node's lacks.
     pub(crate) fn conflicts(&self) -> Vec<String> {
         let reports = self.unlinked.reports.lock();
         let current =
             reports.values().filter(|it| it.is_conflict && it.at.elapsed() < CONFLICT_MEMORY);
-        current.map(|report| report.reason.clone()).collect()
+        current.map(|report| report.reason.clone()).chain(self.unlinked.emptied.lock().clone()).collect()
     }
 
     /// Takes the next step towards an incarnation. Returns what it waits for.
@@ -280,7 +292,7 @@ pub(super) async fn form(cluster: Arc<Cluster>) {
     let mut logged = String::new();
     while cluster.parts.local.id().is_none() {
         let Some(config) = cluster.config() else { return };
-        let is_settled = started.elapsed() >= FORMATION_DELAY;
+        let is_settled = started.elapsed() >= skep_env::knob!(BACKOFF_MAX) + FORMATION_MARGIN;
         let reason = cluster.try_to_form(node, &config, is_settled).unwrap_or_else(|error| {
             format!("cannot store the cluster's incarnation: {error}; check the disk")
         });

@@ -17,7 +17,7 @@ use tokio::sync::mpsc;
 
 use crate::backup::PartSettings;
 use crate::cluster::{Cluster, LinkPeers, NoAnswer, ReplicaReceiver};
-use crate::config::BrokerConfig;
+use crate::config::{BrokerConfig, DataLocation};
 use crate::error::BrokerError;
 use crate::features::Features;
 use crate::feed::{Epoch, FeedParts, Feeds};
@@ -175,7 +175,9 @@ impl Replicas {
         let node = self.parts.config.node_id;
         let config = self.parts.cluster.as_ref().and_then(Weak::upgrade).and_then(|it| it.config());
         let state = config.and_then(|config| Some(config.member(partition, node)?.state));
+        // A broker in memory loses its data by design.
         let is_lost = beginning.members.len() == 1
+            && !matches!(self.parts.config.data, DataLocation::Memory)
             && state.is_some_and(|state| state != MemberState::Bootstrapping)
             && !self.parts.data.incarnation.stored().claim.is_original(node);
         Beginning { joins: beginning.joins || is_lost, ..beginning }

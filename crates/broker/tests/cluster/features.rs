@@ -66,19 +66,19 @@ async fn the_level_rises_with_the_last_broker_and_never_falls() {
     until_status(&cluster.gateway, |it| it.waiting_for.iter().any(is_down)).await;
     cluster.start_broker(2).await;
     for node in cluster.brokers.values().chain([&cluster.gateway]) {
-        until_status(node, |it| it.feature_level == 2).await;
+        until_status(node, |it| it.feature_level == 3).await;
     }
-    assert_eq!(folder_version(&cluster, 2), "skep data folder, format 2, feature level 2\n");
+    assert_eq!(folder_version(&cluster, 2), "skep data folder, format 2, feature level 3\n");
 
     restart(&mut cluster, 2, FeatureLevel::V1).await;
-    assert_eq!(cluster.brokers[&2].upgrade_status().feature_level, 2);
+    assert_eq!(cluster.brokers[&2].upgrade_status().feature_level, 3);
     cluster.stop().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_new_cluster_has_the_latest_level_before_all_brokers_have_started() {
+async fn a_new_cluster_has_the_latest_level_from_its_start() {
     let (peers, mut brokers) = (free_addresses(3), Vec::new());
-    for id in 0..2 {
+    for id in 0..3 {
         let broker =
             RunningNode::start(config(id, &peers, 3), Environment::system()).await.unwrap();
         assert_eq!(broker.upgrade_status().feature_level, FeatureLevel::LATEST.number());

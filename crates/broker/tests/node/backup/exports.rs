@@ -69,9 +69,5 @@ async fn a_backup_restored_twice_exports_its_backlog_and_all_new_work_once() {
             assert_eq!(consumed(&file).len(), jobs);
         }
     }
-    assert_eq!(
-        BTreeSet::from_iter(consumed(&file)).len(),
-        42,
-        "both restores assign the same keys"
-    );
+    assert_eq!(BTreeSet::from_iter(consumed(&file)).len(), jobs, "no key is issued twice");
 }
