@@ -50,6 +50,8 @@ struct Upgrade<'a> {
     cluster: Cluster,
     /// A node of the present release, once there is one.
     upgraded: Option<&'static str>,
+    /// Groups that were requested so far.
+    groups: u32,
 }
 
 pub(crate) fn run(settings: &Settings) -> Result<(), String> {
@@ -69,7 +71,8 @@ pub(crate) fn run(settings: &Settings) -> Result<(), String> {
     })?;
     println!("from feature level {previous_level} to {PRESENT_LEVEL}");
     let previous = previous.into();
-    let mut upgrade = Upgrade { settings, previous, previous_level, cluster, upgraded: None };
+    let mut upgrade =
+        Upgrade { settings, previous, previous_level, cluster, upgraded: None, groups: 0 };
 
     let (runtime, mut report) = (work::runtime(), Report::new(settings));
     let load = runtime.block_on(Load::start(&upgrade.cluster, settings.rate_per_s));
@@ -134,7 +137,7 @@ impl Upgrade<'_> {
     }
 
     /// An upgraded node reports this level, and accepts a record type of level 2 from that level on.
-    fn check_level(&self, level: u64) -> Result<(), String> {
+    fn check_level(&mut self, level: u64) -> Result<(), String> {
         let Some(node) = self.upgraded else { return Ok(()) };
         let api = Api::of(&self.cluster, node)?;
         let mut status = json!(null);
@@ -146,9 +149,9 @@ impl Upgrade<'_> {
             format!("expected feature level {level}, but {node} reports {status}")
         })?;
         // A busy machine can cost partition 1 its leader. Each attempt has its own id, in case one was applied.
-        let mut attempts = 0..;
         let response = look::until(self.settings.heal_max, look::PAUSE, || {
-            let id = format!("group-{}", attempts.next().unwrap_or(0));
+            self.groups += 1;
+            let id = format!("group-{}", self.groups);
             let response = api.post("/v2/groups", &json!({"groupId": id, "name": id}))?;
             Ok(Some(response).filter(|(code, _)| *code < 503))
         })?;
