@@ -24,3 +24,15 @@ tests:
             exp_annotations:
               summary: "never has no completed backup from the last 26 hours."
               runbook: docs/operating/runbook.md#skepbackupold
+  - name: a backup that is dated in the future
+    interval: 5m
+    input_series:
+      - {series: 'skep_backup_last_success_timestamp_seconds{job="ahead", instance="a"}', values: 31536000x12}
+    alert_rule_test:
+      - eval_time: 40m
+        alertname: SkepBackupOld
+        exp_alerts:
+          - exp_labels: {severity: warning, job: ahead}
+            exp_annotations:
+              summary: "ahead has no completed backup from the last 26 hours."
+              runbook: docs/operating/runbook.md#skepbackupold

@@ -163,6 +163,7 @@ groups:
           runbook: docs/operating/runbook.md#skepdiskalmostfull
 
       # 0 means that there is no backup. A new cluster gets the same time for its first one.
+      # A time in the future comes from a wrong clock, and proves nothing.
       - alert: SkepBackupOld
         expr: |
           time() - (max by (cluster, namespace, job, app_kubernetes_io_instance) (skep_backup_last_success_timestamp_seconds) > 0) > 26 * 3600
@@ -170,6 +171,7 @@ groups:
             max by (cluster, namespace, job, app_kubernetes_io_instance) (skep_backup_last_success_timestamp_seconds) == 0
             and on (cluster, namespace, job, app_kubernetes_io_instance) last_over_time(skep_backup_last_success_timestamp_seconds[1h] offset 26h)
           )
+          or max by (cluster, namespace, job, app_kubernetes_io_instance) (skep_backup_last_success_timestamp_seconds) > time() + 3600
         for: 15m
         labels:
           severity: warning

@@ -378,6 +378,45 @@ pub const BACKUP_DRIVER_LEASE_MS: i64 = 20_000;
 /// How often a driver says that it is alive, in microseconds.
 pub const BACKUP_LEASE_RENEWAL_US: u64 = 5_000_000;
 
+/// Skew up to which a backup's date or id is not "in the future", in milliseconds: far more than NTP leaves.
+pub const BACKUP_CLOCK_SKEW_MS: i64 = 60_000;
+
+/// Long gaps between backups that the retention treats as clock jumps: each may keep a backup that has really expired.
+pub const BACKUP_CLOCK_JUMPS_MAX: usize = 3;
+
+/// Periods of a schedule in which the retention looks for the longest: a week of hourly backups.
+pub const BACKUP_PERIODS_SAMPLED: usize = 168;
+
+/// Ids that a backup tries when other clusters of the store take them first; each cluster takes one at a time.
+pub const BACKUP_CLAIMS_MAX: usize = 64;
+
+/// Checkpoint ids that a full backup leaves for markers before its own: two for each second that its request may take.
+pub const BACKUP_MARKERS_SKIPPED: u64 = 64;
+
+/// Size at which an archived log segment is closed, in bytes: each led partition buffers one, and it is one request.
+pub const ARCHIVE_SEGMENT_BYTES: usize = 4 * 1024 * 1024;
+
+/// Segments of a partition after which a new full backup is taken: five list requests, and 3.5 days at the default interval.
+pub const ARCHIVE_CHAIN_SEGMENTS_MAX: u64 = 5_000;
+
+/// Largest restore point or document change set, in bytes: the names of a million removed documents.
+pub const ARCHIVE_METADATA_BYTES_MAX: u64 = 128 * 1024 * 1024;
+
+/// Pause after a failed segment upload or marker: about the time of an election.
+pub const ARCHIVE_RETRY_PAUSE: std::time::Duration = std::time::Duration::from_secs(1);
+
+/// Wait of an incremental backup for its log, in microseconds, before it becomes a full one: outlasts a leader change.
+pub const ARCHIVE_WAIT_US_MAX: u64 = 30_000_000;
+
+/// How long markers pause for a running full backup, in microseconds, so that a new leader can take over a part.
+pub const ARCHIVE_TAKEOVER_US: u64 = 15_000_000;
+
+/// Wait of a new leader before restore points request a full backup: longer than the scheduler needs to start one.
+pub const ARCHIVE_FIRST_BASE_WAIT: std::time::Duration = std::time::Duration::from_secs(3);
+
+/// Restore points that wait for the store in memory: 17 hours at the default interval. Beyond it they are thinned out.
+pub const ARCHIVE_PENDING_POINTS_MAX: usize = 1_024;
+
 /// State in memory after which a restore writes it to the store, in bytes.
 pub const RESTORE_DIRTY_BYTES: usize = 64 * 1024 * 1024;
 

@@ -59,7 +59,7 @@ mod traces;
 mod values;
 
 pub use access::{AccessConfig, Auth, ClientAuthentication, ClockSkew};
-pub use backup::{BackupConfig, BackupLocation, BackupSchedule};
+pub use backup::{BackupConfig, BackupInterval, BackupLocation, BackupSchedule};
 pub use broker::ServerConfig;
 pub use common::CommonConfig;
 pub use connectors::ConnectorConfig;

@@ -17,7 +17,7 @@ use skep_object_storage::StoreUrl;
 use skep_view::History;
 
 use crate::access::{Auth, ClientAuthentication, ClockSkew};
-use crate::backup::BackupSchedule;
+use crate::backup::{BackupInterval, BackupSchedule};
 use crate::declaration::{both, broker, declare, gateway};
 use crate::documents::DocumentsUrl;
 use crate::node_id::NodeId;
@@ -376,6 +376,20 @@ declare! {
         BACKUP_RETENTION: Option<Retention> = broker("backup-retention", "RETENTION")
             .default_help("all")
             .aliases(&["CAMUNDA_DATA_PRIMARYSTORAGE_BACKUP_RETENTION_WINDOW"]);
+
+        /// Archive the log in the backup store, so that a backup adds only the log since the last full one
+        BACKUP_INCREMENTAL: bool = broker("backup-incremental", "BOOL").default("false");
+
+        /// Record restore points for `skep restore --at`; implies --backup-incremental, and a daily backup unless there is
+        /// a schedule
+        BACKUP_CONTINUOUS: bool = broker("backup-continuous", "BOOL")
+            .default("false")
+            .aliases(&["CAMUNDA_DATA_PRIMARYSTORAGE_BACKUP_CONTINUOUS"]);
+
+        /// Time between two restore points, and the longest time until the log is archived
+        BACKUP_CHECKPOINT_INTERVAL: BackupInterval = broker("backup-checkpoint-interval", "DURATION")
+            .default("1m")
+            .aliases(&["CAMUNDA_DATA_PRIMARYSTORAGE_BACKUP_CHECKPOINTINTERVAL"]);
     }
 
     "Documents" {

@@ -24,6 +24,7 @@ mod spool;
 #[cfg(test)]
 mod tests;
 
+pub use archive::Inventory;
 pub use documents::{Documents, Error, check_id};
 pub use format::{Header, Metadata, Stored};
 pub use objects::{Folder, Memory, Objects, Visitor};

@@ -10,8 +10,8 @@ use skep_terminal::failure::Failure;
 
 /// The broker's backup folder and its other backup settings.
 pub(crate) fn open(config: &BackupConfig) -> Result<(Option<PathBuf>, BackupSettings), Failure> {
-    let BackupConfig { location, schedule, retention } = config.clone();
-    let settings = BackupSettings { schedule, retention, ..BackupSettings::default() };
+    let BackupConfig { location, schedule, retention, archiving } = config.clone();
+    let settings = BackupSettings { schedule, retention, archiving, ..BackupSettings::default() };
     Ok(match location {
         None => (None, settings),
         Some(BackupLocation::Folder(folder)) => (Some(folder), settings),

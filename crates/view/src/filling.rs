@@ -270,7 +270,9 @@ impl<'a> Filling<'a> {
             })?;
             let Some(record) = record else { break };
             fold(&mut self.batch, &record);
-            if let Payload::Checkpoint(CheckpointIntent::Created, _) = &record.payload {
+            if let Payload::Checkpoint(CheckpointIntent::Created, value) = &record.payload
+                && !self.view.is_marker(value.checkpoint_id)
+            {
                 // A backup has everything up to here, and nothing of what follows in the same entry.
                 self.place = Place { next: entry.index, position: record.position };
                 self.batch.entry_after = Some(entry_after);

@@ -96,7 +96,7 @@ pub use question::{
     ProblemKind, Question, Restricted, Searched, Values,
 };
 pub use report::{Phase, Progress, Report};
-pub use restored::{RestoredHistory, adopt_restored};
+pub use restored::{HistoryReplay, RestoredHistory, adopt_restored, stopped_snapshot};
 pub use retention::History;
 pub use snapshot::Snapshot;
 pub use statistic::Statistic;

@@ -2,11 +2,17 @@
 
 use std::path::Path;
 
+use bytes::Bytes;
 use skep_feed::Place;
+use skep_protocol::codec::Unread;
 
+use crate::batch::Batch;
 use crate::coverage::Coverage;
-use crate::database::Database;
+use crate::database::{Database, Written};
 use crate::error::ViewError;
+use crate::fold::{fold, is_told};
+use crate::limits::{BYTES_WAITING_MAX, ROWS_WAITING_MAX};
+use crate::snapshot::Snapshot;
 
 /// What a restored database holds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -42,4 +48,77 @@ pub fn adopt_restored(path: &Path, cut: Place) -> Result<RestoredHistory, ViewEr
     })?;
     database.settle()?;
     Ok(history)
+}
+
+/// Applies the log to a restored database that is of an earlier position than the cut.
+pub struct HistoryReplay {
+    database: Database,
+    batch: Batch,
+    position: u64,
+    cut: u64,
+}
+
+impl HistoryReplay {
+    /// Opens the database, to bring it to the position `cut`.
+    ///
+    /// # Errors
+    /// When it is damaged, or of a newer schema.
+    pub fn open(path: &Path, cut: u64) -> Result<Self, ViewError> {
+        let database = Database::open(path)?;
+        let position = database.written()?.position;
+        Ok(Self { database, batch: Batch::default(), position, cut })
+    }
+
+    /// Applies those records of a log entry that the database lacks.
+    ///
+    /// # Errors
+    /// When records before them are missing, or the database cannot be written.
+    pub fn apply(&mut self, entry: Bytes) -> Result<(), ViewError> {
+        let (mut unread, mut has_gap) = (Unread::of(entry), false);
+        loop {
+            let (batch, position, cut) = (&mut self.batch, &mut self.position, self.cut);
+            let record = unread.next(|outline| {
+                if outline.position <= *position || outline.position > cut {
+                    return false;
+                }
+                has_gap |= outline.position != *position + 1;
+                *position = outline.position;
+                batch.note_time(outline.timestamp_ms);
+                is_told(outline)
+            })?;
+            if has_gap {
+                return Err(ViewError::Corrupt("the log that follows it has a gap".to_owned()));
+            }
+            let Some(record) = record else { break };
+            fold(&mut self.batch, &record);
+        }
+        if self.batch.len() > ROWS_WAITING_MAX || self.batch.bytes > BYTES_WAITING_MAX {
+            self.flush()?;
+        }
+        Ok(())
+    }
+
+    /// Writes what was applied. [`adopt_restored`] then sets the entry at which the log continues.
+    ///
+    /// # Errors
+    /// When the database cannot be written.
+    pub fn flush(&mut self) -> Result<(), ViewError> {
+        let written = Written { next_entry: 0, position: self.position, is_seeding: false };
+        self.database.write(&std::mem::take(&mut self.batch), written)?;
+        self.database.settle().map(drop)
+    }
+}
+
+/// The database of a stopped broker, with its position and whether it has the whole history. Opening may change the file.
+///
+/// # Errors
+/// When it is damaged, of a newer schema, or was being rebuilt.
+pub fn stopped_snapshot(path: &Path) -> Result<(Snapshot, u64, bool), ViewError> {
+    let database = Database::open(path)?;
+    let written = database.written()?;
+    if written.is_seeding {
+        return Err(ViewError::Corrupt("it was being rebuilt when the broker stopped".to_owned()));
+    }
+    database.settle()?;
+    Ok((database.snapshot()?, written.position, database.coverage()?.is_complete()))
 }

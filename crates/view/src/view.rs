@@ -103,6 +103,7 @@ struct Inner {
     steps: OnceLock<Arc<AtomicU64>>,
     others: Mutex<Option<Arc<dyn Others>>>,
     feature_level: Mutex<Box<dyn Fn() -> FeatureLevel + Send>>,
+    is_marker: OnceLock<fn(u64) -> bool>,
     partitions: Mutex<BTreeMap<PartitionId, Seat>>,
 }
 
@@ -148,6 +149,7 @@ impl View {
             ballast,
             searches,
             steps: OnceLock::new(),
+            is_marker: OnceLock::new(),
             others,
             feature_level: Mutex::new(Box::new(|| FeatureLevel::LATEST)),
             partitions,
@@ -228,6 +230,16 @@ impl View {
     /// usable by earlier releases.
     pub fn follow_feature_level(&self, level: impl Fn() -> FeatureLevel + Send + 'static) {
         *self.0.feature_level.lock() = Box::new(level);
+    }
+
+    /// From feature level 3 no backup copies the view at these checkpoints, so it holds no snapshot for them.
+    pub fn skip_markers(&self, is_marker: fn(u64) -> bool) {
+        self.0.is_marker.get_or_init(|| is_marker);
+    }
+
+    pub(crate) fn is_marker(&self, checkpoint: u64) -> bool {
+        self.0.is_marker.get().is_some_and(|it| it(checkpoint))
+            && self.feature_level() >= FeatureLevel::V3
     }
 
     pub(crate) fn feature_level(&self) -> FeatureLevel {

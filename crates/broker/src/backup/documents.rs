@@ -10,8 +10,11 @@ use skep_documents::limits::CHUNK_BYTES;
 use skep_documents::{DOCUMENTS_FOLDER, Documents, Folder};
 use tokio::sync::oneshot;
 
+use crate::backup::archive::DocumentChain;
 use crate::backup::driver::DriverSettings;
+use crate::backup::manifest::verify_file;
 use crate::backup::measured::MeasuredFile;
+use crate::backup::restore::archive_error;
 use crate::backup::{
     BackupError, BackupId, BackupStore, Manifest, PartFailure, RestoreSettings, StoredFile,
 };
@@ -30,7 +33,7 @@ pub(super) fn archive(
 ) -> impl Future<Output = Archived> + use<> {
     let ((sender, receiver), store) = (oneshot::channel(), settings.store.clone());
     let run = move || async move {
-        let result = Archive { store: &*store, id, file: None, waiter: &sender }.fill(&documents);
+        let result = write(&*store, id, &documents, &|| sender.is_closed());
         drop(sender.send(result));
     };
     let started =
@@ -41,12 +44,22 @@ pub(super) fn archive(
     }
 }
 
+/// Writes the archive on this thread, until it is cancelled.
+pub(super) fn write(
+    store: &dyn BackupStore,
+    id: BackupId,
+    documents: &Documents,
+    is_cancelled: &dyn Fn() -> bool,
+) -> Archived {
+    Archive { store, id, file: None, is_cancelled }.fill(documents)
+}
+
 /// A file that is created with its first byte.
 struct Archive<'a> {
     store: &'a dyn BackupStore,
     id: BackupId,
     file: Option<MeasuredFile>,
-    waiter: &'a oneshot::Sender<Archived>,
+    is_cancelled: &'a dyn Fn() -> bool,
 }
 
 impl Archive<'_> {
@@ -60,7 +73,7 @@ impl Archive<'_> {
 
 impl Write for Archive<'_> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        if self.waiter.is_closed() {
+        if (self.is_cancelled)() {
             return Err(io::Error::other("the backup has ended"));
         }
         let file = self
@@ -88,38 +101,61 @@ pub enum DocumentTarget {
     Skip,
 }
 
-/// The archive to restore and its target, unless there is nothing to do.
+/// Verified documents, and their target.
+pub(super) struct Plan {
+    target: Documents,
+    /// Their changes since the full backup, if there are any.
+    chain: Option<DocumentChain>,
+}
+
+/// `None` if there is nothing to restore.
 pub(super) fn plan(
+    store: &dyn BackupStore,
     manifest: &Manifest,
     settings: &RestoreSettings,
-) -> Result<Option<(StoredFile, Documents)>, BackupError> {
-    let Some(file) = manifest.documents.clone() else { return Ok(None) };
-    match &settings.documents {
-        DocumentTarget::Skip => Ok(None),
-        DocumentTarget::Store(documents) => Ok(Some((file, documents.clone()))),
+) -> Result<Option<Plan>, BackupError> {
+    let target = match &settings.documents {
+        _ if !manifest.has_documents() => return Ok(None),
+        DocumentTarget::Skip => return Ok(None),
+        DocumentTarget::Store(documents) => documents.clone(),
         DocumentTarget::DataFolder if settings.brokers.is_empty() => {
-            Ok(Some((file, in_data_folder(&settings.data_dir))))
+            in_data_folder(&settings.data_dir)
         }
-        DocumentTarget::DataFolder => Err(BackupError::target(format!(
-            "backup {} has documents, and a cluster needs a shared store for them; set --documents-url or \
-             --documents-dir, or pass --without-documents",
-            manifest.backup_id
-        ))),
+        DocumentTarget::DataFolder => {
+            return Err(BackupError::target(format!(
+                "backup {} has documents, and a cluster needs a shared store for them; set --documents-url or \
+                 --documents-dir, or pass --without-documents",
+                manifest.backup_id
+            )));
+        }
+    };
+    if let Some(file) = &manifest.documents {
+        verify_file(store, manifest.full_backup_id(), file)?;
     }
+    let chain = manifest.document_changes.as_ref().map(|_| DocumentChain::load(store, manifest));
+    let chain = chain.transpose().map_err(|error| archive_error(manifest, &error))?;
+    Ok(Some(Plan { target, chain }))
 }
 
 pub(super) fn in_data_folder(folder: &Path) -> Documents {
     Documents::new(Folder(folder.join(DOCUMENTS_FOLDER)))
 }
 
-/// Returns the number of documents.
-pub(super) fn restore(
-    store: &dyn BackupStore,
-    id: BackupId,
-    (file, documents): (StoredFile, Documents),
-) -> Result<u64, BackupError> {
-    let mut archive = store.open(id, &file.name).map_err(|error| BackupError::store(&error))?;
-    documents
-        .import(&mut archive)
-        .map_err(|error| BackupError::target(format!("cannot restore the documents: {error}")))
+impl Plan {
+    /// Returns the number of documents.
+    pub(super) fn restore(
+        self,
+        store: &dyn BackupStore,
+        manifest: &Manifest,
+    ) -> Result<u64, BackupError> {
+        let restored = match &self.chain {
+            Some(chain) => chain.restore(store, manifest, &self.target),
+            None => {
+                let archive = store.open(manifest.full_backup_id(), DOCUMENTS);
+                self.target.import(&mut archive.map_err(|error| BackupError::store(&error))?)
+            }
+        };
+        restored
+            .map_err(|error| BackupError::target(format!("cannot restore the documents: {error}")))
+    }
 }

@@ -44,7 +44,7 @@ impl Failures {
     pub(crate) fn merge_into(&self, statuses: &mut Vec<BackupStatus>) {
         for failed in self.statuses() {
             match statuses.binary_search_by_key(&failed.backup_id, |it| it.backup_id) {
-                Ok(at) if statuses[at].state == BackupState::Completed => {}
+                Ok(at) if supersedes(&statuses[at]) => {}
                 Ok(at) => statuses[at] = failed.clone(),
                 Err(at) => statuses.insert(at, failed.clone()),
             }
@@ -62,6 +62,12 @@ impl Failures {
     }
 }
 
+/// Whether the store's status counts, and not a failure with the same id.
+pub(crate) fn supersedes(stored: &BackupStatus) -> bool {
+    stored.state == BackupState::Completed
+        || (stored.cluster_id.is_some() && stored.is_own == Some(false))
+}
+
 /// Writes nothing if the backup was deleted meanwhile, or another backup has its id.
 fn write(store: &dyn BackupStore, id: BackupId, failure: &Failure) -> io::Result<()> {
     let is_ours = match BackupRequest::read(store, id)? {
@@ -69,7 +75,8 @@ fn write(store: &dyn BackupStore, id: BackupId, failure: &Failure) -> io::Result
             (stored.incarnation, stored.created_at_ms)
                 == (failure.request.incarnation, failure.request.created_at_ms)
         }
-        None => !failure.has_started,
+        None if failure.has_started => false,
+        None => return failure.request.claim(store, id).map(drop),
     };
     if is_ours { failure.request.write(store, id) } else { Ok(()) }
 }

@@ -14,6 +14,10 @@ pub enum BackupCall {
         /// Its number.
         id: BackupId,
     },
+    /// Begin one with an id of the node's choice; the answer is that id.
+    TakeNext,
+    /// The recovery windows: a list of [`super::RestoreRange`].
+    Ranges,
     /// All of them: a list of [`super::BackupStatus`].
     List,
     /// One of them: a [`super::BackupStatus`].
@@ -51,6 +55,8 @@ impl Backups {
     pub async fn manage(&self, call: BackupCall) -> Managed {
         let json = match call {
             BackupCall::Take { id } => self.take(id).await.map(|()| Ok(Value::Null))?,
+            BackupCall::TakeNext => serde_json::to_value(self.take_next(0).await?),
+            BackupCall::Ranges => serde_json::to_value(self.ranges().await?),
             BackupCall::List => serde_json::to_value(self.list().await?),
             BackupCall::Get { id } => serde_json::to_value(self.get(id).await?),
             BackupCall::Delete { id } => self.delete(id).await.map(|()| Ok(Value::Null))?,

@@ -5,19 +5,26 @@ use std::io::{self, Read};
 use serde::{Deserialize, Serialize};
 use skep_protocol::PartitionId;
 
+use crate::backup::owner::Owner;
+use crate::backup::request::BackupRequest;
 use crate::backup::store::BackupStore;
 use crate::backup::{BackupError, BackupId};
+use crate::incarnation::Lineage;
 use crate::{FeatureLevel, limits};
 
 /// The newest format that this release writes and reads.
-pub const FORMAT_VERSION: u32 = FORMAT_OF_LEVEL_2;
+pub const FORMAT_VERSION: u32 = FORMAT_OF_LEVEL_3;
+
+pub(crate) const FORMAT_OF_LEVEL_3: u32 = 4;
 
 const FORMAT_OF_LEVEL_2: u32 = 3;
 
 /// The lowest format that describes a backup, so that exactly the releases that can read its data restore it: 2 adds
-/// history, and 3 the data of feature level 2.
+/// history, 3 the data of feature level 2, and 4 lineages and increments.
 pub(crate) fn format_of(parts: &[Part], level: FeatureLevel) -> u32 {
-    if level >= FeatureLevel::V2 {
+    if level >= FeatureLevel::V3 {
+        FORMAT_OF_LEVEL_3
+    } else if level >= FeatureLevel::V2 {
         FORMAT_OF_LEVEL_2
     } else if parts.iter().any(|part| part.history.is_some()) {
         2
@@ -49,7 +56,7 @@ pub struct Part {
     pub partition_id: PartitionId,
     /// The node that wrote it.
     pub node_id: u32,
-    /// The cut, which is the id of the backup.
+    /// The cut. Before format 4 it is the id of the backup.
     pub checkpoint_id: u64,
     /// Position of CHECKPOINT CREATED: the part holds everything up to it.
     pub checkpoint_position: u64,
@@ -66,15 +73,47 @@ pub struct Part {
     pub history: Option<StoredFile>,
     /// When it was complete, epoch milliseconds.
     pub created_at_ms: i64,
+    /// If set, the files are those of the base, and the archived log leads from there to the cut.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub increment: Option<Increment>,
 }
 
-/// A complete backup.
+/// The archived log between a base and a later cut.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Increment {
+    /// The checkpoint of the base.
+    pub base_checkpoint_id: u64,
+    /// Its position.
+    pub base_position: u64,
+    /// The segment that ends with the cut. Each segment names its predecessor.
+    pub last_segment: String,
+    /// The number of segments.
+    pub segments: u64,
+    /// Their size, in bytes.
+    pub bytes: u64,
+}
+
+impl Part {
+    /// Its files in the directory of the full backup.
+    pub(crate) fn files(&self) -> impl Iterator<Item = &StoredFile> {
+        self.snapshot.iter().chain([&self.log]).chain(&self.history)
+    }
+
+    /// The size of its files, or of the log that it adds to its base, in bytes.
+    #[must_use]
+    pub fn bytes(&self) -> u64 {
+        self.increment.as_ref().map_or_else(|| self.files().map(|it| it.bytes).sum(), |it| it.bytes)
+    }
+}
+
+/// A complete backup, or a restore point.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Manifest {
     /// Layout of the backup.
     pub format_version: u32,
-    /// Number of the backup.
+    /// Number of the backup; for a restore point, that of its base.
     pub backup_id: BackupId,
     /// The cluster that it was taken of.
     pub cluster_id: String,
@@ -95,6 +134,21 @@ pub struct Manifest {
     /// The archive of the documents, if there were any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub documents: Option<StoredFile>,
+    /// The lineage of the cluster. Before format 4 it is stored in the request, where [`read_manifest`] finds it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub lineage: Option<Lineage>,
+    /// The full backup that this builds on.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub base_backup_id: Option<BackupId>,
+    /// The last change set of the documents since that base, in the log archive.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub document_changes: Option<String>,
+    /// It is a full backup that others may build on.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_base: bool,
+    /// It was taken of stopped data folders. The log brings each history to the cut.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_offline: bool,
     /// crc32c of all the rest, in hexadecimal.
     pub checksum: String,
 }
@@ -133,6 +187,22 @@ pub(crate) enum ManifestError {
 }
 
 impl Manifest {
+    /// The backup whose directory has the files.
+    #[must_use]
+    pub fn full_backup_id(&self) -> BackupId {
+        self.base_backup_id.unwrap_or(self.backup_id)
+    }
+
+    /// Whether a restore has documents to put somewhere.
+    #[must_use]
+    pub fn has_documents(&self) -> bool {
+        self.documents.is_some() || self.document_changes.is_some()
+    }
+
+    pub(crate) fn owner(&self) -> Owner {
+        Owner { cluster_id: self.cluster_id.clone(), lineage: self.lineage.unwrap_or_default() }
+    }
+
     fn checksum_of(&self) -> String {
         let bare = Self { checksum: String::new(), ..self.clone() };
         checksum_text(crc32c::crc32c(&serde_json::to_vec(&bare).unwrap_or_default()))
@@ -140,6 +210,8 @@ impl Manifest {
 
     /// Its bytes, with the checksum.
     pub(crate) fn encode(mut self) -> io::Result<Vec<u8>> {
+        // Earlier releases would compute the checksum without it.
+        self.lineage.take_if(|_| self.format_version < FORMAT_OF_LEVEL_3);
         self.checksum = self.checksum_of();
         Ok(serde_json::to_vec_pretty(&self)?)
     }
@@ -181,7 +253,9 @@ impl Manifest {
         if expected != found || expected.is_empty() {
             return Err(ManifestError::Partitions(found));
         }
-        if let Some(part) = self.partitions.iter().find(|part| part.checkpoint_id != id) {
+        let first = self.partitions.first().filter(|_| self.format_version >= FORMAT_OF_LEVEL_3);
+        let cut = first.map_or(id, |part| part.checkpoint_id);
+        if let Some(part) = self.partitions.iter().find(|part| part.checkpoint_id != cut) {
             return Err(ManifestError::OtherCut {
                 partition: part.partition_id,
                 checkpoint: part.checkpoint_id,
@@ -214,8 +288,14 @@ pub fn read_manifest(store: &dyn BackupStore, id: BackupId) -> Result<Manifest, 
             BackupError::NotFound { id }
         });
     };
-    Manifest::decode(id, &bytes)
-        .map_err(|error| BackupError::Unusable { id, reason: error.to_string() })
+    let mut manifest = Manifest::decode(id, &bytes)
+        .map_err(|error| BackupError::Unusable { id, reason: error.to_string() })?;
+    if manifest.format_version < FORMAT_OF_LEVEL_3 {
+        let request =
+            BackupRequest::read_intact(store, id).map_err(|it| BackupError::store(&it))?;
+        manifest.lineage = request.and_then(|it| it.lineage);
+    }
+    Ok(manifest)
 }
 
 /// Reads a file of a backup and compares it with what the manifest says.
@@ -233,7 +313,7 @@ pub(crate) fn verify_file(
         _ => BackupError::store(&error),
     };
     let mut reader = store.open(id, &file.name).map_err(failed)?;
-    let (bytes, crc) = measure(&mut *reader).map_err(failed)?;
+    let (bytes, crc) = measure(&mut *reader, 0).map_err(failed)?;
     if bytes != file.bytes {
         return Err(unusable(format!(
             "its file {} has {bytes} bytes, but it was written with {}",
@@ -246,10 +326,10 @@ pub(crate) fn verify_file(
     Ok(())
 }
 
-/// Length and checksum of what is left to read.
-fn measure(reader: &mut dyn Read) -> io::Result<(u64, u32)> {
+/// Length and checksum of what is left to read; the checksum continues `crc`.
+pub(super) fn measure(reader: &mut dyn Read, mut crc: u32) -> io::Result<(u64, u32)> {
     let mut piece = vec![0; limits::SNAPSHOT_PIECE_BYTES];
-    let (mut bytes, mut crc) = (0, 0);
+    let mut bytes = 0;
     loop {
         match reader.read(&mut piece)? {
             0 => return Ok((bytes, crc)),
@@ -287,9 +367,15 @@ pub(crate) mod tests {
             log: file("partition-1/log"),
             history: None,
             created_at_ms: 2,
+            increment: None,
         };
         Manifest {
             documents: None,
+            lineage: None,
+            base_backup_id: None,
+            document_changes: None,
+            is_base: false,
+            is_offline: false,
             format_version: 1,
             backup_id: id,
             cluster_id: "skep".to_owned(),
@@ -315,9 +401,9 @@ pub(crate) mod tests {
         assert!(
             Manifest::decode(7, changed.as_bytes()).unwrap_err().to_string().contains("checksum")
         );
-        let newer = text.replace("\"formatVersion\": 1", "\"formatVersion\": 4");
+        let newer = text.replace("\"formatVersion\": 1", "\"formatVersion\": 5");
         assert!(
-            Manifest::decode(7, newer.as_bytes()).unwrap_err().to_string().contains("format 4")
+            Manifest::decode(7, newer.as_bytes()).unwrap_err().to_string().contains("format 5")
         );
         for length in 0..text.len() {
             assert!(Manifest::decode(7, &text.as_bytes()[..length]).is_err(), "{length}");
@@ -332,6 +418,15 @@ pub(crate) mod tests {
         parts[0].history = Some(parts[0].log.clone());
         assert_eq!(format_of(&parts, FeatureLevel::V1), 2);
         assert_eq!(format_of(&parts, FeatureLevel::V2), 3);
+    }
+
+    #[test]
+    fn only_format_4_stores_the_lineage() {
+        let lineage = Some(Lineage { id: 9, started_ms: 1 });
+        for (format_version, stored) in [(3, None), (4, lineage)] {
+            let bytes = Manifest { format_version, lineage, ..manifest(7) }.encode().unwrap();
+            assert_eq!(Manifest::decode(7, &bytes).unwrap().lineage, stored);
+        }
     }
 
     #[test]

@@ -1,6 +1,7 @@
 //! Backups: a consistent cut through all partitions, in a store, under one manifest.
 //!
-//! 1. The node that is asked (the *driver*) sends CHECKPOINT CREATE to every partition. Commands
+//! 1. The node that is asked (the *driver*) reserves the backup id in the store, and sends CHECKPOINT CREATE to every
+//!    partition. Commands
 //!    between partitions carry the last checkpoint of their sender, and a receiver makes it first,
 //!    so the positions of CHECKPOINT CREATED are a consistent cut.
 //! 2. When CHECKPOINT CREATED is committed, the partition's leader writes its *part*: the state as
@@ -8,6 +9,8 @@
 //!    until it is copied; everything else goes on meanwhile.
 //! 3. The driver sees the parts appear in the store and writes the manifest, last. A backup without
 //!    a valid manifest is none.
+//!
+//! An incremental backup replaces step 2 by the log archive (module `archive`).
 //!
 //! Every node needs the same store: a shared folder or a bucket. A backup's state is in the store, so
 //! any node reports it. Only a failure that cannot be written there stays with its driver.
@@ -21,15 +24,19 @@
 //! - `documents.archive`: the documents, if there are any.
 //! - `manifest.json`: see [`Manifest`].
 
+mod archive;
 mod catalog;
+mod cut;
 mod documents;
 mod driver;
 mod failures;
 mod handle;
+mod ids;
 mod log_file;
 mod manage;
 mod manifest;
 mod measured;
+mod owner;
 mod part;
 mod request;
 mod restore;
@@ -39,32 +46,46 @@ mod running;
 mod schedule;
 mod scheduler;
 mod status;
+mod stopped;
 mod store;
 mod verify;
 
 use std::io;
 use std::sync::Arc;
+use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use skep_protocol::PartitionId;
 
+use crate::incarnation::Lineage;
+
+pub use archive::{PointQuery, RestoreRange, find_restore_point};
+pub(crate) use archive::{Recorder, Shipper};
 pub use documents::{DOCUMENTS, DocumentTarget};
-pub(crate) use driver::{ClusterFacts, Driver, DriverSettings, Submit};
+pub(crate) use driver::{Driver, DriverSettings, Submit};
 pub use handle::Backups;
+pub(crate) use ids::is_marker;
 pub use manage::BackupCall;
-pub use manifest::{FORMAT_VERSION, MANIFEST, Manifest, Part, StoredFile, read_manifest};
+pub use manifest::{
+    FORMAT_VERSION, Increment, MANIFEST, Manifest, Part, StoredFile, read_manifest,
+};
+pub use owner::ClusterSource;
+pub(crate) use owner::{ClusterFacts, Owner};
 pub(crate) use part::{Captured, PartFailure, PartSettings, write_part};
 pub use request::REQUEST;
-pub use restore::{RestoreSettings, Restored, restore};
+pub use restore::{RestoreSettings, Restored, restore, restore_manifest};
 pub use retention::Retention;
 pub(crate) use running::PartFailures;
 pub use schedule::Schedule;
 pub(crate) use scheduler::{LocalState, ReadLocal, Scheduler};
 pub use status::Offline;
-pub use store::{BackupStore, FolderStore, Listing, NewFile, RemoteError, id_of};
+pub use stopped::{StoppedBackup, StoppedSettings, back_up_stopped};
+pub use store::{
+    ARCHIVE, ArchiveStore, BackupStore, FolderStore, Listing, NewFile, RemoteError, id_of,
+};
 pub use verify::verify;
 
-/// Number of a backup; higher than that of every earlier one.
+/// Number of a backup, unique in its store.
 pub type BackupId = u64;
 
 /// The backup settings besides the folder.
@@ -78,10 +99,24 @@ pub struct BackupSettings {
     pub schedule: Option<Schedule>,
     /// Which backups are kept; all by default.
     pub retention: Option<Retention>,
+    /// Archives the log, so that backups are incremental.
+    pub archiving: Option<Archiving>,
+    /// Set by the node.
+    #[doc(hidden)]
+    pub cluster: ClusterSource,
+}
+
+/// How the log is archived.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Archiving {
+    /// The longest time that a record waits for its upload.
+    pub interval: Duration,
+    /// Also records a restore point in every interval.
+    pub is_continuous: bool,
 }
 
 /// How far a backup, or a partition's part of it, is.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
 pub enum BackupState {
     /// Parts are being written.
@@ -93,6 +128,7 @@ pub enum BackupState {
     /// Something is missing, and nobody works on it any more.
     Incomplete,
     /// There is no such backup.
+    #[default]
     DoesNotExist,
 }
 
@@ -111,7 +147,7 @@ pub struct PartStatus {
 }
 
 /// A backup, as others see it.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct BackupStatus {
     /// Its number.
@@ -124,7 +160,7 @@ pub struct BackupStatus {
     pub created_at_ms: Option<i64>,
     /// The release that takes it.
     pub skep_version: Option<String>,
-    /// The cluster that took it; known once it is completed.
+    /// The cluster that takes it. Earlier releases name it only on completion.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cluster_id: Option<String>,
     /// The folder of the store, as the responding broker sees it.
@@ -138,6 +174,33 @@ pub struct BackupStatus {
     pub document_bytes: Option<u64>,
     /// The parts, by partition.
     pub partitions: Vec<PartStatus>,
+    /// The lineage of that cluster; earlier releases name none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub lineage: Option<Lineage>,
+    /// Whether it belongs to the responding cluster; `None` without a node.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub is_own: Option<bool>,
+    /// Its checkpoint, which orders the backups of a cluster.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub checkpoint_id: Option<u64>,
+    /// When it was complete, epoch milliseconds.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub completed_at_ms: Option<i64>,
+    /// For an incremental backup, the full backup that it builds on.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub base_backup_id: Option<BackupId>,
+    /// It is a full backup that incremental backups and restore points may build on.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_base: bool,
+}
+
+impl BackupStatus {
+    fn owner(&self) -> Option<Owner> {
+        Some(Owner {
+            cluster_id: self.cluster_id.clone()?,
+            lineage: self.lineage.unwrap_or_default(),
+        })
+    }
 }
 
 /// Why something about backups was not done.

@@ -13,10 +13,14 @@ use skep_storage::snapshot;
 use skep_storage::{StateError, StateView};
 use skep_view::{Snapshot, View, ViewError};
 
+use crate::FeatureLevel;
+use crate::backup::ids::is_marker;
 use crate::backup::manifest::MANIFEST;
 use crate::backup::measured::MeasuredFile;
 use crate::backup::request::BackupRequest;
-use crate::backup::{BackupId, BackupStore, Part, StoredFile, log_file, part_folder};
+use crate::backup::{
+    BackupId, BackupStore, ClusterSource, Part, StoredFile, log_file, part_folder,
+};
 use crate::feed::Backlog;
 use crate::limits;
 use crate::partition::{Control, Inbox, PartStep, Status, Wanted};
@@ -36,6 +40,18 @@ pub(crate) struct PartSettings {
     pub(crate) history: Option<View>,
     /// Keeps a failure that cannot be written to the store.
     pub(crate) status: Arc<Status>,
+    pub(crate) cluster: ClusterSource,
+    /// The node archives its log.
+    pub(crate) has_markers: bool,
+}
+
+impl PartSettings {
+    /// Whether a backup may want files at this checkpoint.
+    pub(crate) fn is_wanted(&self, checkpoint: u64) -> bool {
+        !(self.has_markers
+            && is_marker(checkpoint)
+            && self.cluster.facts().is_none_or(|it| it.level >= FeatureLevel::V3))
+    }
 }
 
 /// Reads committed entries: after, up to, bytes.
@@ -74,7 +90,10 @@ impl Drop for Tell {
 struct Place {
     store: Arc<dyn BackupStore>,
     clock: Arc<dyn Clock>,
+    /// Known once the request is found.
     id: BackupId,
+    checkpoint: u64,
+    cluster: ClusterSource,
     partition: PartitionId,
     node_id: u32,
     history: Option<View>,
@@ -117,6 +136,8 @@ pub(crate) fn write_part(
         store: settings.store.clone(),
         clock: settings.clock.clone(),
         id,
+        checkpoint: id,
+        cluster: settings.cluster.clone(),
         partition,
         node_id: settings.node_id,
         history: settings.history.clone(),
@@ -139,7 +160,18 @@ pub(crate) fn write_part(
 }
 
 impl Place {
-    async fn write(self, captured: Result<Captured, PartFailure>, copied: Tell) {
+    async fn write(mut self, captured: Result<Captured, PartFailure>, copied: Tell) {
+        // The driver asks again.
+        let Some(cluster) = self.cluster.facts() else { return };
+        match BackupRequest::backup_of(&*self.store, &cluster, self.checkpoint, self.is_repeated) {
+            Ok(Some(id)) => self.id = id,
+            Ok(None) => return,
+            Err(error) => {
+                tracing::warn!(partition = self.partition, %error, "cannot read the backup request");
+                let reason = format!("the backup store cannot be used: {error}");
+                return self.status.set_backup_failure(self.checkpoint, reason);
+            }
+        }
         let result = match captured {
             Ok(captured) => self.write_files(captured, copied).await,
             Err(failure) => Err(failure),
@@ -150,7 +182,7 @@ impl Place {
             );
             if let Err(error) = self.write_failure(&failure) {
                 tracing::warn!(partition = self.partition, %error, "cannot write the failure reason to the backup store");
-                self.status.set_backup_failure(self.id, failure.reason);
+                self.status.set_backup_failure(self.checkpoint, failure.reason);
             }
         }
     }
@@ -172,12 +204,10 @@ impl Place {
         Ok(BackupRequest::read(&*self.store, self.id)?.is_some())
     }
 
-    /// Whether this node wrote it in an earlier life, or nobody wants it any more: the backup is
-    /// complete, or was deleted. The request for a new checkpoint may not be written yet.
+    /// Whether this node wrote it in an earlier life, or nobody wants it any more: the backup is complete.
     fn is_known(&self) -> io::Result<bool> {
         Ok(self.store.get(self.id, MANIFEST)?.is_some()
-            || self.store.get(self.id, &self.name(PART_SUFFIX))?.is_some()
-            || (self.is_repeated && !self.is_requested()?))
+            || self.store.get(self.id, &self.name(PART_SUFFIX))?.is_some())
     }
 
     async fn write_files(&self, mut captured: Captured, copied: Tell) -> Result<(), PartFailure> {
@@ -198,7 +228,7 @@ impl Place {
         let part = Part {
             partition_id: self.partition,
             node_id: self.node_id,
-            checkpoint_id: self.id,
+            checkpoint_id: self.checkpoint,
             checkpoint_position: captured.position,
             entry_term: captured.up_to.term,
             entry_index: captured.up_to.index,
@@ -206,6 +236,7 @@ impl Place {
             log,
             history,
             created_at_ms: self.clock.now_ms(),
+            increment: None,
         };
         let json = serde_json::to_vec_pretty(&part).map_err(PartFailure::new)?;
         // Not `put`: object storage retries a file for longer, and the whole part depends on this one.
@@ -270,7 +301,7 @@ impl Place {
             return Ok(None);
         };
         let snapshot =
-            view.snapshot(self.partition, self.id, position, limits::BACKUP_VIEW_PATIENCE);
+            view.snapshot(self.partition, self.checkpoint, position, limits::BACKUP_VIEW_PATIENCE);
         snapshot.await.map(Some).map_err(|error| self.lacks_history(&error))
     }
 

@@ -20,11 +20,13 @@ use skep_storage::{
     DiskStore, FolderLevel, Journal, JournalOptions, StateStore, StreamHandle, UnfinishedDataDir,
     WriteBatch,
 };
-use skep_view::{RestoredHistory, VIEW_FOLDER, ViewError, adopt_restored, database_name};
+use skep_view::{
+    HistoryReplay, RestoredHistory, VIEW_FOLDER, ViewError, adopt_restored, database_name,
+};
 use tokio::sync::oneshot;
 
+use crate::backup::archive::{Archive, PartLog, is_broken};
 use crate::backup::documents::{self, DocumentTarget};
-use crate::backup::log_file::LogReader;
 use crate::backup::manifest::verify_file;
 use crate::backup::retained_log::retain;
 use crate::backup::{
@@ -95,16 +97,30 @@ pub async fn restore(
     settings: &RestoreSettings,
     env: &Environment,
 ) -> Result<Restored, BackupError> {
-    let manifest = read_manifest(store, settings.backup_id)?;
+    restore_manifest(store, read_manifest(store, settings.backup_id)?, settings, env).await
+}
+
+/// The same for a manifest that was read before, such as a restore point's; `settings.backup_id` is not used.
+///
+/// # Errors
+/// Those of [`restore`].
+pub async fn restore_manifest(
+    store: &dyn BackupStore,
+    manifest: Manifest,
+    settings: &RestoreSettings,
+    env: &Environment,
+) -> Result<Restored, BackupError> {
     let shape = shape_of(&manifest, settings)?;
-    let archive = documents::plan(&manifest, settings)?;
-    if let Some((file, _)) = &archive {
-        verify_file(store, manifest.backup_id, file)?;
-    }
+    let archive = documents::plan(store, &manifest, settings)?;
     for part in &manifest.partitions {
         let history = part.history.iter().filter(|_| !settings.without_history);
         for file in part.snapshot.iter().chain([&part.log]).chain(history) {
-            verify_file(store, manifest.backup_id, file)?;
+            verify_file(store, manifest.full_backup_id(), file)?;
+        }
+        if part.increment.is_some() {
+            let verified =
+                Archive::of(store, &manifest.owner()).and_then(|it| it.verify_segments(part));
+            verified.map_err(|error| archive_error(&manifest, &error))?;
         }
     }
     let holder = format!("a restore, process {}", std::process::id());
@@ -114,8 +130,7 @@ pub async fn restore(
     let target = Target { store, settings, env, manifest, shape };
     let filled = target.fill(&folder).await.and_then(|partitions| {
         let histories = target.adopt_views(folder.path(), &partitions)?;
-        let documents =
-            archive.map_or(Ok(0), |it| documents::restore(store, settings.backup_id, it))?;
+        let documents = archive.map_or(Ok(0), |it| it.restore(store, &target.manifest))?;
         Ok((histories, partitions, documents))
     });
     match filled {
@@ -135,6 +150,15 @@ pub async fn restore(
             folder.abandon(&*env.disk);
             Err(error)
         }
+    }
+}
+
+/// The error of a read from the log archive.
+pub(super) fn archive_error(manifest: &Manifest, error: &io::Error) -> BackupError {
+    if is_broken(error) {
+        BackupError::Unusable { id: manifest.backup_id, reason: error.to_string() }
+    } else {
+        BackupError::store(error)
     }
 }
 
@@ -263,14 +287,11 @@ impl Target<'_> {
             if !members.contains(&u64::from(self.settings.node_id)) {
                 continue;
             }
-            let log = self.store.open(self.manifest.backup_id, &part.log.name);
-            let log =
-                log.and_then(LogReader::new).map_err(|error| self.unreadable(part, &error))?;
-            let purged = retain(log, part, &journal).await.map_err(not_copied)?;
+            let purged = retain(self.log(part)?, part, &journal).await.map_err(not_copied)?;
             let replica = restored_replica(part.entry_index, purged, &members)
                 .map_err(BackupError::target)?;
-            let position = self.fill_partition(folder, part, &replica).await?;
             self.fill_view(folder.path(), part)?;
+            let position = self.fill_partition(folder, part, &replica).await?;
             let stream = journal.stream(part.partition_id);
             save_hard_state(&stream, &replica.hard_state).await.map_err(BackupError::target)?;
             restored.insert(part.partition_id, position);
@@ -311,16 +332,18 @@ impl Target<'_> {
         let partition = part.partition_id;
         let tables = self.open_tables(&folder.state(partition), partition)?;
         let store = Store::new(tables, self.env.disk.clone(), folder.snapshots(partition));
-        let id = self.manifest.backup_id;
+        let id = self.manifest.full_backup_id();
         if let Some(file) = &part.snapshot {
             let mut bytes =
                 self.store.open(id, &file.name).map_err(|it| BackupError::store(&it))?;
             import(&store, &mut *bytes).map_err(|error| self.unreadable(part, &error))?;
         }
         let mut replay = Replay { store: &store, replica, engine: self.engine(&store, partition)? };
-        let log = self.store.open(id, &part.log.name).map_err(|it| BackupError::store(&it))?;
-        let mut log = LogReader::new(log).map_err(|error| self.unreadable(part, &error))?;
+        let (mut log, mut history) = (self.log(part)?, self.history_replay(folder.path(), part)?);
         while let Some((_, batch)) = log.next().map_err(|error| self.unreadable(part, &error))? {
+            if let Some(history) = &mut history {
+                history.apply(batch.clone()).map_err(|error| self.view_error(part, error))?;
+            }
             let records =
                 codec::decode_entries(batch).map_err(|error| self.unusable(part, &error))?;
             let within = records.partition_point(|it| it.position <= part.checkpoint_position);
@@ -331,6 +354,9 @@ impl Target<'_> {
             }
             // In a simulation everything runs on this thread.
             tokio::task::yield_now().await;
+        }
+        if let Some(mut history) = history {
+            history.flush().map_err(|error| self.view_error(part, error))?;
         }
         let reached = (replay.engine.last_position(), replay.engine.last_checkpoint());
         let (position, checkpoint) = (part.checkpoint_position, part.checkpoint_id);
@@ -350,6 +376,38 @@ impl Target<'_> {
         Ok(position)
     }
 
+    fn log(&self, part: &Part) -> Result<PartLog<'_>, BackupError> {
+        PartLog::open(self.store, &self.manifest, part)
+            .map_err(|error| self.unreadable(part, &error))
+    }
+
+    /// The copied database, if it is older than the cut.
+    fn history_replay(
+        &self,
+        folder: &Path,
+        part: &Part,
+    ) -> Result<Option<HistoryReplay>, BackupError> {
+        let is_older = part.increment.is_some() || self.manifest.is_offline;
+        let is_copied = part.history.is_some() && !self.settings.without_history;
+        if !is_older || !is_copied || skep_env::simulation::is_active() {
+            return Ok(None);
+        }
+        let path = folder.join(VIEW_FOLDER).join(database_name(part.partition_id));
+        let replay = HistoryReplay::open(&path, part.checkpoint_position);
+        replay.map(Some).map_err(|error| self.view_error(part, error))
+    }
+
+    fn view_error(&self, part: &Part, error: ViewError) -> BackupError {
+        if error.is_damage() || matches!(error, ViewError::Newer { .. }) {
+            self.unusable(
+                part,
+                &format!("{error}; `skep restore --without-history` restores the rest"),
+            )
+        } else {
+            BackupError::target(error)
+        }
+    }
+
     /// Verifies the databases that were copied, and points each to the entry behind the cut.
     fn adopt_views(
         &self,
@@ -364,15 +422,9 @@ impl Target<'_> {
             let path = folder.join(VIEW_FOLDER).join(database_name(part.partition_id));
             let cut =
                 skep_feed::Place { next: part.entry_index + 1, position: part.checkpoint_position };
-            match adopt_restored(&path, cut) {
-                Ok(history) => Ok((part.partition_id, history)),
-                Err(error) if error.is_damage() || matches!(error, ViewError::Newer { .. }) => {
-                    let reason =
-                        format!("{error}; `skep restore --without-history` restores the rest");
-                    Err(self.unusable(part, &reason))
-                }
-                Err(error) => Err(BackupError::target(error)),
-            }
+            let history =
+                adopt_restored(&path, cut).map_err(|error| self.view_error(part, error))?;
+            Ok((part.partition_id, history))
         };
         let parts = self.manifest.partitions.iter();
         parts
@@ -387,7 +439,7 @@ impl Target<'_> {
         let Some(file) = history else { return Ok(()) };
         let mut bytes = self
             .store
-            .open(self.manifest.backup_id, &file.name)
+            .open(self.manifest.full_backup_id(), &file.name)
             .map_err(|error| BackupError::store(&error))?;
         let (disk, view) = (&self.env.disk, folder.join(VIEW_FOLDER));
         let copied = disk.create_dir(&view).and_then(|()| {
@@ -465,7 +517,8 @@ fn backup_ref(manifest: &Manifest) -> BackupRef {
     let fingerprint = cuts
         .chain([manifest.created_at_ms.cast_unsigned()])
         .fold(fnv::EMPTY, |hash, number| fnv::add(hash, &number.to_le_bytes()));
-    BackupRef { id: manifest.backup_id, fingerprint, started_ms: 0 }
+    let started_ms = manifest.lineage.unwrap_or_default().started_ms;
+    BackupRef { id: manifest.backup_id, fingerprint, started_ms }
 }
 
 /// The error of a copy from the store into the data folder.

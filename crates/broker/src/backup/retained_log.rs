@@ -8,12 +8,16 @@ use skep_storage::Journal;
 use tokio::sync::oneshot;
 
 use crate::backup::Part;
-use crate::backup::log_file::LogReader;
+use crate::backup::archive::PartLog;
 use crate::limits;
 use crate::replication::restored_entry;
 
 /// Appends the log up to the cut; returns the index before the journal's first entry.
-pub(super) async fn retain(mut log: LogReader, part: &Part, journal: &Journal) -> io::Result<u64> {
+pub(super) async fn retain(
+    mut log: PartLog<'_>,
+    part: &Part,
+    journal: &Journal,
+) -> io::Result<u64> {
     let stream = journal.stream(part.partition_id);
     // Entry 0 is never kept: a replica that joins later must get a snapshot, which has the members and the restore mark.
     stream.purge_to(0);

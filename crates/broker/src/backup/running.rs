@@ -2,21 +2,27 @@
 
 use std::collections::BTreeMap;
 use std::io;
+use std::sync::Arc;
 
 use futures::future::BoxFuture;
 use futures::stream::{FuturesUnordered, StreamExt};
 use skep_engine::Response;
-use skep_protocol::{CheckpointIntent, PartitionId, Payload};
+use skep_engine::checkpoint_order::is_after;
+use skep_protocol::{PartitionId, Payload};
 
+use crate::backup::archive::{Incremented, start_increment};
+use crate::backup::cut::create_command;
 use crate::backup::documents::{self, Archived};
-use crate::backup::driver::{ClusterFacts, DriverSettings, create_command};
+use crate::backup::driver::DriverSettings;
 use crate::backup::failures::Failure;
+use crate::backup::ids::is_marker;
 use crate::backup::manifest::{MANIFEST, Manifest, format_of};
 use crate::backup::request::{BackupRequest, REQUEST};
-use crate::backup::status::{last_from, part_of, unfinished};
+use crate::backup::status::{part_of, unfinished};
 use crate::backup::store::Listing;
 use crate::backup::{
-    BackupId, BackupState, BackupStatus, BackupStore, Part, RemoteError, StoredFile, part_folder,
+    BackupId, BackupState, BackupStatus, BackupStore, ClusterFacts, Part, RemoteError, StoredFile,
+    part_folder,
 };
 use crate::error::BrokerError;
 use crate::{FeatureLevel, limits};
@@ -24,7 +30,9 @@ use crate::{FeatureLevel, limits};
 /// What became of a backup.
 pub(crate) enum Progress {
     Going,
-    Completed,
+    Completed(Box<Manifest>),
+    /// It cannot be incremental, for this reason.
+    NeedsFull(String),
     Failed(String),
 }
 
@@ -46,6 +54,7 @@ enum Answer {
     Checkpoint(PartitionId, Result<Response, BrokerError>),
     Failures(PartFailures),
     Archived(Archived),
+    Incremented(Box<Incremented>),
 }
 
 /// The progress of the documents.
@@ -55,9 +64,10 @@ enum Archive {
     Done(Archived),
 }
 
-fn is_new(response: &Response) -> bool {
-    let Response::Accepted { payload, .. } = response else { return false };
-    matches!(**payload, Payload::Checkpoint(CheckpointIntent::Created, _))
+fn last_checkpoint(response: &Response) -> Option<u64> {
+    let Response::Accepted { payload, .. } = response else { return None };
+    let Payload::Checkpoint(_, record) = &**payload else { return None };
+    Some(record.checkpoint_id)
 }
 
 /// A backup under way.
@@ -69,6 +79,8 @@ pub(crate) struct Running {
     answers: FuturesUnordered<BoxFuture<'static, Answer>>,
     heard: Vec<Answer>,
     archive: Archive,
+    /// The outcome of an incremental backup's thread.
+    increment: Option<Box<Incremented>>,
     reported: PartFailures,
     /// When the brokers last reported their failures, monotonic microseconds; none while a request is open.
     reported_us: Option<u64>,
@@ -79,7 +91,33 @@ pub(crate) struct Running {
 }
 
 impl Running {
-    pub(crate) fn new(
+    /// A full backup whose checkpoint partition 1 has created.
+    pub(crate) fn full(
+        id: BackupId,
+        request: BackupRequest,
+        cluster: ClusterFacts,
+        settings: &DriverSettings,
+    ) -> Self {
+        let mut running = Self::new(id, request, cluster, settings);
+        running.ask(settings, running.started_us);
+        running
+    }
+
+    /// An incremental backup that follows the backup `previous`.
+    pub(crate) fn incremental(
+        id: BackupId,
+        request: BackupRequest,
+        cluster: ClusterFacts,
+        previous: BackupId,
+        settings: &Arc<DriverSettings>,
+    ) -> Self {
+        let built = start_increment(settings, cluster.clone(), previous);
+        let running = Self::new(id, request, cluster, settings);
+        running.answers.push(Box::pin(async move { Answer::Incremented(Box::new(built.await)) }));
+        running
+    }
+
+    fn new(
         id: BackupId,
         request: BackupRequest,
         cluster: ClusterFacts,
@@ -94,7 +132,7 @@ impl Running {
             problem: "no response yet".to_owned(),
         };
         let partitions = (1..=cluster.partition_count).map(|it| (it, asked(it))).collect();
-        let mut running = Self {
+        Self {
             id,
             request,
             cluster,
@@ -102,14 +140,25 @@ impl Running {
             answers: FuturesUnordered::new(),
             heard: Vec::new(),
             archive: settings.documents.clone().map_or(Archive::Done(Ok(None)), Archive::Due),
+            increment: None,
             reported: Vec::new(),
             reported_us: Some(now_us),
             started_us: now_us,
             lease_us: now_us,
             store_failing_us: None,
-        };
-        running.ask(settings, now_us);
-        running
+        }
+    }
+
+    pub(crate) fn into_request(self) -> (BackupId, BackupRequest, ClusterFacts) {
+        (self.id, self.request, self.cluster)
+    }
+
+    fn checkpoint(&self) -> u64 {
+        self.request.checkpoint_id.unwrap_or(self.id)
+    }
+
+    fn is_incremental(&self) -> bool {
+        self.request.base_backup_id.is_some()
     }
 
     pub(crate) fn id(&self) -> BackupId {
@@ -129,7 +178,7 @@ impl Running {
     /// Its status as of the last step.
     pub(crate) fn status(&self, state: BackupState) -> BackupStatus {
         let parts = self.partitions.values().map(|asked| asked.part.clone().map(Ok));
-        unfinished(self.id, &self.request, state, parts)
+        BackupStatus { is_own: Some(true), ..unfinished(self.id, &self.request, state, parts) }
     }
 
     /// Waits for an answer of a partition; [`Running::advance`] looks at it.
@@ -145,6 +194,7 @@ impl Running {
         let now_us = settings.clock.monotonic_us();
         let progress = self.try_advance(settings, now_us);
         if matches!(progress, Ok(Progress::Going) | Err(_))
+            && !self.is_incremental()
             && let Some(reason) = self.reported_failure(settings, now_us)
         {
             return Progress::Failed(reason);
@@ -171,7 +221,7 @@ impl Running {
         let interval_us = skep_env::knob!(limits::BACKUP_ASK_AGAIN_US);
         if self.reported_us.take_if(|at_us| now_us.saturating_sub(*at_us) >= interval_us).is_some()
         {
-            let failures = (settings.part_failures)(self.id);
+            let failures = (settings.part_failures)(self.checkpoint());
             self.answers.push(Box::pin(async move { Answer::Failures(failures.await) }));
         }
         let is_open =
@@ -183,11 +233,13 @@ impl Running {
     /// Fails when the store cannot be used, which may pass.
     fn try_advance(&mut self, settings: &DriverSettings, now_us: u64) -> io::Result<Progress> {
         let store = &*settings.store;
-        let overtaken = self.take_answers(now_us)
-            && last_from(store, self.id.saturating_add(1))? > Some(self.id);
+        let overtaken = self.take_answers(settings, now_us);
         let listing = store.listing(Some(self.id))?;
         if let Some(reason) = self.lost_claim(store, &*listing)? {
             return Ok(Progress::Failed(reason.to_owned()));
+        }
+        if self.is_incremental() {
+            return self.advance_increment(settings, now_us);
         }
         for (partition, asked) in &mut self.partitions {
             if asked.part.is_some() {
@@ -206,7 +258,7 @@ impl Running {
                 return Ok(progress);
             }
         } else if overtaken {
-            let reason = "a backup with a higher id has started";
+            let reason = "a later backup has started";
             return Ok(Progress::Failed(reason.to_owned()));
         }
         if let Some(reason) = self.is_hopeless(&*settings.store, now_us) {
@@ -215,6 +267,34 @@ impl Running {
         self.ask(settings, now_us);
         self.renew(store, settings.clock.now_ms(), now_us)?;
         Ok(Progress::Going)
+    }
+
+    fn advance_increment(
+        &mut self,
+        settings: &DriverSettings,
+        now_us: u64,
+    ) -> io::Result<Progress> {
+        let store = &*settings.store;
+        let built = match self.increment.as_deref() {
+            Some(Ok(built)) => built,
+            Some(Err(reason)) => return Ok(Progress::NeedsFull(reason.clone())),
+            None => {
+                self.renew(store, settings.clock.now_ms(), now_us)?;
+                return Ok(self.timeout(store, now_us).map_or(Progress::Going, Progress::Failed));
+            }
+        };
+        let manifest = Manifest {
+            backup_id: self.id,
+            created_at_ms: self.request.created_at_ms,
+            completed_at_ms: settings.clock.now_ms(),
+            ..built.clone()
+        };
+        // A deletion that has not seen the request yet removes this file first.
+        if store.get(manifest.full_backup_id(), MANIFEST)?.is_none() {
+            return Ok(Progress::NeedsFull("its base was deleted".to_owned()));
+        }
+        store.put(self.id, MANIFEST, &manifest.clone().encode()?)?;
+        Ok(Progress::Completed(Box::new(manifest)))
     }
 
     /// Follows the parts with the documents and the manifest; `None` while the documents are written.
@@ -235,8 +315,7 @@ impl Running {
         if let Some(name) = self.missing_file(&*settings.store)? {
             return Ok(Some(Progress::Failed(format!("its file {name} was deleted"))));
         }
-        self.write_manifest(settings, documents)?;
-        Ok(Some(Progress::Completed))
+        Ok(Some(Progress::Completed(Box::new(self.write_manifest(settings, documents)?))))
     }
 
     /// Why the backup's id in the store is no longer this coordinator's.
@@ -250,8 +329,9 @@ impl Running {
         };
         let is_foreign = serde_json::from_slice::<BackupRequest>(&stored)
             .is_ok_and(|it| it.incarnation != self.request.incarnation);
-        if is_foreign {
-            // The other coordinator has to fail too, because our partitions overwrite its files.
+        if is_foreign && listing.get(self.id, MANIFEST)?.is_none() {
+            // An earlier release, or a store without conditional writes. The other coordinator has to fail too, because
+            // our partitions may have overwritten its files.
             self.request.write(store, self.id)?;
         }
         Ok(is_foreign.then_some(
@@ -265,7 +345,7 @@ impl Running {
         for part in self.partitions.values().filter_map(|it| it.part.as_ref()) {
             let folder = part_folder(part.partition_id);
             let names = listing.files(self.id, &folder)?;
-            let mut files = part.snapshot.iter().chain([&part.log]).chain(&part.history);
+            let mut files = part.files();
             let is_stored = |path: &str| names.iter().any(|it| path == format!("{folder}/{it}"));
             if let Some(file) = files.find(|it| !is_stored(&it.name)) {
                 return Ok(Some(&file.name));
@@ -274,14 +354,21 @@ impl Running {
         Ok(None)
     }
 
-    /// Whether a partition that has no part had made this checkpoint before, or a later one.
-    fn take_answers(&mut self, now_us: u64) -> bool {
+    /// Whether a partition that has no part is at the checkpoint of a later backup. After a marker, its leader reports
+    /// whether it still writes.
+    fn take_answers(&mut self, settings: &DriverSettings, now_us: u64) -> bool {
+        let (checkpoint, has_markers) = (self.checkpoint(), settings.has_markers(&self.cluster));
+        let is_later = |last: u64| is_after(last, checkpoint) && !(has_markers && is_marker(last));
         let mut refused = false;
         for answer in self.heard.drain(..) {
             let (partition, answer) = match answer {
                 Answer::Checkpoint(partition, answer) => (partition, answer),
                 Answer::Archived(archived) => {
                     self.archive = Archive::Done(archived);
+                    continue;
+                }
+                Answer::Incremented(built) => {
+                    self.increment = Some(built);
                     continue;
                 }
                 Answer::Failures(failures) => {
@@ -294,7 +381,8 @@ impl Running {
             match answer {
                 Ok(response) => {
                     asked.answered_us = now_us;
-                    refused |= asked.part.is_none() && !is_new(&response);
+                    refused |=
+                        asked.part.is_none() && last_checkpoint(&response).is_some_and(is_later);
                 }
                 Err(error) => asked.problem = error.to_string(),
             }
@@ -302,11 +390,16 @@ impl Running {
         refused
     }
 
-    fn is_hopeless(&self, store: &dyn BackupStore, now_us: u64) -> Option<String> {
+    fn timeout(&self, store: &dyn BackupStore, now_us: u64) -> Option<String> {
         let timeout_us =
             store.url().map_or(limits::BACKUP_US_MAX, |_| limits::BACKUP_REMOTE_US_MAX);
-        if now_us.saturating_sub(self.started_us) > timeout_us {
-            return Some(format!("timed out after {} s", timeout_us / 1_000_000));
+        (now_us.saturating_sub(self.started_us) > timeout_us)
+            .then(|| format!("timed out after {} s", timeout_us / 1_000_000))
+    }
+
+    fn is_hopeless(&self, store: &dyn BackupStore, now_us: u64) -> Option<String> {
+        if let Some(reason) = self.timeout(store, now_us) {
+            return Some(reason);
         }
         let silent = |asked: &&Asked| {
             asked.part.is_none()
@@ -322,6 +415,7 @@ impl Running {
 
     /// Asks again and again: a new leader does not know that its part is wanted.
     fn ask(&mut self, settings: &DriverSettings, now_us: u64) {
+        let checkpoint = self.checkpoint();
         for (partition, asked) in &mut self.partitions {
             let recent = asked.asked_us.is_some_and(|at_us| {
                 now_us.saturating_sub(at_us) < skep_env::knob!(limits::BACKUP_ASK_AGAIN_US)
@@ -332,7 +426,7 @@ impl Running {
             asked.waiting = true;
             asked.asked_us = Some(now_us);
             let partition = *partition;
-            let answer = (settings.submit)(partition, create_command(self.id));
+            let answer = (settings.submit)(partition, create_command(checkpoint));
             self.answers.push(Box::pin(async move { Answer::Checkpoint(partition, answer.await) }));
         }
     }
@@ -352,15 +446,16 @@ impl Running {
         &self,
         settings: &DriverSettings,
         documents: Option<StoredFile>,
-    ) -> io::Result<()> {
+    ) -> io::Result<Manifest> {
+        let level = settings.cluster.facts().map_or(self.cluster.level, |it| it.level);
         let partitions: Vec<_> =
             self.partitions.values().filter_map(|it| it.part.clone()).collect();
         // A release that cannot restore documents has to refuse the backup.
         let least = if documents.is_some() { FeatureLevel::V2 } else { FeatureLevel::V1 };
         let manifest = Manifest {
-            format_version: format_of(&partitions, settings.features.effective().max(least)),
+            format_version: format_of(&partitions, level.max(least)),
             backup_id: self.id,
-            cluster_id: self.cluster.cluster_id.clone(),
+            cluster_id: self.cluster.owner.cluster_id.clone(),
             skep_version: self.request.skep_version.clone(),
             created_at_ms: self.request.created_at_ms,
             completed_at_ms: settings.clock.now_ms(),
@@ -369,8 +464,14 @@ impl Running {
             replication_factor: self.cluster.replication_factor,
             partitions,
             documents,
+            lineage: Some(self.cluster.owner.lineage),
+            base_backup_id: None,
+            document_changes: None,
+            is_base: self.request.is_base,
+            is_offline: false,
             checksum: String::new(),
         };
-        settings.store.put(self.id, MANIFEST, &manifest.encode()?)
+        settings.store.put(self.id, MANIFEST, &manifest.clone().encode()?)?;
+        Ok(manifest)
     }
 }

@@ -86,6 +86,13 @@ impl Schedule {
         }
     }
 
+    /// The longest of the next periods, in milliseconds. A cron expression may skip nights or weekends.
+    pub(crate) fn longest_period_ms(&self, now_ms: i64) -> i64 {
+        let ticks = || std::iter::successors(self.next_after(now_ms), |at| self.next_after(*at));
+        let periods = ticks().zip(ticks().skip(1)).take(limits::BACKUP_PERIODS_SAMPLED);
+        periods.map(|(from, to)| to - from).max().unwrap_or(i64::MAX)
+    }
+
     /// The period that contains this time.
     pub(crate) fn period(&self, now_ms: i64) -> Period {
         // Cron only looks forward, so the last tick is found by bisection.

@@ -1,15 +1,17 @@
 //! Takes scheduled backups and applies the retention, on the leader of partition 1.
 //!
 //! It keeps no durable state: a new leader reads from the store whether the current period has its backup. Two
-//! nodes that both act as leader compute the same backup id, and partition 1 accepts only one of them.
+//! nodes that both act as leader compute the same backup id, and the store accepts only one of them.
 
 use std::sync::Arc;
 
 use skep_env::Clock;
 
-use crate::backup::catalog::Summary;
+use crate::backup::catalog::{Summary, own_of};
+use crate::backup::ids::is_future;
+use crate::backup::retention::Timeline;
 use crate::backup::schedule::Period;
-use crate::backup::{BackupError, BackupId, BackupState, Backups, Retention, Schedule};
+use crate::backup::{BackupError, BackupState, Backups, Retention, Schedule};
 use crate::limits;
 
 /// What the replicas on this node know.
@@ -17,7 +19,7 @@ use crate::limits;
 pub(crate) struct LocalState {
     pub(crate) leads_first_partition: bool,
     /// The highest checkpoint id; 0 if there is none.
-    pub(crate) checkpoint: BackupId,
+    pub(crate) checkpoint: u64,
 }
 
 /// Reads the [`LocalState`].
@@ -28,7 +30,7 @@ pub(crate) struct Scheduler {
     pub(crate) backups: Backups,
     pub(crate) clock: Arc<dyn Clock>,
     pub(crate) local: ReadLocal,
-    pub(crate) cluster_id: Box<dyn Fn() -> Option<String> + Send + Sync>,
+    pub(crate) has_restore_points: bool,
     pub(crate) schedule: Option<Schedule>,
     pub(crate) retention: Option<Retention>,
 }
@@ -39,8 +41,8 @@ struct Progress {
     period: Period,
     next_check_ms: i64,
     next_cleanup_ms: i64,
-    /// A checkpoint without a backup in the store, and when it was first seen.
-    unclaimed: Option<(BackupId, i64)>,
+    /// The last reading of the clock.
+    now_ms: i64,
     /// The last refusal that was logged.
     refusal: Option<BackupError>,
 }
@@ -53,9 +55,15 @@ enum Need {
     Backup,
 }
 
+/// `backups` are the cluster's own, oldest first.
 fn need(period: &Period, backups: &[Summary], now_ms: i64) -> Need {
-    let attempts =
-        || backups.iter().filter(|it| it.created_at_ms.is_some_and(|at| period.contains(&at)));
+    // A backup that was dated in the future precedes one from before the period, or is still in the future.
+    let is_earlier = |it: &Summary| it.created_at_ms.is_some_and(|at| at < period.start);
+    let is_current = |at: i64| period.contains(&at) && !is_future(at, now_ms);
+    let attempts = || {
+        let latest = backups.iter().rev().take_while(|it| !(it.is_completed() && is_earlier(it)));
+        latest.filter(|it| it.created_at_ms.is_some_and(is_current))
+    };
     if attempts().any(|it| it.state == BackupState::Completed) {
         return Need::Nothing;
     }
@@ -79,15 +87,29 @@ impl Scheduler {
         let mut progress = Progress::default();
         let (started_ms, started_us) = (self.clock.now_ms(), self.clock.monotonic_us());
         // A wall clock that jumps ahead must not age the backups.
-        let steady_now_ms = || {
+        let timeline = || {
             let elapsed_ms = self.clock.monotonic_us().saturating_sub(started_us) / 1_000;
-            self.clock.now_ms().min(started_ms.saturating_add_unsigned(elapsed_ms))
+            let now_ms = self.clock.now_ms().min(started_ms.saturating_add_unsigned(elapsed_ms));
+            Timeline {
+                now_ms,
+                uptime_ms: i64::try_from(elapsed_ms).unwrap_or(i64::MAX),
+                gap_ms_max: self
+                    .schedule
+                    .as_ref()
+                    .map(|it| it.longest_period_ms(now_ms).saturating_mul(2)),
+                has_restore_points: self.has_restore_points,
+            }
         };
         loop {
             tokio::time::sleep(limits::BACKUP_SCHEDULE_POLL).await;
             if !(self.local)().leads_first_partition {
                 progress = Progress::default();
                 continue;
+            }
+            // Deadlines from before the clock was set back would be too late.
+            let now_ms = self.clock.now_ms();
+            if std::mem::replace(&mut progress.now_ms, now_ms) > now_ms {
+                progress = Progress { now_ms, ..Progress::default() };
             }
             if let Some(schedule) = &self.schedule {
                 self.follow(schedule, &mut progress).await;
@@ -96,7 +118,7 @@ impl Scheduler {
                 && self.clock.now_ms() >= progress.next_cleanup_ms
             {
                 let pause_ms =
-                    self.clean_up(retention, steady_now_ms()).await.unwrap_or_else(|error| {
+                    self.clean_up(retention, &timeline()).await.unwrap_or_else(|error| {
                         tracing::warn!(%error, "cannot apply the backup retention");
                         limits::BACKUP_CLEANUP_RETRY_MS
                     });
@@ -120,31 +142,19 @@ impl Scheduler {
                 progress.period.end
             }
             Need::WaitUntil(at_ms) => at_ms,
-            Need::Backup => now_ms + self.take(&backups, progress, now_ms).await,
+            Need::Backup => now_ms + self.take(progress).await,
         };
     }
 
     /// Starts the period's backup; returns the pause before the next check, in milliseconds.
-    async fn take(&self, backups: &[Summary], progress: &mut Progress, now_ms: i64) -> i64 {
-        let (checkpoint, stored) =
-            ((self.local)().checkpoint, backups.last().map_or(0, |it| it.id));
-        // Another node may be between its checkpoint and its first write to the store.
-        let is_claimed = backups.iter().any(|it| it.id >= checkpoint && it.created_at_ms.is_some());
-        if checkpoint != 0 && !is_claimed {
-            progress.unclaimed.take_if(|(id, _)| *id != checkpoint);
-            let (_, since_ms) = *progress.unclaimed.get_or_insert((checkpoint, now_ms));
-            if now_ms.abs_diff(since_ms) < limits::BACKUP_DRIVER_LEASE_MS.unsigned_abs() {
-                return limits::BACKUP_SCHEDULE_RECHECK_MS;
-            }
-        }
+    async fn take(&self, progress: &mut Progress) -> i64 {
         let tick = u64::try_from(progress.period.start).unwrap_or(0);
-        let id = tick.max(checkpoint.max(stored).saturating_add(1));
-        let Err(error) = self.backups.take(id).await else {
+        let Err(error) = self.backups.take_next(tick).await else {
             progress.refusal = None;
             return 0;
         };
         if progress.refusal.as_ref() != Some(&error) {
-            tracing::warn!(backup = id, %error, "cannot start the scheduled backup; retrying");
+            tracing::warn!(%error, "cannot start the scheduled backup; retrying");
         }
         match progress.refusal.insert(error) {
             BackupError::Store { .. } => limits::BACKUP_RETRY_MS,
@@ -153,16 +163,16 @@ impl Scheduler {
     }
 
     /// Deletes expired backups; returns the pause before the next cleanup, in milliseconds.
-    async fn clean_up(&self, retention: &Retention, now_ms: i64) -> Result<i64, BackupError> {
-        if retention.expired(&self.backups.summaries().await?, now_ms).is_empty() {
+    async fn clean_up(
+        &self,
+        retention: &Retention,
+        timeline: &Timeline,
+    ) -> Result<i64, BackupError> {
+        if retention.expired(&self.backups.summaries().await?, timeline).is_empty() {
             return Ok(limits::BACKUP_CLEANUP_MS);
         }
         // Summaries are cached. A backup is deleted only if its successors are complete now.
-        let mut backups = self.backups.list().await?;
-        let own = (self.cluster_id)();
-        backups.retain(|it| it.cluster_id.is_none() || it.cluster_id == own);
-        let backups: Vec<_> = backups.iter().map(Summary::of).collect();
-        let expired = retention.expired(&backups, now_ms);
+        let expired = retention.expired(&own_of(&self.backups.list().await?), timeline);
         for id in expired.iter().take(limits::BACKUP_CLEANUP_BATCH) {
             match self.backups.delete(*id).await {
                 Ok(()) | Err(BackupError::NotFound { .. }) => {}
@@ -182,10 +192,8 @@ mod tests {
     /// The period is the second day; times are seconds from its start.
     fn needs(backups: &[(BackupState, i64)], now_s: i64) -> Need {
         const DAY_MS: i64 = 86_400_000;
-        let summary = |(id, (state, at_s)): (u64, &(BackupState, i64))| Summary {
-            id,
-            state: *state,
-            created_at_ms: Some(DAY_MS + at_s * 1_000),
+        let summary = |(id, (state, at_s)): (u64, &(BackupState, i64))| {
+            crate::backup::catalog::tests::summary(id, *state, DAY_MS + at_s * 1_000)
         };
         let backups: Vec<_> = (1..).zip(backups).map(summary).collect();
         match need(&(DAY_MS..2 * DAY_MS), &backups, DAY_MS + now_s * 1_000) {
@@ -200,6 +208,13 @@ mod tests {
         assert_eq!(needs(&[(Completed, -1)], 5_000), Need::Backup);
         assert_eq!(needs(&[(Completed, 0), (Failed, 9)], 5_000), Need::Nothing);
         assert_eq!(needs(&[(InProgress, -1)], 0), Need::WaitUntil(2));
+    }
+
+    #[test]
+    fn a_backup_that_was_dated_in_the_future_serves_no_period() {
+        assert_eq!(needs(&[(Completed, 9_000)], 5_000), Need::Backup);
+        assert_eq!(needs(&[(Failed, 9_000)], 5_000), Need::Backup);
+        assert_eq!(needs(&[(Completed, 10), (Completed, -1)], 5_000), Need::Backup);
     }
 
     #[test]

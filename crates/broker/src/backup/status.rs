@@ -4,13 +4,17 @@ use std::io;
 
 use skep_protocol::PartitionId;
 
-use crate::backup::manifest::{MANIFEST, Manifest};
+use crate::backup::archive::{prune, ranges};
+use crate::backup::ids::is_future;
+use crate::backup::manifest::{FORMAT_OF_LEVEL_3, MANIFEST, Manifest};
+use crate::backup::owner::Owner;
 use crate::backup::part::{FAILED_SUFFIX, PART_SUFFIX, PartFailure};
 use crate::backup::request::{BackupRequest, REQUEST};
 use crate::backup::{
     BackupError, BackupId, BackupState, BackupStatus, BackupStore, Listing, Part, PartStatus,
-    part_folder,
+    RestoreRange, part_folder,
 };
+use crate::limits;
 
 /// A part that is complete, whoever wrote it; or why there will be none.
 pub(crate) fn part_of(
@@ -33,8 +37,10 @@ pub(crate) fn part_of(
 }
 
 /// Who asks, and when.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Asker {
+    /// Its cluster; none without a node, and until the cluster has formed.
+    pub(crate) owner: Option<Owner>,
     /// None for a command that reads the store without a node.
     pub(crate) node_id: Option<u32>,
     pub(crate) incarnation: u64,
@@ -54,7 +60,7 @@ pub struct Offline<'a> {
 
 impl Offline<'_> {
     fn asker(&self) -> Asker {
-        Asker { node_id: None, incarnation: 0, running: None, now_ms: self.now_ms }
+        Asker { owner: None, node_id: None, incarnation: 0, running: None, now_ms: self.now_ms }
     }
 
     /// All backups, ascending.
@@ -62,7 +68,15 @@ impl Offline<'_> {
     /// # Errors
     /// When the store cannot be read.
     pub fn list(&self) -> Result<Vec<BackupStatus>, BackupError> {
-        list(self.store, self.asker())
+        list(self.store, &self.asker())
+    }
+
+    /// The times to which each lineage can be restored.
+    ///
+    /// # Errors
+    /// When the store cannot be read.
+    pub fn ranges(&self) -> Result<Vec<RestoreRange>, BackupError> {
+        ranges(self.store, &self.list()?)
     }
 
     /// One backup.
@@ -70,15 +84,15 @@ impl Offline<'_> {
     /// # Errors
     /// Not found; or the store cannot be read.
     pub fn get(&self, id: BackupId) -> Result<BackupStatus, BackupError> {
-        get(self.store, id, self.asker())
+        get(self.store, id, &self.asker())
     }
 
     /// Deletes a backup.
     ///
     /// # Errors
-    /// Not found; conflict while it is in progress; or the store cannot be written.
+    /// Not found; conflict while it is in progress or another builds on it; or the store cannot be written.
     pub fn delete(&self, id: BackupId) -> Result<(), BackupError> {
-        delete(self.store, id, self.asker())
+        delete(self.store, id, &self.asker())
     }
 }
 
@@ -88,19 +102,25 @@ pub(crate) fn located(status: BackupStatus, store: &dyn BackupStore) -> BackupSt
 }
 
 /// The status of all backups, or of one.
-fn read(
+pub(super) fn read(
     store: &dyn BackupStore,
     only: Option<BackupId>,
-    asker: Asker,
+    asker: &Asker,
 ) -> io::Result<Vec<BackupStatus>> {
     let listing = store.listing(only)?;
     let ids = listing.ids()?.into_iter().filter(|id| only.is_none_or(|only| only == *id));
-    ids.map(|id| Ok(located(status_of(&*listing, id, asker)?, store))).collect()
+    let status = |id| {
+        let status = status_of(&*listing, id, asker)?;
+        let is_own =
+            asker.owner.as_ref().map(|it| it.owns(status.cluster_id.as_deref(), status.lineage));
+        Ok(located(BackupStatus { is_own, ..status }, store))
+    };
+    ids.map(status).collect()
 }
 
 pub(crate) fn list(
     store: &dyn BackupStore,
-    asker: Asker,
+    asker: &Asker,
 ) -> Result<Vec<BackupStatus>, BackupError> {
     read(store, None, asker).map_err(|error| BackupError::store(&error))
 }
@@ -108,7 +128,7 @@ pub(crate) fn list(
 pub(crate) fn get(
     store: &dyn BackupStore,
     id: BackupId,
-    asker: Asker,
+    asker: &Asker,
 ) -> Result<BackupStatus, BackupError> {
     let mut found = read(store, Some(id), asker).map_err(|error| BackupError::store(&error))?;
     found.pop().ok_or(BackupError::NotFound { id })
@@ -117,31 +137,48 @@ pub(crate) fn get(
 pub(crate) fn delete(
     store: &dyn BackupStore,
     id: BackupId,
-    asker: Asker,
+    asker: &Asker,
 ) -> Result<(), BackupError> {
-    if get(store, id, asker)?.state == BackupState::InProgress {
+    let status = get(store, id, asker)?;
+    if status.state == BackupState::InProgress {
         let reason = format!("backup {id} is in progress; wait until it has finished");
         return Err(BackupError::Conflict { reason });
     }
-    store.delete(id, MANIFEST).map_err(|error| BackupError::store(&error))
-}
-
-/// The highest id of a backup in the store, if it is `lowest` or higher.
-pub(crate) fn last_from(store: &dyn BackupStore, lowest: BackupId) -> io::Result<Option<BackupId>> {
-    for id in store.list()?.into_iter().rev().take_while(|id| *id >= lowest) {
-        if store.listing(Some(id))?.ids()?.contains(&id) {
-            return Ok(Some(id));
+    if status.is_base {
+        let mut dependents = list(store, asker)?;
+        dependents.retain(|it| {
+            it.base_backup_id == Some(id)
+                && matches!(it.state, BackupState::Completed | BackupState::InProgress)
+        });
+        if !dependents.is_empty() {
+            let ids: Vec<_> = dependents.iter().map(|it| it.backup_id).collect();
+            let reason =
+                format!("the incremental backups {ids:?} build on backup {id}; delete them first");
+            return Err(BackupError::Conflict { reason });
         }
     }
-    Ok(None)
+    store.delete(id, MANIFEST).map_err(|error| BackupError::store(&error))?;
+    let Some(owner) = status.owner().filter(|_| status.is_base) else { return Ok(()) };
+    prune(store, &owner, status.partitions.len(), asker).map_err(|error| BackupError::Store {
+        reason: format!("backup {id} is deleted, but its archived log is not: {error}"),
+    })
 }
 
 /// How a backup is.
-fn status_of(store: &dyn Listing, id: BackupId, asker: Asker) -> io::Result<BackupStatus> {
+fn status_of(store: &dyn Listing, id: BackupId, asker: &Asker) -> io::Result<BackupStatus> {
     if let Some(bytes) = store.get(id, MANIFEST)? {
+        let request = || -> io::Result<BackupRequest> {
+            let bytes = store.get(id, REQUEST)?;
+            Ok(bytes.and_then(|it| serde_json::from_slice(&it).ok()).unwrap_or_default())
+        };
         return Ok(match Manifest::decode(id, &bytes) {
-            Ok(manifest) => completed(manifest),
-            Err(error) => bare(id, BackupState::Failed, &error.to_string()),
+            Ok(manifest) if manifest.format_version >= FORMAT_OF_LEVEL_3 => completed(manifest),
+            Ok(manifest) => completed(Manifest { lineage: request()?.lineage, ..manifest }),
+            Err(error) => {
+                let BackupRequest { cluster_id, lineage, is_base, .. } = request()?;
+                let status = bare(id, BackupState::Failed, &error.to_string());
+                BackupStatus { cluster_id, lineage, is_base, ..status }
+            }
         });
     }
     let Some(request) = store.get(id, REQUEST)? else {
@@ -159,10 +196,16 @@ fn status_of(store: &dyn Listing, id: BackupId, asker: Asker) -> io::Result<Back
             ));
         }
     };
-    let alive = if Some(request.node_id) == asker.node_id {
+    let is_own = asker
+        .owner
+        .as_ref()
+        .is_some_and(|it| it.owns(request.cluster_id.as_deref(), request.lineage));
+    let alive = if is_own && Some(request.node_id) == asker.node_id {
         request.incarnation == asker.incarnation && asker.running == Some(id)
     } else {
-        asker.now_ms <= request.alive_until_ms
+        // The lease of a coordinator whose clock was ahead must not outlast it by that much.
+        let renewed_ms = request.alive_until_ms.saturating_sub(limits::BACKUP_DRIVER_LEASE_MS);
+        asker.now_ms <= request.alive_until_ms && !is_future(renewed_ms, asker.now_ms)
     };
     let (state, reason) = match (&request.failure_reason, alive) {
         (Some(reason), _) => (BackupState::Failed, Some(reason.clone())),
@@ -188,53 +231,50 @@ pub(crate) fn unfinished(
     parts: impl IntoIterator<Item = Option<Result<Part, PartFailure>>>,
 ) -> BackupStatus {
     BackupStatus {
-        backup_dir: None,
-        backup_url: None,
-        document_bytes: None,
         backup_id: id,
         state,
         failure_reason: request.failure_reason.clone(),
         created_at_ms: Some(request.created_at_ms),
         skep_version: Some(request.skep_version.clone()),
-        cluster_id: None,
+        cluster_id: request.cluster_id.clone(),
+        lineage: request.lineage,
+        checkpoint_id: request.checkpoint_id,
+        base_backup_id: request.base_backup_id,
+        is_base: request.is_base,
         partitions: (1..).zip(parts).map(|(id, part)| part_status(id, part, state)).collect(),
+        ..BackupStatus::default()
     }
 }
 
-fn completed(manifest: Manifest) -> BackupStatus {
+pub(crate) fn completed(manifest: Manifest) -> BackupStatus {
+    let checkpoint_id = manifest.partitions.first().map(|part| part.checkpoint_id);
     let partitions = manifest.partitions.into_iter().map(|part| PartStatus {
         partition_id: part.partition_id,
         state: BackupState::Completed,
         failure_reason: None,
         part: Some(part),
     });
+    let documents = manifest.documents.filter(|_| manifest.base_backup_id.is_none());
     BackupStatus {
-        backup_dir: None,
-        backup_url: None,
-        document_bytes: manifest.documents.map(|it| it.bytes),
+        document_bytes: documents.map(|it| it.bytes),
         backup_id: manifest.backup_id,
         state: BackupState::Completed,
-        failure_reason: None,
         created_at_ms: Some(manifest.created_at_ms),
+        completed_at_ms: Some(manifest.completed_at_ms),
         skep_version: Some(manifest.skep_version),
         cluster_id: Some(manifest.cluster_id),
+        lineage: manifest.lineage,
+        checkpoint_id,
+        base_backup_id: manifest.base_backup_id,
+        is_base: manifest.is_base,
         partitions: partitions.collect(),
+        ..BackupStatus::default()
     }
 }
 
 fn bare(id: BackupId, state: BackupState, reason: &str) -> BackupStatus {
-    BackupStatus {
-        backup_dir: None,
-        backup_url: None,
-        document_bytes: None,
-        backup_id: id,
-        state,
-        failure_reason: Some(reason.to_owned()),
-        created_at_ms: None,
-        skep_version: None,
-        cluster_id: None,
-        partitions: Vec::new(),
-    }
+    let failure_reason = Some(reason.to_owned());
+    BackupStatus { backup_id: id, state, failure_reason, ..BackupStatus::default() }
 }
 
 fn part_status(

@@ -71,6 +71,23 @@ pub trait BackupStore: Send + Sync + std::fmt::Debug {
         file.finish()
     }
 
+    /// Writes a small file unless it exists, and returns whether it did. Of several concurrent calls only one may succeed;
+    /// the default does not guarantee that.
+    ///
+    /// # Errors
+    /// When the store cannot be written.
+    fn put_new(&self, id: BackupId, name: &str, bytes: &[u8]) -> io::Result<bool> {
+        if self.get(id, name)?.is_some() {
+            return Ok(false);
+        }
+        self.put(id, name, bytes).map(|()| true)
+    }
+
+    /// The files that belong to no single backup; `None` if it cannot hold any.
+    fn archive(&self) -> Option<&dyn ArchiveStore> {
+        None
+    }
+
     /// A small file, if it is there.
     ///
     /// # Errors
@@ -90,6 +107,25 @@ pub trait BackupStore: Send + Sync + std::fmt::Debug {
         }
         Ok(Some(bytes))
     }
+}
+
+/// The folder of a store that holds the log archives.
+pub const ARCHIVE: &str = "archive";
+
+/// The files below [`ARCHIVE`], by their relative paths. Every call may block, and fails when the store does.
+#[allow(clippy::missing_errors_doc, reason = "said once, above")]
+pub trait ArchiveStore {
+    /// Begins a file, in place of an earlier one of this name.
+    fn create_file(&self, key: &str) -> io::Result<Box<dyn NewFile>>;
+
+    /// A file from its beginning; `NotFound` when it is not there.
+    fn open_file(&self, key: &str) -> io::Result<Box<dyn Read + Send>>;
+
+    /// The complete files of a folder whose names sort after `after`, sorted.
+    fn list_files(&self, folder: &str, after: &str) -> io::Result<Vec<String>>;
+
+    /// Removes those of the files that exist.
+    fn remove_files(&self, keys: Vec<String>) -> io::Result<()>;
 }
 
 /// A read-only view of a store. Object storage serves it from one list request and a cache.
@@ -178,6 +214,53 @@ impl FolderStore {
     fn path(&self, id: BackupId, name: &str) -> PathBuf {
         self.folder.join(id.to_string()).join(name)
     }
+
+    fn names(&self, folder: &Path) -> io::Result<Vec<String>> {
+        let mut names = match self.disk.list(folder) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
+            other => other?,
+        };
+        names.retain(|name| !name.ends_with(UNFINISHED));
+        Ok(names)
+    }
+
+    fn create_at(&self, path: PathBuf) -> io::Result<Box<dyn NewFile>> {
+        let mut unfinished = path.clone();
+        unfinished.as_mut_os_string().push(UNFINISHED);
+        self.disk.create_dir(parent(&path))?;
+        let file = self.disk.open(&unfinished, OpenMode::Create)?;
+        file.set_len(0)?;
+        Ok(Box::new(FolderFile { disk: self.disk.clone(), path, unfinished, file, bytes: 0 }))
+    }
+
+    fn open_at(&self, path: &Path) -> io::Result<Box<dyn Read + Send>> {
+        Ok(Box::new(FileReader { file: self.disk.open(path, OpenMode::Read)?, offset: 0 }))
+    }
+}
+
+impl ArchiveStore for FolderStore {
+    fn create_file(&self, key: &str) -> io::Result<Box<dyn NewFile>> {
+        self.create_at(self.folder.join(ARCHIVE).join(key))
+    }
+
+    fn open_file(&self, key: &str) -> io::Result<Box<dyn Read + Send>> {
+        self.open_at(&self.folder.join(ARCHIVE).join(key))
+    }
+
+    fn list_files(&self, folder: &str, after: &str) -> io::Result<Vec<String>> {
+        let mut names = self.names(&self.folder.join(ARCHIVE).join(folder))?;
+        names.retain(|name| name.as_str() > after);
+        Ok(names)
+    }
+
+    fn remove_files(&self, keys: Vec<String>) -> io::Result<()> {
+        keys.iter().try_for_each(|key| {
+            match self.disk.remove(&self.folder.join(ARCHIVE).join(key)) {
+                Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+                other => other,
+            }
+        })
+    }
 }
 
 impl BackupStore for FolderStore {
@@ -196,26 +279,36 @@ impl BackupStore for FolderStore {
     }
 
     fn files(&self, id: BackupId, folder: &str) -> io::Result<Vec<String>> {
-        let mut names = match self.disk.list(&self.path(id, folder)) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
-            other => other?,
-        };
-        names.retain(|name| !name.ends_with(UNFINISHED));
-        Ok(names)
+        self.names(&self.path(id, folder))
     }
 
     fn create(&self, id: BackupId, name: &str) -> io::Result<Box<dyn NewFile>> {
-        let path = self.path(id, name);
-        let unfinished = self.path(id, &format!("{name}{UNFINISHED}"));
-        self.disk.create_dir(parent(&path))?;
-        let file = self.disk.open(&unfinished, OpenMode::Create)?;
-        file.set_len(0)?;
-        Ok(Box::new(FolderFile { disk: self.disk.clone(), path, unfinished, file, bytes: 0 }))
+        self.create_at(self.path(id, name))
     }
 
     fn open(&self, id: BackupId, name: &str) -> io::Result<Box<dyn Read + Send>> {
-        let file = self.disk.open(&self.path(id, name), OpenMode::Read)?;
-        Ok(Box::new(FileReader { file, offset: 0 }))
+        self.open_at(&self.path(id, name))
+    }
+
+    fn put_new(&self, id: BackupId, name: &str, bytes: &[u8]) -> io::Result<bool> {
+        // A rename replaces its target, so a lock file guards the check.
+        let lock = self.path(id, &format!("{name}.lock{UNFINISHED}"));
+        self.disk.create_dir(parent(&lock))?;
+        match self.disk.open(&lock, OpenMode::CreateNew) {
+            Err(error) if error.kind() == io::ErrorKind::AlreadyExists => return Ok(false),
+            other => drop(other?),
+        }
+        let written = self.get(id, name).and_then(|found| match found {
+            Some(_) => Ok(false),
+            None => self.put(id, name, bytes).map(|()| true),
+        });
+        // A leftover is deleted with the backup.
+        drop(self.disk.remove(&lock));
+        written
+    }
+
+    fn archive(&self) -> Option<&dyn ArchiveStore> {
+        Some(self)
     }
 
     fn delete(&self, id: BackupId, first: &str) -> io::Result<()> {

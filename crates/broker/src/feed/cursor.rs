@@ -133,7 +133,7 @@ fn is_news(entry: &Entry) -> bool {
 }
 
 /// The journal's entries after a place, without the batches that the partition did not accept.
-pub(super) fn accepted(
+pub(crate) fn accepted(
     after: Place,
     read: Vec<(EntryId, Bytes)>,
 ) -> Result<Vec<Entry>, DecodeError> {

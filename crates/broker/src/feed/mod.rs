@@ -18,6 +18,7 @@ mod timelines;
 mod values;
 
 pub(crate) use backlog::Backlog;
+pub(crate) use cursor::accepted;
 pub(crate) use places::KeptPlaces;
 pub(crate) use run::{FeedError, FeedParts, Feeds};
 pub(crate) use status::{BacklogState, FeedStatus};

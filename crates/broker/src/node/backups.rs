@@ -4,13 +4,15 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use futures::future::join_all;
+use skep_engine::checkpoint_order::{is_after, rank};
 use skep_env::Disk;
-use skep_protocol::{Command, PartitionId};
+use skep_protocol::{Command, FeatureLevel, PartitionId};
 use tokio::sync::oneshot;
 
 use crate::backup::{
-    BackupCall, BackupError, BackupId, BackupSettings, BackupStore, Backups, ClusterFacts, Driver,
-    DriverSettings, FolderStore, LocalState, PartFailures, ReadLocal, Scheduler, Submit,
+    BackupCall, BackupError, BackupId, BackupSettings, BackupStore, Backups, ClusterFacts,
+    ClusterSource, Driver, DriverSettings, FolderStore, LocalState, Owner, PartFailures, ReadLocal,
+    Recorder, Scheduler, Shipper, Submit, is_marker,
 };
 use crate::cluster::CLUSTER_ID_DEFAULT;
 use crate::config::{BrokerConfig, DataLocation, Environment};
@@ -26,7 +28,7 @@ use crate::node::{Inner, RunningNode};
 pub(super) struct RunningBackups {
     handle: Backups,
     store: Arc<dyn BackupStore>,
-    _alive: oneshot::Sender<()>,
+    _alive: [oneshot::Sender<()>; 2],
 }
 
 impl Drop for RunningBackups {
@@ -47,6 +49,28 @@ pub(super) fn store_of(
         DataLocation::Memory => None,
         DataLocation::Folder(_) => config.backups.store.clone().or_else(folder),
     }
+}
+
+/// Adds to a node's configuration what its backups need before its replicas start; returns the store.
+pub(super) fn prepare(
+    config: &mut BrokerConfig,
+    disk: &Arc<dyn Disk>,
+) -> Option<Arc<dyn BackupStore>> {
+    config.backups.cluster = ClusterSource::default();
+    let store = store_of(config, disk)?;
+    if let (Some(archiving), DataLocation::Folder(folder)) =
+        (config.backups.archiving, &config.data)
+    {
+        let (disk, folder) = (disk.clone(), folder.clone());
+        config.readers.push(Arc::new(Shipper {
+            store: store.clone(),
+            cluster: config.backups.cluster.clone(),
+            interval: archiving.interval,
+            free_bytes: Arc::new(move || disk.free_bytes(&folder).unwrap_or(u64::MAX)),
+        }));
+        config.view.iter().for_each(|view| view.skip_markers(is_marker));
+    }
+    Some(store)
 }
 
 /// The way to the partitions that does not keep the node alive.
@@ -76,17 +100,18 @@ impl RunningNode {
     pub(super) fn start_backups(
         &self,
         store: Option<Arc<dyn BackupStore>>,
-        BackupSettings { documents, schedule, retention, .. }: BackupSettings,
+        BackupSettings { documents, schedule, retention, archiving, cluster, .. }: BackupSettings,
         env: &Environment,
     ) -> Result<(), BrokerError> {
         let Some(store) = store else { return Ok(()) };
         let node = Arc::downgrade(&self.0);
-        let [facts, identity, replicas, reports] = [(); 4].map(|()| node.clone());
+        let [facts, replicas, reports] = [(); 3].map(|()| node.clone());
+        cluster.connect(Box::new(move || facts.upgrade()?.facts()));
         let local: ReadLocal =
             Arc::new(move || replicas.upgrade().map(|it| it.local_state()).unwrap_or_default());
         let url = store.url();
         let (backups, asks) = Backups::new();
-        let settings = DriverSettings {
+        let settings = Arc::new(DriverSettings {
             store: store.clone(),
             clock: env.clock.clock(),
             node_id: self.0.shape.node_id.unwrap_or(0),
@@ -94,18 +119,36 @@ impl RunningNode {
             submit: submit(node),
             tasks: env.tasks.clone(),
             documents,
-            cluster: Box::new(move || facts.upgrade()?.facts()),
-            features: self.0.features.clone(),
+            cluster,
+            is_archiving: archiving.is_some(),
             local: local.clone(),
             part_failures: Box::new(move |id| {
                 Box::pin(part_failures(reports.clone(), id, url.clone()))
             }),
-        };
+        });
+        let continuous = archiving.filter(|it| it.is_continuous);
+        let (records, stops_recording) = oneshot::channel::<()>();
+        if let Some(continuous) = continuous {
+            let (settings, backups) = (settings.clone(), backups.clone());
+            let recorder = Recorder { settings, backups, interval: continuous.interval };
+            let run = move || async move {
+                tokio::select! {
+                    biased;
+                    _ = stops_recording => {}
+                    () = recorder.run() => {}
+                }
+            };
+            let body = Box::new(move || Box::pin(run()) as _);
+            let thread = env.tasks.dedicated("skep-backup-log", body).map_err(|error| {
+                BrokerError::internal(format!("cannot start continuous backup: {error}"))
+            })?;
+            self.0.bodies.lock().push((None, thread));
+        }
         let scheduler = Scheduler {
             backups: backups.clone(),
             clock: env.clock.clock(),
             local,
-            cluster_id: Box::new(move || Some(identity.upgrade()?.facts()?.cluster_id)),
+            has_restore_points: continuous.is_some(),
             schedule,
             retention,
         };
@@ -123,7 +166,8 @@ impl RunningNode {
             BrokerError::internal(format!("cannot start the backup task: {error}"))
         })?;
         self.0.bodies.lock().push((None, thread));
-        *self.0.backups.lock() = Some(RunningBackups { handle: backups, store, _alive: alive });
+        *self.0.backups.lock() =
+            Some(RunningBackups { handle: backups, store, _alive: [alive, records] });
         Ok(())
     }
 }
@@ -149,16 +193,18 @@ async fn part_failures(node: Weak<Inner>, id: BackupId, url: Option<String>) -> 
 }
 
 impl Inner {
-    /// The partitions that this broker cannot back up into the coordinator's store, each with the cause.
+    /// The partitions that this broker cannot back up into the coordinator's store, each with the cause. `id` is the
+    /// backup's checkpoint.
     pub(super) fn part_failures_here(&self, id: BackupId, url: Option<&str>) -> PartFailures {
         let config = |it: &Replicas| {
             let BrokerConfig { backup_dir, backups, .. } = &it.parts.config;
             (
                 backup_dir.is_some() || backups.store.is_some(),
                 backups.store.as_ref().and_then(|it| it.url()),
+                backups.archiving.is_some(),
             )
         };
-        let Some((has_store, own)) = self.replicas.lock().as_ref().map(config) else {
+        let Some((has_store, own, is_archiving)) = self.replicas.lock().as_ref().map(config) else {
             return Vec::new();
         };
         // A broker that shuts down has closed its store. Its successor writes the part.
@@ -173,7 +219,19 @@ impl Inner {
         let node = self.shape.node_id.unwrap_or(0);
         let failure = |member: Arc<Member>| {
             let mismatch = || mismatch.clone().filter(|_| member.status.is_leader());
-            let reason = member.status.backup_failure(id).or_else(mismatch)?;
+            let missed = || {
+                let is_past =
+                    member.status.backup_checkpoint().is_some_and(|it| is_after(it.0, id));
+                let reason = if is_marker(id) && self.features.effective() >= FeatureLevel::V3 {
+                    "it archives its log, but the coordinator does not; give all brokers the same backup settings"
+                } else if is_past && member.status.backup_started() != id {
+                    "it became the leader after the backup's checkpoint; take another backup"
+                } else {
+                    return None;
+                };
+                (is_archiving && member.status.is_leader()).then(|| reason.to_owned())
+            };
+            let reason = member.status.backup_failure(id).or_else(mismatch).or_else(missed)?;
             Some((member.id, format!("broker {node}: {reason}")))
         };
         self.members.all().into_iter().filter_map(failure).collect()
@@ -184,7 +242,7 @@ impl Inner {
         let checkpoints = members.iter().filter_map(|it| it.status.backup_checkpoint());
         LocalState {
             leads_first_partition: members.iter().any(|it| it.id == 1 && it.status.is_leader()),
-            checkpoint: checkpoints.map(|(id, _)| id).max().unwrap_or(0),
+            checkpoint: checkpoints.map(|(id, _)| id).max_by_key(|id| rank(*id)).unwrap_or(0),
         }
     }
 
@@ -219,9 +277,11 @@ impl Inner {
     }
 
     fn facts(&self) -> Option<ClusterFacts> {
+        let (lineage, level) = (self.lineage()?, self.features.effective());
         let Some(cluster) = &self.cluster else {
             return Some(ClusterFacts {
-                cluster_id: CLUSTER_ID_DEFAULT.to_owned(),
+                owner: Owner { cluster_id: CLUSTER_ID_DEFAULT.to_owned(), lineage },
+                level,
                 partition_count: self.shape.partitions,
                 message_partitions: self.shape.partitions,
                 replication_factor: 1,
@@ -229,7 +289,8 @@ impl Inner {
         };
         let config = cluster.config()?;
         Some(ClusterFacts {
-            cluster_id: config.cluster_id.clone(),
+            owner: Owner { cluster_id: config.cluster_id.clone(), lineage },
+            level,
             partition_count: config.partition_count,
             message_partitions: config.message_partitions,
             replication_factor: config.replication_factor,

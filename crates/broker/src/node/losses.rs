@@ -109,6 +109,10 @@ impl Inner {
         let accepted_before = given_up.filter_map(|it| it.unexported_before).max();
         let (mut reasons, mut is_accepted) = (Vec::new(), true);
         for (reader, lost) in feeds.lost() {
+            // A full backup closes a gap in the log archive.
+            if reader == crate::backup::Shipper::NAME {
+                continue;
+            }
             is_accepted &= lost.is_before_restore || Some(lost.after) < accepted_before;
             reasons.push(format!("{reader} has lost records after log position {}", lost.after));
         }

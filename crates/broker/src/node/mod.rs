@@ -62,7 +62,7 @@ use crate::partition::{Answer, Inbox};
 use crate::topology::{BrokerStatus, DistributionStatus, Topology};
 use crate::transport::Transport;
 
-pub(crate) use data::{CLUSTER_FOLDER, journal_name, write_partitions};
+pub(crate) use data::{CLUSTER_FOLDER, Data, journal_name, write_partitions};
 pub use exporting::Steering;
 pub(crate) use exporting::shown_wish;
 pub(crate) use history::keep_history_by_default;
@@ -130,7 +130,7 @@ impl RunningNode {
         if let Some(view) = &config.view {
             config.readers.push(Arc::new(view.clone()));
         }
-        let store = backups::store_of(&config, &env.disk);
+        let store = backups::prepare(&mut config, &env.disk);
         let backup_settings = config.backups.clone();
         let check_interval = config.state_check_interval;
         let broker = Self(Arc::new(start::start(config, env.clone()).await?));

@@ -218,6 +218,8 @@ impl Replicas {
             view: Box::new(move || state.tables.view()),
             history: self.parts.config.view.clone(),
             status: member.status.clone(),
+            cluster: self.parts.config.backups.cluster.clone(),
+            has_markers: self.parts.config.backups.archiving.is_some(),
         })
     }
 

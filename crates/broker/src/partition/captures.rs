@@ -64,12 +64,12 @@ impl Captures {
 impl<E: Processing, R: Replication> Partition<E, R> {
     /// CHECKPOINT CREATED of this id is committed, or was before and is asked for again.
     pub(super) fn want_part(&mut self, wanted: Wanted) {
-        let Some(up_to) = self.applied.entry.filter(|_| self.parts.backup.is_some()) else {
-            return;
-        };
+        let is_wanted = self.parts.backup.as_ref().is_some_and(|it| it.is_wanted(wanted.id));
+        let Some(up_to) = self.applied.entry.filter(|_| is_wanted) else { return };
         let full = self.captures.wanted.len() >= limits::BACKUP_CAPTURES_MAX;
         // The driver asks again for what finds no room here.
         if !full && self.captures.under_way.insert(wanted.id) {
+            self.parts.status.set_backup_started(wanted.id);
             self.captures.wanted.push_back((wanted, up_to));
         }
     }

@@ -105,7 +105,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
                 }
                 Effect::DistributionRetried { .. } => {}
                 Effect::CheckpointCreated { id, position } => {
-                    tracing::info!(partition = self.parts.id, id, position, "checkpoint created");
+                    tracing::debug!(partition = self.parts.id, id, position, "checkpoint created");
                     skep_env::simulation::probe("backup.cut", self.parts.id, position);
                     let checkpoint = Some((id, position));
                     let is_repeated = self.parts.status.backup_checkpoint() == checkpoint;

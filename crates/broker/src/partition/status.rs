@@ -24,6 +24,8 @@ pub(crate) struct Status {
     position: AtomicU64,
     /// Id and position of the last committed CHECKPOINT, for backups.
     backup_checkpoint: Mutex<Option<(u64, u64)>>,
+    /// The last checkpoint for which this replica began to write its part of a backup.
+    backup_started: AtomicU64,
     /// The id and cause of the last failed backup that could not be recorded in the store.
     backup_failure: Mutex<Option<(u64, String)>>,
     /// What other partitions have not acknowledged.
@@ -49,6 +51,7 @@ impl Status {
             changed,
             position: AtomicU64::new(0),
             backup_checkpoint: Mutex::new(None),
+            backup_started: AtomicU64::new(0),
             backup_failure: Mutex::new(None),
             distributions: Mutex::default(),
             health: Mutex::new(PartitionHealth::Healthy),
@@ -111,6 +114,14 @@ impl Status {
 
     pub(crate) fn backup_checkpoint(&self) -> Option<(u64, u64)> {
         *self.backup_checkpoint.lock()
+    }
+
+    pub(crate) fn set_backup_started(&self, checkpoint: u64) {
+        self.backup_started.store(checkpoint, Ordering::Release);
+    }
+
+    pub(crate) fn backup_started(&self) -> u64 {
+        self.backup_started.load(Ordering::Acquire)
     }
 
     pub(crate) fn set_backup_failure(&self, id: u64, reason: String) {

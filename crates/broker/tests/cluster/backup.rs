@@ -5,7 +5,8 @@ use std::path::Path;
 use std::sync::Arc;
 
 use skep_broker::backup::{
-    BackupCall, BackupState, BackupStatus, FolderStore, RestoreSettings, restore,
+    BackupCall, BackupState, BackupStatus, FolderStore, RestoreSettings, StoppedSettings,
+    back_up_stopped, restore,
 };
 use skep_broker::metadata::{ManageRequest, Refusal, RefusalKind};
 use skep_broker::{BrokerConfig, DataLocation, Environment, RunningNode, Topology};
@@ -236,5 +237,38 @@ async fn a_backup_outlives_the_loss_of_a_leader_or_fails_with_a_reason() {
         assert_eq!(open_instances(&cluster.gateway).await, created);
     }
     assert!(completed > 0, "a leader that goes in good order leaves its partitions to others");
+    cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_stopped_cluster_is_backed_up_from_a_majority_even_if_one_of_them_lags() {
+    let folder = tempfile::tempdir().unwrap();
+    let first = folder.path().join("first");
+    let mut cluster = Stored::start(&first, free_addresses(3), 3, None).await;
+    deploy_to(&cluster.gateway).await;
+    let mut created = create_many(&cluster.gateway, 30).await;
+    cluster.brokers.remove(&2).unwrap().shutdown().await;
+    created.extend(create_many(&cluster.gateway, 30).await);
+    cluster.stop().await;
+
+    let store = FolderStore::new(Arc::new(OsDisk), folder.path().join("share"));
+    let take = |nodes: &[u32]| {
+        let settings = StoppedSettings {
+            backup_id: Some(1),
+            data_dirs: nodes.iter().map(|node| first.join(format!("node-{node}"))).collect(),
+            scratch: folder.path().join(format!("scratch-{}", nodes.len())),
+            documents: None,
+            without_history: false,
+        };
+        back_up_stopped(&store, &settings, &Environment::system())
+    };
+    assert!(take(&[0]).unwrap_err().to_string().contains("repeat --data-dir"));
+    take(&[2, 1]).unwrap();
+    let (place, peers) = (folder.path().join("second"), free_addresses(1));
+    let settings =
+        RestoreSettings { replication_factor: Some(1), ..restore_settings(&place, 0, &peers) };
+    restore(&store, &settings, &Environment::system()).await.unwrap();
+    let cluster = Stored::start(&place, peers, 1, None).await;
+    assert!(open_instances(&cluster.gateway).await.is_superset(&created));
     cluster.stop().await;
 }

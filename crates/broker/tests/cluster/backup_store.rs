@@ -170,10 +170,9 @@ async fn the_schedule_catches_up_after_a_restart_and_the_retention_follows() {
     const HOUR_MS: u64 = 3_600_000;
     let (folder, store) = (tempfile::tempdir().unwrap(), Remote::new(&MemoryDisk::new(), false));
     let backups = BackupSettings {
-        documents: None,
-        store: None,
         schedule: Schedule::every(Duration::from_millis(HOUR_MS)).ok(),
         retention: Some(Retention { count: NonZeroU32::MIN, age: None }),
+        ..BackupSettings::default()
     };
     let config = stored(folder.path(), &store, BrokerConfig { backups, ..BrokerConfig::default() });
     for tick in [1_000 * HOUR_MS, 1_005 * HOUR_MS] {

@@ -8,9 +8,10 @@ use clap::{Args, Subcommand};
 use serde_json::{Value, json};
 use skep_broker::backup::{BackupError, BackupStatus, Offline};
 use skep_env::{Clock, SystemClock};
-use skep_gateway::management::backup_json;
+use skep_gateway::management::{backup_json, ranges_json};
 use skep_terminal::http;
 
+use super::backup_stopped::StoppedArgs;
 use super::backup_store::{StoreArgs, refused};
 use super::backup_verify::VerifyArgs;
 use crate::connection::GlobalConnection;
@@ -30,9 +31,11 @@ const MANAGEMENT_DEFAULT: &str = "127.0.0.1:9600";
 #[derive(Debug, Subcommand)]
 pub(crate) enum BackupCommand {
     /// Create a backup and wait until it is complete
-    Create(CreateArgs),
+    Create(Box<CreateArgs>),
     /// List the backups in the store
     List(ListArgs),
+    /// Show the times that `skep restore --at` can restore to
+    Ranges(RangesArgs),
     /// Show the state of a backup for each partition
     Show(ShowArgs),
     /// Verify a backup by a trial restore
@@ -59,7 +62,7 @@ pub(super) struct TargetArgs {
 
 #[derive(Debug, Args)]
 #[command(
-    after_help = "The backup contains everything that was acknowledged before the command started.\n\nExamples:\n  skep backup create\n  skep backup create 42 --management 10.0.0.1:9600\n  skep backup create --no-wait --output json"
+    after_help = "The backup contains everything that was acknowledged before the command started.\n\nExamples:\n  skep backup create\n  skep backup create 42 --management 10.0.0.1:9600\n  skep backup create --no-wait --output json\n  skep backup create --data-dir /var/lib/skep --backup-dir /share"
 )]
 pub(crate) struct CreateArgs {
     /// Backup ID, higher than all earlier ones [default: the Unix time in milliseconds]
@@ -76,6 +79,21 @@ pub(crate) struct CreateArgs {
     /// How long to wait for completion; the backup continues after the timeout
     #[arg(long, value_name = "DURATION", default_value = "10m", value_parser = duration::parse)]
     timeout: Duration,
+
+    #[command(flatten)]
+    stopped: StoppedArgs,
+}
+
+#[derive(Debug, Args)]
+#[command(
+    after_help = "Each cluster has a range, and each restore begins a new lineage with a range of its own.\n\nExamples:\n  skep backup ranges\n  skep backup ranges --backup-url s3://backups/prod"
+)]
+pub(crate) struct RangesArgs {
+    #[command(flatten)]
+    target: TargetArgs,
+
+    #[command(flatten)]
+    store: StoreArgs,
 }
 
 #[derive(Debug, Args)]
@@ -123,6 +141,7 @@ impl BackupCommand {
         match self {
             Self::Create(args) => args.run(format),
             Self::List(args) => args.run(format),
+            Self::Ranges(args) => args.run(format),
             Self::Show(args) => args.run(format),
             Self::Verify(args) => args.run(format),
             Self::Delete(args) => args.run(format),
@@ -167,7 +186,7 @@ impl TargetArgs {
 }
 
 /// A backup as a node would report it.
-fn reported(backup: &BackupStatus) -> Result<Value, Failure> {
+pub(super) fn reported(backup: &BackupStatus) -> Result<Value, Failure> {
     serde_json::from_str(&backup_json(backup)).map_err(|error| Failure::Local(error.to_string()))
 }
 
@@ -182,9 +201,10 @@ fn advice(status: u16) -> &'static str {
 
 impl CreateArgs {
     fn run(self, format: Format) -> Result<(), Failure> {
-        let now_ms = || u64::try_from(SystemClock.now_ms()).unwrap_or(1);
-        let id = self.id.unwrap_or_else(now_ms);
-        self.target.ask("POST", "/actuator/backups", Some(&json!({ "backupId": id })))?;
+        if self.stopped.is_given()? {
+            return self.stopped.run(self.id, format);
+        }
+        let id = self.start()?;
         if self.no_wait {
             let sentence = format!("Backup {id} has started. See `skep backup show {id}`.");
             return format.done(&sentence, &json!({ "backupId": id, "state": "IN_PROGRESS" }));
@@ -202,11 +222,28 @@ impl CreateArgs {
             ));
         }
         let partitions = ended["details"].as_array().map_or(0, Vec::len);
+        let base = ended["baseBackupId"].as_u64().map(|it| format!(" of log since backup {it}"));
         let sentence = format!(
-            "Backup {id} is complete: {partitions} partition(s), {} bytes.",
-            bytes_of(&ended)
+            "Backup {id} is complete: {partitions} partition(s), {} bytes{}.",
+            bytes_of(&ended),
+            base.unwrap_or_default()
         );
         format.done(&sentence, &ended)
+    }
+
+    fn start(&self) -> Result<u64, Failure> {
+        // Earlier releases need an id, so the node chooses one only if the time is refused.
+        let id = self.id.unwrap_or_else(|| u64::try_from(SystemClock.now_ms()).unwrap_or(1));
+        match self.target.ask("POST", "/actuator/backups", Some(&json!({ "backupId": id }))) {
+            Err(conflict) if self.id.is_none() && conflict.exit_code() == 5 => {
+                match self.target.ask("POST", "/actuator/backups/next", None) {
+                    Ok(started) => started["backupId"].as_u64().ok_or(conflict),
+                    Err(failure) if failure.exit_code() == 3 => Err(conflict),
+                    Err(failure) => Err(failure),
+                }
+            }
+            other => other.map(|_| id),
+        }
     }
 
     fn wait_for(&self, id: u64) -> Result<Value, Failure> {
@@ -233,7 +270,7 @@ impl CreateArgs {
 }
 
 /// What the parts of a backup take together.
-fn bytes_of(backup: &Value) -> u64 {
+pub(super) fn bytes_of(backup: &Value) -> u64 {
     let parts = backup["details"].as_array().into_iter().flatten();
     parts.filter_map(|part| part["bytes"].as_u64()).chain(backup["documentBytes"].as_u64()).sum()
 }
@@ -254,11 +291,39 @@ impl ListArgs {
             for row in &mut rows {
                 row["partitions"] = json!(row["details"].as_array().map_or(0, Vec::len));
                 row["bytes"] = json!(bytes_of(row));
+                row["base"] = row["baseBackupId"].clone();
             }
         }
         format.list(
-            &["backupId", "state", "createdAt", "partitions", "bytes", "failureReason"],
+            &[
+                "backupId",
+                "state",
+                "createdAt",
+                "partitions",
+                "bytes",
+                "base",
+                "clusterId",
+                "lineage",
+                "own",
+                "failureReason",
+            ],
             &rows,
+        )
+    }
+}
+
+impl RangesArgs {
+    fn run(self, format: Format) -> Result<(), Failure> {
+        let ranges: Value = if self.store.has_flag() {
+            let ranges = self.target.offline(&self.store, |store| store.ranges())?;
+            serde_json::from_str(&ranges_json(&ranges))
+                .map_err(|error| Failure::Local(error.to_string()))?
+        } else {
+            self.target.ask("GET", "/actuator/backups/ranges", None)?
+        };
+        format.list(
+            &["clusterId", "lineage", "own", "from", "to", "restorePoints", "longestGapMs"],
+            &ranges.as_array().cloned().unwrap_or_default(),
         )
     }
 }

@@ -57,7 +57,7 @@ impl StoreArgs {
 pub(super) fn refused(error: BackupError) -> Failure {
     let (code, advice) = match error {
         BackupError::NotFound { .. } => (4, "Check the ID and the store."),
-        BackupError::Conflict { .. } => (5, "Retry when the backup has finished."),
+        BackupError::Conflict { .. } => (5, "See `skep backup list`."),
         _ => (7, "Check the store's settings, and retry."),
     };
     Failure::guided(code, error.to_string(), advice)

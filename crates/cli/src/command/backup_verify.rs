@@ -50,7 +50,7 @@ Examples:
 impl VerifyArgs {
     pub(super) fn run(self, format: Format) -> Result<(), Failure> {
         let store = self.store()?;
-        let scratch = self.scratch()?;
+        let scratch = scratch_in(self.scratch_dir.as_ref())?;
         server::provide_temporary_folder(scratch.path());
         let (id, machine) = (self.id, Environment::system());
         let verifying = verify(&*store, id, scratch.path(), &machine);
@@ -78,20 +78,6 @@ impl VerifyArgs {
         format.done(&sentence, &outcome(&restored))
     }
 
-    fn scratch(&self) -> Result<tempfile::TempDir, Failure> {
-        let create =
-            |parent: &PathBuf| tempfile::Builder::new().prefix("skep-verify-").tempdir_in(parent);
-        let parent = self.scratch_dir.clone().unwrap_or_else(std::env::temp_dir);
-        // In a container with a read-only root, only the data folder is writable.
-        let data = std::env::var_os("SKEP_DATA_DIR").filter(|_| self.scratch_dir.is_none());
-        let in_data = || create(&PathBuf::from(data?)).ok();
-        create(&parent).or_else(|error| in_data().ok_or(error)).map_err(|error| {
-            let reason =
-                format!("cannot create a folder in {}: {}", parent.display(), error.kind());
-            Failure::guided(2, reason, "Name an existing, writable folder with --scratch-dir.")
-        })
-    }
-
     fn store(&self) -> Result<Box<dyn BackupStore>, Failure> {
         if let Some(store) = self.store.find(None)? {
             return Ok(store);
@@ -110,6 +96,20 @@ impl VerifyArgs {
             )
         })
     }
+}
+
+/// A temporary folder in the one that `--scratch-dir` names.
+pub(super) fn scratch_in(named: Option<&PathBuf>) -> Result<tempfile::TempDir, Failure> {
+    let create =
+        |parent: &PathBuf| tempfile::Builder::new().prefix("skep-verify-").tempdir_in(parent);
+    let parent = named.cloned().unwrap_or_else(std::env::temp_dir);
+    // In a container with a read-only root, only the data folder is writable.
+    let data = std::env::var_os("SKEP_DATA_DIR").filter(|_| named.is_none());
+    let in_data = || create(&PathBuf::from(data?)).ok();
+    create(&parent).or_else(|error| in_data().ok_or(error)).map_err(|error| {
+        let reason = format!("cannot create a folder in {}: {}", parent.display(), error.kind());
+        Failure::guided(2, reason, "Name an existing, writable folder with --scratch-dir.")
+    })
 }
 
 fn outcome(restored: &Restored) -> Value {

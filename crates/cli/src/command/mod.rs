@@ -4,6 +4,7 @@ mod activate;
 mod announce;
 mod assign;
 mod backup;
+mod backup_stopped;
 mod backup_store;
 mod backup_verify;
 mod bench;

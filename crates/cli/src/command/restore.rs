@@ -5,9 +5,12 @@ use std::path::PathBuf;
 use clap::Args;
 use serde_json::json;
 use skep_broker::backup::{
-    BackupError, DocumentTarget, RestoreSettings, Restored, read_manifest, restore,
+    BackupError, BackupStore, DocumentTarget, Manifest, PointQuery, RestoreSettings, Restored,
+    find_restore_point, read_manifest, restore_manifest,
 };
 use skep_broker::{BrokerConfig, Environment};
+
+use skep_env::rfc3339;
 
 use super::backup_store::StoreArgs;
 use crate::failure::Failure;
@@ -19,8 +22,17 @@ use skep_server as server;
 #[command(after_help = AFTER_HELP)]
 pub(crate) struct RestoreArgs {
     /// ID of the backup; `skep backup list` shows the IDs
-    #[arg(long, value_name = "ID")]
-    backup_id: u64,
+    #[arg(long, value_name = "ID", required_unless_present = "at", conflicts_with = "at")]
+    backup_id: Option<u64>,
+
+    /// Restore to the latest restore point at or before this time, such as 2026-03-04T09:13:00Z;
+    /// `skep backup ranges` shows the covered times
+    #[arg(long, value_name = "TIME", value_parser = time)]
+    at: Option<i64>,
+
+    /// With --at: the lineage to restore, if several in the store cover the time
+    #[arg(long, value_name = "ID", conflicts_with = "backup_id")]
+    lineage: Option<u64>,
 
     /// Data folder to create; it must be missing or empty
     #[arg(long, env = "SKEP_DATA_DIR", value_name = "FOLDER", required_unless_present = "check")]
@@ -79,18 +91,39 @@ Examples:
   skep restore --backup-dir /share --backup-id 42 --data-dir /data
   skep restore --backup-dir /share --backup-id 42 --data-dir /data --node-id 1 --peers 0=a:26502,1=b:26502 --replication-factor 2
   skep restore --backup-url s3://backups/prod --backup-id 42 --data-dir /data
+  skep restore --backup-url s3://backups/prod --at 2026-03-04T09:13:00Z --data-dir /data
   skep restore --backup-dir /share --backup-id 42 --check --output json";
 
+/// An RFC 3339 time, or epoch milliseconds.
+fn time(text: &str) -> Result<i64, String> {
+    let parsed =
+        text.parse().ok().or_else(|| Some(text.parse::<jiff::Timestamp>().ok()?.as_millisecond()));
+    parsed.ok_or_else(|| {
+        "expected a time with a UTC offset, such as 2026-03-04T09:13:00Z, or epoch milliseconds"
+            .to_owned()
+    })
+}
+
 impl RestoreArgs {
+    fn manifest(&self, store: &dyn BackupStore) -> Result<Manifest, BackupError> {
+        let Some(at_ms) = self.at else { return read_manifest(store, self.backup_id.unwrap_or(0)) };
+        let cluster_id = self.cluster_id.clone().filter(|_| !self.rename_cluster);
+        find_restore_point(store, &PointQuery { at_ms, cluster_id, lineage: self.lineage })
+    }
+
     pub(crate) fn run(self, format: Format) -> Result<(), Failure> {
         let store = self.store.open()?;
+        let manifest = self.manifest(&*store).map_err(refused)?;
+        let point = self.at.map(|_| rfc3339(manifest.completed_at_ms));
+        let source = match &point {
+            Some(at) => format!("The restore point of {at} (backup {})", manifest.backup_id),
+            None => format!("Backup {}", manifest.backup_id),
+        };
         let Some(data_dir) = self.data_dir.clone().filter(|_| !self.check) else {
-            let manifest = read_manifest(&*store, self.backup_id).map_err(refused)?;
             let json = serde_json::to_value(&manifest)
                 .map_err(|error| Failure::Local(error.to_string()))?;
             let sentence = format!(
-                "Backup {} of cluster '{}', taken by Skep {}: {} partition(s), replication factor {}.",
-                manifest.backup_id,
+                "{source} of cluster '{}', taken by Skep {}: {} partition(s), replication factor {}.",
                 manifest.cluster_id,
                 manifest.skep_version,
                 manifest.partition_count,
@@ -100,15 +133,13 @@ impl RestoreArgs {
         };
         let host_name = super::serve::environment().remove(HOST_NAME_VARIABLE);
         let node_id = self.node_id.resolve(host_name.as_deref()).map_err(Failure::Usage)?;
-        let has_documents =
-            read_manifest(&*store, self.backup_id).map_err(refused)?.documents.is_some();
-        let documents = if has_documents && !self.without_documents {
+        let documents = if manifest.has_documents() && !self.without_documents {
             self.document_target()?
         } else {
             DocumentTarget::Skip
         };
         let settings = RestoreSettings {
-            backup_id: self.backup_id,
+            backup_id: manifest.backup_id,
             data_dir: data_dir.clone(),
             node_id,
             brokers: self.peers.unwrap_or_default().0,
@@ -123,18 +154,21 @@ impl RestoreArgs {
         };
         server::provide_temporary_folder(&data_dir);
         let machine = Environment::system();
-        let restoring = restore(&*store, &settings, &machine);
+        let restoring = restore_manifest(&*store, manifest, &settings, &machine);
         let restored = server::runtime()?.block_on(restoring).map_err(refused)?;
         let partitions: Vec<String> = restored.partitions.keys().map(ToString::to_string).collect();
         let sentence = format!(
-            "Backup {} is restored to {}: partition(s) {} for node {}, replication factor {}.",
-            self.backup_id,
+            "{source} is restored to {}: partition(s) {} for node {}, replication factor {}.",
             data_dir.display(),
             partitions.join(", "),
             node_id,
             restored.replication_factor
         );
-        format.done(&(sentence + &documents_of(&restored)), &outcome(&restored, node_id))
+        let mut outcome = outcome(&restored, node_id);
+        if let Some(at) = point {
+            outcome["restorePoint"] = at.into();
+        }
+        format.done(&(sentence + &documents_of(&restored)), &outcome)
     }
 
     fn document_target(&self) -> Result<DocumentTarget, Failure> {
@@ -166,6 +200,7 @@ fn outcome(restored: &Restored, node_id: u32) -> serde_json::Value {
     json!({
         "backupId": restored.manifest.backup_id,
         "clusterId": restored.manifest.cluster_id,
+        "lineage": restored.manifest.lineage.unwrap_or_default().id,
         "nodeId": node_id,
         "replicationFactor": restored.replication_factor,
         "partitions": partitions,

@@ -44,3 +44,34 @@ async fn documents_and_cluster_variables_survive_a_restore() {
     assert_eq!(send(&restored, &path, "").await, (200, "invoice".to_owned()));
     assert_eq!(send(&restored, "/v2/cluster-variables/global/fee", "").await, variable);
 }
+
+#[tokio::test]
+async fn an_incremental_backup_has_the_documents_of_its_time() {
+    let server = Server::start(&["--backup-dir", "backups", "--backup-incremental"]);
+    let upload = async |id: &str| {
+        let (_, text) = send(&server, &format!("/v2/documents?documentId={id}"), FORM).await;
+        let reference: Value = serde_json::from_str(&text).unwrap();
+        format!("/v2/documents/{id}?contentHash={}", reference["contentHash"].as_str().unwrap())
+    };
+    let (kept, deleted) = (upload("kept").await, upload("deleted").await);
+    server.json(&["backup", "create", "1"]);
+    let url = format!("http://{}/v2/documents/deleted", server.rest);
+    let request = Request::new(Method::DELETE, Endpoint::parse(&url).unwrap());
+    Client::new(Options::default()).unwrap().send(request).await.unwrap();
+    let added = upload("added").await;
+    for id in ["2", "3"] {
+        assert_eq!(server.json(&["backup", "create", id])["baseBackupId"], 1);
+    }
+
+    let end = server.json(&["backup", "ranges"])[0]["to"].as_str().unwrap().to_owned();
+    let data = server.folder().join("restored");
+    let restore =
+        ["restore", "--backup-dir", "backups", "--data-dir", data.to_str().unwrap(), "--at"];
+    assert_eq!(server.exit_code(&[&restore[..], &["2020-01-01T00:00:00Z"]].concat()), 3);
+    let outcome = server.json(&[&restore[..], &[&end]].concat());
+    assert_eq!((&outcome["backupId"], &outcome["documents"]), (&3.into(), &2.into()));
+    let restored = Server::start(&["--data-dir", data.to_str().unwrap()]);
+    for (path, status) in [(kept, 200), (added, 200), (deleted, 404)] {
+        assert_eq!(send(&restored, &path, "").await.0, status, "{path}");
+    }
+}

@@ -8,7 +8,7 @@ mod zeebe;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use skep_broker::backup::{Retention, Schedule};
+use skep_broker::backup::{Archiving, Retention, Schedule};
 use skep_object_storage::{Provider, Purpose, StoreConfig};
 use skep_terminal::failure::Failure;
 
@@ -18,7 +18,7 @@ use crate::properties::canonical;
 use crate::report::Problem;
 use crate::resolver::Resolver;
 use crate::settings::*;
-pub use values::BackupSchedule;
+pub use values::{BackupInterval, BackupSchedule};
 
 /// The settings that locate a store. `skep restore` and `skep backup` have them too.
 pub(crate) const STORE_SETTINGS: [&Declaration; 7] = [
@@ -49,6 +49,8 @@ pub struct BackupConfig {
     pub schedule: Option<Schedule>,
     /// See [`BACKUP_RETENTION`].
     pub retention: Option<Retention>,
+    /// See [`BACKUP_INCREMENTAL`] and [`BACKUP_CONTINUOUS`].
+    pub archiving: Option<Archiving>,
 }
 
 impl BackupConfig {
@@ -56,8 +58,14 @@ impl BackupConfig {
         let location = lenient_location(resolver);
         let (schedule, retention) =
             (resolver.get(&BACKUP_SCHEDULE).0, resolver.get(&BACKUP_RETENTION));
-        let needs_store: [(&Declaration, _); 2] =
-            [(&BACKUP_SCHEDULE, schedule.is_some()), (&BACKUP_RETENTION, retention.is_some())];
+        let (is_incremental, is_continuous) =
+            (resolver.get(&BACKUP_INCREMENTAL), resolver.get(&BACKUP_CONTINUOUS));
+        let needs_store: [(&Declaration, _); 4] = [
+            (&BACKUP_SCHEDULE, schedule.is_some()),
+            (&BACKUP_RETENTION, retention.is_some()),
+            (&BACKUP_INCREMENTAL, is_incremental),
+            (&BACKUP_CONTINUOUS, is_continuous),
+        ];
         for (setting, _) in
             needs_store.into_iter().filter(|(_, is_set)| *is_set && location.is_none())
         {
@@ -74,7 +82,25 @@ impl BackupConfig {
         if is_inert && location.is_some() {
             warn(resolver, &BACKUP_RETENTION, "ignored without a schedule; set --backup-retention");
         }
-        Self { location, schedule, retention: retention.filter(|_| !is_inert) }
+        let interval = resolver.get(&BACKUP_CHECKPOINT_INTERVAL).0;
+        let archiving = Some(Archiving { interval, is_continuous });
+        let archiving =
+            archiving.filter(|_| (is_incremental || is_continuous) && location.is_some());
+        if archiving.is_none() {
+            warn(
+                resolver,
+                &BACKUP_CHECKPOINT_INTERVAL,
+                "ignored without --backup-continuous or --backup-incremental",
+            );
+        }
+        // Restore points need a backup to build on, and only the deletion of backups expires them.
+        let daily = || archiving.filter(|it| it.is_continuous).and(Schedule::cron("@daily").ok());
+        Self {
+            location,
+            schedule: schedule.or_else(daily),
+            retention: retention.filter(|_| !is_inert),
+            archiving,
+        }
     }
 }
 
@@ -129,7 +155,8 @@ impl BackupLocation {
         };
         let is_relevant = |name: &str| {
             let has = |part: &str| canonical(name).contains(part);
-            name.is_empty() || has("BACKUP") && !has("SCHEDULE") && !has("RETENTION")
+            let of_brokers = ["SCHEDULE", "RETENTION", "INCREMENTAL", "CONTINUOUS", "CHECKPOINT"];
+            name.is_empty() || has("BACKUP") && !of_brokers.into_iter().any(has)
         };
         resolver
             .report

@@ -171,3 +171,18 @@ fn a_restore_ignores_invalid_settings_of_other_parts() {
     let found = BackupLocation::resolve(&flags, &variables, Some(Path::new("/missing"))).unwrap();
     assert_eq!(found, Some(BackupLocation::Folder("/b".into())));
 }
+
+#[test]
+fn continuous_backup_is_read_under_its_camunda_name_and_needs_a_store() {
+    let yaml =
+        "camunda.data.primary-storage.backup:\n  continuous: true\n  checkpoint-interval: PT30S\n";
+    let backup = resolve("--backup-dir /share", &[], yaml).unwrap().backup;
+    let interval = Duration::from_secs(30);
+    assert_eq!(backup.archiving, Some(Archiving { interval, is_continuous: true }));
+    assert_eq!(backup.schedule, Schedule::cron("@daily").ok());
+    assert_eq!(resolve("", &[], yaml).unwrap().backup.archiving, None);
+    assert!(resolve("--backup-continuous", &[], "").unwrap_err().contains("needs a backup store"));
+    let error =
+        resolve("--backup-dir /share --backup-checkpoint-interval 0s", &[], "").unwrap_err();
+    assert!(error.contains("at least 1s"), "{error}");
+}

@@ -4,6 +4,7 @@ use std::num::NonZeroU32;
 use std::time::Duration;
 
 use skep_broker::backup::{Retention, Schedule};
+use skep_broker::limits::BACKUP_SCHEDULE_POLL;
 use skep_object_storage::StoreUrl;
 
 use crate::values::Value;
@@ -36,6 +37,19 @@ impl Value for BackupSchedule {
         duration(text)
             .map_or_else(|| Schedule::cron(text), Schedule::every)
             .map(|it| Self(Some(it)))
+    }
+}
+
+/// A duration of at least a second.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct BackupInterval(pub Duration);
+
+impl Value for BackupInterval {
+    fn parse(text: &str) -> Result<Self, String> {
+        let interval = duration(text.trim()).filter(|it| *it >= BACKUP_SCHEDULE_POLL);
+        interval.map(Self).ok_or_else(|| {
+            format!("'{text}' is not a duration of at least 1s, such as 30s or PT5M")
+        })
     }
 }
 

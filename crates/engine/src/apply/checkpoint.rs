@@ -2,13 +2,16 @@
 
 use skep_protocol::{CheckpointIntent, CheckpointRecord};
 
+use crate::checkpoint_order::is_after;
 use crate::state::State;
 
 pub(crate) fn apply(state: &mut State, intent: CheckpointIntent, value: &CheckpointRecord) {
     match intent {
         CheckpointIntent::Created => {
             let last = state.meta.checkpoint_id;
-            assert!(value.checkpoint_id > last, "checkpoint {} after {last}", value.checkpoint_id);
+            // Earlier releases ordered all ids as numbers.
+            let follows = value.checkpoint_id > last || is_after(value.checkpoint_id, last);
+            assert!(follows, "checkpoint {} after {last}", value.checkpoint_id);
             state.meta.checkpoint_id = value.checkpoint_id;
             state.meta.checkpoint_position = value.checkpoint_position;
         }

@@ -8,13 +8,14 @@
 
 use skep_protocol::{CheckpointIntent, CheckpointRecord, Command, NO_KEY, Payload};
 
+use crate::checkpoint_order::is_after;
 use crate::context::Context;
 use crate::outcome::Effect;
 
 pub(super) fn create(context: &mut Context<'_>, value: &CheckpointRecord) {
     let (last, position) =
         (context.state.meta.checkpoint_id, context.state.meta.checkpoint_position);
-    let is_new = value.checkpoint_id > last;
+    let is_new = is_after(value.checkpoint_id, last);
     let (id, position) = if is_new {
         (value.checkpoint_id, context.state.meta.last_position + 1)
     } else {
@@ -32,7 +33,7 @@ pub(super) fn create(context: &mut Context<'_>, value: &CheckpointRecord) {
 
 /// The command that makes the checkpoint which `command` was sent behind.
 pub(crate) fn before(last: u64, command: &Command) -> Option<Command> {
-    (command.checkpoint_id > last).then(|| {
+    is_after(command.checkpoint_id, last).then(|| {
         let record = CheckpointRecord {
             checkpoint_id: command.checkpoint_id,
             ..CheckpointRecord::default()

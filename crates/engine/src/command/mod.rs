@@ -180,7 +180,7 @@ fn dispatch(context: &mut Context<'_>, command: &Command) {
 
 /// The checks that all commands share.
 fn admit(context: &mut Context<'_>, command: &Command) -> Result<(), Rejection> {
-    if command.checkpoint_id > context.state.meta.checkpoint_id {
+    if crate::checkpoint_order::is_after(command.checkpoint_id, context.state.meta.checkpoint_id) {
         let reason = format!(
             "Expected checkpoint '{}' to exist before a command that was sent after it, but it does not",
             command.checkpoint_id

@@ -19,7 +19,7 @@ impl Bucket {
         key.split('/').fold(self.url.prefix.clone(), Path::join)
     }
 
-    fn put_new(&self, key: &str, bytes: Vec<u8>) -> io::Result<()> {
+    fn put_new_object(&self, key: &str, bytes: Vec<u8>) -> io::Result<()> {
         let client =
             if bytes.len() > UNBUFFERED_BYTES_MAX { &self.transfer } else { &self.metadata };
         let (client, key) = (client.clone(), self.object_key(key));
@@ -43,7 +43,7 @@ impl Objects for Bucket {
             let _permit = permit.transpose()?;
             let mut bytes = Vec::with_capacity(size as usize);
             content.read_to_end(&mut bytes)?;
-            return self.put_new(key, bytes);
+            return self.put_new_object(key, bytes);
         }
         let (mut upload, mut chunk) =
             (Box::new(Upload::new(self, self.object_key(key))), vec![0; CHUNK_BYTES]);
@@ -52,7 +52,7 @@ impl Objects for Bucket {
         }
         upload.flush()?;
         // The completion of a multipart upload cannot be conditional, so an empty object reserves the key.
-        self.put_new(key, Vec::new())?;
+        self.put_new_object(key, Vec::new())?;
         upload.finish().inspect_err(|_| drop(Objects::delete(self, key)))
     }
 

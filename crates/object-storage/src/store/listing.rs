@@ -86,9 +86,9 @@ impl<'a> Snapshot<'a> {
     pub(super) fn with_metadata(mut self) -> io::Result<Self> {
         let (bucket, mut stale) = (self.bucket, Vec::new());
         let mut cache = bucket.cache.lock();
-        // A manifest supersedes the other metadata of its backup.
+        // A manifest supersedes the other metadata of its backup, but older formats have their lineage in the request.
         let is_needed = |id: BackupId, name: &str| {
-            name == MANIFEST
+            [MANIFEST, REQUEST].contains(&name)
                 || self.backups.get(&id).is_none_or(|files| !files.contains_key(MANIFEST))
         };
         cache.retain(is_needed);

@@ -1,5 +1,6 @@
 //! Backups in a bucket.
 
+mod archive;
 mod documents;
 mod download;
 mod listing;
@@ -13,9 +14,9 @@ use std::sync::Arc;
 use bytes::Bytes;
 use futures::{StreamExt, stream};
 use object_store::path::Path;
-use object_store::{ObjectStore, ObjectStoreExt};
+use object_store::{ObjectStore, ObjectStoreExt, PutMode};
 use parking_lot::Mutex;
-use skep_broker::backup::{BackupId, BackupStore, Listing, NewFile, REQUEST};
+use skep_broker::backup::{ArchiveStore, BackupId, BackupStore, Listing, NewFile, REQUEST};
 use tokio::sync::Semaphore;
 
 use crate::config::StoreConfig;
@@ -132,6 +133,29 @@ impl BackupStore for Bucket {
     fn put(&self, id: BackupId, name: &str, bytes: &[u8]) -> io::Result<()> {
         let (client, key, bytes) = (self.metadata.clone(), self.key(id, name), bytes.to_vec());
         self.executor.run(async move { client.put(&key, bytes.into()).await.map(drop) })
+    }
+
+    fn put_new(&self, id: BackupId, name: &str, bytes: &[u8]) -> io::Result<bool> {
+        let (client, key) = (self.metadata.clone(), self.key(id, name));
+        let bytes = Bytes::copy_from_slice(bytes);
+        self.executor.run(async move {
+            match client.put_opts(&key, bytes.clone().into(), PutMode::Create.into()).await {
+                Ok(_) => Ok(true),
+                // The retry of a request whose response was lost finds its own object.
+                Err(object_store::Error::AlreadyExists { .. }) => {
+                    Ok(unless_missing(read_small(client, key).await)? == Some(bytes))
+                }
+                // Without conditional writes, the coordinators notice a collision later and both fail.
+                Err(error) if error.to_string().contains("status code: 501") => {
+                    client.put(&key, bytes.into()).await.map(|_| true)
+                }
+                Err(error) => Err(error),
+            }
+        })
+    }
+
+    fn archive(&self) -> Option<&dyn ArchiveStore> {
+        Some(self)
     }
 
     fn get(&self, id: BackupId, name: &str) -> io::Result<Option<Vec<u8>>> {

@@ -1,4 +1,5 @@
-//! Backups of a three-broker cluster in a real S3 server: restore, copies, failures, schedule and retention.
+//! Backups of a three-broker cluster in a real S3 server: restore, copies, failures, schedule, retention, incremental backups
+//! and point-in-time restore.
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 #![allow(
     clippy::disallowed_methods,
@@ -8,6 +9,7 @@
 #[path = "../support/binary.rs"]
 mod binary;
 mod cluster;
+mod continuous;
 #[path = "../support/look.rs"]
 mod look;
 mod s3;
@@ -59,6 +61,7 @@ fn a_cluster_is_backed_up_to_s3_and_restored_with_its_history() {
     the_first_backup_restores_with_its_history(&mut cluster);
     a_copy_through_a_folder_restores(&cluster, &s3);
     the_schedule_survives_the_loss_of_its_leader(&mut cluster);
+    continuous::run(&mut cluster);
     drop((cluster, s3));
     std::fs::remove_dir_all(folder).unwrap();
 }

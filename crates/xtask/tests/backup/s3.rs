@@ -5,7 +5,7 @@ use std::net::{Shutdown, TcpListener, TcpStream};
 use std::path::Path;
 use std::process::Command;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use crate::cluster::Process;
 use crate::{port, until};
@@ -15,6 +15,12 @@ pub(crate) const SECRET_KEY: &str = "test-secret-key";
 
 /// While uploads are interrupted, a connection breaks after this many bytes: metadata passes, and a history does not.
 const INTERRUPT_AFTER_BYTES: usize = 200_000;
+
+/// Bytes that clients have sent to the server, with all request headers.
+pub(crate) static SENT_BYTES: AtomicU64 = AtomicU64::new(0);
+
+/// While this is set, every request fails.
+pub(crate) static IS_DOWN: AtomicBool = AtomicBool::new(false);
 
 /// An S3 server with the bucket `backups`.
 pub(crate) struct S3 {
@@ -96,17 +102,26 @@ fn relay(listener: TcpListener, interrupts: Arc<AtomicBool>) {
             let (to_client, from_server) =
                 (client.try_clone().unwrap(), server.try_clone().unwrap());
             let interrupts = interrupts.clone();
-            std::thread::spawn(move || copy(from_server, to_client, &AtomicBool::new(false)));
-            std::thread::spawn(move || copy(client, server, &interrupts));
+            std::thread::spawn(move || copy(from_server, to_client, None));
+            std::thread::spawn(move || copy(client, server, Some(&interrupts)));
         }
     });
 }
 
-fn copy(mut from: TcpStream, mut to: TcpStream, interrupts: &AtomicBool) {
+/// `interrupts` is given for the direction towards the server.
+fn copy(mut from: TcpStream, mut to: TcpStream, interrupts: Option<&AtomicBool>) {
     let (mut buffer, mut counted) = (vec![0; 64 * 1024], 0);
     while let Ok(length @ 1..) = from.read(&mut buffer) {
-        counted = if interrupts.load(Ordering::Relaxed) { counted + length } else { 0 };
-        if counted > INTERRUPT_AFTER_BYTES || to.write_all(&buffer[..length]).is_err() {
+        counted = if interrupts.is_some_and(|it| it.load(Ordering::Relaxed)) {
+            counted + length
+        } else {
+            0
+        };
+        SENT_BYTES.fetch_add(interrupts.map_or(0, |_| length as u64), Ordering::Relaxed);
+        if IS_DOWN.load(Ordering::Relaxed)
+            || counted > INTERRUPT_AFTER_BYTES
+            || to.write_all(&buffer[..length]).is_err()
+        {
             break;
         }
     }

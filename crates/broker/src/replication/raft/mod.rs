@@ -42,6 +42,7 @@ mod snapshot_receive;
 mod snapshot_send;
 mod state_machine;
 mod status;
+mod stopped;
 #[cfg(test)]
 mod tests;
 mod ticks;
@@ -79,6 +80,7 @@ pub(crate) use replay::LogReplay;
 pub use restored::{RestoredReplica, restored_entry, restored_replica};
 pub use state_machine::{CheckpointView, OpenSnapshot, SnapshotSink, SnapshotStore};
 pub use status::ReplicaStatus;
+pub(crate) use stopped::StoppedLog;
 use types::Batch;
 pub(crate) use wire::message_kind;
 

@@ -1,7 +1,9 @@
 //! Backups and restores of one node.
 
+mod archive;
 mod exports;
 mod restore;
+mod sharing;
 mod take;
 
 use std::collections::BTreeMap;

@@ -214,7 +214,7 @@ async fn check_meetings(
         let key = create_meeting(&broker, partition, "new").await.unwrap();
         assert!(!created.values().any(|known| *known == key), "a key is given out once");
     }
-    // The next backup has a higher number than all that lie in the store, and works.
+    // The id of a backup in the store is taken, whichever lineage has it.
     let error = broker.backups().unwrap().take(9).await.unwrap_err();
     assert!(matches!(error, BackupError::Conflict { .. }), "{error}");
     broker.shutdown().await;

@@ -7,7 +7,7 @@ use axum::response::{IntoResponse, Response};
 use http::StatusCode;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
-use skep_broker::backup::{BackupCall, BackupState, BackupStatus, PartStatus};
+use skep_broker::backup::{BackupCall, BackupState, BackupStatus, PartStatus, RestoreRange};
 use skep_broker::metadata::ManageRequest;
 use skep_env::rfc3339;
 
@@ -38,13 +38,16 @@ async fn start(management: &Management, id: u64) -> Reply {
         return Err(Problem::bad_request("Expected the id of a backup to be 1 or more, found 0"));
     }
     ask::<()>(management, BackupCall::Take { id }).await?;
-    let mut json = Json::object();
+    Ok(started(id, Json::object()))
+}
+
+fn started(id: u64, mut json: Json) -> Response {
     let text = format!(
         "A backup with id {id} has been scheduled. Use GET actuator/backups/{id} to monitor its \
          status."
     );
     json.string("message", &text);
-    Ok((StatusCode::ACCEPTED, json.into_response()).into_response())
+    (StatusCode::ACCEPTED, json.into_response()).into_response()
 }
 
 async fn take(State(management): State<Management>, Body(asked): Body<Take>) -> Reply {
@@ -52,6 +55,12 @@ async fn take(State(management): State<Management>, Body(asked): Body<Take>) -> 
 }
 
 async fn take_named(State(management): State<Management>, Path(id): Path<String>) -> Reply {
+    if id == "next" {
+        let id: u64 = ask(&management, BackupCall::TakeNext).await?;
+        let mut json = Json::object();
+        json.raw("backupId", &id.to_string());
+        return Ok(started(id, json));
+    }
     start(&management, number(&id)?).await
 }
 
@@ -63,8 +72,11 @@ async fn list(State(management): State<Management>) -> Reply {
 }
 
 async fn show(State(management): State<Management>, Path(id): Path<String>) -> Reply {
-    let backup: BackupStatus = ask(&management, BackupCall::Get { id: number(&id)? }).await?;
-    let text = backup_json(&backup);
+    let text = if id == "ranges" {
+        ranges_json(&ask::<Vec<RestoreRange>>(&management, BackupCall::Ranges).await?)
+    } else {
+        backup_json(&ask(&management, BackupCall::Get { id: number(&id)? }).await?)
+    };
     Ok(([(http::header::CONTENT_TYPE, "application/json")], text).into_response())
 }
 
@@ -94,7 +106,7 @@ fn state_name(state: BackupState) -> &'static str {
 #[must_use]
 pub fn backup_json(backup: &BackupStatus) -> String {
     let mut json = Json::object();
-    json.integer("backupId", backup.backup_id.cast_signed());
+    json.raw("backupId", &backup.backup_id.to_string());
     json.string("state", state_name(backup.state));
     json.string_or_null("failureReason", backup.failure_reason.as_deref().unwrap_or(""));
     let created = backup.created_at_ms.map(rfc3339).unwrap_or_default();
@@ -109,8 +121,37 @@ pub fn backup_json(backup: &BackupStatus) -> String {
     if let Some(bytes) = backup.document_bytes {
         json.integer("documentBytes", bytes.cast_signed());
     }
+    if let Some(cluster_id) = &backup.cluster_id {
+        json.string("clusterId", cluster_id);
+        json.raw("lineage", &backup.lineage.unwrap_or_default().id.to_string());
+    }
+    if let Some(is_own) = backup.is_own {
+        json.boolean("own", is_own);
+    }
+    if let Some(base) = backup.base_backup_id {
+        json.raw("baseBackupId", &base.to_string());
+    }
     json.list("details", backup.partitions.iter().map(|part| part_json(part, version)));
     json.end()
+}
+
+/// The recovery windows as the management API shows them.
+#[must_use]
+pub fn ranges_json(ranges: &[RestoreRange]) -> String {
+    let item = |range: &RestoreRange| {
+        let mut json = Json::object();
+        json.string("clusterId", &range.cluster_id);
+        json.raw("lineage", &range.lineage.id.to_string());
+        if let Some(is_own) = range.is_own {
+            json.boolean("own", is_own);
+        }
+        json.string("from", &rfc3339(range.from_ms));
+        json.string("to", &rfc3339(range.to_ms));
+        json.integer("restorePoints", range.restore_points.cast_signed());
+        json.integer("longestGapMs", range.longest_gap_ms);
+        json.end()
+    };
+    format!("[{}]", ranges.iter().map(item).collect::<Vec<_>>().join(","))
 }
 
 fn part_json(status: &PartStatus, version: &str) -> String {
@@ -124,9 +165,7 @@ fn part_json(status: &PartStatus, version: &str) -> String {
         json.string("lastUpdatedAt", &at);
         json.integer("checkpointPosition", part.checkpoint_position.cast_signed());
         json.integer("brokerId", i64::from(part.node_id));
-        let optional = part.snapshot.iter().chain(&part.history);
-        let bytes = part.log.bytes + optional.map(|file| file.bytes).sum::<u64>();
-        json.integer("bytes", bytes.cast_signed());
+        json.integer("bytes", part.bytes().cast_signed());
     }
     json.string("brokerVersion", version);
     json.end()

@@ -21,6 +21,7 @@ fn backup() -> BackupStatus {
         log: file(11),
         history: Some(file(1_000)),
         created_at_ms: 1_700_000_000_123,
+        increment: None,
     };
     let part_status =
         |partition_id, state, part| PartStatus { partition_id, state, failure_reason: None, part };
@@ -38,6 +39,7 @@ fn backup() -> BackupStatus {
             part_status(1, BackupState::Completed, Some(part)),
             part_status(2, BackupState::InProgress, None),
         ],
+        ..BackupStatus::default()
     }
 }
 

@@ -1,0 +1,144 @@
+//! Builds the manifest of an incremental backup or a restore point from a base and a cut.
+
+use std::io;
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::sync::oneshot;
+
+use crate::backup::archive::segment::chain;
+use crate::backup::archive::{Archive, DocumentChain, broken};
+use crate::backup::cut::Cut;
+use crate::backup::driver::DriverSettings;
+use crate::backup::manifest::verify_file;
+use crate::backup::{BackupId, ClusterFacts, Increment, Manifest, Part, read_manifest};
+use crate::limits;
+
+impl Archive<'_> {
+    /// Whether every partition has shipped its log up to the cut.
+    pub(super) fn has_reached(&self, cut: &Cut) -> io::Result<bool> {
+        for (partition, position) in (1..).zip(&cut.positions) {
+            if self.segments(partition, *position)?.is_empty() {
+                return Ok(false);
+            }
+        }
+        Ok(true)
+    }
+
+    /// The base, continued to the cut, with the documents of the base. It has the base's id.
+    pub(super) fn extend(&self, base: &Manifest, cut: &Cut) -> io::Result<Manifest> {
+        if base.partitions.len() != cut.positions.len() {
+            return Err(broken("partitions were added".to_owned()));
+        }
+        let parts = base.partitions.iter().zip(&cut.positions);
+        let parts = parts.map(|(part, position)| self.extend_part(part, cut, *position));
+        Ok(Manifest {
+            skep_version: env!("CARGO_PKG_VERSION").to_owned(),
+            created_at_ms: cut.at_ms,
+            completed_at_ms: cut.at_ms,
+            partitions: parts.collect::<io::Result<_>>()?,
+            base_backup_id: Some(base.backup_id),
+            is_base: false,
+            lineage: Some(cut.lineage),
+            ..base.clone()
+        })
+    }
+
+    fn extend_part(&self, base: &Part, cut: &Cut, position: u64) -> io::Result<Part> {
+        let all = self.segments(base.partition_id, base.checkpoint_position)?;
+        let start = (base.checkpoint_id, base.checkpoint_position);
+        let ends = all.iter().filter(|it| it.checkpoint == (cut.checkpoint, position));
+        let chains = ends.filter_map(|last| Some((*last, chain(&all, start, *last)?)));
+        let Some((last, segments)) = chains.max_by_key(|(last, _)| last.last_entry.term) else {
+            return Err(broken(format!(
+                "the archived log of partition {} has a gap",
+                base.partition_id
+            )));
+        };
+        Ok(Part {
+            checkpoint_id: cut.checkpoint,
+            checkpoint_position: position,
+            entry_term: last.last_entry.term,
+            entry_index: last.last_entry.index,
+            created_at_ms: cut.at_ms,
+            increment: Some(Increment {
+                base_checkpoint_id: base.checkpoint_id,
+                base_position: base.checkpoint_position,
+                last_segment: last.name(),
+                segments: segments.len() as u64,
+                bytes: segments.iter().map(|it| it.bytes).sum(),
+            }),
+            ..base.clone()
+        })
+    }
+}
+
+/// Whether a restore would have to fetch too many segments.
+pub(super) fn has_long_chain(manifest: &Manifest) -> bool {
+    let mut increments = manifest.partitions.iter().filter_map(|it| it.increment.as_ref());
+    increments.any(|it| it.segments > limits::ARCHIVE_CHAIN_SEGMENTS_MAX)
+}
+
+/// The manifest of an incremental backup, or why a full one is needed.
+pub(crate) type Incremented = Result<Manifest, String>;
+
+/// Builds an incremental backup on a thread of its own. `previous` is the base, or the newest backup that builds on it.
+pub(crate) fn start_increment(
+    settings: &Arc<DriverSettings>,
+    cluster: ClusterFacts,
+    previous: BackupId,
+) -> impl Future<Output = Incremented> + use<> {
+    let ((mut sender, receiver), shared) = (oneshot::channel(), settings.clone());
+    let run = move || async move {
+        tokio::select! {
+            biased;
+            () = sender.closed() => {}
+            built = build(&shared, &cluster, previous) => drop(sender.send(built.map_err(|it| it.to_string()))),
+        }
+    };
+    let started =
+        settings.tasks.dedicated("skep-backup", Box::new(move || Box::pin(run()) as _)).map(drop);
+    async move {
+        started.map_err(|error| error.to_string())?;
+        receiver.await.map_err(|error| error.to_string())?
+    }
+}
+
+async fn build(
+    settings: &DriverSettings,
+    cluster: &ClusterFacts,
+    previous: BackupId,
+) -> io::Result<Manifest> {
+    let store = &*settings.store;
+    let previous = read_manifest(store, previous).map_err(io::Error::other)?;
+    let base = read_manifest(store, previous.full_backup_id()).map_err(io::Error::other)?;
+    let archive = Archive::of(store, &cluster.owner)?;
+    let cut = settings.cut_with_retries(cluster).await.map_err(io::Error::other)?;
+    let started_us = settings.clock.monotonic_us();
+    while !archive.has_reached(&cut)? {
+        if settings.clock.monotonic_us().saturating_sub(started_us) > limits::ARCHIVE_WAIT_US_MAX {
+            return Err(io::Error::other("the log archive lags behind"));
+        }
+        tokio::time::sleep(Duration::from_millis(settings.poll_ms())).await;
+    }
+    let mut manifest = archive.extend(&base, &cut)?;
+    let added: u64 = manifest.partitions.iter().map(Part::bytes).sum();
+    let full: u64 = base.partitions.iter().map(Part::bytes).sum();
+    if added > full || has_long_chain(&manifest) {
+        return Err(io::Error::other("the log since the last full backup is too long"));
+    }
+    // A backup must not be completed on top of damaged files.
+    for file in base.partitions.iter().flat_map(Part::files).chain(&base.documents) {
+        verify_file(store, base.backup_id, file).map_err(io::Error::other)?;
+        tokio::task::yield_now().await;
+    }
+    manifest.partitions.iter().try_for_each(|part| archive.verify_segments(part))?;
+    if let Some(documents) = &settings.documents {
+        let stem = format!("{}-{}", base.backup_id, cut.checkpoint);
+        let chain = DocumentChain::load(store, &previous)?;
+        manifest.document_changes = chain.extend(&archive, documents, &stem, true)?.head;
+    } else {
+        manifest.documents = None;
+    }
+    Ok(Manifest { replication_factor: cluster.replication_factor, ..manifest })
+}

@@ -1,0 +1,49 @@
+//! Log archives in a bucket.
+
+use std::io::{self, Read};
+
+use futures::TryStreamExt;
+use object_store::path::Path;
+use skep_broker::backup::{ARCHIVE, ArchiveStore, NewFile};
+
+use super::Bucket;
+use super::download::Download;
+use super::upload::Upload;
+
+impl Bucket {
+    fn archive_key(&self, key: &str) -> Path {
+        key.split('/').fold(self.url.prefix.clone().join(ARCHIVE), Path::join)
+    }
+}
+
+impl ArchiveStore for Bucket {
+    fn create_file(&self, key: &str) -> io::Result<Box<dyn NewFile>> {
+        Ok(Box::new(Upload::new(self, self.archive_key(key))))
+    }
+
+    fn open_file(&self, key: &str) -> io::Result<Box<dyn Read + Send>> {
+        Ok(Box::new(Download::start(self, self.archive_key(key))?))
+    }
+
+    fn list_files(&self, folder: &str, after: &str) -> io::Result<Vec<String>> {
+        let (client, prefix) = (self.metadata.clone(), self.archive_key(folder));
+        let offset = (!after.is_empty()).then(|| prefix.clone().join(after));
+        let mut names: Vec<String> = self.executor.run(async move {
+            let objects = match &offset {
+                Some(offset) => client.list_with_offset(Some(&prefix), offset),
+                None => client.list(Some(&prefix)),
+            };
+            objects
+                .map_ok(|it| it.location.filename().unwrap_or_default().to_owned())
+                .try_collect()
+                .await
+        })?;
+        names.retain(|name| name.as_str() > after);
+        names.sort_unstable();
+        Ok(names)
+    }
+
+    fn remove_files(&self, keys: Vec<String>) -> io::Result<()> {
+        self.remove(keys.iter().map(|key| self.archive_key(key)).collect())
+    }
+}
