@@ -183,6 +183,10 @@ async fn join(
         return go_on(config, partition, status.voters, host).await;
     }
     if status.voters.contains(&node) {
+        #[cfg(feature = "mutation")]
+        if skep_engine::mutation::is("replica leaves before history is copied") {
+            return done();
+        }
         // Its broker is not ready meanwhile, so one replica is copied at a time.
         let is_forced = config.pending.as_ref().is_some_and(|change| change.force);
         return match host.missing_data(partition, node).await.filter(|_| !is_forced) {
