@@ -247,7 +247,10 @@ impl Cluster {
         let reports = self.unlinked.reports.lock();
         let current =
             reports.values().filter(|it| it.is_conflict && it.at.elapsed() < CONFLICT_MEMORY);
-        current.map(|report| report.reason.clone()).chain(self.unlinked.emptied.lock().clone()).collect()
+        current
+            .map(|report| report.reason.clone())
+            .chain(self.unlinked.emptied.lock().clone())
+            .collect()
     }
 
     /// Takes the next step towards an incarnation. Returns what it waits for.

@@ -12,6 +12,7 @@ use skep_protocol::PartitionId;
 
 use crate::incarnation::{BackupRef, Claim, Incarnation, LEGACY_FOLDER, Status, new_id};
 use crate::metadata::{ClusterConfig, Identity};
+use crate::replication::EntryId;
 
 const FILE_NAME: &str = "incarnation.json";
 
@@ -27,7 +28,9 @@ pub(crate) struct Takeover {
     /// Above the terms of all survivors.
     pub(crate) term: u64,
     pub(crate) voters: BTreeSet<u32>,
-    /// Position of the last record in that log.
+    /// The entry of that log after which the rest is dropped, because it was never acknowledged.
+    pub(crate) keep: Option<EntryId>,
+    /// Position of the last record that is kept.
     pub(crate) position: u64,
 }
 

@@ -34,7 +34,6 @@ impl RunningNode {
 
 impl Inner {
     /// The lineage that owns this cluster's backups; `None` until the cluster has formed.
-    #[allow(dead_code, reason = "backups use it")]
     pub(super) fn lineage(&self) -> Option<Lineage> {
         self.local.current().map(|incarnation| incarnation.lineage)
     }

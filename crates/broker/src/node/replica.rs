@@ -191,6 +191,7 @@ impl Replicas {
         takeover.voters.contains(&self.parts.config.node_id).then(|| ForcedMembership {
             term: takeover.term,
             voters: takeover.voters.iter().copied().map(u64::from).collect(),
+            keep: takeover.keep,
             is_source: takeover.source == self.parts.config.node_id,
         })
     }

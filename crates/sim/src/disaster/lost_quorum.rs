@@ -51,7 +51,10 @@ pub(super) async fn run(
     let wanted =
         Wanted::Shape { brokers: Some(brokers), partition_count: None, replication_factor: None };
     let planned = request(cluster, &stays, (&wanted, true, true), chance, || false).await?;
-    let losses = planned["forced"]["partitions"].as_array().ok_or("nothing needs force")?;
+    let Some(losses) = planned["forced"]["partitions"].as_array() else {
+        // Groups of two recover from one empty replica by themselves.
+        return remove.is_empty().then_some(true).ok_or_else(|| "nothing needs force".to_owned());
+    };
     let claims = |partition: PartitionId, loss: &str| {
         losses.iter().any(|it| it["partitionId"] == partition && it["dataLoss"] == loss)
     };
@@ -108,6 +111,9 @@ async fn lose_majority(
     let (cluster, mut lost) = (&run.cluster, Vec::from_iter(members.brokers.iter().copied()));
     let count = 1 + chance.below(lost.len() / 2);
     let intact: BTreeSet<u32> = (0..count).map(|_| lost.remove(chance.below(lost.len()))).collect();
+    // Brokers that are all empty, and all that their flags name, cannot be told from a new cluster.
+    let has_founder = intact.iter().any(|id| cluster.founders().contains_key(id));
+    let is_blackout = has_founder && chance.percent(50);
     if chance.percent(40) {
         // The survivors fall behind.
         for (one, other) in
@@ -117,10 +123,11 @@ async fn lose_majority(
             cluster.network().cut(other, one, Cut::Lose);
         }
         sleep(Duration::from_millis(chance.below(2_500) as u64)).await;
+        if is_blackout {
+            // A leader that dies before it steps down cannot know which of its last entries were replaced (ADR 40).
+            sleep(4 * cluster.config().timeouts.election).await;
+        }
     }
-    // Brokers that are all empty, and all that their flags name, cannot be told from a new cluster.
-    let has_founder = intact.iter().any(|id| cluster.founders().contains_key(id));
-    let is_blackout = has_founder && chance.percent(50);
     for &id in intact.iter().filter(|_| is_blackout) {
         run.outages.keep_down(NodeId(id), Instant::now() + OUTAGE * 2 / 3);
         cluster.crash(NodeId(id), Crash::PowerLoss);

@@ -1,6 +1,9 @@
 //! Runs the drill of the page "Disaster recovery": its `sh` blocks in one shell, and each `text` block as their output.
 #![cfg(target_os = "linux")]
-#![allow(clippy::disallowed_methods, reason = "starts processes and reads its settings from the environment")]
+#![allow(
+    clippy::disallowed_methods,
+    reason = "starts processes and reads its settings from the environment"
+)]
 
 #[path = "../support/binary.rs"]
 mod binary;
@@ -36,13 +39,15 @@ fn blocks() -> Vec<(&'static str, Vec<&'static str>)> {
 
 /// Below the ports that the system gives to outgoing connections, and above those of other tests.
 fn free_ports() -> u16 {
-    let is_free = |first: &u16| (0..PORTS).all(|it| TcpListener::bind(("127.0.0.1", first + it)).is_ok());
+    let is_free =
+        |first: &u16| (0..PORTS).all(|it| TcpListener::bind(("127.0.0.1", first + it)).is_ok());
     (30_000..32_000).step_by(PORTS.into()).find(is_free).expect("free ports")
 }
 
 #[test]
 fn the_drill_does_what_the_page_says() {
-    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("drill-{}", std::process::id()));
+    let folder =
+        Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("drill-{}", std::process::id()));
     std::fs::create_dir_all(&folder).expect("a folder");
     let models = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../models");
     std::os::unix::fs::symlink(models, folder.join("models")).expect("a link");
@@ -61,11 +66,15 @@ fn the_drill_does_what_the_page_says() {
         .output()
         .expect("a shell");
 
-    let (stdout, stderr) = (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
+    let (stdout, stderr) =
+        (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
     assert!(output.status.success(), "{stdout}\n{stderr}\nThe logs are in {}", folder.display());
     for ((commands, expected), printed) in blocks.iter().zip(stdout.split(END_OF_BLOCK)) {
         for line in expected {
-            assert!(printed.lines().any(|it| it.starts_with(line)), "{commands}does not print `{line}`:{printed}");
+            assert!(
+                printed.lines().any(|it| it.starts_with(line)),
+                "{commands}does not print `{line}`:{printed}"
+            );
         }
     }
     std::fs::remove_dir_all(&folder).expect("the brokers have ended");

@@ -30,14 +30,14 @@ fn contradicts(log: &LogTail, other: &LogTail) -> bool {
     last.term > committed.term && log.last_term_from.is_some_and(|from| from <= committed.index)
 }
 
-/// The most up-to-date log, as a Raft election would choose it; of equal ones that of the preferred leader.
+/// The most up-to-date log, as a Raft election would choose it; of equal ones that of their author, who knows what it has acknowledged.
 fn source<'a>(
     replicas: impl Iterator<Item = (u32, &'a ReplicaLog)> + Clone,
 ) -> Option<(u32, &'a ReplicaLog)> {
     let is_valid = |log: &LogTail| !replicas.clone().any(|(_, it)| contradicts(log, &it.tail));
     let candidates =
         replicas.clone().filter(|(_, it)| it.tail.last.is_some() && is_valid(&it.tail));
-    candidates.min_by_key(|(_, log)| std::cmp::Reverse(log.tail.last))
+    candidates.min_by_key(|(_, log)| std::cmp::Reverse((log.tail.last, log.tail.keep.is_some())))
 }
 
 /// The voters of a partition that have all that they acknowledged, and the number of all voters.
@@ -111,7 +111,13 @@ pub(super) fn plan(config: &ClusterConfig, reports: &Reports) -> TakeoverPlan {
         let voters = config.members(partition).iter().map(|member| member.node).collect();
         Some((
             partition,
-            Takeover { source, term: terms.max()? + 1, voters, position: log.position },
+            Takeover {
+                source,
+                term: terms.max()? + 1,
+                voters,
+                keep: log.tail.keep,
+                position: log.position,
+            },
         ))
     };
     config.partitions.keys().filter_map(takeover).collect()

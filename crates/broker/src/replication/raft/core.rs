@@ -77,7 +77,16 @@ impl Core {
             }
         }
         tracing::warn!(term, "stepping down");
-        self.adopt(new_vote(term + 1, NOBODY, false)).await
+        self.adopt(new_vote(term + 1, NOBODY, false)).await?;
+        // For a forced reconfiguration. It does not delay the caller, whose disk may be the reason.
+        let (hard, applied) = (self.hard.clone(), self.applied.lock().last);
+        let stepped_down = applied.map(|last| (term, last.index()));
+        drop(skep_env::task::spawn(async move {
+            if let Err(error) = hard.save(|hard| hard.stepped_down = stepped_down).await {
+                tracing::debug!(%error, "cannot store the end of the leadership");
+            }
+        }));
+        Ok(())
     }
 
     /// Takes over a vote, if it is newer than the own.

@@ -26,6 +26,9 @@ use crate::replication::raft::types::{self, Entry, TypeConfig, new_log_id, new_v
 pub(crate) struct LogTail {
     /// Its last entry, or that of its checkpoint.
     pub(crate) last: Option<EntryId>,
+    /// The last entry to keep, if it has written those after it as a leader without a quorum. They were never
+    /// acknowledged, and its successor may have issued their keys and positions for other commands.
+    pub(crate) keep: Option<EntryId>,
     /// The first index after the checkpoint that has the term of `last`.
     pub(crate) last_term_from: Option<u64>,
     /// The entry of its checkpoint, which is committed.
@@ -36,7 +39,7 @@ pub(crate) struct LogTail {
     pub(crate) is_intact: bool,
 }
 
-/// Reads a replica's log from its checkpoint on. Also returns the last batch that a replay would apply.
+/// Reads a replica's log from its checkpoint on. Also returns the last batch that would be kept and applied.
 pub(crate) fn read_tail(
     stream: &StreamHandle,
     checkpoint_meta: Option<&[u8]>,
@@ -46,6 +49,8 @@ pub(crate) fn read_tail(
     let (mut last_batch, mut last_term_from) = (None, None);
     let end = stream.last_index().map_or(0, |last| last + 1);
     let mut next = committed.map_or(0, |entry| entry.index + 1);
+    // Set at the first unacknowledged entry; a later term confirms all before it.
+    let mut kept: Option<(Option<EntryId>, Option<Bytes>)> = None;
     while next < end {
         let entries =
             stream.read(next, end, limits::REPLAY_READ_BYTES).map_err(io::Error::other)?;
@@ -57,6 +62,13 @@ pub(crate) fn read_tail(
             let id = types::entry_id(&entry.log_id);
             if applied.last.as_ref().is_none_or(|last| types::entry_id(last).term != id.term) {
                 last_term_from = Some(index);
+            }
+            match hard.stepped_down {
+                Some((term, applied_index)) if id.term == term && index > applied_index => {
+                    let before = applied.last.as_ref().map(types::entry_id);
+                    kept.get_or_insert_with(|| (before, last_batch.clone()));
+                }
+                _ => kept = None,
             }
             match entry.payload {
                 EntryPayload::Normal(batch) => {
@@ -73,7 +85,8 @@ pub(crate) fn read_tail(
     let last = applied.last.as_ref().map(types::entry_id);
     let term = hard.vote.map_or(0, |vote| vote.leader_id.term);
     let is_intact = last.is_some() && !hard.recovering;
-    Ok((LogTail { last, last_term_from, committed, term, is_intact }, last_batch))
+    let (keep, last_batch) = kept.filter(|(keep, _)| keep.is_some()).unwrap_or((None, last_batch));
+    Ok((LogTail { last, keep, last_term_from, committed, term, is_intact }, last_batch))
 }
 
 /// Waits until all that a stopped replica has appended is durable.
@@ -90,6 +103,8 @@ pub struct ForcedMembership {
     pub voters: BTreeSet<u64>,
     /// This replica's log is the one that is kept.
     pub is_source: bool,
+    /// The entry of that log after which the rest is dropped.
+    pub keep: Option<EntryId>,
 }
 
 impl ForcedMembership {
@@ -111,6 +126,7 @@ impl ForcedMembership {
         if !self.is_source || last >= Some(new_log_id(self.term, 0)) {
             return Ok(());
         }
+        let last = self.keep.map(types::log_id).min(last).or(last);
         let entry = Entry {
             log_id: new_log_id(self.term, last.map_or(0, |last| last.index() + 1)),
             payload: EntryPayload::Membership(Membership::new_with_defaults(

@@ -27,6 +27,10 @@ pub(crate) struct HardState {
     /// This node found its group to be new. Without a vote it has therefore not voted yet, rather than lost its data.
     #[serde(default)]
     pub(crate) founder: bool,
+    /// The last term in which this node stepped down as leader, and the last entry that it had applied by then. It has
+    /// acknowledged no later entry of that term.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) stepped_down: Option<(u64, u64)>,
 }
 
 impl HardState {

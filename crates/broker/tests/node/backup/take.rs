@@ -272,11 +272,17 @@ async fn a_crash_in_the_middle_of_a_backup_leaves_none_that_could_be_restored() 
         }
         let after = disk.fork().crash(seed);
         broker.shutdown().await;
-        let restarted = BrokerConfig {
-            data: skep_broker::DataLocation::Folder(PathBuf::from("/other")),
-            ..small(&Stores::default())
+        // The state stores are ahead of the crashed disk, so the same cluster continues in another folder.
+        let (other, other_stores) = (Path::new("/other"), Stores::default());
+        let restarted = || BrokerConfig {
+            data: skep_broker::DataLocation::Folder(PathBuf::from(other)),
+            ..small(&other_stores)
         };
-        let broker = RunningNode::start(restarted, on(after.clone())).await.unwrap();
+        RunningNode::start(restarted(), on(after.clone())).await.unwrap().shutdown().await;
+        let skep_broker::DataLocation::Folder(first) = small(&stores).data else { panic!() };
+        let incarnation = skep_env::read_file(&after, &first.join("incarnation.json")).unwrap();
+        skep_env::replace_file(&after, other, "incarnation.json", &incarnation.unwrap()).unwrap();
+        let broker = RunningNode::start(restarted(), on(after.clone())).await.unwrap();
         let list = broker.backups().unwrap().list().await.unwrap();
         let state = list.first().map_or("none".to_owned(), |it| format!("{:?}", it.state));
         let restored = restore_on(&after, &Stores::default(), |_| {}).await;
