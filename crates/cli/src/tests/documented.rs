@@ -55,6 +55,17 @@ fn recommended() -> Vec<Recommended> {
     found
 }
 
+/// `command` with sample values for the shell's arithmetic and for the variables of the disaster recovery drill.
+fn expanded(command: &str) -> String {
+    let mut command = command.replace("$PEERS", "0=127.0.0.1:1").replace(" $n ", " 0 ");
+    while let Some((before, rest)) = command.split_once("$((")
+        && let Some((_, after)) = rest.split_once("))")
+    {
+        command = format!("{before}1{after}");
+    }
+    command
+}
+
 #[test]
 fn every_recommended_command_parses() {
     use clap::error::ErrorKind::{DisplayHelp, DisplayVersion, InvalidSubcommand, UnknownArgument};
@@ -63,6 +74,7 @@ fn every_recommended_command_parses() {
     assert!(all.iter().filter(|it| !it.is_whole).count() > 100, "sentences are not read");
     let mut wrong = Vec::new();
     for Recommended { place, command, is_whole } in all {
+        let command = expanded(&command);
         // A sentence may name alternatives (`pause|resume`) and placeholders (`<KEY>`).
         let line =
             if is_whole { &command } else { command.split(['|', '<']).next().unwrap_or_default() };
