@@ -78,8 +78,9 @@ fn the_first_spread_outlives_a_late_broker_and_a_restart() {
         for id in early() {
             cluster.start(id).await.expect("it starts");
         }
-        until(&cluster, NodeId(0), ManageRequest::Rebalance, |_| true).await;
         let is_led = |it: &SimCluster| it.backend(NodeId(0)).topology().is_led();
+        assert!(!cluster.wait_until(Duration::from_secs(10), is_led).await, "it did not wait");
+        cluster.start(NodeId(5)).await.expect("the late broker starts");
         assert!(cluster.wait_until(Duration::from_secs(60), is_led).await);
         early().for_each(|id| cluster.crash(id, Crash::PowerLoss));
         cluster.start_all().await.expect("all start");
