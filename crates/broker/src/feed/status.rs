@@ -1,4 +1,4 @@
-//! What the log readers of a replica have and lack, for readiness, health and cluster changes.
+//! History and export backlog status of a replica, for readiness, health and cluster changes.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! What a broker does about the incarnation that another broker claims. Pure.
+//! The fencing decision on another broker's incarnation. Pure.
 
 use crate::incarnation::{Claim, Incarnation, Status};
 

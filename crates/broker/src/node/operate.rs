@@ -1,4 +1,4 @@
-//! What operators may do to the replicas of this node.
+//! Administrative operations on the replicas of this node.
 
 use skep_protocol::PartitionId;
 use skep_storage::journal::JournalHealth;

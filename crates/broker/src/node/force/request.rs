@@ -210,7 +210,7 @@ impl Inner {
             })?;
             logs.insert(member.id, log);
         }
-        // The metadata group is founded anew, so only its quorum matters.
+        // The metadata group is bootstrapped again, so only its quorum matters.
         let metadata = self.control.group().and_then(|group| group.replica().borrow().clone());
         let tail =
             LogTail { is_intact: metadata.is_some_and(|it| it.may_vote()), ..LogTail::default() };
