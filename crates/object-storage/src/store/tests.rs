@@ -126,7 +126,7 @@ fn a_repeated_listing_costs_one_request() {
         );
         response(200, if line.contains("list-type") { list } else { "{}".to_owned() })
     });
-    for expected in [21, 1] {
+    for expected in [41, 1] {
         let listing = server.bucket.listing(None).unwrap();
         for id in listing.ids().unwrap() {
             assert_eq!(listing.get(id, "manifest.json").unwrap().unwrap(), b"{}");

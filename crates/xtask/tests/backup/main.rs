@@ -230,8 +230,9 @@ fn the_schedule_survives_the_loss_of_its_leader(cluster: &mut Cluster) {
     cluster.brokers.remove(&leader);
     wait_for(cluster, "the next leader takes backups", &|new, _| new >= 2);
     cluster.start(leader, &flags, SECRET_KEY);
-    wait_for(cluster, "two backups remain", &|new, ids| {
-        new >= 1 && ids.len() == 2 && !ids.contains(&1)
+    // Backup 1 belongs to the lineage before the restore.
+    wait_for(cluster, "two own backups remain", &|new, ids| {
+        new >= 1 && ids.len() == 3 && ids.contains(&1)
     });
     let ticks: BTreeSet<_> = seen.iter().map(|id| id / INTERVAL_MS).collect();
     assert_eq!(ticks.len(), seen.len(), "one backup for each tick: {seen:?}");
