@@ -7,6 +7,7 @@ use metrics::counter;
 use skep_env::{Disk, OpenMode, OsDisk};
 use skep_protocol::PartitionId;
 
+use crate::completeness::Sources;
 use crate::database::Database;
 use crate::error::ViewError;
 use crate::fetching::{Replacement, has_room};
@@ -18,7 +19,11 @@ use crate::{files, upgrade};
 impl View {
     /// Opens the database of a partition, or creates it.
     pub(crate) fn open(&self, number: PartitionId) -> Result<Arc<Partition>, ViewError> {
-        let database = match self.path(number) {
+        self.publish(number, self.open_database(number)?, Sources::default())
+    }
+
+    fn open_database(&self, number: PartitionId) -> Result<Database, ViewError> {
+        Ok(match self.path(number) {
             None => Database::in_memory()?,
             Some(path) => match self.open_file(&path) {
                 Err(damage) if damage.is_damage() => {
@@ -27,8 +32,7 @@ impl View {
                 }
                 opened => opened?,
             },
-        };
-        self.publish(number, database)
+        })
     }
 
     fn open_file(&self, path: &Path) -> Result<Database, ViewError> {
@@ -60,8 +64,12 @@ impl View {
         &self,
         number: PartitionId,
         database: Database,
+        sources: Sources,
     ) -> Result<Arc<Partition>, ViewError> {
         let partition = Arc::new(Partition::new(number, database)?);
+        if !partition.coverage().gaps.is_empty() {
+            *partition.sources() = sources;
+        }
         self.doubt(&partition);
         self.set_seat(number, Some(Seat::Open(partition.clone())));
         Ok(partition)
@@ -85,12 +93,15 @@ impl View {
         }
         skep_env::simulation::probe("history.fetched", number, 0);
         self.set_seat(number, None);
+        let Sources { at_gap, is_first_view, .. } = old.sources().clone();
         drop(old);
+        // The replacement may have the same gap, which stays a new loss.
+        let sources = Sources { at_gap, is_first_view, ..Sources::default() };
         match (replacement, self.path(number)) {
-            (Replacement::Memory(database), _) => self.publish(number, *database),
+            (Replacement::Memory(database), _) => self.publish(number, *database, sources),
             (Replacement::File(staged), path) => {
                 staged.install(&path.ok_or(ViewError::Closed)?)?;
-                self.open(number)
+                self.publish(number, self.open_database(number)?, sources)
             }
         }
     }

@@ -10,7 +10,7 @@ use serde_json::Value;
 use skep_broker::metadata::{ManageRequest, Wanted};
 use skep_broker::{BrokerConfig, DataLocation, Environment, LossKind, ReplicaControl, RunningNode};
 use skep_feed::{Feed, News, Reader, Reading, RunsOn};
-use skep_protocol::{Key, codec};
+use skep_protocol::{Key, Payload, codec};
 use skep_view::{Place, VIEW_FOLDER, View, database_name};
 use tokio::sync::watch;
 
@@ -76,11 +76,17 @@ impl Cluster {
         let exporter = Exporter { is_up: watch::Sender::new(true), keys: Arc::default() };
         let folder = tempfile::tempdir().unwrap();
         let mut cluster = Self { folder, peers, gateway, brokers: BTreeMap::new(), exporter };
-        for id in 0..size {
+        let reader = cluster.start_broker(0).await;
+        for id in 1..size {
             cluster.start_broker(id).await;
         }
         cluster.until_ready().await;
         deploy_to(&cluster.gateway).await;
+        // No log is compacted before that, and leaders that change quickly never get to it.
+        let has_stored_export_position = async || {
+            reader.records(PARTITION).iter().any(|it| matches!(it.payload, Payload::Reader(..)))
+        };
+        eventually(has_stored_export_position, |it| *it).await;
         cluster
     }
 
@@ -127,14 +133,12 @@ impl Cluster {
 
     /// Works, and replaces a disk, until the others have compacted their logs.
     async fn replace_by_snapshot(&mut self, id: u32) -> Vec<Key> {
-        let replacing = async {
-            let mut ended = self.work().await;
-            while !self.replace_disk(id).await {
-                ended.extend(self.work().await);
-            }
-            ended
-        };
-        tokio::time::timeout(TIMEOUT, replacing).await.expect("the log is compacted")
+        let (mut ended, deadline) = (self.work().await, tokio::time::Instant::now() + TIMEOUT);
+        while !self.replace_disk(id).await {
+            assert!(tokio::time::Instant::now() < deadline, "broker {id} gets no snapshot");
+            ended.extend(self.work().await);
+        }
+        ended
     }
 
     async fn work(&self) -> Vec<Key> {
@@ -227,6 +231,36 @@ async fn three_replicas_keep_history_and_backlog_on_new_disks() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn two_replicas_keep_history_and_backlog_on_new_disks() {
     replace_all_disks_during_a_sink_outage(2).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn every_broker_reports_history_that_all_have_lost() {
+    let mut cluster = Cluster::start(3).await;
+    for id in 0..3 {
+        cluster.replace_by_snapshot(id).await;
+    }
+    // A view without a stored position counts as one that was turned on later.
+    let view_position = |id| {
+        let text = std::fs::read(cluster.data(id).join("partition-1/readers.json")).ok()?;
+        serde_json::from_slice::<Value>(&text).ok()?["view"]["position"].as_u64()
+    };
+    let positions = async || {
+        cluster.work().await;
+        [0, 1, 2].map(view_position)
+    };
+    eventually(positions, |it| it.iter().all(|position| *position > Some(0))).await;
+    for id in 0..3 {
+        cluster.stop_broker(id).await;
+        std::fs::remove_dir_all(cluster.data(id).join(VIEW_FOLDER)).unwrap();
+    }
+    for id in 0..3 {
+        cluster.start_broker(id).await;
+    }
+    cluster.until_ready().await;
+    for id in 0..3 {
+        eventually(async || cluster.losses(id), |it| *it == [(LossKind::History, false)]).await;
+    }
+    cluster.stop().await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
