@@ -6,23 +6,23 @@ use std::io::{self, BufRead, BufReader, ErrorKind, Read, Write};
 use crate::documents::{CONTENT, Documents, is_name, key_of, name_of};
 use crate::format::{Header, Stored};
 use crate::limits::CHUNK_BYTES;
+use crate::objects::VersionVisitor;
 
 /// The documents that a series of archives holds, by name.
 #[derive(Default)]
 pub struct Inventory(BTreeMap<String, Upload>);
 
-/// Tells apart the uploads under one id.
-#[derive(PartialEq, Eq)]
+/// One upload under an id. A client may delete a document and use its id again.
 struct Upload {
+    /// Random, so it tells the uploads apart.
     link_key: String,
-    /// A client chose the id, and may use it again.
-    has_custom_id: bool,
+    /// The version of the object that it was last found in.
+    version: Option<String>,
 }
 
 impl Upload {
-    fn of(header: &Header) -> Self {
-        let has_custom_id = uuid::Uuid::try_parse(&header.id).is_err();
-        Self { link_key: header.link_key.clone(), has_custom_id }
+    fn of(header: &Header, version: Option<String>) -> Self {
+        Self { link_key: header.link_key.clone(), version }
     }
 }
 
@@ -36,7 +36,7 @@ impl Inventory {
         while !archive.fill_buf()?.is_empty() {
             let mut stored = Stored::new(&mut archive)?;
             io::copy(&mut stored, &mut io::sink())?;
-            self.0.insert(name_of(&stored.header.id), Upload::of(&stored.header));
+            self.0.insert(name_of(&stored.header.id), Upload::of(&stored.header, None));
         }
         Ok(())
     }
@@ -53,31 +53,30 @@ impl Inventory {
     }
 
     fn has(&self, name: &str, header: &Header) -> bool {
-        self.0.get(name) == Some(&Upload::of(header))
+        self.0.get(name).is_some_and(|it| it.link_key == header.link_key)
     }
 }
 
 impl Documents {
-    /// Writes the documents that `known` lacks, updates it, and returns the names of those that are gone. A known document
-    /// with a UUID as its id is assumed to be unchanged, unless `is_thorough`.
+    /// Writes the documents that `known` lacks, updates it, and returns the names of those that are gone. It reads only
+    /// the objects whose version is new.
     ///
     /// # Errors
     /// As [`Documents::export`]; `known` is then useless.
     pub fn export_changes(
         &self,
         known: &mut Inventory,
-        is_thorough: bool,
         archive: &mut dyn Write,
     ) -> io::Result<Vec<String>> {
         let mut gone: BTreeSet<String> = known.0.keys().cloned().collect();
-        self.visit(&mut |name| {
-            if is_thorough || known.0.get(name).is_none_or(|it| it.has_custom_id) {
+        self.visit(&mut |name, version| {
+            if version.is_none() || known.0.get(name).is_none_or(|it| it.version != version) {
                 let Some(mut stored) = self.read(name)? else { return Ok(()) };
                 if !known.has(name, &stored.header) {
                     archive.write_all(&stored.header.line()?)?;
                     io::copy(&mut stored, archive)?;
-                    known.0.insert(name.to_owned(), Upload::of(&stored.header));
                 }
+                known.0.insert(name.to_owned(), Upload::of(&stored.header, version));
             }
             gone.remove(name);
             Ok(())
@@ -92,7 +91,7 @@ impl Documents {
     /// When a document is damaged, or the store or `archive` fails.
     pub fn export(&self, archive: &mut dyn Write) -> io::Result<u64> {
         let mut count = 0;
-        self.visit(&mut |name| {
+        self.visit(&mut |name, _| {
             let Some(mut stored) = self.read(name)? else { return Ok(()) };
             archive.write_all(&stored.header.line()?)?;
             io::copy(&mut stored, archive)?;
@@ -102,8 +101,10 @@ impl Documents {
         Ok(count)
     }
 
-    fn visit(&self, copy: &mut dyn FnMut(&str) -> io::Result<()>) -> io::Result<()> {
-        self.objects.list(CONTENT, None, &mut |name| match is_name(name).then(|| copy(name)) {
+    fn visit(&self, copy: &mut VersionVisitor<'_>) -> io::Result<()> {
+        self.objects.list_versions(CONTENT, &mut |name, version| match is_name(name)
+            .then(|| copy(name, version))
+        {
             Some(Err(error)) if error.kind() == ErrorKind::InvalidData => Err(io::Error::other(
                 format!("{}: {error}; remove it from the document store", key_of(name)),
             )),

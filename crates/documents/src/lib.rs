@@ -27,7 +27,7 @@ mod tests;
 pub use archive::Inventory;
 pub use documents::{Documents, Error, check_id};
 pub use format::{Header, Metadata, Stored};
-pub use objects::{Folder, Memory, Objects, Visitor};
+pub use objects::{Folder, Memory, Objects, VersionVisitor, Visitor};
 pub use spool::{Content, Spool};
 
 /// The folder of the default store, in a data folder.

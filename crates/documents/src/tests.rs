@@ -112,3 +112,23 @@ fn damage_fails_reads_and_exports_but_not_the_deletion() {
         assert_eq!(documents.export(&mut Vec::new()).unwrap(), 0);
     }
 }
+
+#[test]
+fn the_changes_include_a_new_upload_under_a_known_id() {
+    with_each_store(|documents| {
+        let (id, mut known) = ("8f14e45f-ceea-467f-a0e6-1d3b2c4a5e6f", Inventory::default());
+        let mut changes = || {
+            let mut archive = Vec::new();
+            let removed = documents.export_changes(&mut known, &mut archive).unwrap();
+            (archive, removed.len())
+        };
+        put(&documents, id, b"first", None, 0).unwrap();
+        assert!(changes().0.ends_with(b"first"));
+        assert_eq!(changes(), (Vec::new(), 0));
+        documents.delete(id, 0).unwrap();
+        put(&documents, id, b"second", None, 0).unwrap();
+        assert!(changes().0.ends_with(b"second"));
+        documents.delete(id, 0).unwrap();
+        assert_eq!(changes(), (Vec::new(), 1));
+    });
+}

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use skep_env::{Disk, OsDisk};
 
-use super::{Objects, Visitor, if_found};
+use super::{Objects, VersionVisitor, Visitor, if_found};
 use crate::limits::{ABANDONED_AFTER_MS, CHUNK_BYTES};
 use crate::spool::check_space;
 
@@ -58,6 +58,14 @@ impl Objects for Folder {
             }
         }
         Ok(())
+    }
+
+    fn list_versions(&self, folder: &str, visit: &mut VersionVisitor<'_>) -> io::Result<()> {
+        self.list(folder, None, &mut |name| {
+            let metadata = fs::metadata(self.0.join(folder).join(name)).ok();
+            let version = metadata.and_then(|it| Some((it.modified().ok()?, it.len())));
+            visit(name, version.map(|it| format!("{it:?}")))
+        })
     }
 
     fn spool_folder(&self) -> io::Result<PathBuf> {

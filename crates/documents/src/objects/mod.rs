@@ -12,6 +12,9 @@ pub use memory::Memory;
 /// Gets each name of a listing.
 pub type Visitor<'a> = dyn FnMut(&str) -> io::Result<()> + 'a;
 
+/// Gets each name of a listing, and the version of its object if that is known.
+pub type VersionVisitor<'a> = dyn FnMut(&str, Option<String>) -> io::Result<()> + 'a;
+
 /// Where documents are stored. A key is `FOLDER/NAME`.
 pub trait Objects: Send + Sync + std::fmt::Debug {
     /// Writes an object of about `size` bytes, atomically and durably.
@@ -37,6 +40,14 @@ pub trait Objects: Send + Sync + std::fmt::Debug {
     /// # Errors
     /// When the store cannot be read, or the visitor fails.
     fn list(&self, folder: &str, before: Option<&str>, visit: &mut Visitor<'_>) -> io::Result<()>;
+
+    /// Visits all names in a folder. An object that is deleted and created again has another version.
+    ///
+    /// # Errors
+    /// As [`Objects::list`].
+    fn list_versions(&self, folder: &str, visit: &mut VersionVisitor<'_>) -> io::Result<()> {
+        self.list(folder, None, &mut |name| visit(name, None))
+    }
 
     /// A local folder for incomplete uploads.
     ///

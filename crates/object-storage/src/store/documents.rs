@@ -7,9 +7,10 @@ use object_store::path::Path;
 use object_store::{ObjectStoreExt, PutMode};
 use skep_broker::backup::NewFile;
 use skep_documents::limits::CHUNK_BYTES;
-use skep_documents::{Objects, Visitor};
+use skep_documents::{Objects, VersionVisitor, Visitor};
 
 use super::download::Download;
+use super::listing::version_of;
 use super::upload::Upload;
 use super::{Bucket, unless_missing};
 use crate::limits::{PART_BYTES, UNBUFFERED_BYTES_MAX};
@@ -17,6 +18,28 @@ use crate::limits::{PART_BYTES, UNBUFFERED_BYTES_MAX};
 impl Bucket {
     fn object_key(&self, key: &str) -> Path {
         key.split('/').fold(self.url.prefix.clone(), Path::join)
+    }
+
+    fn list_objects(
+        &self,
+        folder: &str,
+        before: Option<&str>,
+        visit: &mut VersionVisitor<'_>,
+    ) -> io::Result<()> {
+        let mut objects = self.metadata.list(Some(&self.object_key(folder)));
+        loop {
+            let object;
+            (object, objects) = self
+                .executor
+                .run(async move { Ok((objects.next().await.transpose()?, objects)) })?;
+            // All three providers list in ascending order.
+            match object.as_ref().and_then(|it| Some((it.location.filename()?, it))) {
+                Some((name, object)) if before.is_none_or(|end| name < end) => {
+                    visit(name, Some(version_of(object)))?;
+                }
+                _ => return Ok(()),
+            }
+        }
     }
 
     fn put_new_object(&self, key: &str, bytes: Vec<u8>) -> io::Result<()> {
@@ -70,18 +93,11 @@ impl Objects for Bucket {
     }
 
     fn list(&self, folder: &str, before: Option<&str>, visit: &mut Visitor<'_>) -> io::Result<()> {
-        let mut objects = self.metadata.list(Some(&self.object_key(folder)));
-        loop {
-            let object;
-            (object, objects) = self
-                .executor
-                .run(async move { Ok((objects.next().await.transpose()?, objects)) })?;
-            // All three providers list in ascending order.
-            match object.as_ref().and_then(|it| it.location.filename()) {
-                Some(name) if before.is_none_or(|end| name < end) => visit(name)?,
-                _ => return Ok(()),
-            }
-        }
+        self.list_objects(folder, before, &mut |name, _| visit(name))
+    }
+
+    fn list_versions(&self, folder: &str, visit: &mut VersionVisitor<'_>) -> io::Result<()> {
+        self.list_objects(folder, None, visit)
     }
 
     fn close(&self) {

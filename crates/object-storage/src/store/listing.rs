@@ -57,8 +57,12 @@ fn backup_file(prefix: &Path, object: &ObjectMeta) -> Option<(File, String)> {
         }
         _ => return None,
     };
-    let version = format!("{:?} {} {}", object.e_tag, object.last_modified, object.size);
-    Some(((id_of(id)?, name), version))
+    Some(((id_of(id)?, name), version_of(object)))
+}
+
+/// Changes whenever an object is written.
+pub(super) fn version_of(object: &ObjectMeta) -> String {
+    format!("{:?} {} {}", object.e_tag, object.last_modified, object.size)
 }
 
 impl<'a> Snapshot<'a> {

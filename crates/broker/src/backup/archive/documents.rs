@@ -73,12 +73,11 @@ impl DocumentChain {
         archive: &Archive<'_>,
         documents: &Documents,
         stem: &str,
-        is_thorough: bool,
     ) -> io::Result<Self> {
         let name = format!("{stem}.archive");
         let mut file = LazyFile { archive, name: &name, file: None, bytes: 0 };
         let mut writer = BufWriter::with_capacity(CHUNK_BYTES, &mut file);
-        let removed = documents.export_changes(&mut self.inventory, is_thorough, &mut writer)?;
+        let removed = documents.export_changes(&mut self.inventory, &mut writer)?;
         writer.flush()?;
         drop(writer);
         let LazyFile { file, bytes, .. } = file;

@@ -136,7 +136,7 @@ async fn build(
     if let Some(documents) = &settings.documents {
         let stem = format!("{}-{}", base.backup_id, cut.checkpoint);
         let chain = DocumentChain::load(store, &previous)?;
-        manifest.document_changes = chain.extend(&archive, documents, &stem, true)?.head;
+        manifest.document_changes = chain.extend(&archive, documents, &stem)?.head;
     } else {
         manifest.documents = None;
     }

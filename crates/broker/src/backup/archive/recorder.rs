@@ -240,7 +240,7 @@ impl Recorder {
                 }
             };
             let stem = format!("{base}-{}-{}", cut.checkpoint, self.settings.incarnation);
-            let chain = chain.extend(archive, documents, &stem, false)?;
+            let chain = chain.extend(archive, documents, &stem)?;
             point.document_changes.clone_from(&chain.head);
             progress.documents = Some((base, chain));
         } else {
