@@ -5,7 +5,7 @@
 //!
 //! # Layout of `archive/<lineage>-<hash of the cluster id>/`
 //! - `partition-P/<segment>.log`: see [`Segment`].
-//! - `points/<time>-<base>-<marker>.json`: the manifest of a restore point.
+//! - `points/<time>-<base>-<marker>-<start of the incarnation>.json`: the manifest of a restore point.
 //! - `documents/<base>-<marker>.json`, `.archive`: the documents that changed.
 
 mod documents;

@@ -1,11 +1,12 @@
 //! Restore points: their names, the ranges that they cover, and the choice of one for a time.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 
 use serde::{Deserialize, Serialize};
 use skep_env::rfc3339;
 
+use crate::backup::archive::segment::reachable_checkpoints;
 use crate::backup::archive::{Archive, is_broken};
 use crate::backup::owner::Owner;
 use crate::backup::{
@@ -21,11 +22,14 @@ pub(super) struct PointName {
     pub(super) at_ms: i64,
     pub(super) base: BackupId,
     pub(super) checkpoint: u64,
+    /// The start of the incarnation that recorded it.
+    pub(super) started_ms: i64,
 }
 
 impl PointName {
     pub(super) fn name(&self) -> String {
-        format!("{:015}-{}-{}.json", self.at_ms.max(0), self.base, self.checkpoint)
+        let Self { at_ms, base, checkpoint, started_ms } = *self;
+        format!("{:015}-{base}-{checkpoint}-{}.json", at_ms.max(0), started_ms.max(0))
     }
 
     pub(super) fn parse(name: &str) -> Option<Self> {
@@ -34,6 +38,7 @@ impl PointName {
             at_ms: fields.next()?.parse().ok()?,
             base: fields.next()?.parse().ok()?,
             checkpoint: fields.next()?.parse().ok()?,
+            started_ms: fields.next()?.parse().ok()?,
         })
     }
 }
@@ -50,13 +55,14 @@ impl Archive<'_> {
     }
 }
 
-/// The times to which one lineage of a cluster can be restored.
+/// The times to which one lineage of a cluster can be restored. A lineage has several if brokers that a forced
+/// reconfiguration removed have continued on their own.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct RestoreRange {
     /// The cluster.
     pub cluster_id: String,
-    /// Its lineage.
+    /// Its lineage, with the start of the last incarnation in this range.
     pub lineage: Lineage,
     /// Whether it is the responding cluster; `None` without a node.
     pub is_own: Option<bool>,
@@ -78,19 +84,76 @@ impl std::fmt::Display for RestoreRange {
 }
 
 /// A state that can be restored.
+#[derive(Clone, Debug)]
 struct Candidate {
     /// It has what was acknowledged before this time.
     from_ms: i64,
     /// It has nothing after this time.
     until_ms: i64,
+    /// The start of its incarnation.
+    started_ms: i64,
     backup: BackupId,
     point: Option<PointName>,
 }
 
-/// The candidates of each lineage, by `until_ms`.
+impl Candidate {
+    fn of_backup(status: &BackupStatus) -> Option<Self> {
+        let (from_ms, until_ms) = (status.created_at_ms?, status.completed_at_ms?);
+        let started_ms = status.lineage.unwrap_or_default().started_ms;
+        Some(Self { from_ms, until_ms, started_ms, backup: status.backup_id, point: None })
+    }
+
+    fn of_point(point: PointName) -> Self {
+        let PointName { at_ms, base, started_ms, .. } = point;
+        Self { from_ms: at_ms, until_ms: at_ms, started_ms, backup: base, point: Some(point) }
+    }
+}
+
+/// Splits the candidates of a lineage into histories, each sorted by `until_ms`. An incarnation continues the history of
+/// the previous one, unless that has gone on after its start.
+fn branches(mut all: Vec<Candidate>) -> Vec<Vec<Candidate>> {
+    all.sort_by_key(|it| (it.started_ms, it.until_ms));
+    let continues = |last: &Candidate, next: &Candidate| {
+        last.started_ms == next.started_ms || last.from_ms <= next.started_ms.min(next.until_ms)
+    };
+    all.chunk_by(continues).map(<[Candidate]>::to_vec).collect()
+}
+
+/// Which restore points are considered.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Points {
+    Recorded,
+    /// Those whose log segments are all in the store.
+    Complete,
+}
+
+/// The restore points that build on these backups.
+fn points_of(
+    archive: &Archive<'_>,
+    bases: &[&BackupStatus],
+    which: Points,
+) -> io::Result<Vec<PointName>> {
+    let mut points = archive.points()?;
+    points.retain(|point| bases.iter().any(|it| it.backup_id == point.base));
+    let parts = bases.iter().flat_map(|it| it.partitions.iter().map(|part| part.partition_id));
+    for partition in BTreeSet::from_iter(parts).into_iter().filter(|_| which == Points::Complete) {
+        let segments = archive.segments(partition, 0)?;
+        for base in bases {
+            let mut parts = base.partitions.iter().filter_map(|it| it.part.as_ref());
+            let Some(part) = parts.find(|it| it.partition_id == partition) else { continue };
+            let start = (part.checkpoint_id, part.checkpoint_position);
+            let reached = reachable_checkpoints(&segments, start);
+            points.retain(|it| it.base != base.backup_id || reached.contains(&it.checkpoint));
+        }
+    }
+    Ok(points)
+}
+
+/// The candidates of each range, by `until_ms`.
 fn candidates(
     store: &dyn BackupStore,
     statuses: &[BackupStatus],
+    which: Points,
 ) -> io::Result<Vec<(RestoreRange, Vec<Candidate>)>> {
     let mut lineages = BTreeMap::<_, Vec<&BackupStatus>>::new();
     for status in statuses.iter().filter(|it| it.state == BackupState::Completed) {
@@ -99,53 +162,40 @@ fn candidates(
     }
     let mut found = Vec::new();
     for backups in lineages.into_values() {
-        let Some(Owner { cluster_id, lineage }) = backups.first().and_then(|it| it.owner()) else {
-            continue;
-        };
-        let of_backup = |it: &&BackupStatus| {
-            let (from_ms, until_ms) = (it.created_at_ms?, it.completed_at_ms?);
-            Some(Candidate { from_ms, until_ms, backup: it.backup_id, point: None })
-        };
-        let mut all: Vec<_> = backups.iter().filter_map(of_backup).collect();
-        let bases: Vec<_> = backups.iter().filter(|it| it.is_base).map(|it| it.backup_id).collect();
+        let Some(owner) = backups.first().and_then(|it| it.owner()) else { continue };
+        let mut all: Vec<_> = backups.iter().filter_map(|it| Candidate::of_backup(it)).collect();
+        let bases: Vec<_> = backups.iter().copied().filter(|it| it.is_base).collect();
         if !bases.is_empty() && store.archive().is_some() {
-            let points =
-                Archive::of(store, &Owner { cluster_id: cluster_id.clone(), lineage })?.points()?;
-            all.extend(points.into_iter().filter(|it| bases.contains(&it.base)).map(|it| {
-                Candidate {
-                    from_ms: it.at_ms,
-                    until_ms: it.at_ms,
-                    backup: it.base,
-                    point: Some(it),
-                }
-            }));
+            let points = points_of(&Archive::of(store, &owner)?, &bases, which)?;
+            all.extend(points.into_iter().map(Candidate::of_point));
         }
-        all.sort_by_key(|it| it.until_ms);
-        let Some((first, last)) = all.first().zip(all.last()) else { continue };
-        let gaps =
-            all.iter().zip(all.iter().skip(1)).map(|(a, b)| b.until_ms.saturating_sub(a.until_ms));
-        let range = RestoreRange {
-            cluster_id,
-            lineage,
-            is_own: backups.first().and_then(|it| it.is_own),
-            from_ms: first.until_ms,
-            to_ms: last.until_ms,
-            restore_points: all.len() as u64,
-            longest_gap_ms: gaps.max().unwrap_or(0),
-        };
-        found.push((range, all));
+        for branch in branches(all) {
+            let Some((first, last)) = branch.first().zip(branch.last()) else { continue };
+            let pairs = branch.iter().zip(branch.iter().skip(1));
+            let gaps = pairs.map(|(a, b)| b.until_ms.saturating_sub(a.until_ms));
+            let range = RestoreRange {
+                cluster_id: owner.cluster_id.clone(),
+                lineage: Lineage { started_ms: last.started_ms, ..owner.lineage },
+                is_own: backups.first().and_then(|it| it.is_own),
+                from_ms: first.until_ms,
+                to_ms: last.until_ms,
+                restore_points: branch.len() as u64,
+                longest_gap_ms: gaps.max().unwrap_or(0),
+            };
+            found.push((range, branch));
+        }
     }
     found.sort_by_key(|(range, _)| range.from_ms);
     Ok(found)
 }
 
-/// The range of each lineage that has a completed backup among these.
+/// The ranges of the lineages that have a completed backup among these.
 pub(crate) fn ranges(
     store: &dyn BackupStore,
     statuses: &[BackupStatus],
 ) -> Result<Vec<RestoreRange>, BackupError> {
-    let found = candidates(store, statuses).map_err(|error| BackupError::store(&error))?;
-    Ok(found.into_iter().map(|(range, _)| range).collect())
+    let found = candidates(store, statuses, Points::Complete);
+    Ok(found.map_err(|it| BackupError::store(&it))?.into_iter().map(|(range, _)| range).collect())
 }
 
 /// Selects a restore point.
@@ -155,7 +205,7 @@ pub struct PointQuery {
     pub at_ms: i64,
     /// Considers only this cluster.
     pub cluster_id: Option<String>,
-    /// Considers only this lineage.
+    /// Considers only the lineage with this id, or the range whose incarnation began at this epoch millisecond.
     pub lineage: Option<u64>,
 }
 
@@ -171,11 +221,17 @@ pub fn find_restore_point(
     query: &PointQuery,
 ) -> Result<Manifest, BackupError> {
     let statuses = Offline { store, now_ms: 0 }.list()?;
-    let all = candidates(store, &statuses).map_err(|error| BackupError::store(&error))?;
+    // A point whose log is missing fails its restore, rather than giving way to an earlier one.
+    let all = candidates(store, &statuses, Points::Recorded);
+    let all = all.map_err(|error| BackupError::store(&error))?;
+    let start_of = |range: &RestoreRange| range.lineage.started_ms.cast_unsigned();
+    let names_start = all.iter().any(|(range, _)| query.lineage == Some(start_of(range)));
+    let name_of =
+        |range: &RestoreRange| if names_start { start_of(range) } else { range.lineage.id };
     let is_match = |range: &RestoreRange| {
         (range.from_ms..=range.to_ms).contains(&query.at_ms)
             && query.cluster_id.as_ref().is_none_or(|it| *it == range.cluster_id)
-            && query.lineage.is_none_or(|it| it == range.lineage.id)
+            && query.lineage.is_none_or(|it| it == name_of(range))
     };
     let matches: Vec<_> = all.iter().filter(|(range, _)| is_match(range)).collect();
     let text = |ranges: Vec<&RestoreRange>| {
@@ -195,10 +251,19 @@ pub fn find_restore_point(
         return Err(if matches.is_empty() {
             outside()
         } else {
-            let ranges = text(matches.iter().map(|it| &it.0).collect());
-            BackupError::target(format!(
-                "several lineages cover {at}: {ranges}; choose one with --lineage"
-            ))
+            let choice = |(range, _): &&(RestoreRange, _)| {
+                let alike = matches.iter().filter(|it| it.0.lineage.id == range.lineage.id);
+                match alike.count() {
+                    1 => format!("--lineage {} for {range}", range.lineage.id),
+                    _ => format!(
+                        "--lineage {} for {range}, by its incarnation of {}",
+                        start_of(range),
+                        rfc3339(range.lineage.started_ms)
+                    ),
+                }
+            };
+            let choices = matches.iter().map(choice).collect::<Vec<_>>().join(", or ");
+            BackupError::target(format!("several lineages cover {at}; choose {choices}"))
         });
     };
     let eligible = candidates.iter().filter(|it| it.until_ms <= query.at_ms);
@@ -214,4 +279,27 @@ pub fn find_restore_point(
             "the restore point of {at} is unusable: {error}; choose an earlier time"
         ))
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The times in each branch, from pairs of an incarnation's start and a time.
+    fn branches_of(points: &[(i64, i64)]) -> Vec<Vec<i64>> {
+        let point = |&(started_ms, at_ms): &(i64, i64)| {
+            let name = PointName { at_ms, base: 1, checkpoint: 3, started_ms };
+            assert_eq!(PointName::parse(&name.name()), Some(name));
+            Candidate::of_point(name)
+        };
+        let branches = branches(points.iter().map(point).collect());
+        branches.iter().map(|it| it.iter().map(|it| it.until_ms).collect()).collect()
+    }
+
+    #[test]
+    fn removed_brokers_that_continue_have_a_range_of_their_own() {
+        assert_eq!(branches_of(&[(1, 10), (1, 20), (25, 30)]), [[10, 20, 30]]);
+        assert_eq!(branches_of(&[(1, 10), (25, 30), (1, 40), (25, 50)]), [[10, 40], [30, 50]]);
+        assert_eq!(branches_of(&[(1, 40), (25, 50)]), [[40], [50]]);
+    }
 }

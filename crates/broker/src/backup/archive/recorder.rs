@@ -246,7 +246,12 @@ impl Recorder {
         } else {
             point.documents = None;
         }
-        let name = PointName { at_ms: cut.at_ms, base, checkpoint: cut.checkpoint };
+        let name = PointName {
+            at_ms: cut.at_ms,
+            base,
+            checkpoint: cut.checkpoint,
+            started_ms: cut.lineage.started_ms,
+        };
         archive.put(points::FOLDER, &name.name(), &point.clone().encode()?)?;
         Ok(point)
     }

@@ -4,7 +4,7 @@
 //! continues that of the predecessor: segments that overlap after a leader change, or that come from a log which a forced
 //! reconfiguration has discarded, cannot be mixed up.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io;
 
 use bytes::Bytes;
@@ -70,6 +70,18 @@ pub(super) fn chain(all: &[Segment], base: (u64, u64), last: Segment) -> Option<
     }
     chain.reverse();
     Some(chain)
+}
+
+/// The ids of the checkpoints that a chain from the checkpoint `base` reaches. `all` are sorted by position.
+pub(super) fn reachable_checkpoints(all: &[Segment], base: (u64, u64)) -> BTreeSet<u64> {
+    let (mut ends, mut checkpoints) = (BTreeSet::new(), BTreeSet::new());
+    for segment in all.iter().skip(all.partition_point(|it| it.position < base.1)) {
+        if segment.checkpoint == base || ends.contains(&(segment.after, segment.previous)) {
+            ends.insert((segment.position, segment.checksum));
+            checkpoints.insert(segment.checkpoint.0);
+        }
+    }
+    checkpoints
 }
 
 impl Archive<'_> {
@@ -175,5 +187,7 @@ mod tests {
         assert_eq!(chain(&[base, old, last], (10, 10), last), None);
         assert_eq!(chain(&[base, new, last], (9, 10), last), None, "another base");
         assert_eq!(chain(&[base, new], (10, 10), last), None);
+        assert_eq!(reachable_checkpoints(&[base, new, last], (10, 10)), [10, 20, 30].into());
+        assert_eq!(reachable_checkpoints(&[base, old, last], (10, 10)), [10, 20].into());
     }
 }
