@@ -1,8 +1,10 @@
 //! The data folder of a node: opened once, before anything runs.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 
+use parking_lot::Mutex;
 use skep_env::{Clock, Disk, MemoryDisk, OpenMode, replace_file};
 use skep_protocol::PartitionId;
 use skep_storage::journal::MarkOptions;
@@ -35,6 +37,8 @@ pub(crate) struct Data {
     pub(crate) features: Arc<Features>,
     pub(crate) incarnation: Arc<LocalIncarnation>,
     slots: Slots,
+    /// The state files that are in use, by slot. Opening one twice would corrupt it, and a backup may outlive its replica.
+    states: Mutex<BTreeMap<u32, Weak<dyn StateStore>>>,
 }
 
 /// What others are told who want the same folder.
@@ -104,7 +108,8 @@ impl Data {
         }
         tracing::info!(folder = %folder.display(), journal_us, "opened the data folder");
         let slots = Slots::open(disk.clone(), folder.clone()).map_err(|error| failed(&error))?;
-        Ok(Self { disk, folder, dir, journal: Arc::new(journal), features, incarnation, slots })
+        let (journal, states) = (Arc::new(journal), Mutex::default());
+        Ok(Self { disk, folder, dir, journal, features, incarnation, slots, states })
     }
 
     /// The state of a partition.
@@ -121,12 +126,18 @@ impl Data {
         };
         let tables: Arc<dyn StateStore> = match (&config.data, &config.state) {
             (DataLocation::Folder(_), None) => {
+                let mut states = self.states.lock();
+                if let Some(open) = states.get(&slot).and_then(Weak::upgrade) {
+                    return Ok(Store::new(open, self.disk.clone(), snapshots));
+                }
                 let share = config.memory_bytes / limits::STATE_CACHE_SHARE;
                 let cache_bytes = (share / config.partitions.max(1) as usize)
                     .clamp(limits::STATE_CACHE_BYTES_MIN, STATE_CACHE_BYTES_DEFAULT);
                 let options = DiskStoreOptions { cache_bytes };
                 let store = self.dir.open_state(&*self.disk, &state, &options);
-                Arc::new(store.map_err(|error| failed(&error))?)
+                let store: Arc<dyn StateStore> = Arc::new(store.map_err(|error| failed(&error))?);
+                states.insert(slot, Arc::downgrade(&store));
+                store
             }
             (_, Some(open_state)) => open_state.0(slot),
             (DataLocation::Memory, None) => Arc::new(MemoryStore::new()),

@@ -13,7 +13,7 @@ use skep_env::{Clock, Random, Tasks};
 use skep_protocol::PartitionId;
 use skep_protocol::limits::PARTITIONS_MAX;
 use skep_storage::{DataDir, Journal, StateError, StreamHandle};
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc, oneshot};
 
 use crate::backup::PartSettings;
 use crate::cluster::{Cluster, LinkPeers, NoAnswer, ReplicaReceiver};
@@ -42,6 +42,8 @@ enum WriteJob {
     Write(Store, CheckpointJob),
     /// It is written, and nobody else has it any more.
     Forget(Arc<dyn StateChanges>),
+    /// Dropped when all earlier jobs are done.
+    Barrier(oneshot::Sender<()>),
 }
 
 /// How a replica without data begins.
@@ -108,8 +110,8 @@ pub(crate) struct Replicas {
 impl Replicas {
     /// Starts what writes checkpoints.
     pub(crate) fn new(parts: ReplicasParts) -> Result<(Self, Dedicated), BrokerError> {
-        // There is room for all: a partition has at most one to write and one to forget.
-        let (writer, jobs) = mpsc::channel(2 * PARTITIONS_MAX as usize);
+        // There is room for all: a partition has at most one job of each kind.
+        let (writer, jobs) = mpsc::channel(3 * PARTITIONS_MAX as usize);
         let journal = parts.data.journal.clone();
         let write: MakeBody = Box::new(move || Box::pin(write_checkpoints(jobs, journal)));
         let body = spawn(&*parts.tasks, "skep-checkpoint", write)?;
@@ -247,6 +249,10 @@ async fn write_checkpoints(mut jobs: mpsc::Receiver<WriteJob>, journal: Arc<Jour
                 drop(changes);
                 continue;
             }
+            WriteJob::Barrier(reached) => {
+                drop(reached);
+                continue;
+            }
         };
         let result = store.write(&job);
         if matches!(result, Err(StateError::Full { .. })) {
@@ -369,14 +375,13 @@ async fn run_partition(seed: Seed) -> Result<(), ReplicaFailure> {
         hub: seed.hub,
         transport: seed.transport,
         replication,
-        factory: engine_factory(
-            id,
-            seed.partitions,
-            seed.store.clone(),
-            seed.config.runaway,
-            key_floor,
+        factory: engine_factory(id, seed.partitions, seed.store.clone(), seed.config.runaway),
+        checkpoints: checkpoint_settings(
+            &seed.config,
+            seed.dirty_bytes,
+            seed.store,
+            seed.writer.clone(),
         ),
-        checkpoints: checkpoint_settings(&seed.config, seed.dirty_bytes, seed.store, seed.writer),
         checkpoint: stored.map(|meta| meta.entry),
         backup: seed.backup,
         round_bytes_max: skep_env::knob!(limits::ROUND_BYTES_MAX)
@@ -388,6 +393,10 @@ async fn run_partition(seed: Seed) -> Result<(), ReplicaFailure> {
     partition.run().await;
     drop(attached);
     watch.abort();
+    // A follower ends without waiting for its checkpoint, which must not change the state under its next replica.
+    let (reached, barrier) = oneshot::channel();
+    drop(seed.writer.send(WriteJob::Barrier(reached)).await);
+    let _ = barrier.await;
     drop(seed.dir);
     Ok(())
 }
