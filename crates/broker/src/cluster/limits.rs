@@ -78,9 +78,9 @@ pub const HELD_OVERHEAD_BYTES: usize = 128;
 /// configuration: it may have been removed. A member is dialled back after the first.
 pub const INTRODUCTIONS_IGNORED_MAX: u32 = 25;
 
-/// How much longer than [`BACKOFF_MAX`] a starting broker waits before it founds a cluster: the time of a handshake. Every
-/// running broker that counts it as a member has dialled it by then.
-pub const FORMATION_MARGIN: Duration = Duration::from_millis(150);
+/// How much longer than [`BACKOFF_MAX`] a starting broker waits before it founds a cluster: a connection attempt that
+/// times out, and a handshake. Every running broker that counts it as a member has dialled it by then.
+pub const FORMATION_MARGIN: Duration = Duration::from_millis(650);
 
 /// How often a broker without an incarnation evaluates its peers' claims: a fraction of an election.
 pub const FORMATION_POLL: Duration = Duration::from_millis(25);

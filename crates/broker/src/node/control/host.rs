@@ -10,6 +10,7 @@ use parking_lot::Mutex;
 use skep_protocol::{FeatureLevel, PartitionId, Payload, PurgeIntent, ScaleIntent, ScaleRecord};
 
 use super::request::{NodeRequest, decode, encode};
+use crate::cluster::NodeName;
 use crate::metadata::{
     BacklogReport, GroupStatus, HostError, Reconfiguration, ReplicaHistory, ReplicaHost, Zones,
 };
@@ -87,7 +88,9 @@ impl ReplicaHost for Nodes {
         if inner.shape.node_id == Some(node) {
             return Some(cluster.parts.address.clone());
         }
-        cluster.is_linked(node).then(|| cluster.address_of(node)).flatten()
+        // A broker that this one has dialled has not introduced itself.
+        let link = cluster.link(NodeName::Broker(node))?;
+        cluster.address_of(node).or_else(|| Some(link.peer.address.clone()))
     }
 
     fn zones(&self) -> Zones {
