@@ -100,6 +100,12 @@ impl Engine {
         self.key_floor = counter;
     }
 
+    /// The counter of the last key that a record has.
+    #[must_use]
+    pub fn key_counter(&self) -> u64 {
+        self.state.meta.key_counter
+    }
+
     /// Processes one command as of `now_ms` and adds what it gives to `outcome`, whose records must
     /// be empty.
     ///

@@ -99,7 +99,9 @@ impl Receiver {
                     if found.len() >= room || (row.predecessor == NO_KEY && !is_head) {
                         return ControlFlow::Break(());
                     }
-                    found.push((*key, row.predecessor));
+                    // The receiver has acknowledged all before the head, but a forced reconfiguration may have lost them.
+                    let is_retry = is_head && self.silent;
+                    found.push((*key, if is_retry { NO_KEY } else { row.predecessor }));
                     ControlFlow::Continue(())
                 },
             );

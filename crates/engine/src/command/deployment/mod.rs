@@ -91,15 +91,20 @@ fn is_known(value: &DeploymentRecord) -> bool {
         && value.other_resources.iter().all(|resource| resource.duplicate)
 }
 
-/// Makes the definitions of a deployment on this partition. What is there already is written over
-/// with the same, so that a second delivery changes nothing.
+/// Makes the definitions of a deployment on this partition. A second delivery changes nothing.
 pub(super) fn receive(context: &mut Context<'_>, value: &DeploymentRecord) {
     receive_decisions(context, value);
     receive_files(context, value);
     for metadata in value.processes.iter().filter(|process| !process.duplicate) {
         let Some(resource) = resource_of(value, &metadata.resource_name) else { continue };
         let id = TenantName::new(&value.tenant_id, &metadata.bpmn_process_id);
-        let previous = context.latest_definition_key(&id);
+        let (key, previous) = (metadata.process_definition_key, context.latest_definition_key(&id));
+        let is_known = previous >= Some(key) || context.state.processes.contains(&key);
+        #[cfg(feature = "mutation")]
+        let is_known = is_known && !crate::mutation::is("distribution is applied again");
+        if is_known {
+            continue;
+        }
         let record = ProcessRecord {
             bpmn_process_id: metadata.bpmn_process_id.clone(),
             version: metadata.version,
@@ -111,7 +116,6 @@ pub(super) fn receive(context: &mut Context<'_>, value: &DeploymentRecord) {
             version_tag: metadata.version_tag.clone(),
             tenant_id: value.tenant_id.clone(),
         };
-        let key = metadata.process_definition_key;
         context.event(key, Payload::Process(ProcessIntent::Created, record));
         if let Some(previous) = previous {
             close_start_events(context, previous);
@@ -124,6 +128,9 @@ pub(super) fn receive(context: &mut Context<'_>, value: &DeploymentRecord) {
 fn receive_files(context: &mut Context<'_>, value: &DeploymentRecord) {
     for metadata in value.forms.iter().filter(|form| !form.duplicate) {
         let Some(file) = resource_of(value, &metadata.resource_name) else { continue };
+        if context.state.forms.contains(&metadata.form_key) {
+            continue;
+        }
         let record = FormRecord {
             form_id: metadata.form_id.clone(),
             version: metadata.version,
@@ -139,6 +146,9 @@ fn receive_files(context: &mut Context<'_>, value: &DeploymentRecord) {
     }
     for metadata in value.other_resources.iter().filter(|resource| !resource.duplicate) {
         let Some(file) = resource_of(value, &metadata.resource_name) else { continue };
+        if context.state.resources.contains(&metadata.resource_key) {
+            continue;
+        }
         let record = DeployedResourceRecord {
             resource_id: metadata.resource_id.clone(),
             version: metadata.version,
@@ -157,6 +167,9 @@ fn receive_files(context: &mut Context<'_>, value: &DeploymentRecord) {
 fn receive_decisions(context: &mut Context<'_>, value: &DeploymentRecord) {
     for metadata in value.decision_requirements.iter().filter(|graph| !graph.duplicate) {
         let Some(resource) = resource_of(value, &metadata.resource_name) else { continue };
+        if context.state.decision_requirements.contains(&metadata.decision_requirements_key) {
+            continue;
+        }
         let imports = metadata.imported_resource_names.iter();
         let record = DecisionRequirementsRecord {
             decision_requirements_id: metadata.decision_requirements_id.clone(),
@@ -177,6 +190,9 @@ fn receive_decisions(context: &mut Context<'_>, value: &DeploymentRecord) {
         context.definitions.graphs.forget(key);
     }
     for metadata in value.decisions.iter().filter(|decision| !decision.duplicate) {
+        if context.state.decisions.contains(&metadata.decision_key) {
+            continue;
+        }
         let record = DecisionRecord {
             decision_id: metadata.decision_id.clone(),
             decision_name: metadata.decision_name.clone(),

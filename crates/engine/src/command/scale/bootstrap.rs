@@ -20,6 +20,16 @@ use crate::distribute;
 use crate::limits::{BOOTSTRAP_BYTES_MAX, BOOTSTRAP_DEPLOYMENTS_MAX};
 use crate::state::{Table, TableValue};
 
+/// Bootstraps all other partitions from the beginning. They skip what they have.
+pub(super) fn restart(context: &mut Context<'_>) {
+    for partition_id in context.others() {
+        let desired_partition_count = context.partition_count();
+        let record =
+            ScaleRecord { partition_id, desired_partition_count, ..ScaleRecord::default() };
+        context.event(NO_KEY, Payload::Scale(ScaleIntent::Bootstrapping, record));
+    }
+}
+
 pub(super) fn go_on(context: &mut Context<'_>, command: &Command, partition_id: PartitionId) {
     let Some(mut row) = context.state.bootstraps.get(&partition_id).filter(|row| !row.complete)
     else {

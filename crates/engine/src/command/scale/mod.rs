@@ -35,6 +35,7 @@ pub(super) fn process(
         }
         ScaleIntent::ScaleUp => scale_up(context, command, value),
         ScaleIntent::Status => status(context),
+        ScaleIntent::Bootstrap if value.partition_id == 0 => resynchronize(context, command, value),
         ScaleIntent::Bootstrap => bootstrap::go_on(context, command, value.partition_id),
         _ => {
             let reason = format!("Expected a command, but SCALE {} is not one", intent.name());
@@ -72,6 +73,20 @@ fn scale_up(context: &mut Context<'_>, command: &Command, value: &ScaleRecord) {
     context.respond_accepted(key, payload);
     let others = context.others();
     distribute::start(context, key, &Payload::Scale(ScaleIntent::ScaleUp, record), &others);
+}
+
+/// Sends the partition count and the definitions to all other partitions again. After a forced reconfiguration they may
+/// lack what they have acknowledged, and this one may not know of them.
+fn resynchronize(context: &mut Context<'_>, command: &Command, value: &ScaleRecord) {
+    let count = context.partition_count();
+    if value.desired_partition_count > count {
+        scale_up(context, command, value);
+    } else {
+        let record = ScaleRecord { desired_partition_count: count, ..ScaleRecord::default() };
+        let (key, others) = (context.next_key(), context.others());
+        distribute::start(context, key, &Payload::Scale(ScaleIntent::ScaleUp, record), &others);
+    }
+    bootstrap::restart(context);
 }
 
 /// Tells how many partitions there are, and which have all that is deployed; writes nothing.
