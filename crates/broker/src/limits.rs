@@ -521,6 +521,21 @@ pub const PURGE_CONSENT_TIMEOUT: std::time::Duration = std::time::Duration::from
 /// within the 51 bits of a key's counter until 2085.
 pub const KEYS_PER_MS: u64 = 1_024;
 
+/// Keys that a new leader skips at least: twice the records that its predecessor may have in flight, which leaves room
+/// for a last round.
+pub(crate) const LEADER_KEY_GAP: u64 = 1 << 16;
+
+/// Successive terms whose leaders skip different multiples of that gap. The average takes [`KEYS_PER_MS`] 0.3 seconds,
+/// so elections do not outrun the floor of a later incarnation.
+pub(crate) const LEADER_KEY_GAP_TERMS: u64 = 8;
+
+/// How often a broker checks whether the backup store has to learn of a new incarnation. It reads only memory.
+pub(crate) const INCARNATION_RECORD_POLL: std::time::Duration =
+    std::time::Duration::from_millis(200);
+
+/// Pause after the store has refused that, which may be for good if it is read-only.
+pub(crate) const INCARNATION_RECORD_RETRY: std::time::Duration = std::time::Duration::from_secs(60);
+
 /// Least jump of an incarnation's start when the clock is behind the previous one, in milliseconds. It leaves that one
 /// 2^40 keys per partition.
 pub const INCARNATION_FALLBACK_JUMP_MS: u64 = 1 << 30;

@@ -23,6 +23,7 @@
 //! - `partition-P/node-N.snapshot`, `.log`, `.part.json`, `.failed.json`: what node N wrote.
 //! - `documents.archive`: the documents, if there are any.
 //! - `manifest.json`: see [`Manifest`].
+//! - `successor.txt`: when a later incarnation began (module `successor`).
 
 mod archive;
 mod catalog;
@@ -48,6 +49,7 @@ mod scheduler;
 mod status;
 mod stopped;
 mod store;
+mod successor;
 mod verify;
 
 use std::io;
@@ -83,6 +85,8 @@ pub use stopped::{StoppedBackup, StoppedSettings, back_up_stopped};
 pub use store::{
     ARCHIVE, ArchiveStore, BackupStore, FolderStore, Listing, NewFile, RemoteError, id_of,
 };
+pub use successor::SUCCESSOR;
+pub(crate) use successor::record_starts;
 pub use verify::verify;
 
 /// Number of a backup, unique in its store.

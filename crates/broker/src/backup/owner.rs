@@ -25,6 +25,8 @@ impl Owner {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct ClusterFacts {
     pub(crate) owner: Owner,
+    /// It was restored or reconfigured by force.
+    pub(crate) follows_loss: bool,
     pub(crate) level: FeatureLevel,
     pub(crate) partition_count: u32,
     pub(crate) message_partitions: u32,

@@ -62,10 +62,9 @@ pub(crate) fn formation(
     match admitted().find(|it| admitted().filter(|other| other.id == it.id).count() >= needed) {
         Some(incarnation) => Formation::Adopt(incarnation.clone()),
         None => Formation::Wait(format!(
-            "this broker was restored from backup {}, and needs {needed} of {} brokers that were restored with it: \
-             {others}. Stop them, and run `skep restore` on each with the same backup. To replace only this broker's \
+            "this broker was restored from {backup}, and needs {needed} of {} brokers that were restored with it: \
+             {others}. Stop them, and run `skep restore` on each with the same backup or time. To replace only this broker's \
              disk, start it with an empty data folder instead",
-            backup.id,
             brokers.len()
         )),
     }
@@ -87,7 +86,7 @@ fn describe(node: u32, claim: Option<&Claim>) -> String {
         None => format!("broker {node} is not reachable"),
         Some(Status::Empty) => format!("broker {node} is empty"),
         Some(Status::Restored(backup)) => {
-            format!("broker {node} was restored from backup {}", backup.id)
+            format!("broker {node} was restored from {backup}")
         }
         Some(Status::Member(incarnation)) => format!("broker {node} belongs to {incarnation}"),
     }

@@ -17,7 +17,7 @@ use crate::replication::EntryId;
 const FILE_NAME: &str = "incarnation.json";
 
 /// Exists once a forced reconfiguration has removed the broker, and says so.
-const FENCE_NAME: &str = "fenced.txt";
+pub(crate) const FENCE_NAME: &str = "fenced.txt";
 
 /// How one partition continues after a forced reconfiguration.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -21,10 +21,15 @@ use skep_env::{Random, rfc3339};
 use skep_protocol::FeatureLevel;
 
 pub(crate) use formation::{Formation, formation};
-pub(crate) use local::{LocalIncarnation, Stored, Takeover, TakeoverPlan, mark_restored};
+pub(crate) use local::{
+    FENCE_NAME, LocalIncarnation, Stored, Takeover, TakeoverPlan, mark_restored,
+};
 pub(crate) use verdict::{Verdict, judge};
 
 use crate::limits::{INCARNATION_FALLBACK_JUMP_MS, KEYS_PER_MS};
+
+/// The beginning of 2080, in epoch milliseconds. A later clock is wrong, and would exhaust the keys.
+const CLOCK_MS_MAX: i64 = 3_471_292_800_000;
 
 /// Key floors count from the beginning of 2020, in epoch milliseconds.
 const KEY_EPOCH_MS: i64 = 1_577_836_800_000;
@@ -46,14 +51,30 @@ pub(crate) type FolderId = u64;
 const LEGACY_FOLDER: FolderId = 0;
 
 /// The backup that a data folder was restored from.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct BackupRef {
     pub(crate) id: u64,
     /// Tells apart the backups of one id in different stores, and the restore points of one backup.
     pub(crate) fingerprint: u64,
-    /// The start of the incarnation that it was taken of.
+    /// The time of its state, epoch milliseconds.
+    #[serde(default)]
+    pub(crate) at_ms: i64,
+    /// The start of the latest incarnation that the backup store knew of.
     pub(crate) started_ms: i64,
+}
+
+impl fmt::Display for BackupRef {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "backup {} as of {}", self.id, rfc3339(self.at_ms))
+    }
+}
+
+/// Brokers that are restored at different times may find different incarnations in the store.
+impl PartialEq for BackupRef {
+    fn eq(&self, other: &Self) -> bool {
+        (self.id, self.fingerprint) == (other.id, other.fingerprint)
+    }
 }
 
 /// One incarnation. The default is that of all clusters which were created below feature level 3.
@@ -84,7 +105,7 @@ pub(crate) fn new_id(random: &dyn Random) -> u64 {
 /// The start of an incarnation that follows one of `previous_ms`. A clock that is behind says nothing about how long that
 /// one ran, so the start jumps, by a random amount that two restores of one backup do not share.
 fn start_after(previous_ms: i64, now_ms: i64, random: &dyn Random) -> i64 {
-    if now_ms > previous_ms.max(KEY_EPOCH_MS) {
+    if (previous_ms.max(KEY_EPOCH_MS) + 1..CLOCK_MS_MAX).contains(&now_ms) {
         return now_ms;
     }
     let jump = INCARNATION_FALLBACK_JUMP_MS + random.below(INCARNATION_FALLBACK_JUMP_MS);
@@ -104,7 +125,7 @@ impl Incarnation {
             Status::Restored(it) => (Some(it.clone()), start_after(it.started_ms, now_ms, random)),
             // Earlier releases may join such a cluster, and they know no other.
             _ if level < FeatureLevel::V3 => return Self { founders, ..Self::default() },
-            _ => (None, now_ms),
+            _ => (None, if now_ms < CLOCK_MS_MAX { now_ms } else { KEY_EPOCH_MS }),
         };
         let id = new_id(random);
         Self { id, lineage: Lineage { id, started_ms }, backup, founders, ..Self::default() }

@@ -8,7 +8,7 @@ use super::*;
 const NOW_MS: i64 = 1_800_000_000_000;
 
 fn backup(id: u64) -> BackupRef {
-    BackupRef { id, fingerprint: id, started_ms: NOW_MS - 1_000 }
+    BackupRef { id, fingerprint: id, at_ms: NOW_MS, started_ms: NOW_MS - 1_000 }
 }
 
 fn empty(folder: FolderId) -> Claim {
@@ -101,5 +101,6 @@ fn key_floors_differ_and_stay_exact_whatever_the_clock_says() {
     assert!(floor(2, NOW_MS + 1_000) >= floor(1, NOW_MS) + 1_000_000);
     let (behind, again) = (floor(1, 0), floor(2, 0));
     assert!(behind.min(again) > floor(1, NOW_MS) + (1 << 39) && behind.abs_diff(again) > 1 << 20);
-    assert!(key::compose(3, floor(1, i64::MAX) + (1 << 46)) < 1 << 53);
+    assert_eq!(floor(1, i64::MAX), behind);
+    assert!(key::compose(3, floor(1, CLOCK_MS_MAX - 1) + (1 << 46)) < 1 << 53);
 }

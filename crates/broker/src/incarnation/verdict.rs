@@ -3,8 +3,8 @@
 use crate::incarnation::{Claim, Incarnation, Status};
 
 /// How a broker of a superseded incarnation gets back.
-const REJOIN: &str = "To use this broker again, move its data folder away and start it empty; if it is no longer a \
-                      member, start it with --join and add it";
+const REJOIN: &str = "It may have commands that the cluster lacks, so keep that folder. To use this broker again, move \
+                      the folder away and start it empty; if it is no longer a member, start it with --join and add it";
 
 /// The outcome for the broker that judges.
 #[derive(Clone, Debug, PartialEq, Eq)]

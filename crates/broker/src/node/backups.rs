@@ -12,7 +12,7 @@ use tokio::sync::oneshot;
 use crate::backup::{
     BackupCall, BackupError, BackupId, BackupSettings, BackupStore, Backups, ClusterFacts,
     ClusterSource, Driver, DriverSettings, FolderStore, LocalState, Owner, PartFailures, ReadLocal,
-    Recorder, Scheduler, Shipper, Submit, is_marker,
+    Recorder, Scheduler, Shipper, Submit, is_marker, record_starts,
 };
 use crate::cluster::CLUSTER_ID_DEFAULT;
 use crate::config::{BrokerConfig, DataLocation, Environment};
@@ -152,13 +152,14 @@ impl RunningNode {
             schedule,
             retention,
         };
-        let driver = Driver::new(settings, asks);
+        let driver = Driver::new(settings.clone(), asks);
         let (alive, stopped) = oneshot::channel();
         let run = move || async move {
             tokio::select! {
                 biased;
                 () = driver.run(stopped) => {}
                 () = scheduler.run() => {}
+                () = record_starts(settings) => {}
             }
         };
         let body = Box::new(move || Box::pin(run()) as _);
@@ -277,10 +278,12 @@ impl Inner {
     }
 
     fn facts(&self) -> Option<ClusterFacts> {
-        let (lineage, level) = (self.lineage()?, self.features.effective());
+        let (incarnation, level) = (self.local.current()?, self.features.effective());
+        let (lineage, follows_loss) = (incarnation.lineage, incarnation.follows_loss());
         let Some(cluster) = &self.cluster else {
             return Some(ClusterFacts {
                 owner: Owner { cluster_id: CLUSTER_ID_DEFAULT.to_owned(), lineage },
+                follows_loss,
                 level,
                 partition_count: self.shape.partitions,
                 message_partitions: self.shape.partitions,
@@ -290,6 +293,7 @@ impl Inner {
         let config = cluster.config()?;
         Some(ClusterFacts {
             owner: Owner { cluster_id: config.cluster_id.clone(), lineage },
+            follows_loss,
             level,
             partition_count: config.partition_count,
             message_partitions: config.message_partitions,

@@ -3,7 +3,6 @@
 use skep_protocol::PartitionId;
 
 use crate::cluster::Cluster;
-use crate::incarnation::Lineage;
 use crate::metadata::ClusterConfig;
 use crate::node::{Inner, RunningNode};
 
@@ -33,11 +32,6 @@ impl RunningNode {
 }
 
 impl Inner {
-    /// The lineage that owns this cluster's backups; `None` until the cluster has formed.
-    pub(super) fn lineage(&self) -> Option<Lineage> {
-        self.local.current().map(|incarnation| incarnation.lineage)
-    }
-
     /// Why this broker runs no replicas.
     pub(super) fn inactive_because(&self) -> Option<String> {
         let (cluster, node) = (self.cluster.as_ref()?, self.shape.node_id?);

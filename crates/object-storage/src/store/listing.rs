@@ -7,7 +7,9 @@ use bytes::Bytes;
 use futures::{StreamExt, TryStreamExt, stream};
 use object_store::ObjectMeta;
 use object_store::path::Path;
-use skep_broker::backup::{BackupId, BackupStore, DOCUMENTS, Listing, MANIFEST, REQUEST, id_of};
+use skep_broker::backup::{
+    BackupId, BackupStore, DOCUMENTS, Listing, MANIFEST, REQUEST, SUCCESSOR, id_of,
+};
 
 use super::{Bucket, read_small, unless_missing};
 use crate::limits;
@@ -51,7 +53,9 @@ fn backup_file(prefix: &Path, object: &ObjectMeta) -> Option<(File, String)> {
     let parts: Vec<_> = object.location.prefix_match(prefix)?.collect();
     let parts: Vec<&str> = parts.iter().map(AsRef::as_ref).collect();
     let (id, name) = match parts[..] {
-        [id, name] if [MANIFEST, REQUEST, DOCUMENTS].contains(&name) => (id, name.to_owned()),
+        [id, name] if [MANIFEST, REQUEST, DOCUMENTS, SUCCESSOR].contains(&name) => {
+            (id, name.to_owned())
+        }
         [id, folder, name] if folder.starts_with("partition-") && name.starts_with("node-") => {
             (id, format!("{folder}/{name}"))
         }

@@ -13,6 +13,7 @@ use crate::backup::documents::in_data_folder;
 use crate::backup::stopped::StoppedSettings;
 use crate::backup::{BackupError, ClusterFacts, Owner};
 use crate::config::{BrokerConfig, Environment};
+use crate::incarnation::FENCE_NAME;
 use crate::limits;
 use crate::metadata::{ClusterConfig, Identity, learned};
 use crate::node::{CLUSTER_FOLDER, Data, Remembered};
@@ -95,6 +96,7 @@ impl Folders {
         }
         let cluster = ClusterFacts {
             owner: Owner { cluster_id: node.cluster_id.clone(), lineage: incarnation.lineage },
+            follows_loss: incarnation.follows_loss(),
             level,
             partition_count: config.as_ref().map_or(node.partitions, |it| it.partition_count),
             message_partitions: config.as_ref().map_or(node.partitions, |it| it.message_partitions),
@@ -125,12 +127,15 @@ fn lock(disk: &dyn Disk, path: &Path) -> Result<DataDir, BackupError> {
     })
 }
 
-/// Copies a data folder, without its documents.
+/// Copies a data folder, without its documents. The copy of a fenced one can be opened.
 fn copy_tree(disk: &dyn Disk, from: &Path, to: &Path) -> io::Result<()> {
     let names = disk.list(from)?;
     disk.create_dir(to)?;
     let mut piece = vec![0; limits::SNAPSHOT_PIECE_BYTES];
-    for name in names.iter().filter(|it| ![DOCUMENTS_FOLDER, "lost+found"].contains(&it.as_str())) {
+    for name in names
+        .iter()
+        .filter(|it| ![DOCUMENTS_FOLDER, FENCE_NAME, "lost+found"].contains(&it.as_str()))
+    {
         let (from, target) = (from.join(name), to.join(name));
         // The scratch folder may be inside the data folder.
         if to.starts_with(&from) {

@@ -5,7 +5,9 @@ use std::path::Path;
 use std::time::Duration;
 
 use serde_json::Value;
-use skep_broker::DataLocation;
+use skep_broker::backup::{BackupStore, SUCCESSOR};
+use skep_broker::{DataLocation, Environment, NodeClock};
+use skep_env::{ControlledClock, SystemClock};
 use skep_exporter::{Argument, Arguments, Kind, Wish, build};
 use tokio::runtime::Handle;
 
@@ -36,7 +38,7 @@ fn consumed(file: &Path) -> Vec<u64> {
 }
 
 #[tokio::test]
-async fn a_backup_restored_twice_exports_its_backlog_and_all_new_work_once() {
+async fn a_backup_restored_repeatedly_exports_all_work_once_whatever_the_clock_says() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("records.jsonl");
     let (disk, stores) = (MemoryDisk::new(), Stores::default());
@@ -50,17 +52,21 @@ async fn a_backup_restored_twice_exports_its_backlog_and_all_new_work_once() {
     broker.backups().unwrap().take(5).await.unwrap();
     assert_eq!(completed(&broker, 5).await.state, BackupState::Completed);
     broker.shutdown().await;
-    for _restore in 0..2 {
-        let (disk, stores) = (disk.fork(), Stores::default());
-        restore_on(&disk, &stores, |_| {}).await.unwrap();
+    let (store, mut recorded) = (FolderStore::new(Arc::new(disk.clone()), BACKUPS), None);
+    for (number, ahead_days) in [0, 0, 365, 0, -1].into_iter().enumerate() {
+        let (folder, stores) = (PathBuf::from(format!("{RESTORED}-{number}")), Stores::default());
+        restore_on(&disk, &stores, |it| it.data_dir.clone_from(&folder)).await.unwrap();
+        let clock = Arc::new(ControlledClock::new(Arc::new(SystemClock)));
+        clock.advance(ahead_days * 86_400_000);
         for _start in 0..2 {
-            let data = DataLocation::Folder(PathBuf::from(RESTORED));
+            let data = DataLocation::Folder(folder.clone());
+            let env = Environment { clock: NodeClock::Free(clock.clone()), ..on(disk.clone()) };
             let config = exporting(&file, false, BrokerConfig { data, ..small(&stores) });
-            let broker = RunningNode::start(config, on(disk.clone())).await.unwrap();
+            let broker = RunningNode::start(config, env).await.unwrap();
             create_on(&broker, 1, "one_task").await.unwrap();
             jobs += 1;
             let exported = async {
-                while consumed(&file).len() < jobs {
+                while consumed(&file).len() < jobs || store.get(5, SUCCESSOR).unwrap() == recorded {
                     tokio::time::sleep(Duration::from_millis(10)).await;
                 }
             };
@@ -68,6 +74,7 @@ async fn a_backup_restored_twice_exports_its_backlog_and_all_new_work_once() {
             broker.shutdown().await;
             assert_eq!(consumed(&file).len(), jobs);
         }
+        recorded = store.get(5, SUCCESSOR).unwrap();
     }
     assert_eq!(BTreeSet::from_iter(consumed(&file)).len(), jobs, "no key is issued twice");
 }

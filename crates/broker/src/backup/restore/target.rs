@@ -1,269 +1,49 @@
-//! A data folder from a backup, before the first start of a node.
-//!
-//! Everything is checked before anything is written, and the folder is a data folder only when it
-//! is complete: whatever interrupts a restore, nothing can be started that is half restored. The
-//! log is replayed onto the snapshot, up to CHECKPOINT CREATED exactly, and the outcome is stored as
-//! one checkpoint, so the node starts as a normal member; replication begins a new life behind it.
-//! Every replica of a partition is restored from the same part, so all of them are equal.
+//! Fills a data folder with the replicas, the history and the identity of one restored broker.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::io::{self, Read};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 
 use skep_engine::{Engine, Settings};
 use skep_env::OpenMode;
-use skep_protocol::{FeatureLevel, PartitionId, codec, fnv};
+use skep_protocol::{PartitionId, codec};
 use skep_storage::journal::MarkOptions;
 use skep_storage::state::DiskStoreOptions;
 use skep_storage::{
-    DiskStore, FolderLevel, Journal, JournalOptions, StateStore, StreamHandle, UnfinishedDataDir,
-    WriteBatch,
+    DiskStore, Journal, JournalOptions, StateStore, StreamHandle, UnfinishedDataDir, WriteBatch,
 };
 use skep_view::{
     HistoryReplay, RestoredHistory, VIEW_FOLDER, ViewError, adopt_restored, database_name,
 };
 use tokio::sync::oneshot;
 
-use crate::backup::archive::{Archive, PartLog, is_broken};
-use crate::backup::documents::{self, DocumentTarget};
-use crate::backup::manifest::verify_file;
+use super::shape::Shape;
+use crate::backup::archive::PartLog;
 use crate::backup::retained_log::retain;
-use crate::backup::{
-    BackupError, BackupId, BackupStore, Manifest, Part, RemoteError, read_manifest,
-};
+use crate::backup::{BackupError, BackupStore, Manifest, Part, RemoteError, RestoreSettings};
 use crate::cluster::CLUSTER_ID_DEFAULT;
-use crate::config::{Environment, OpenState};
+use crate::config::Environment;
 use crate::feed::mark_restored;
 use crate::incarnation::{self, BackupRef};
 use crate::limits;
-use crate::metadata::{ClusterConfig, Identity, METADATA_PARTITION, MetadataStore};
+use crate::metadata::{Identity, METADATA_PARTITION, MetadataStore};
 use crate::node::{CLUSTER_FOLDER, journal_name, keep_history_by_default, write_partitions};
 use crate::partition::{Store, StoredMeta};
 use crate::replication::{RestoredReplica, SnapshotStore, restored_replica};
 
-/// What is restored, and where to.
-#[derive(Clone, Debug)]
-pub struct RestoreSettings {
-    /// The backup.
-    pub backup_id: BackupId,
-    /// The data folder: missing or empty.
-    pub data_dir: PathBuf,
-    /// The node that it will be the data folder of.
-    pub node_id: u32,
-    /// All brokers of the new cluster, and where they are dialled (`host:port`), as its first start
-    /// will say it; none for a node without others.
-    pub brokers: BTreeMap<u32, String>,
-    /// Copies of each partition in the new cluster; that of the backup unless it says otherwise.
-    pub replication_factor: Option<u32>,
-    /// Refuses a backup with another number of partitions.
-    pub partitions: Option<u32>,
-    /// Name of the new cluster; that of the backup unless it says otherwise.
-    pub cluster_id: Option<String>,
-    /// The new cluster may have another name: without it the backup of another cluster is refused.
-    pub rename_cluster: bool,
-    /// Size of a segment of the journal, in bytes.
-    pub journal_segment_bytes: u64,
-    /// As [`crate::BrokerConfig::state`].
-    pub state: Option<OpenState>,
-    /// Leaves out what the view had: it is made anew from the state, without what has ended.
-    pub without_history: bool,
-    /// Where the documents go.
-    pub documents: DocumentTarget,
-}
-
-/// A data folder that is complete.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Restored {
-    /// The backup.
-    pub manifest: Manifest,
-    /// Copies of each partition in the new cluster.
-    pub replication_factor: u32,
-    /// The partitions that the node has, and the position of each.
-    pub partitions: BTreeMap<PartitionId, u64>,
-    /// Those of them that have a history.
-    pub histories: BTreeMap<PartitionId, RestoredHistory>,
-    /// The number of documents.
-    pub documents: u64,
-}
-
-/// Makes a data folder from a backup.
-///
-/// # Errors
-/// When the backup is missing, incomplete, damaged or of another shape, or the folder is not empty
-/// or cannot be written: then the folder is as it was before.
-pub async fn restore(
-    store: &dyn BackupStore,
-    settings: &RestoreSettings,
-    env: &Environment,
-) -> Result<Restored, BackupError> {
-    restore_manifest(store, read_manifest(store, settings.backup_id)?, settings, env).await
-}
-
-/// The same for a manifest that was read before, such as a restore point's; `settings.backup_id` is not used.
-///
-/// # Errors
-/// Those of [`restore`].
-pub async fn restore_manifest(
-    store: &dyn BackupStore,
-    manifest: Manifest,
-    settings: &RestoreSettings,
-    env: &Environment,
-) -> Result<Restored, BackupError> {
-    let shape = shape_of(&manifest, settings)?;
-    let archive = documents::plan(store, &manifest, settings)?;
-    for part in &manifest.partitions {
-        let history = part.history.iter().filter(|_| !settings.without_history);
-        for file in part.snapshot.iter().chain([&part.log]).chain(history) {
-            verify_file(store, manifest.full_backup_id(), file)?;
-        }
-        if part.increment.is_some() {
-            let verified =
-                Archive::of(store, &manifest.owner()).and_then(|it| it.verify_segments(part));
-            verified.map_err(|error| archive_error(&manifest, &error))?;
-        }
-    }
-    let holder = format!("a restore, process {}", std::process::id());
-    let folder = UnfinishedDataDir::begin(&*env.disk, &settings.data_dir, &holder)
-        .map_err(BackupError::target)?;
-    let replication_factor = shape.replication_factor();
-    let target = Target { store, settings, env, manifest, shape };
-    let filled = target.fill(&folder).await.and_then(|partitions| {
-        let histories = target.adopt_views(folder.path(), &partitions)?;
-        let documents = archive.map_or(Ok(0), |it| it.restore(store, &target.manifest))?;
-        Ok((histories, partitions, documents))
-    });
-    match filled {
-        Ok((histories, partitions, documents)) => {
-            // Earlier releases would reuse keys, and accept the nodes of the previous incarnation.
-            let level = FolderLevel::Level(FeatureLevel::V3.number());
-            folder.finish(&*env.disk, level).map_err(BackupError::target)?;
-            Ok(Restored {
-                manifest: target.manifest,
-                replication_factor,
-                partitions,
-                histories,
-                documents,
-            })
-        }
-        Err(error) => {
-            folder.abandon(&*env.disk);
-            Err(error)
-        }
-    }
-}
-
-/// The error of a read from the log archive.
-pub(super) fn archive_error(manifest: &Manifest, error: &io::Error) -> BackupError {
-    if is_broken(error) {
-        BackupError::Unusable { id: manifest.backup_id, reason: error.to_string() }
-    } else {
-        BackupError::store(error)
-    }
-}
-
-/// The shape of the cluster that is restored.
-enum Shape {
-    /// A node without others.
-    Alone,
-    /// A cluster, with the first version of its configuration.
-    Cluster(Box<ClusterConfig>),
-}
-
-impl Shape {
-    /// The members of a partition.
-    fn members(&self, node_id: u32, partition: PartitionId) -> BTreeSet<u64> {
-        match self {
-            Self::Alone => BTreeSet::from([u64::from(node_id)]),
-            Self::Cluster(config) => {
-                config.members(partition).iter().map(|member| u64::from(member.node)).collect()
-            }
-        }
-    }
-
-    fn replication_factor(&self) -> u32 {
-        match self {
-            Self::Alone => 1,
-            Self::Cluster(config) => config.replication_factor,
-        }
-    }
-}
-
-/// The cluster that is asked for, if it can take the backup.
-fn shape_of(manifest: &Manifest, settings: &RestoreSettings) -> Result<Shape, BackupError> {
-    let refuse = |reason: String| Err(BackupError::Target { reason });
-    let partitions = settings.partitions.unwrap_or(manifest.partition_count);
-    if partitions != manifest.partition_count {
-        return refuse(format!(
-            "backup {} has {} partitions, but {partitions} were requested; keys encode their \
-             partition, so a restore cannot change the partition count: use {}",
-            manifest.backup_id, manifest.partition_count, manifest.partition_count
-        ));
-    }
-    let other = settings.cluster_id.as_ref().filter(|it| **it != manifest.cluster_id);
-    if let Some(cluster_id) = other.filter(|_| !settings.rename_cluster) {
-        return refuse(format!(
-            "backup {} belongs to cluster '{}', but '{cluster_id}' was requested; pass \
-             --rename-cluster to restore it under another cluster id",
-            manifest.backup_id, manifest.cluster_id
-        ));
-    }
-    let replication_factor = settings.replication_factor;
-    if settings.brokers.is_empty() {
-        return alone(manifest, settings);
-    }
-    if !settings.brokers.contains_key(&settings.node_id) {
-        return refuse(format!(
-            "node {} is not one of the brokers; add it to --peers, or correct --node-id",
-            settings.node_id
-        ));
-    }
-    let config = ClusterConfig::initial(
-        settings.cluster_id.as_ref().unwrap_or(&manifest.cluster_id),
-        &settings.brokers,
-        partitions,
-        replication_factor.unwrap_or(manifest.replication_factor),
-    );
-    let config = config.map_err(|refusal| BackupError::Target { reason: refusal.reason })?;
-    let message_partitions = manifest.message_partitions;
-    Ok(Shape::Cluster(Box::new(ClusterConfig { message_partitions, ..config })))
-}
-
-fn alone(manifest: &Manifest, settings: &RestoreSettings) -> Result<Shape, BackupError> {
-    let refuse = |reason: String| Err(BackupError::Target { reason });
-    let name = settings.cluster_id.as_ref().unwrap_or(&manifest.cluster_id);
-    if name != CLUSTER_ID_DEFAULT && !settings.rename_cluster {
-        return refuse(format!(
-            "a standalone broker has the cluster id '{CLUSTER_ID_DEFAULT}', not '{name}'; pass \
-             --rename-cluster, or keep the id in a one-broker cluster (--peers 0=host:port)"
-        ));
-    }
-    if let Some(factor) = settings.replication_factor.filter(|factor| *factor != 1) {
-        return refuse(format!(
-            "a standalone broker cannot have a replication factor of {factor}; list the brokers \
-             with --peers"
-        ));
-    }
-    if manifest.message_partitions != manifest.partition_count {
-        return refuse(format!(
-            "the cluster of backup {} was scaled to more partitions, which a standalone broker \
-             does not support; restore it as a one-broker cluster (--peers 0=host:port)",
-            manifest.backup_id
-        ));
-    }
-    Ok(Shape::Alone)
-}
-
-struct Target<'a> {
-    store: &'a dyn BackupStore,
-    settings: &'a RestoreSettings,
-    env: &'a Environment,
-    manifest: Manifest,
-    shape: Shape,
+/// One restore.
+pub(super) struct Target<'a> {
+    pub(super) store: &'a dyn BackupStore,
+    pub(super) settings: &'a RestoreSettings,
+    pub(super) env: &'a Environment,
+    pub(super) manifest: Manifest,
+    pub(super) backup: BackupRef,
+    pub(super) shape: Shape,
 }
 
 impl Target<'_> {
-    async fn fill(
+    pub(super) async fn fill(
         &self,
         folder: &UnfinishedDataDir,
     ) -> Result<BTreeMap<PartitionId, u64>, BackupError> {
@@ -318,7 +98,7 @@ impl Target<'_> {
             let cluster = folder.join(CLUSTER_FOLDER);
             MetadataStore::open(disk.clone(), cluster, METADATA_PARTITION)?.remember(config)?;
         }
-        incarnation::mark_restored(&**disk, folder, backup_ref(&self.manifest), &*self.env.random)?;
+        incarnation::mark_restored(&**disk, folder, self.backup.clone(), &*self.env.random)?;
         keep_history_by_default(&**disk, folder)?;
         write_partitions(&**disk, folder, self.manifest.partition_count)
     }
@@ -409,7 +189,7 @@ impl Target<'_> {
     }
 
     /// Verifies the databases that were copied, and points each to the entry behind the cut.
-    fn adopt_views(
+    pub(super) fn adopt_views(
         &self,
         folder: &Path,
         restored: &BTreeMap<PartitionId, u64>,
@@ -509,16 +289,6 @@ impl Target<'_> {
             reason: format!("partition {}: {error}", part.partition_id),
         }
     }
-}
-
-/// What all brokers of a restored cluster must have in common.
-fn backup_ref(manifest: &Manifest) -> BackupRef {
-    let cuts = manifest.partitions.iter().map(|part| part.checkpoint_position);
-    let fingerprint = cuts
-        .chain([manifest.created_at_ms.cast_unsigned()])
-        .fold(fnv::EMPTY, |hash, number| fnv::add(hash, &number.to_le_bytes()));
-    let started_ms = manifest.lineage.unwrap_or_default().started_ms;
-    BackupRef { id: manifest.backup_id, fingerprint, started_ms }
 }
 
 /// The error of a copy from the store into the data folder.
