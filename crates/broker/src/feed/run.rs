@@ -210,7 +210,8 @@ impl Feeds {
             let (places, rows) = state();
             running.places.take_over(&places);
             let as_of = running.log.head().borrow().end;
-            *running.values.lock() = Values { as_of, rows };
+            let exported = places.iter().map(|it| it.position).max().unwrap_or(0);
+            *running.values.lock() = Values { as_of, rows, exported };
             running.log.set_leading(true);
         }
     }

@@ -39,6 +39,8 @@ pub(crate) struct Epoch {
     pub(crate) key_floor: u64,
     /// The last position that a forced reconfiguration has kept, if this broker knows it.
     pub(crate) cut: Option<u64>,
+    /// A lost leader may have exported other records at the positions before the cut.
+    pub(crate) may_be_superseded: bool,
 }
 
 /// The engine's meta bytes for a state that was just restored; `None` when they stay as they are.
@@ -85,7 +87,8 @@ impl Cursor {
         clock: &dyn Clock,
         epoch: Option<Epoch>,
     ) -> Result<(), StoreError> {
-        let now_ms = clock.now_ms().max(epoch.map_or(0, |it| it.started_ms));
+        // The next incarnation begins above this one's start, whatever this broker's clock says.
+        let now_ms = epoch.map_or_else(|| clock.now_ms(), |it| it.started_ms);
         let incarnation = epoch.map_or(0, |it| it.incarnation);
         let meta = self.store.stored_meta().map_err(|error| StoreError::Log(error.to_string()))?;
         if let Some(point) = meta.and_then(|meta| pending(&meta.engine, &self.values)) {
@@ -93,7 +96,11 @@ impl Cursor {
         }
         if let Some(epoch) = epoch.filter(|_| !has_timeline(&self.values, incarnation)) {
             // A partition that was added in this incarnation has no cut, and has exported nothing: its timeline begins at 0.
-            let cut = epoch.cut.unwrap_or(0);
+            let mut cut = epoch.cut.unwrap_or(0);
+            if epoch.may_be_superseded {
+                // Only what was exported is known to be committed. Sinks get the rest again rather than not at all.
+                cut = cut.min(self.values.exported);
+            }
             let earliest = read(&self.values)?.as_slice().last().map_or(0, |last| last.cut + 1);
             self.begin_timeline((cut.max(earliest), epoch.key_floor), now_ms, incarnation).await?;
         }

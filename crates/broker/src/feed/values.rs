@@ -20,6 +20,8 @@ pub(super) struct Values {
     /// The log from here on is not in `rows`.
     pub(super) as_of: Place,
     pub(super) rows: Vec<ReaderRecord>,
+    /// The highest position that a reader on leaders has stored.
+    pub(super) exported: u64,
 }
 
 impl Values {

@@ -32,6 +32,9 @@ pub(crate) struct Takeover {
     pub(crate) keep: Option<EntryId>,
     /// Position of the last record that is kept.
     pub(crate) position: u64,
+    /// Lost replicas may have committed other entries in place of the last ones that are kept.
+    #[serde(default)]
+    pub(crate) may_be_superseded: bool,
 }
 
 /// The same for all partitions.

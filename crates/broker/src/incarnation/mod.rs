@@ -18,7 +18,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 use skep_env::{Random, rfc3339};
-use skep_protocol::FeatureLevel;
+use skep_protocol::{FeatureLevel, PartitionId};
 
 pub(crate) use formation::{Formation, formation};
 pub(crate) use local::{
@@ -95,6 +95,17 @@ pub(crate) struct Incarnation {
     pub(crate) message_partitions: u32,
     /// The configuration version that a forced reconfiguration began with.
     pub(crate) config_version: u64,
+    /// The partitions of which a forced reconfiguration may have lost committed entries.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) possible_losses: Vec<PossibleLoss>,
+}
+
+/// A partition whose survivors did not intersect every quorum.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct PossibleLoss {
+    pub(crate) partition: PartitionId,
+    /// Its voters before the reconfiguration.
+    pub(crate) voters: usize,
 }
 
 /// A random id that is not 0, and exact in every JSON parser.
@@ -147,6 +158,7 @@ impl Incarnation {
             founders: survivors,
             latecomers: BTreeMap::new(),
             config_version,
+            possible_losses: Vec::new(),
             ..self.clone()
         }
     }

@@ -1,13 +1,15 @@
 //! History and unexported records that no connected replica has. Health reports them; readiness does not wait for them.
 
+use serde::{Deserialize, Serialize};
 use skep_protocol::PartitionId;
 use skep_view::{Completeness, MissingHistory};
 
 use crate::feed::{BacklogState, FeedStatus};
+use crate::node::members::Member;
 use crate::node::{Inner, RunningNode};
 
 /// What a [`DataLoss`] is about.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum LossKind {
     /// Ended instances, and other rows of the view.
     History,
@@ -62,6 +64,17 @@ impl RunningNode {
 }
 
 impl Inner {
+    /// The data that this broker's replica lacks, and that other replicas may have.
+    pub(super) fn not_yet_copied(&self, member: &Member) -> Vec<LossKind> {
+        let Some(Some(feeds)) = member.feeds.get() else { return Vec::new() };
+        let history = self.view.as_ref().map(|it| it.completeness(member.id, feeds.log_start()));
+        let lacks_history =
+            matches!(history, Some(Completeness::Incomplete(it)) if !it.sources.is_empty());
+        let lacks_backlog = !matches!(feeds.backlog(), BacklogState::Complete);
+        let kinds = [(LossKind::History, lacks_history), (LossKind::Export, lacks_backlog)];
+        kinds.into_iter().filter(|(_, lacks)| *lacks).map(|(kind, _)| kind).collect()
+    }
+
     fn is_any_connected(&self, nodes: &[u32]) -> bool {
         self.cluster.as_ref().is_some_and(|it| nodes.iter().any(|node| it.is_linked(*node)))
     }

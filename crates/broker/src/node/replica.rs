@@ -10,8 +10,8 @@ use skep_engine::{Engine, Settings};
 use skep_env::fault::FaultPoints;
 use skep_env::task::{self, Dedicated, MakeBody};
 use skep_env::{Clock, Random, Tasks};
-use skep_protocol::PartitionId;
 use skep_protocol::limits::PARTITIONS_MAX;
+use skep_protocol::{Command, NO_KEY, PartitionId, Payload, ScaleIntent, ScaleRecord};
 use skep_storage::{DataDir, Journal, StateError, StreamHandle};
 use tokio::sync::{mpsc, oneshot};
 
@@ -30,8 +30,8 @@ use crate::node::members::Member;
 use crate::node::search::OtherViews;
 use crate::node::space::Space;
 use crate::partition::{
-    CheckpointError, CheckpointJob, CheckpointSettings, Control, EngineFactory, Inbox, Partition,
-    Parts, ReplicaFailure, StateChanges, Status, Store,
+    CheckpointError, CheckpointJob, CheckpointSettings, Control, EngineFactory, Inbox, KeyPolicy,
+    Partition, Parts, ReplicaFailure, StateChanges, Status, Store,
 };
 use crate::replication::{ForcedMembership, NoPeers, Peers, RaftReplication, RaftSettings};
 use crate::topology::PartitionHealth;
@@ -153,6 +153,7 @@ impl Replicas {
             beginning: self.restrict(member.id, beginning),
             forced: self.forced(member.id),
             epoch: self.epoch(member.id),
+            first_command: self.first_command(member.id),
             peers: self.peers(member.id),
             cluster: self.parts.cluster.clone(),
             tasks: self.parts.tasks.clone(),
@@ -202,12 +203,23 @@ impl Replicas {
     fn epoch(&self, partition: PartitionId) -> Option<Epoch> {
         let stored = self.parts.data.incarnation.stored();
         let incarnation = stored.claim.incarnation().filter(|it| it.follows_loss())?;
+        let takeover = stored.plan.as_ref().and_then(|plan| plan.get(&partition));
         Some(Epoch {
             incarnation: incarnation.id,
             started_ms: incarnation.lineage.started_ms,
             key_floor: incarnation.key_floor(),
-            cut: stored.plan.as_ref().and_then(|plan| Some(plan.get(&partition)?.position)),
+            cut: takeover.map(|it| it.position),
+            may_be_superseded: takeover.is_some_and(|it| it.may_be_superseded),
         })
+    }
+
+    /// Makes partition 1 resynchronize the others, if a forced reconfiguration may have lost commands.
+    fn first_command(&self, partition: PartitionId) -> Option<Command> {
+        let incarnation = self.parts.data.incarnation.current()?;
+        let count = self.parts.cluster.as_ref()?.upgrade()?.config()?.partition_count;
+        let record = ScaleRecord { desired_partition_count: count, ..ScaleRecord::default() };
+        (partition == 1 && count > 1 && !incarnation.possible_losses.is_empty())
+            .then(|| Command::new(NO_KEY, Payload::Scale(ScaleIntent::Bootstrap, record)))
     }
 
     /// How a replica writes its parts of backups; not at all without a place for them.
@@ -274,6 +286,7 @@ struct Seed {
     beginning: Beginning,
     forced: Option<ForcedMembership>,
     epoch: Option<Epoch>,
+    first_command: Option<Command>,
     peers: Arc<dyn Peers>,
     cluster: Option<Weak<Cluster>>,
     tasks: Arc<dyn Tasks>,
@@ -348,7 +361,8 @@ async fn run_partition(seed: Seed) -> Result<(), ReplicaFailure> {
         .as_ref()
         .map(|_| Feeds::open_copy(&seed.config.readers, &seed.store, &replication));
     let copy = copy.transpose()?;
-    let attached = Attached::new(&seed.member, seed.cluster, &replication, seed.store.clone());
+    let attached =
+        Attached::new(&seed.member, seed.cluster.clone(), &replication, seed.store.clone());
     let watched = replication.clone();
     let watch = task::spawn(async move { watched.watch_for_failure().await });
     let feeds = Feeds::start(FeedParts {
@@ -365,7 +379,6 @@ async fn run_partition(seed: Seed) -> Result<(), ReplicaFailure> {
         epoch: seed.epoch,
     })?;
     seed.member.feeds.get_or_init(|| feeds.status());
-    let key_floor = seed.epoch.map_or(0, |epoch| epoch.key_floor);
     let partition = Partition::new(Parts {
         id,
         clock: seed.clock,
@@ -387,6 +400,11 @@ async fn run_partition(seed: Seed) -> Result<(), ReplicaFailure> {
         round_bytes_max: skep_env::knob!(limits::ROUND_BYTES_MAX)
             .min(seed.journal.entry_bytes_max() / 2),
         feeds,
+        keys: KeyPolicy {
+            floor: seed.epoch.map_or(0, |epoch| epoch.key_floor),
+            is_replicated: seed.cluster.is_some(),
+        },
+        first_command: seed.first_command,
         feature_level: Box::new(move || seed.features.effective()),
         room: Box::new(move |pending| space.room(pending)),
     })?;
@@ -455,13 +473,11 @@ fn engine_factory(
     partitions: u32,
     store: Store,
     runaway: RunawayLimits,
-    key_floor: u64,
 ) -> EngineFactory<Engine> {
     Box::new(move || {
         let settings = Settings { partition_id, partitions };
         let mut engine = Engine::new(settings, Arc::new(store.clone()))?;
         engine.set_limits(runaway);
-        engine.set_key_floor(key_floor);
         Ok(engine)
     })
 }

@@ -54,6 +54,10 @@ pub(crate) trait Processing {
         None
     }
     fn set_feature_level(&mut self, _level: FeatureLevel) {}
+    fn set_key_floor(&mut self, _counter: u64) {}
+    fn key_counter(&self) -> u64 {
+        0
+    }
     fn set_reachable(&mut self, _partition: PartitionId, _reachable: bool) {}
     fn pending_distributions(&self) -> Vec<PendingDistributions> {
         Vec::new()
@@ -135,6 +139,14 @@ impl Processing for Engine {
 
     fn set_feature_level(&mut self, level: FeatureLevel) {
         Self::set_feature_level(self, level);
+    }
+
+    fn set_key_floor(&mut self, counter: u64) {
+        Self::set_key_floor(self, counter);
+    }
+
+    fn key_counter(&self) -> u64 {
+        Self::key_counter(self)
     }
 
     fn set_reachable(&mut self, partition: PartitionId, reachable: bool) {

@@ -15,6 +15,11 @@ impl Processed {
     pub(crate) fn new(position: u64) -> Self {
         Self(position)
     }
+
+    /// The number of records that are not committed yet.
+    pub(super) fn ahead_of(self, committed: Committed) -> u64 {
+        self.0.saturating_sub(committed.0)
+    }
 }
 
 /// Position of a record that is durable on a quorum.

@@ -27,8 +27,8 @@ use crate::partition::incident_log::IncidentLog;
 use crate::partition::reads::Reads;
 use crate::partition::turns::Turns;
 use crate::partition::{
-    Answer, Committed, Control, EngineFactory, Inbox, Limiter, Pending, Processed, Processing,
-    ReplicaFailure, Reply, Request, Room, Status, StoreError,
+    Answer, Committed, Control, EngineFactory, Inbox, KeyPolicy, Limiter, Pending, Processed,
+    Processing, ReplicaFailure, Reply, Request, Room, Status, StoreError,
 };
 use crate::replication::{EntryId, Replication, ReplicationEvent};
 use crate::topology::PartitionHealth;
@@ -56,6 +56,9 @@ pub(crate) struct Parts<E, R> {
     pub(crate) feeds: Feeds,
     /// The level that commands are processed at.
     pub(crate) feature_level: Box<dyn Fn() -> skep_protocol::FeatureLevel + Send>,
+    pub(crate) keys: KeyPolicy,
+    /// The first command of the cluster's incarnation. Each leader writes it until a new key is committed.
+    pub(crate) first_command: Option<Command>,
     /// What the disk has room for.
     pub(crate) room: Box<dyn FnMut(Pending) -> Room + Send>,
 }
@@ -112,6 +115,10 @@ pub(crate) struct Partition<E, R> {
     pub(super) metrics: PartitionMetrics,
     /// The term that this replica leads.
     pub(super) leading: Option<u64>,
+    /// The counter above which it issues keys in that term.
+    pub(super) key_floor: u64,
+    /// Precedes all other commands of that term.
+    pub(super) first_command: Option<Command>,
     pub(super) applied: Applied,
     pub(super) slots: HashMap<u64, Slot>,
     pub(super) next_request: u64,
@@ -191,6 +198,8 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             engine,
             engine_replaced,
             leading: None,
+            key_floor: 0,
+            first_command: None,
             applied,
             slots: HashMap::new(),
             next_request: 1,
@@ -361,6 +370,9 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         self.metrics.leader.set(1.0);
         skep_env::simulation::probe("leader.elected", self.parts.id, term);
         self.leading = Some(term);
+        let (keys, counter) = (self.parts.keys, self.engine.key_counter());
+        self.key_floor = keys.floor_of_term(counter, term, (self.parts.feature_level)());
+        self.first_command = self.parts.first_command.clone().filter(|_| counter <= keys.floor);
         self.nothing_due_at_ms = None;
         self.parts.status.set_position(self.applied.position);
         self.parts.status.set_backup_checkpoint(self.engine.last_checkpoint());
@@ -455,6 +467,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             && !self.handing_over
             && self.held.len() < skep_env::knob!(limits::ROUNDS_IN_FLIGHT_MAX)
             && self.held_bytes < limits::ROUNDS_IN_FLIGHT_BYTES_MAX
+            && self.parts.keys.has_room(self.engine.last_position().ahead_of(self.applied.position))
     }
 
     fn has_work(&mut self, is_batching: bool) -> bool {
@@ -468,6 +481,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
                 // A heavy command waits until everything before it has its answer.
                 && (!self.turns.is_heavy_next() || self.held.is_empty())
                 && (!self.turns.is_empty()
+                    || self.first_command.is_some()
                     || !self.commands.is_empty()
                     || !self.due.is_empty()
                     || !self.stream_room.is_empty()

@@ -29,6 +29,9 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             batch: Vec::with_capacity(limits::ROUND_BYTES_USUAL),
             ..Round::default()
         };
+        if let Some(command) = self.first_command.take() {
+            self.process(command, None, now_ms, &mut Outcome::default(), &mut round);
+        }
         self.ask_for_due(now_ms, &mut round);
         self.fill();
         self.process_waiting(now_ms, &mut round);
@@ -229,6 +232,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         }
         let level = (self.parts.feature_level)();
         self.engine.set_feature_level(level);
+        self.engine.set_key_floor(self.key_floor);
         self.engine.process(command, request, now_ms, outcome);
         round.commands += 1;
         self.take_time(outcome, round);

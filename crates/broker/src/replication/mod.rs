@@ -20,12 +20,13 @@ pub use memory::MemoryReplication;
 pub use peers::{NoPeers, PeerError, Peers};
 pub use queue::EventQueue;
 pub(crate) use raft::StoppedLog;
+pub(crate) use raft::{
+    Authorship, LOG_COPY_FOLDER, LogCopy, LogReplay, LogTail, RemoteLog, flush, message_kind,
+    quorum, read_tail,
+};
 pub use raft::{
     CheckpointView, ForcedMembership, OpenError, OpenSnapshot, RaftReplication, RaftSettings,
     ReplicaStatus, RestoredReplica, SnapshotSink, SnapshotStore, restored_entry, restored_replica,
-};
-pub(crate) use raft::{
-    LOG_COPY_FOLDER, LogCopy, LogReplay, LogTail, RemoteLog, flush, message_kind, quorum, read_tail,
 };
 
 /// Place of an entry in the replicated log.

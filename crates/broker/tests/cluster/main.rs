@@ -10,6 +10,7 @@ mod dns;
 mod exporters;
 mod faults;
 mod features;
+mod forced;
 mod history;
 mod jobs;
 #[path = "../support/noting.rs"]

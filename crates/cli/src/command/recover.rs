@@ -83,9 +83,11 @@ impl RecoverArgs {
         if format == Format::Json {
             return format.record(&forced);
         }
-        print_line(
-            "Every partition has a leader again. Take a backup, then add brokers and raise the replication factor.",
-        )
+        let next = match self.remove.as_slice() {
+            [] => "",
+            _ => ", then add brokers and raise the replication factor",
+        };
+        print_line(&format!("Every partition has a leader again. Take a backup{next}."))
     }
 
     fn force(&self, dry_run: bool) -> Result<Value, Failure> {

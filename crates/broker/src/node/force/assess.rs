@@ -6,10 +6,11 @@ use serde_json::{Value, json};
 use skep_env::rfc3339;
 use skep_protocol::PartitionId;
 
-use crate::incarnation::{Takeover, TakeoverPlan};
+use crate::incarnation::{PossibleLoss, Takeover, TakeoverPlan};
 use crate::metadata::{ClusterConfig, MemberState};
 use crate::node::force::{BrokerLogs, ReplicaLog};
-use crate::replication::{LogTail, quorum};
+use crate::node::losses::LossKind;
+use crate::replication::{Authorship, LogTail, quorum};
 
 /// The logs of the survivors, by broker.
 pub(super) type Reports = BTreeMap<u32, BrokerLogs>;
@@ -65,15 +66,38 @@ pub(super) fn has_data(config: &ClusterConfig, reports: &Reports, partition: Par
     source(replicas(config, reports, partition)).is_some()
 }
 
+/// `None` if every quorum included an intact survivor. `config` is the one before the reconfiguration.
+pub(super) fn possible_loss(
+    config: &ClusterConfig,
+    reports: &Reports,
+    partition: PartitionId,
+) -> Option<PossibleLoss> {
+    let (intact, voters) = intact(config, reports, partition);
+    // While voters change, the configuration does not say which quorum has acknowledged a command.
+    let is_changing = config.members(partition).iter().any(|it| it.state != MemberState::Active);
+    let is_complete = intact + quorum(voters) > voters + usize::from(is_changing);
+    (!is_complete).then_some(PossibleLoss { partition, voters })
+}
+
+/// Whether the end of a log may never have reached a quorum.
+fn may_be_uncommitted(log: &LogTail, voters: usize) -> bool {
+    match log.authorship {
+        Authorship::Follower => quorum(voters) > 2,
+        Authorship::SteppedDown => false,
+        Authorship::Interrupted => true,
+    }
+}
+
 /// What an operator is told about a partition. `config` is the one before the reconfiguration.
 pub(super) fn describe(config: &ClusterConfig, reports: &Reports, partition: PartitionId) -> Value {
     let (intact, voters) = intact(config, reports, partition);
     let members = config.members(partition);
-    // While voters change, the configuration does not say which quorum has acknowledged a command.
-    let is_changing = members.iter().any(|it| it.state != MemberState::Active);
-    let is_complete = intact + quorum(voters) > voters + usize::from(is_changing);
+    let is_complete = possible_loss(config, reports, partition).is_none();
     let source = source(replicas(config, reports, partition));
-    let (loss, detail) = match source {
+    let with_data = replicas(config, reports, partition).filter(|(_, it)| it.tail.last.is_some());
+    let mut missing = source.map(|(_, log)| log.lacks.clone()).unwrap_or_default();
+    missing.retain(|kind| with_data.clone().all(|(_, it)| it.lacks.contains(kind)));
+    let (mut loss, mut detail) = match source {
         None => ("TOTAL", "no surviving replica has its data; restore a backup".to_owned()),
         Some(_) if is_complete => ("NONE", "every quorum included a surviving replica".to_owned()),
         Some((node, log)) => {
@@ -85,6 +109,13 @@ pub(super) fn describe(config: &ClusterConfig, reports: &Reports, partition: Par
             ("POSSIBLE", detail)
         }
     };
+    for kind in &missing {
+        loss = "POSSIBLE";
+        detail += match kind {
+            LossKind::History => "; no survivor has all ended instances",
+            LossKind::Export => "; no survivor has all records that exporters have not sent",
+        };
+    }
     let nodes = |survives: bool| -> Vec<u32> {
         let nodes = members.iter().map(|it| it.node);
         nodes.filter(|node| reports.contains_key(node) == survives).collect()
@@ -98,17 +129,23 @@ pub(super) fn describe(config: &ClusterConfig, reports: &Reports, partition: Par
         "sourceBroker": source.map(|(node, _)| node),
         "lastPosition": source.map(|(_, log)| log.position),
         "dataLoss": loss,
+        "incomplete": missing.iter().map(|kind| kind.name()).collect::<Vec<_>>(),
         "detail": detail,
     })
 }
 
 /// How each partition of the new configuration continues. One without data stays as it is: without a leader.
-pub(super) fn plan(config: &ClusterConfig, reports: &Reports) -> TakeoverPlan {
+pub(super) fn plan(
+    config: &ClusterConfig,
+    reports: &Reports,
+    losses: &[PossibleLoss],
+) -> TakeoverPlan {
     let takeover = |&partition: &PartitionId| {
         let replicas = replicas(config, reports, partition);
         let (source, log) = source(replicas.clone())?;
         let terms = replicas.map(|(_, it)| it.tail.term.max(it.tail.last.map_or(0, |it| it.term)));
         let voters = config.members(partition).iter().map(|member| member.node).collect();
+        let mut losses = losses.iter().filter(|it| it.partition == partition);
         Some((
             partition,
             Takeover {
@@ -117,6 +154,7 @@ pub(super) fn plan(config: &ClusterConfig, reports: &Reports) -> TakeoverPlan {
                 voters,
                 keep: log.tail.keep,
                 position: log.position,
+                may_be_superseded: losses.any(|it| may_be_uncommitted(&log.tail, it.voters)),
             },
         ))
     };
@@ -136,7 +174,7 @@ mod tests {
     fn log(term: u64, index: u64) -> ReplicaLog {
         let last = Some(EntryId { term, index });
         let tail = LogTail { last, term, is_intact: true, ..LogTail::default() };
-        ReplicaLog { tail, position: index * 10, timestamp_ms: None }
+        ReplicaLog { tail, position: index * 10, ..ReplicaLog::default() }
     }
 
     fn reports(logs: impl IntoIterator<Item = (u32, ReplicaLog)>) -> Reports {
@@ -161,12 +199,42 @@ mod tests {
     }
 
     #[test]
+    fn history_that_no_survivor_has_copied_is_a_possible_loss() {
+        let lacking = || ReplicaLog { lacks: vec![LossKind::History], ..log(1, 5) };
+        for (other, loss, incomplete) in
+            [(log(1, 4), "NONE", json!([])), (lacking(), "POSSIBLE", json!(["history"]))]
+        {
+            let report = describe(&config(4), &reports([(0, lacking()), (2, other)]), 1);
+            assert_eq!((&report["dataLoss"], &report["incomplete"]), (&loss.into(), &incomplete));
+        }
+    }
+
+    #[test]
     fn the_most_recent_log_is_kept_in_a_term_above_all() {
         let mut voted = log(2, 9);
         voted.tail.term = 7;
         let reports = reports([(0, ReplicaLog::default()), (1, voted), (2, log(3, 8))]);
-        let takeover = &plan(&config(3), &reports)[&1];
+        let takeover = &plan(&config(3), &reports, &[])[&1];
         assert_eq!((takeover.source, takeover.term, takeover.position), (2, 8, 80));
+    }
+
+    #[test]
+    fn only_an_end_that_may_lack_a_quorum_may_be_superseded() {
+        use Authorship::{Follower, Interrupted, SteppedDown};
+        for (brokers, authorship, expected) in [
+            (3, Follower, false),
+            (3, SteppedDown, false),
+            (3, Interrupted, true),
+            (5, Follower, true),
+            (2, Interrupted, false),
+        ] {
+            let mut survivor = log(1, 5);
+            survivor.tail.authorship = authorship;
+            let (config, reports) = (config(brokers), reports([(0, survivor)]));
+            let losses = Vec::from_iter(possible_loss(&config, &reports, 1));
+            let takeover = &plan(&config, &reports, &losses)[&1];
+            assert_eq!(takeover.may_be_superseded, expected, "{brokers} {authorship:?}");
+        }
     }
 
     #[test]
@@ -174,6 +242,6 @@ mod tests {
         let (mut committed, mut deposed) = (log(2, 5), log(3, 5));
         committed.tail.committed = committed.tail.last;
         deposed.tail.last_term_from = Some(5);
-        assert_eq!(plan(&config(5), &reports([(0, deposed), (1, committed)]))[&1].source, 1);
+        assert_eq!(plan(&config(5), &reports([(0, deposed), (1, committed)]), &[])[&1].source, 1);
     }
 }

@@ -16,6 +16,7 @@ use skep_protocol::{PartitionId, codec};
 use skep_storage::StreamHandle;
 
 use crate::incarnation::TakeoverPlan;
+use crate::node::losses::LossKind;
 use crate::partition::Store;
 use crate::replication::{LogTail, read_tail};
 
@@ -27,6 +28,9 @@ pub(super) struct ReplicaLog {
     position: u64,
     /// Time of that record, epoch milliseconds, if the record is after the checkpoint.
     timestamp_ms: Option<i64>,
+    /// What it has yet to copy from other replicas. Only a running replica knows that.
+    #[serde(default)]
+    lacks: Vec<LossKind>,
 }
 
 /// The replicas of one broker.
@@ -52,6 +56,7 @@ impl ReplicaLog {
             tail,
             position: last.map(|record| record.position).or_else(stored).unwrap_or(0),
             timestamp_ms: last.map(|record| record.timestamp_ms),
+            lacks: Vec::new(),
         })
     }
 }

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use skep_protocol::{Feature, FeatureLevel};
 
 use crate::cluster::{Cluster, NoAnswer, NodeName};
-use crate::incarnation::{Claim, FolderId, Status, Stored};
+use crate::incarnation::{Claim, FolderId, Incarnation, PossibleLoss, Status, Stored};
 use crate::limits::FORCE_REPORT_TIMEOUT;
 use crate::metadata::{
     ClusterConfig, METADATA_PARTITION, Plan, Refusal, Wanted, forced_config, planned_view,
@@ -30,11 +30,15 @@ impl Inner {
             return Err(Refusal::unavailable(format!("there is nothing to reconfigure: {reason}")));
         }
         let Some(config) = cluster.config() else { return Ok(None) };
-        let stays = survivors(&config, wanted).unwrap_or_default();
+        let stays = survivors(&config, wanted);
+        // Without a quorum, an ordinary change would not say what is wrong with the request.
+        let is_led = is_led(cluster, &config);
+        let stays = if is_led { stays.unwrap_or_default() } else { stays? };
         let here = |id: u32| self.shape.node_id == Some(id);
         let Some(&first) = stays.iter().find(|id| here(**id) || supports_force(cluster, **id))
         else {
-            return Ok(None);
+            let is_gone = !is_led && stays.iter().all(|id| !cluster.is_linked(*id));
+            return if is_gone { Err(not_connected(&stays)) } else { Ok(None) };
         };
         if here(first) {
             return self.force_here(wanted, dry_run).await;
@@ -86,10 +90,7 @@ impl Inner {
         }
         let missing: Vec<_> = stays.iter().filter(|id| !reports.contains_key(id)).collect();
         if !missing.is_empty() {
-            return Err(Refusal::conflict(format!(
-                "a forced reconfiguration needs every broker that stays, and the brokers {missing:?} are not \
-                 connected; start them, or remove them too (`skep recover --remove`)"
-            )));
+            return Err(not_connected(missing));
         }
         let now_ms = self.clock.clock().now_ms();
         let next = forced_config(&config, &stays, factor, now_ms);
@@ -109,7 +110,9 @@ impl Inner {
             )));
         }
         next.validate()?;
-        self.begin_force(cluster, &before, next, &stays)?;
+        let losses =
+            next.partitions.keys().filter_map(|it| assess::possible_loss(&config, &reports, *it));
+        self.begin_force(cluster, &before, (losses.collect(), next), &stays)?;
         tracing::warn!(partitions = %response["forced"]["partitions"], "forcing a reconfiguration");
         Ok(Some(response))
     }
@@ -119,7 +122,7 @@ impl Inner {
         &self,
         cluster: &Cluster,
         before: &Arc<Stored>,
-        config: ClusterConfig,
+        (mut possible_losses, config): (Vec<PossibleLoss>, ClusterConfig),
         stays: &BTreeSet<u32>,
     ) -> Result<(), Refusal> {
         let changed = || Refusal::conflict("the cluster has changed meanwhile; try again");
@@ -146,7 +149,11 @@ impl Inner {
         self.features.decide(FeatureLevel::V3).map_err(failed)?;
         let (now_ms, random) = (self.clock.clock().now_ms(), &*cluster.parts.random);
         let own = before.claim.incarnation().ok_or_else(changed)?;
-        let status = Status::Member(own.forced(folders, config.version, now_ms, random));
+        if self.shape.node_id.is_some_and(|node| before.awaits_plan(node)) {
+            possible_losses.extend(&own.possible_losses);
+        }
+        let forced = own.forced(folders, config.version, now_ms, random);
+        let status = Status::Member(Incarnation { possible_losses, ..forced });
         let claim = Claim { folder: before.claim.folder, status };
         let next = Stored { config: Some(config), ..Stored::of(claim) };
         cluster.switch(before, next).map_err(failed)?.then_some(()).ok_or_else(changed)
@@ -208,7 +215,7 @@ impl Inner {
             let log = ReplicaLog::read(&stream, &store).map_err(|error| {
                 NoAnswer::refused(format!("partition {}: {error}; try again", member.id))
             })?;
-            logs.insert(member.id, log);
+            logs.insert(member.id, ReplicaLog { lacks: self.not_yet_copied(&member), ..log });
         }
         // The metadata group is bootstrapped again, so only its quorum matters.
         let metadata = self.control.group().and_then(|group| group.replica().borrow().clone());
@@ -217,6 +224,14 @@ impl Inner {
         logs.insert(METADATA_PARTITION, ReplicaLog { tail, ..ReplicaLog::default() });
         Ok(logs)
     }
+}
+
+fn not_connected<'a>(brokers: impl IntoIterator<Item = &'a u32>) -> Refusal {
+    Refusal::conflict(format!(
+        "a forced reconfiguration needs every broker that stays, and the brokers {:?} are not connected; start \
+         them, or remove them too (`skep recover --remove`)",
+        Vec::from_iter(brokers)
+    ))
 }
 
 fn supports_force(cluster: &Cluster, node: u32) -> bool {

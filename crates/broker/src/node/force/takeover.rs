@@ -7,7 +7,7 @@ use std::io;
 use std::sync::Arc;
 
 use crate::cluster::{Cluster, NoAnswer, NodeName};
-use crate::incarnation::{Stored, TakeoverPlan};
+use crate::incarnation::{Incarnation, Stored, TakeoverPlan};
 use crate::limits::FORCE_REPORT_TIMEOUT;
 use crate::metadata::{ClusterConfig, HostError, METADATA_PARTITION};
 use crate::node::Inner;
@@ -103,8 +103,8 @@ impl Inner {
         stored: &Stored,
         config: &ClusterConfig,
     ) -> Result<TakeoverPlan, HostError> {
-        let survivors =
-            stored.claim.incarnation().map(|it| it.founders.clone()).unwrap_or_default();
+        let Incarnation { founders: survivors, possible_losses, .. } =
+            stored.claim.incarnation().cloned().unwrap_or_default();
         let mut reports = Reports::from([(node, logs)]);
         let mut missing = Vec::new();
         for (&id, &folder) in survivors.iter().filter(|(id, _)| **id != node) {
@@ -129,7 +129,7 @@ impl Inner {
             Some(first) if *first != node => Err(failed(format!(
                 "the forced reconfiguration waits for the plan of broker {first}"
             ))),
-            _ => Ok(assess::plan(config, &reports)),
+            _ => Ok(assess::plan(config, &reports, &possible_losses)),
         }
     }
 

@@ -432,6 +432,8 @@ async fn start_node(start: Start) -> Node {
         round_bytes_max: 10_000,
         feeds: Feeds::none(),
         feature_level: Box::new(|| crate::FeatureLevel::LATEST),
+        keys: crate::partition::KeyPolicy::default(),
+        first_command: None,
         room: Box::new(|_| Room::default()),
     };
     let partition = Partition::new(parts).unwrap();

@@ -100,6 +100,8 @@ impl Bench {
             round_bytes_max,
             feeds: Feeds::none(),
             feature_level: Box::new(|| crate::FeatureLevel::LATEST),
+            keys: crate::partition::KeyPolicy::default(),
+            first_command: None,
             room: Box::new(|_| Room::default()),
         };
         let running = tokio::task::spawn_local(Partition::new(parts).unwrap().run());

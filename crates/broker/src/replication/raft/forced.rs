@@ -29,6 +29,7 @@ pub(crate) struct LogTail {
     /// The last entry to keep, if it has written those after it as a leader without a quorum. They were never
     /// acknowledged, and its successor may have issued their keys and positions for other commands.
     pub(crate) keep: Option<EntryId>,
+    pub(crate) authorship: Authorship,
     /// The first index after the checkpoint that has the term of `last`.
     pub(crate) last_term_from: Option<u64>,
     /// The entry of its checkpoint, which is committed.
@@ -37,6 +38,18 @@ pub(crate) struct LogTail {
     pub(crate) term: u64,
     /// It has everything that it ever acknowledged.
     pub(crate) is_intact: bool,
+}
+
+/// A replica's role in the term of its last entry.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum Authorship {
+    /// It got the entry from a leader, who had it too.
+    #[default]
+    Follower,
+    /// It led, and has stored how far it had committed.
+    SteppedDown,
+    /// It led, and does not know which of its entries were committed.
+    Interrupted,
 }
 
 /// Reads a replica's log from its checkpoint on. Also returns the last batch that would be kept and applied.
@@ -86,7 +99,13 @@ pub(crate) fn read_tail(
     let term = hard.vote.map_or(0, |vote| vote.leader_id.term);
     let is_intact = last.is_some() && !hard.recovering;
     let (keep, last_batch) = kept.filter(|(keep, _)| keep.is_some()).unwrap_or((None, last_batch));
-    Ok((LogTail { last, keep, last_term_from, committed, term, is_intact }, last_batch))
+    let authorship = match last.map(|it| it.term) {
+        None => Authorship::Follower,
+        term if term == hard.stepped_down.map(|it| it.0) => Authorship::SteppedDown,
+        term if term == hard.led_term => Authorship::Interrupted,
+        Some(_) => Authorship::Follower,
+    };
+    Ok((LogTail { last, keep, authorship, last_term_from, committed, term, is_intact }, last_batch))
 }
 
 /// Waits until all that a stopped replica has appended is durable.
@@ -116,7 +135,7 @@ impl ForcedMembership {
         let vote = new_vote(self.term, NOBODY, false);
         hard.save(|hard| (hard.recovering, hard.helps) = (true, Some(new_log_id(self.term, 0))))
             .await?;
-        hard.save_vote(vote, std::future::ready(())).await
+        hard.save_vote(vote, false, std::future::ready(())).await
     }
 
     /// Before the replica campaigns.

@@ -31,6 +31,9 @@ pub(crate) struct HardState {
     /// acknowledged no later entry of that term.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) stepped_down: Option<(u64, u64)>,
+    /// The last term that this node has led.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) led_term: Option<u64>,
 }
 
 impl HardState {
@@ -82,11 +85,14 @@ impl Hard {
     pub(crate) async fn save_vote(
         &self,
         vote: Vote,
+        is_own: bool,
         before: impl Future<Output = ()>,
     ) -> io::Result<()> {
         *self.0.newest_vote.lock() = Some(vote);
         before.await;
-        self.save(|hard| hard.vote = Some(vote)).await
+        let led_term = (is_own && vote.committed).then_some(vote.leader_id.term);
+        self.save(|hard| (hard.vote, hard.led_term) = (Some(vote), led_term.or(hard.led_term)))
+            .await
     }
 
     /// The term that this node leads, or tries to.

@@ -239,7 +239,8 @@ impl RaftLogStorage<TypeConfig> for LogStorage {
 
     async fn save_vote(&mut self, vote: &Vote) -> Result<(), io::Error> {
         let before = self.hard.read().vote;
-        self.hold.during(self.hard.save_vote(*vote, self.appender.settled())).await?;
+        let is_own = vote.leader_id.voted_for == self.node_id;
+        self.hold.during(self.hard.save_vote(*vote, is_own, self.appender.settled())).await?;
         let led = before.filter(|it| it.committed && it.leader_id.voted_for == self.node_id);
         if let Some(led) = led.filter(|led| led.leader_id != vote.leader_id) {
             self.events.push(ReplicationEvent::Following { term: led.leader_id.term });

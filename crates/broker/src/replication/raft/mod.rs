@@ -69,7 +69,7 @@ pub(crate) use bootstrap::quorum;
 use campaign::Link;
 use core::Core;
 pub use forced::ForcedMembership;
-pub(crate) use forced::{LogTail, flush, read_tail};
+pub(crate) use forced::{Authorship, LogTail, flush, read_tail};
 use inbox::Incoming;
 pub(crate) use log_copy::{LOG_COPY_FOLDER, LogCopy};
 use log_storage::LogReader;
