@@ -315,7 +315,15 @@ impl SimCluster {
 
     /// Stops a node in an orderly way; false when it did not end within `timeout` and was killed.
     pub async fn stop(&self, id: NodeId, timeout: Duration) -> bool {
+        /// Also ends a node whose stop is cancelled halfway.
+        struct Ending(Rc<Node>, Option<Crash>);
+        impl Drop for Ending {
+            fn drop(&mut self) {
+                self.0.end(self.1);
+            }
+        }
         let node = self.node(id);
+        let mut ending = Ending(node.clone(), Some(Crash::Kill));
         let stopped = match node.port.get() {
             Some(open) => {
                 let stopping = node.port.call_inside(open, timeout, |open| async move {
@@ -326,7 +334,7 @@ impl SimCluster {
             }
             None => false,
         };
-        node.end(if stopped { None } else { Some(Crash::Kill) });
+        ending.1.take_if(|_| stopped);
         stopped
     }
 

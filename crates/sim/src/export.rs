@@ -1,7 +1,7 @@
 //! A simulated export: a log reader on leaders, and a sink that de-duplicates by exported position,
 //! as the primary key of the PostgreSQL exporter does.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
@@ -26,6 +26,8 @@ struct State {
     progress: BTreeMap<PartitionId, u64>,
     /// Rows from before this time may be of records that were lost.
     lost_before: Option<Instant>,
+    /// Partitions that may have exported their last records again, after a forced reconfiguration with a possible loss.
+    may_repeat: BTreeSet<PartitionId>,
     latency: Duration,
     down_until: Option<Instant>,
 }
@@ -58,12 +60,14 @@ impl Sink {
     pub(crate) fn as_of(&self, lost: Instant) -> Self {
         let mut rows = self.0.lock().rows.clone();
         rows.retain(|_, row| row.written.take() <= Some(lost));
-        Self(Arc::new(Mutex::new(State { rows, ..State::default() })))
+        let may_repeat = self.0.lock().may_repeat.clone();
+        Self(Arc::new(Mutex::new(State { rows, may_repeat, ..State::default() })))
     }
 
     /// A forced reconfiguration may drop records that were exported.
-    pub(crate) fn begin_incarnation(&self) {
+    pub(crate) fn begin_incarnation(&self, possible_losses: BTreeSet<PartitionId>) {
         let mut state = self.0.lock();
+        state.may_repeat = possible_losses;
         state.progress.clear();
         state.lost_before = Some(Instant::now());
     }
@@ -90,7 +94,8 @@ impl Sink {
                 _ => {}
             }
         }
-        match log.iter().zip(copies).find(|(_, copies)| *copies != 1) {
+        let allowed = 1..=1 + i32::from(state.may_repeat.contains(&partition));
+        match log.iter().zip(copies).find(|(_, copies)| !allowed.contains(copies)) {
             Some((record, copies)) => {
                 Err(format!("the sink has {copies} copies of {}", describe(record)))
             }

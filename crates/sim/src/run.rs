@@ -297,6 +297,7 @@ async fn drive(world: &World, scenario: &Scenario) -> Outcome {
     }
     end.now_ms = EPOCH_MS + i64::try_from(world.elapsed().as_millis()).unwrap_or(0);
     drop(tasks);
+    alarms.borrow_mut().extend(run.outages.failed_replays());
     let states = if started { run.states().await } else { Vec::new() };
     let readers = run.check_readers(&end, &states).await;
     let mut evidence = Evidence {

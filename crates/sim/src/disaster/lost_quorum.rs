@@ -74,7 +74,8 @@ pub(super) async fn run(
         members.replicas.keys().map(|it| (*it, records(*it))).collect();
     let calls = run.client.take_calls();
     run.recorder.0.lock().keep_known_to(&intact);
-    run.sink.begin_incarnation();
+    run.sink
+        .begin_incarnation(before.keys().copied().filter(|it| claims(*it, "POSSIBLE")).collect());
     force(run, members, &stays, &wanted, chance).await?;
     sleep(COOL_DOWN).await;
 
@@ -98,7 +99,8 @@ pub(super) async fn run(
     calls.into_iter().for_each(|call| run.client.note(call));
 
     add_again(run, members, &remove, &stays, chance).await?;
-    Ok(cuts.is_empty() || members.replicas.len() == 1)
+    let is_complete = losses.iter().all(|it| it["incomplete"] == Value::Array(Vec::new()));
+    Ok(is_complete && (cuts.is_empty() || members.replicas.len() == 1))
 }
 
 /// Returns the brokers that keep their data.
@@ -123,10 +125,6 @@ async fn lose_majority(
             cluster.network().cut(other, one, Cut::Lose);
         }
         sleep(Duration::from_millis(chance.below(2_500) as u64)).await;
-        if is_blackout {
-            // A leader that dies before it steps down cannot know which of its last entries were replaced (ADR 40).
-            sleep(4 * cluster.config().timeouts.election).await;
-        }
     }
     for &id in intact.iter().filter(|_| is_blackout) {
         run.outages.keep_down(NodeId(id), Instant::now() + OUTAGE * 2 / 3);

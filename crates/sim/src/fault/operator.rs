@@ -10,6 +10,7 @@ use skep_broker::PartitionHealth;
 use tokio::sync::oneshot;
 use tokio::time::Instant;
 
+use crate::check::Violation;
 use crate::cluster::{NodeId, SimCluster};
 use crate::life::Crash;
 
@@ -32,6 +33,8 @@ struct Known {
     refusals: BTreeMap<NodeId, String>,
     /// How often a node got a new disk.
     replaced: u64,
+    /// Replicas whose state did not fit their log. Their restart hides that from the checkers.
+    failed_replays: Vec<Violation>,
 }
 
 impl Outages {
@@ -56,6 +59,11 @@ impl Outages {
     pub(crate) fn refusals(&self) -> Vec<String> {
         let known = self.0.borrow();
         known.refusals.iter().map(|(node, why)| format!("{node:?} cannot start: {why}")).collect()
+    }
+
+    /// The replicas that had to be restarted because their state did not fit their log.
+    pub(crate) fn failed_replays(&self) -> Vec<Violation> {
+        self.0.borrow().failed_replays.clone()
     }
 
     /// No outage lasts any longer.
@@ -142,7 +150,19 @@ impl Operator {
         let since = *self.dead_since.entry(node).or_insert_with(Instant::now);
         if since.elapsed() >= DEAD_FOR {
             self.dead_since.remove(&node);
+            topology.local().iter().for_each(|it| self.note_failed_replay(node, &it.health));
             self.cluster.crash(node, Crash::Kill);
+        }
+    }
+
+    fn note_failed_replay(&self, node: NodeId, health: &PartitionHealth) {
+        let mut known = self.outages.0.borrow_mut();
+        if let PartitionHealth::Dead { reason } = health
+            && reason.contains("the log continues at position")
+            && !known.damaged.contains(&node)
+        {
+            let what = format!("{node:?} has stopped: {reason}");
+            known.failed_replays.push(Violation { checker: "replica state is replay", what });
         }
     }
 }
