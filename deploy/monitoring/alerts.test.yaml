@@ -298,6 +298,22 @@ tests:
               runbook: docs/operating/runbook.md#skepbackupfailed
       - {eval_time: 11m, alertname: SkepBackupFailed, exp_alerts: []}
 
+  - name: restore points that stop, and that resume
+    interval: 1m
+    input_series:
+      - {series: 'skep_backup_restore_point_lag_seconds{job="pay", instance="a"}', values: 1200x8 30x5}
+      - {series: 'skep_backup_restore_point_lag_seconds{job="pay", instance="b"}', values: 0x14}
+      - {series: 'skep_backup_restore_point_lag_seconds{job="ok", instance="a"}', values: 60x14}
+    alert_rule_test:
+      - eval_time: 7m
+        alertname: SkepRestorePointOld
+        exp_alerts:
+          - exp_labels: {severity: warning, job: pay}
+            exp_annotations:
+              summary: "The last restore point of pay is 20m 0s old."
+              runbook: docs/operating/runbook.md#skeprestorepointold
+      - {eval_time: 11m, alertname: SkepRestorePointOld, exp_alerts: []}
+
   - name: view lag that lasts, and a spike
     interval: 1m
     input_series:

@@ -190,6 +190,15 @@ groups:
           summary: "The latest backup of {{ $labels.job }} has failed."
           runbook: docs/operating/runbook.md#skepbackupfailed
 
+      - alert: SkepRestorePointOld
+        expr: max by (cluster, namespace, job, app_kubernetes_io_instance) (skep_backup_restore_point_lag_seconds) > 900
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The last restore point of {{ $labels.job }} is {{ $value | humanizeDuration }} old."
+          runbook: docs/operating/runbook.md#skeprestorepointold
+
   - name: skep-readers
     rules:
       # Every replica has its own view, so followers count too.

@@ -228,10 +228,16 @@ backup:
   # --backup-schedule and --backup-retention.
   schedule: ""
   retention: ""
+  # --backup-continuous: records the restore points that restore.at needs.
+  continuous: false
 
 restore:
   # Restores this backup into new volumes, and starts no broker. A string, because Helm rounds large numbers.
   backupId: ""
+  # Instead of a backup: the last restore point at or before this time, such as "2026-03-04T09:13:00Z".
+  at: ""
+  # With `at`, if several lineages cover that time.
+  lineage: ""
 
 zones:
   # Spread each partition's replicas over the brokers' zones.

@@ -4,7 +4,7 @@ use crate::{Outcome, cluster, program};
 use std::process::Command;
 
 /// Values that the chart must reject, and a part of its message.
-const REJECTED: [(&str, &str); 10] = [
+const REJECTED: [(&str, &str); 12] = [
     ("broker.replica=5", "replica"),
     ("auth.oidc.scalingClient.clientID=a", "clientID"),
     ("broker.resources.limit.memory=1Gi", "limit"),
@@ -13,6 +13,8 @@ const REJECTED: [(&str, &str); 10] = [
     ("auth.oidc.issuerUri=https://id.example", "set auth.method=oidc"),
     ("config.auth=none", "the chart sets auth itself"),
     ("backup.schedule=1h", "backup.url"),
+    ("backup.continuous=true", "backup.url"),
+    ("restore.at=2026-03-04T09:13:00Z", "backup.url"),
     ("scaling.drainedTo=2", "remove scaling.drainedTo"),
     ("tls.clientCaSecret=clients", "needs tls.existingSecret"),
 ];

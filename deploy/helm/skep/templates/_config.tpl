@@ -36,7 +36,7 @@
 {{- end -}}
 {{- if eq $component "broker" -}}
 {{- $_ = set $own "cluster-bind" (ternary "[::]:26502" "0.0.0.0:26502" $v.cluster.ipv6) -}}
-{{- $_ = merge $optional (dict "backup-schedule" $v.backup.schedule "backup-retention" $v.backup.retention) -}}
+{{- $_ = merge $optional (dict "backup-schedule" $v.backup.schedule "backup-retention" $v.backup.retention "backup-continuous" $v.backup.continuous) -}}
 {{- if eq $v.auth.method "basic" }}{{ $_ = set $optional "admin-password-file" "/etc/skep/admin/password" }}{{ end -}}
 {{- if ne $v.auth.method "none" -}}
 {{- $_ = set $optional "camunda.security.initialization" (include "skep.initialization" $root | fromYaml) -}}

@@ -29,8 +29,13 @@ What the installed release says about the cluster, as JSON. `lookup` finds nothi
 {{- $state := dict "initial" $initial "previous" $previous "running" $running "installed" ($record.data | default dict) -}}
 {{- $_ := set $state "scaled" (or (ne (toJson $initial) (toJson $wanted)) (eq (get $notes "skep/scaled") "true")) -}}
 {{- $_ = set $state "restoring" (eq (get $notes "skep/restoring") "true") -}}
-{{- $_ = set $state "automatic" (and $isLive .Values.scaling.automatic (not (empty $hasAccess)) (not .Values.restore.backupId)) -}}
+{{- $_ = set $state "automatic" (and $isLive .Values.scaling.automatic (not (empty $hasAccess)) (not (include "skep.restoreSource" .))) -}}
 {{- $_ = set .Values "_state" (toJson $state) -}}
 {{- end -}}
 {{- get .Values "_state" -}}
+{{- end -}}
+
+{{/* The backup id or the time that is being restored; empty otherwise. */}}
+{{- define "skep.restoreSource" -}}
+{{- .Values.restore.backupId | default .Values.restore.at | default "" -}}
 {{- end -}}

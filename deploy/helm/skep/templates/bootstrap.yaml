@@ -16,7 +16,7 @@ metadata:
     helm.sh/resource-policy: keep
     skep/brokers: {{ int .Values.broker.replicas | quote }}
     skep/scaled: {{ quote $state.scaled }}
-    skep/restoring: {{ not (empty .Values.restore.backupId) | quote }}
+    skep/restoring: {{ not (empty (include "skep.restoreSource" .)) | quote }}
 immutable: true
 data:
   SKEP_CLUSTER_ID: {{ quote .Values.cluster.name }}

@@ -16,7 +16,7 @@ metadata:
     skep/drained-to: {{ int .Values.scaling.drainedTo | quote }}
   {{- end }}
 spec:
-  replicas: {{ ternary (int $own.replicas) 0 (empty .Values.restore.backupId) }}
+  replicas: {{ ternary (int $own.replicas) 0 (empty (include "skep.restoreSource" .)) }}
   serviceName: {{ include "skep.name" . }}-broker
   # No broker is ready before a quorum runs, and a new cluster needs all its brokers.
   podManagementPolicy: Parallel

@@ -7,7 +7,7 @@ metadata:
   {{- include "skep.metadata" $component | nindent 2 }}
     app.kubernetes.io/component: gateway
 spec:
-  replicas: {{ ternary (int $own.replicas) 0 (empty .Values.restore.backupId) }}
+  replicas: {{ ternary (int $own.replicas) 0 (empty (include "skep.restoreSource" .)) }}
   minReadySeconds: {{ int $own.minReadySeconds }}
   strategy:
     type: RollingUpdate

@@ -2,7 +2,7 @@
 One Job for each broker fills the claim that the StatefulSet adopts later. An init container would run
 again on a broker that has lost its volume, and bring an old backup into a running cluster.
 */ -}}
-{{- if .Values.restore.backupId -}}
+{{- if include "skep.restoreSource" . -}}
 {{- $own := .Values.broker -}}
 {{- range $id := until (int (include "skep.state" . | fromJson).initial.brokers) }}
 {{- $claim := printf "data-%s-broker-%d" (include "skep.name" $) $id }}
@@ -37,7 +37,16 @@ spec:
       {{- include "skep.spread" (list $ "restore" $own) | trim | nindent 6 }}
       containers:
         - {{ include "skep.container" $ | indent 10 | trim }}
-          args: [restore, --backup-id, {{ toString $.Values.restore.backupId | quote }}, --node-id, "{{ $id }}"]
+          args:
+            - restore
+            - {{ ternary "--backup-id" "--at" (empty $.Values.restore.at) }}
+            - {{ include "skep.restoreSource" $ | quote }}
+            {{- with $.Values.restore.lineage }}
+            - --lineage
+            - {{ quote . }}
+            {{- end }}
+            - --node-id
+            - "{{ $id }}"
           env:
             - {name: SKEP_CLUSTER_ID, value: {{ replace "$" "$$" $.Values.cluster.name | quote }}}
             {{- include "skep.storageEnv" $ | nindent 12 }}

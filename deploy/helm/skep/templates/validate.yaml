@@ -69,13 +69,17 @@
 {{- if and $v.backup.url $v.backup.existingClaim -}}
 {{- fail "set either backup.url or backup.existingClaim" -}}
 {{- end -}}
-{{- if and (or $v.backup.schedule $v.backup.retention $v.restore.backupId) (not (or $v.backup.url $v.backup.existingClaim)) -}}
-{{- fail "backup.schedule, backup.retention and restore.backupId need backup.url or backup.existingClaim" -}}
+{{- $restore := include "skep.restoreSource" . -}}
+{{- if and $v.restore.backupId $v.restore.at -}}
+{{- fail "set either restore.backupId or restore.at" -}}
 {{- end -}}
-{{- if and $v.restore.backupId $state.running -}}
-{{- fail (printf "restore.backupId would stop the running brokers, and needs empty volumes. Restore into another release or namespace, without backup.schedule and backup.retention while this cluster uses the store. %s" $fresh) -}}
+{{- if and (or $v.backup.schedule $v.backup.retention $v.backup.continuous $restore) (not (or $v.backup.url $v.backup.existingClaim)) -}}
+{{- fail "backup.schedule, backup.retention, backup.continuous and a restore need backup.url or backup.existingClaim" -}}
 {{- end -}}
-{{- if and $state.restoring (not $v.restore.backupId) -}}
+{{- if and $restore $state.running -}}
+{{- fail (printf "a restore would stop the running brokers, and needs empty volumes. Restore into another release or namespace. %s" $fresh) -}}
+{{- end -}}
+{{- if and $state.restoring (not $restore) -}}
 {{- range $id := until (int $state.initial.brokers) -}}
 {{- $job := printf "%s-restore-%d" $name $id -}}
 {{- if not (lookup "batch/v1" "Job" $.Release.Namespace $job | dig "status" "succeeded" 0) -}}
