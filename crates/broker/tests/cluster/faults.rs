@@ -32,12 +32,7 @@ async fn until_count(
     is_it: fn(&Record) -> bool,
     least: usize,
 ) {
-    let caught_up = async {
-        while count(log, partition, is_it) < least {
-            tokio::time::sleep(Duration::from_millis(5)).await;
-        }
-    };
-    tokio::time::timeout(TIMEOUT, caught_up).await.expect("the records are in the log");
+    eventually(async || count(log, partition, is_it), |found| *found >= least).await;
 }
 
 /// A reader of the log in the place of the view.
@@ -200,15 +195,11 @@ async fn a_view_that_is_cut_off_reads_on_when_it_is_over() {
     );
     deploy(&cluster, "yolo").await;
     cluster.drained(1).await;
+    eventually(async || cluster.hits(0, "out"), |hits| *hits > 0).await;
     assert_eq!(count(&cluster.views[0], 1, is_fully_distributed), 0, "it gets nothing");
     assert_eq!(cluster.hits(0, "out"), 1);
     cluster.points[0].clear("out").unwrap();
-    let reads_on = async {
-        while count(&cluster.views[0], 1, is_fully_distributed) == 0 {
-            tokio::time::sleep(Duration::from_millis(5)).await;
-        }
-    };
-    tokio::time::timeout(TIMEOUT, reads_on).await.unwrap();
+    until_count(&cluster.views[0], 1, is_fully_distributed, 1).await;
     cluster.stop().await;
 }
 
@@ -289,6 +280,7 @@ async fn a_damaged_frame_breaks_the_link_and_nothing_else() {
     deploy(&cluster, "yolo").await;
     cluster.drained(1).await;
     assert_eq!(cluster.hits(0, "flip"), 1);
+    until_count(&cluster.logs[2], led_by(2), is_decision_created, 1).await;
     assert_eq!(count(&cluster.logs[2], led_by(2), is_decision_created), 1);
     cluster.stop().await;
 }
@@ -306,6 +298,7 @@ async fn a_node_that_is_cut_off_is_away_until_the_fault_is_cleared() {
     until(&cluster.brokers[0], Topology::is_led).await;
     deploy(&cluster, "yolo").await;
     cluster.drained(1).await;
+    until_count(&cluster.logs[2], led_by(2), is_decision_created, 1).await;
     assert_eq!(count(&cluster.logs[2], led_by(2), is_decision_created), 1);
     cluster.stop().await;
 }
@@ -324,6 +317,7 @@ async fn requests_of_a_gateway_are_lost_where_they_arrive() {
     assert!(answer.is_err(), "{answer:?}");
     assert_eq!(cluster.hits(0, "deaf"), 1);
     deploy(&cluster, "yolo").await;
+    until_count(&cluster.logs[0], 1, is_decision_created, 1).await;
     assert_eq!(count(&cluster.logs[0], 1, is_decision_created), 1);
     cluster.stop().await;
 }

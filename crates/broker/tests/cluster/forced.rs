@@ -14,32 +14,17 @@ use skep_storage::{MemoryStore, StateError, StateStore, StateView, WriteBatch};
 
 use crate::support::*;
 
+/// Also waits for a leader, unlike [`Cluster::create_when_deployed`].
 async fn create_when_deployed(node: &RunningNode, partition: u32) -> Key {
-    let creating = async {
-        loop {
-            match create(node, partition).await {
-                Ok(created @ Response::Accepted { .. }) => return instance_of(created),
-                _ => tokio::time::sleep(Duration::from_millis(5)).await,
-            }
-        }
-    };
-    let created = tokio::time::timeout(TIMEOUT, creating).await;
-    created.unwrap_or_else(|_| panic!("partition {partition} lacks the process"))
+    let is_created = |it: &Result<_, _>| matches!(it, Ok(Response::Accepted { .. }));
+    instance_of(eventually(async || create(node, partition).await, is_created).await.unwrap())
 }
 
 async fn force(node: &RunningNode, stays: BTreeSet<u32>) -> Value {
     let brokers = Some(WantedBrokers::Exactly(stays));
     let wanted = Wanted::Shape { brokers, partition_count: None, replication_factor: None };
     let request = ManageRequest::Change { wanted, dry_run: false, force: true };
-    let forcing = async {
-        loop {
-            match node.manage(request.clone()).await {
-                Ok(response) => return response,
-                Err(_) => tokio::time::sleep(Duration::from_millis(5)).await,
-            }
-        }
-    };
-    tokio::time::timeout(TIMEOUT, forcing).await.unwrap()
+    eventually(async || node.manage(request.clone()).await, Result::is_ok).await.unwrap()
 }
 
 /// Partition 1 is on the brokers 0 to 2, partition 2 on 1 to 3, and partition 3 on 2 to 4.

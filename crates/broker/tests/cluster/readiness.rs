@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::time::Duration;
 
 use parking_lot::Mutex;
 use serde_json::Value;
@@ -183,21 +182,6 @@ impl Cluster {
         for broker in self.brokers.values() {
             broker.shutdown().await;
         }
-    }
-}
-
-async fn eventually<T: std::fmt::Debug>(
-    get: impl AsyncFn() -> T,
-    is_expected: impl Fn(&T) -> bool,
-) -> T {
-    let deadline = tokio::time::Instant::now() + TIMEOUT;
-    loop {
-        let value = get().await;
-        if is_expected(&value) {
-            return value;
-        }
-        assert!(tokio::time::Instant::now() < deadline, "{value:#?}");
-        tokio::time::sleep(Duration::from_millis(5)).await;
     }
 }
 

@@ -206,6 +206,22 @@ pub(crate) async fn until(node: &RunningNode, expected: impl Fn(&Topology) -> bo
     seen.unwrap_or_else(|_| panic!("{:#?}", node.topology()));
 }
 
+/// Polls until a value is as expected, and returns it.
+pub(crate) async fn eventually<T: std::fmt::Debug>(
+    get: impl AsyncFn() -> T,
+    is_expected: impl Fn(&T) -> bool,
+) -> T {
+    let deadline = tokio::time::Instant::now() + TIMEOUT;
+    loop {
+        let value = get().await;
+        if is_expected(&value) {
+            return value;
+        }
+        assert!(tokio::time::Instant::now() < deadline, "{value:#?}");
+        tokio::time::sleep(Duration::from_millis(5)).await;
+    }
+}
+
 /// A command that starts an instance.
 pub(crate) fn create_command() -> Command {
     let value = ProcessInstanceCreationRecord {
