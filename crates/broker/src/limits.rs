@@ -521,6 +521,9 @@ pub const PURGE_CONSENT_TIMEOUT: std::time::Duration = std::time::Duration::from
 /// within the 51 bits of a key's counter until 2085.
 pub const KEYS_PER_MS: u64 = 1_024;
 
+/// The beginning of 2080, in epoch milliseconds. A later clock is wrong, and would exhaust the keys.
+pub(crate) const CLOCK_MS_MAX: i64 = 3_471_292_800_000;
+
 /// Keys that a new leader skips at least: twice the records that its predecessor may have in flight, which leaves room
 /// for a last round.
 pub(crate) const LEADER_KEY_GAP: u64 = 1 << 16;

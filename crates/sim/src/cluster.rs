@@ -334,7 +334,9 @@ impl SimCluster {
             }
             None => false,
         };
-        ending.1.take_if(|_| stopped);
+        if stopped {
+            ending.1 = None;
+        }
         stopped
     }
 

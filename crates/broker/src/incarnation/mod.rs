@@ -26,10 +26,7 @@ pub(crate) use local::{
 };
 pub(crate) use verdict::{Verdict, judge};
 
-use crate::limits::{INCARNATION_FALLBACK_JUMP_MS, KEYS_PER_MS};
-
-/// The beginning of 2080, in epoch milliseconds. A later clock is wrong, and would exhaust the keys.
-const CLOCK_MS_MAX: i64 = 3_471_292_800_000;
+use crate::limits::{CLOCK_MS_MAX, INCARNATION_FALLBACK_JUMP_MS, KEYS_PER_MS};
 
 /// Key floors count from the beginning of 2020, in epoch milliseconds.
 const KEY_EPOCH_MS: i64 = 1_577_836_800_000;

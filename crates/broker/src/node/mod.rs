@@ -1,6 +1,7 @@
 //! A node: opens the data folder, runs the replicas, and is the handle that others hold.
 
 mod backups;
+mod checkpoint_writer;
 mod control;
 mod data;
 mod exporting;

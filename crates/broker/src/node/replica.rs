@@ -12,8 +12,8 @@ use skep_env::task::{self, Dedicated, MakeBody};
 use skep_env::{Clock, Random, Tasks};
 use skep_protocol::limits::PARTITIONS_MAX;
 use skep_protocol::{Command, NO_KEY, PartitionId, Payload, ScaleIntent, ScaleRecord};
-use skep_storage::{DataDir, Journal, StateError, StreamHandle};
-use tokio::sync::{mpsc, oneshot};
+use skep_storage::{DataDir, Journal, StreamHandle};
+use tokio::sync::mpsc;
 
 use crate::backup::PartSettings;
 use crate::cluster::{Cluster, LinkPeers, NoAnswer, ReplicaReceiver};
@@ -25,26 +25,19 @@ use crate::jobs::JobHub;
 use crate::limits;
 use crate::metadata::{ClusterConfig, MemberState, ReplicaStart};
 use crate::node::backups::store_of;
+use crate::node::checkpoint_writer::{
+    WriteJob, checkpoint_settings, wait_for_checkpoints, write_checkpoints,
+};
 use crate::node::data::Data;
 use crate::node::members::Member;
 use crate::node::search::OtherViews;
 use crate::node::space::Space;
 use crate::partition::{
-    CheckpointError, CheckpointJob, CheckpointSettings, Control, EngineFactory, Inbox, KeyPolicy,
-    Partition, Parts, ReplicaFailure, StateChanges, Status, Store,
+    EngineFactory, Inbox, KeyPolicy, Partition, Parts, ReplicaFailure, Status, Store,
 };
 use crate::replication::{ForcedMembership, NoPeers, Peers, RaftReplication, RaftSettings};
 use crate::topology::PartitionHealth;
 use crate::transport::Transport;
-
-/// A checkpoint on its way to the body that writes them.
-enum WriteJob {
-    Write(Store, CheckpointJob),
-    /// It is written, and nobody else has it any more.
-    Forget(Arc<dyn StateChanges>),
-    /// Dropped when all earlier jobs are done.
-    Barrier(oneshot::Sender<()>),
-}
 
 /// How a replica without data begins.
 pub(crate) struct Beginning {
@@ -252,32 +245,6 @@ fn spawn(tasks: &dyn Tasks, name: &str, make: MakeBody) -> Result<Dedicated, Bro
     spawned.map_err(|error| BrokerError::internal(format!("cannot start {name}: {error}")))
 }
 
-/// Writes checkpoints, one at a time: more would only compete for the disk.
-async fn write_checkpoints(mut jobs: mpsc::Receiver<WriteJob>, journal: Arc<Journal>) {
-    while let Some(job) = jobs.recv().await {
-        let (store, job) = match job {
-            WriteJob::Write(store, job) => (store, job),
-            WriteJob::Forget(changes) => {
-                drop(changes);
-                continue;
-            }
-            WriteJob::Barrier(reached) => {
-                drop(reached);
-                continue;
-            }
-        };
-        let result = store.write(&job);
-        if matches!(result, Err(StateError::Full { .. })) {
-            // The next attempt finds room; with it done the log can be purged.
-            journal.release_ballast();
-        }
-        job.inbox.control(match result {
-            Err(damage @ StateError::Corrupt { .. }) => Control::StateDamaged(damage),
-            result => Control::CheckpointDone(result.map_err(CheckpointError::from)),
-        });
-    }
-}
-
 /// What a replica starts with.
 struct Seed {
     config: BrokerConfig,
@@ -412,9 +379,7 @@ async fn run_partition(seed: Seed) -> Result<(), ReplicaFailure> {
     drop(attached);
     watch.abort();
     // A follower ends without waiting for its checkpoint, which must not change the state under its next replica.
-    let (reached, barrier) = oneshot::channel();
-    drop(seed.writer.send(WriteJob::Barrier(reached)).await);
-    let _ = barrier.await;
+    wait_for_checkpoints(&seed.writer).await;
     drop(seed.dir);
     Ok(())
 }
@@ -480,32 +445,4 @@ fn engine_factory(
         engine.set_limits(runaway);
         Ok(engine)
     })
-}
-
-fn checkpoint_settings(
-    config: &BrokerConfig,
-    dirty_bytes: usize,
-    store: Store,
-    writer: mpsc::Sender<WriteJob>,
-) -> CheckpointSettings {
-    let forgetting = writer.clone();
-    CheckpointSettings {
-        log_bytes: config.checkpoint_log_bytes,
-        dirty_bytes,
-        interval_us: config.checkpoint_interval_ms.saturating_mul(1_000),
-        replaced: {
-            let store = store.clone();
-            Box::new(move || store.replaced())
-        },
-        write: Box::new(move |job| {
-            let inbox = job.inbox.clone();
-            if writer.try_send(WriteJob::Write(store.clone(), job)).is_err() {
-                inbox.control(Control::CheckpointDone(Err(CheckpointError::WriterEnded)));
-            }
-        }),
-        forget: Box::new(move |changes| {
-            // Whoever has it last gives its memory back; without that body it is this replica.
-            let _ = forgetting.try_send(WriteJob::Forget(changes));
-        }),
-    }
 }

@@ -1,4 +1,4 @@
-//! The floor above which a leader issues keys (ADR 39).
+//! The floor above which a leader issues keys (ADR 40).
 //!
 //! A forced reconfiguration may keep entries that a deposed leader never committed, while clients hold keys that its
 //! successors have issued. So every leader skips the keys that an earlier one may have in flight.

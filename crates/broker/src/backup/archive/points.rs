@@ -135,8 +135,11 @@ fn points_of(
 ) -> io::Result<Vec<PointName>> {
     let mut points = archive.points()?;
     points.retain(|point| bases.iter().any(|it| it.backup_id == point.base));
+    if which == Points::Recorded {
+        return Ok(points);
+    }
     let parts = bases.iter().flat_map(|it| it.partitions.iter().map(|part| part.partition_id));
-    for partition in BTreeSet::from_iter(parts).into_iter().filter(|_| which == Points::Complete) {
+    for partition in BTreeSet::from_iter(parts) {
         let segments = archive.segments(partition, 0)?;
         for base in bases {
             let mut parts = base.partitions.iter().filter_map(|it| it.part.as_ref());

@@ -51,7 +51,7 @@ pub struct RestoreSettings {
     pub journal_segment_bytes: u64,
     /// As [`crate::BrokerConfig::state`].
     pub state: Option<OpenState>,
-    /// Leaves out what the view had: it is made anew from the state, without what has ended.
+    /// Leaves out the history: the view is rebuilt from the state, without the ended instances.
     pub without_history: bool,
     /// Where the documents go.
     pub documents: DocumentTarget,

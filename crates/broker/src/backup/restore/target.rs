@@ -116,7 +116,8 @@ impl Target<'_> {
         if let Some(file) = &part.snapshot {
             let mut bytes =
                 self.store.open(id, &file.name).map_err(|it| BackupError::store(&it))?;
-            import(&store, &mut *bytes).map_err(|error| self.unreadable(part, &error))?;
+            let imported = store.receive_from(&mut *bytes).and_then(|()| store.install());
+            imported.map_err(|error| self.unreadable(part, &error))?;
         }
         let mut replay = Replay { store: &store, replica, engine: self.engine(&store, partition)? };
         let (mut log, mut history) = (self.log(part)?, self.history_replay(folder.path(), part)?);
@@ -298,20 +299,6 @@ fn not_copied(error: io::Error) -> BackupError {
     } else {
         BackupError::target(error)
     }
-}
-
-/// Takes a snapshot over into an empty store; it is checked as a whole before.
-fn import(store: &Store, bytes: &mut dyn Read) -> io::Result<()> {
-    let mut sink = store.receive()?;
-    let mut piece = vec![0; limits::SNAPSHOT_PIECE_BYTES];
-    loop {
-        match bytes.read(&mut piece)? {
-            0 => break,
-            length => sink.push(&piece[..length])?,
-        }
-    }
-    sink.finish()?;
-    store.install()
 }
 
 /// A partition while its log is replayed.

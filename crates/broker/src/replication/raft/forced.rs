@@ -27,7 +27,7 @@ pub(crate) struct LogTail {
     /// Its last entry, or that of its checkpoint.
     pub(crate) last: Option<EntryId>,
     /// The last entry to keep, if it has written those after it as a leader without a quorum. They were never
-    /// acknowledged, and its successor may have issued their keys and positions for other commands.
+    /// acknowledged, and its successor may have exported their positions for other commands.
     pub(crate) keep: Option<EntryId>,
     pub(crate) authorship: Authorship,
     /// The first index after the checkpoint that has the term of `last`.

@@ -35,6 +35,18 @@ pub trait SnapshotStore: Send + Sync {
     /// When the disk fails.
     fn receive(&self) -> io::Result<Box<dyn SnapshotSink>>;
 
+    /// Receives a whole snapshot from a reader.
+    ///
+    /// # Errors
+    /// When it cannot be read or is no whole snapshot, or the disk fails.
+    fn receive_from(&self, reader: &mut dyn Read) -> io::Result<()> {
+        let (mut sink, mut piece) = (self.receive()?, vec![0; limits::SNAPSHOT_PIECE_BYTES]);
+        while let length @ 1.. = reader.read(&mut piece)? {
+            sink.push(&piece[..length])?;
+        }
+        sink.finish()
+    }
+
     /// Replaces the state by the one that was received last. When a crash interrupts it, the store
     /// does it again before anybody reads.
     ///
@@ -210,15 +222,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         snapshot: StateSnapshot,
     ) -> Result<(), io::Error> {
         if let Ok(open) = snapshot.open() {
-            let (mut reader, mut sink) = (open()?, self.snapshots.receive()?);
-            let mut piece = vec![0; limits::SNAPSHOT_PIECE_BYTES];
-            loop {
-                match reader.read(&mut piece)? {
-                    0 => break,
-                    length => sink.push(&piece[..length])?,
-                }
-            }
-            sink.finish()?;
+            self.snapshots.receive_from(&mut open()?)?;
         }
         self.install().await?;
         let Some(log_id) = meta.last_log_id else { return Ok(()) };
