@@ -41,6 +41,8 @@ pub(super) struct Writer {
     folder_is_behind: bool,
     /// Nothing was written to the segment yet.
     segment_is_fresh: bool,
+    /// Operations have left the queue, and wait for the latency of a simulated disk.
+    is_delaying: bool,
 }
 
 /// What the writer's thread does next.
@@ -82,6 +84,7 @@ impl Writer {
             stalled: false,
             folder_is_behind: false,
             segment_is_fresh: false,
+            is_delaying: false,
         }
     }
 
@@ -97,6 +100,7 @@ impl Writer {
                 Next::Write(latency, operations) => {
                     tokio::time::sleep(latency).await;
                     let mut writer = writer.lock();
+                    writer.is_delaying = false;
                     writer.write(operations);
                     writer.look_after_space();
                 }
@@ -135,6 +139,7 @@ impl Writer {
         drop(queue);
         if !operations.is_empty() {
             if let Some(latency) = self.active.file.sync_latency() {
+                self.is_delaying = true;
                 return Next::Write(latency, operations);
             }
             self.write(operations);
@@ -147,6 +152,7 @@ impl Writer {
     /// writer's thread, because more is queued or it may take long.
     pub(super) fn write_inline(&mut self, id: u32) -> bool {
         if self.flush_us > INLINE_FLUSH_US_MAX
+            || self.is_delaying
             || !self.has_reserves()
             || self.active.file.sync_latency().is_some()
         {
