@@ -1,14 +1,17 @@
 //! A snapshot that arrives in pieces.
 //!
 //! The pieces go to a file; the state changes when the last one is there and the whole is checked,
-//! and not before. One transfer at a time: a new one drops what came of the one before.
+//! and not before. One transfer at a time: a new one drops what came of the one before, but is
+//! refused while a complete one waits for its installation.
 
 use std::io;
 use std::sync::Arc;
 
 use openraft::Snapshot;
 
-use crate::replication::raft::state_machine::{SnapshotSink, SnapshotStore, StateSnapshot};
+use crate::replication::raft::state_machine::{
+    FileLease, SnapshotSink, SnapshotStore, StateSnapshot,
+};
 use crate::replication::raft::types::{SnapshotMeta, TypeConfig};
 use crate::replication::raft::wire::{SnapshotPiece, SnapshotReply};
 
@@ -18,6 +21,7 @@ type ReceivedSnapshot = openraft::type_config::alias::SnapshotOf<TypeConfig, Sta
 pub(crate) struct SnapshotReceive {
     store: Arc<dyn SnapshotStore>,
     transfer: Option<Transfer>,
+    lease: Arc<FileLease>,
 }
 
 struct Transfer {
@@ -38,24 +42,33 @@ pub(crate) enum Taken {
 
 impl SnapshotReceive {
     pub(crate) fn new(store: Arc<dyn SnapshotStore>) -> Self {
-        Self { store, transfer: None }
+        Self { store, transfer: None, lease: Arc::new(FileLease) }
     }
 
     /// Takes a piece.
     ///
     /// # Errors
-    /// When the disk fails or the snapshot is damaged: the transfer has to begin again.
+    /// When the disk fails, the snapshot is damaged, or another is being installed: the transfer has to begin again.
     pub(crate) fn take(&mut self, from: u64, piece: &SnapshotPiece) -> io::Result<Taken> {
-        let taken = self.take_piece(from, piece);
+        let is_known =
+            self.transfer.as_ref().is_some_and(|it| (it.from, it.id) == (from, piece.transfer));
+        if !is_known && Arc::strong_count(&self.lease) > 1 {
+            return Err(io::Error::other("an earlier snapshot is still being installed"));
+        }
+        let taken = self.take_piece(from, piece, is_known);
         if taken.is_err() {
             self.transfer = None;
         }
         taken
     }
 
-    fn take_piece(&mut self, from: u64, piece: &SnapshotPiece) -> io::Result<Taken> {
-        let is_known = |it: &&mut Transfer| (it.from, it.id) == (from, piece.transfer);
-        if self.transfer.as_mut().filter(is_known).is_none() {
+    fn take_piece(
+        &mut self,
+        from: u64,
+        piece: &SnapshotPiece,
+        is_known: bool,
+    ) -> io::Result<Taken> {
+        if !is_known {
             if piece.offset != 0 {
                 return Ok(Taken::Reply(SnapshotReply::Restart));
             }
@@ -84,7 +97,10 @@ impl SnapshotReceive {
             sink.finish()?;
         }
         let meta: SnapshotMeta = serde_json::from_slice(&piece.meta)?;
-        Ok(Taken::Complete(Snapshot { meta, snapshot: StateSnapshot::received() }))
+        Ok(Taken::Complete(Snapshot {
+            meta,
+            snapshot: StateSnapshot::received(self.lease.clone()),
+        }))
     }
 }
 
@@ -146,6 +162,20 @@ mod tests {
             Taken::Reply(reply) => Some(reply),
             Taken::Complete(_) => None,
         }
+    }
+
+    #[test]
+    fn a_snapshot_that_waits_for_its_installation_is_not_overwritten() {
+        let store = Store::default();
+        let bytes = store.0.clone();
+        let mut receive = SnapshotReceive::new(Arc::new(store));
+        let waiting = receive.take(1, &piece(7, 0, b"old", true)).unwrap();
+        assert!(receive.take(2, &piece(8, 0, b"new", true)).is_err());
+        assert_eq!(reply(receive.take(1, &piece(7, 0, b"old", true))), None);
+        assert_eq!(*bytes.lock(), b"old.");
+        drop(waiting);
+        assert_eq!(reply(receive.take(2, &piece(8, 0, b"new", true))), None);
+        assert_eq!(*bytes.lock(), b"new.");
     }
 
     #[test]

@@ -90,21 +90,27 @@ impl std::fmt::Debug for CheckpointView {
 
 /// What openraft passes around as a snapshot: the last checkpoint of this node, or what the store
 /// has received.
-pub(crate) struct StateSnapshot(Mutex<Option<OpenSnapshot>>);
+pub(crate) struct StateSnapshot {
+    open: Mutex<Option<OpenSnapshot>>,
+    _lease: Option<Arc<FileLease>>,
+}
+
+/// Shared by the received snapshots that openraft may still install. Their file must not change meanwhile.
+pub(crate) struct FileLease;
 
 impl StateSnapshot {
     pub(crate) fn new(open: OpenSnapshot) -> Self {
-        Self(Mutex::new(Some(open)))
+        Self { open: Mutex::new(Some(open)), _lease: None }
     }
 
     /// The one that was received and not installed.
-    pub(crate) fn received() -> Self {
-        Self(Mutex::new(None))
+    pub(crate) fn received(lease: Arc<FileLease>) -> Self {
+        Self { open: Mutex::new(None), _lease: Some(lease) }
     }
 
     /// Its bytes; once.
     pub(crate) fn open(&self) -> io::Result<OpenSnapshot> {
-        let open = self.0.lock().take();
+        let open = self.open.lock().take();
         open.ok_or_else(|| io::Error::other("the snapshot was already consumed"))
     }
 }
@@ -225,9 +231,15 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
             self.snapshots.receive_from(&mut open()?)?;
         }
         self.install().await?;
+        drop(snapshot);
         let Some(log_id) = meta.last_log_id else { return Ok(()) };
         let stored = self.snapshots.view()?.map(|view| view.replication_meta);
-        *self.applied.lock() = Applied::load(stored.as_deref())?;
+        let applied = Applied::load(stored.as_deref())?;
+        if applied.last != Some(log_id) {
+            let reason = format!("the snapshot of {log_id} has the state of {:?}", applied.last);
+            return Err(io::Error::other(reason));
+        }
+        *self.applied.lock() = applied;
         self.events.push(ReplicationEvent::StateReplaced { entry: types::entry_id(&log_id) });
         Ok(())
     }
