@@ -12,6 +12,7 @@ use tokio::time::{Instant, sleep};
 use super::{Disaster, Membership, STEP_MAX, agree_on_incarnation};
 use crate::check::Violation;
 use crate::cluster::{NodeId, SimCluster};
+use crate::fault::Fault;
 use crate::life::Crash;
 use crate::net::Cut;
 use crate::restored::calls_up_to;
@@ -112,7 +113,12 @@ async fn lose_majority(
 ) -> BTreeSet<u32> {
     let (cluster, mut lost) = (&run.cluster, Vec::from_iter(members.brokers.iter().copied()));
     let count = 1 + chance.below(lost.len() / 2);
+    // A flipped bit may stay hidden until the next start, so its broker is no intact survivor.
+    let is_flipped =
+        |node| run.scenario.faults.iter().any(|it| it.fault == Fault::FlipBit { node });
+    let flipped = Vec::from_iter(lost.extract_if(.., |node| is_flipped(*node)));
     let intact: BTreeSet<u32> = (0..count).map(|_| lost.remove(chance.below(lost.len()))).collect();
+    lost.extend(flipped);
     // Brokers that are all empty, and all that their flags name, cannot be told from a new cluster.
     let has_founder = intact.iter().any(|id| cluster.founders().contains_key(id));
     let is_blackout = has_founder && chance.percent(50);
@@ -218,12 +224,14 @@ async fn force(
             Crash::PowerLoss,
         );
     }
-    request(cluster, stays, (wanted, false, true), chance, has_begun).await?;
+    let response = request(cluster, stays, (wanted, false, true), chance, has_begun).await?;
+    // Groups of two may have recovered by themselves since the dry run.
+    let is_needless = response.is_object() && response["forced"].is_null();
     let partitions = u32::try_from(members.replicas.len()).unwrap_or(u32::MAX);
     let nodes = [stays, &cluster.gateways()].concat();
     let outages = || nodes.iter().filter_map(|id| cluster.broker(*id)).flat_map(|it| it.outages());
     let serves = |it: &SimCluster| {
-        has_begun()
+        (is_needless || has_begun())
             && agree_on_incarnation(it, &nodes)
             && is_led(it, partitions)
             && outages().count() == 0
