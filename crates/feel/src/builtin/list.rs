@@ -1,10 +1,12 @@
 //! Functions on lists. Positions are from 1, or from -1 backwards.
 
+use std::collections::BTreeMap;
+
 use smallvec::smallvec;
 
 use super::{Call, Outcome, Overload, null};
 use crate::evaluate::Failure;
-use crate::value::{Function, same};
+use crate::value::{Function, IndexKey, same};
 use crate::{Dialect, List, Value};
 
 pub(super) static FUNCTIONS: &[Overload] = &[
@@ -205,10 +207,35 @@ fn index_of(call: &mut Call<'_, '_>) -> Outcome {
     call.list_value(indexes)
 }
 
+/// A set of values under FEEL's equality. Its operations count against the budget.
+#[derive(Default)]
+struct ValueSet(BTreeMap<IndexKey, Vec<Value>>);
+
+impl ValueSet {
+    fn key(call: &mut Call<'_, '_>, value: &Value) -> Result<IndexKey, Failure> {
+        call.evaluator.steps(1)?;
+        call.walk(value)?;
+        Ok(IndexKey::of(value, call.dialect()))
+    }
+
+    /// Returns whether the value is new.
+    fn insert(&mut self, call: &mut Call<'_, '_>, value: &Value) -> Result<bool, Failure> {
+        let candidates = self.0.entry(Self::key(call, value)?).or_default();
+        let is_new = candidates.is_empty() || !holds(call, candidates, value)?;
+        candidates.extend(is_new.then(|| value.clone()));
+        Ok(is_new)
+    }
+
+    fn contains(&self, call: &mut Call<'_, '_>, value: &Value) -> Result<bool, Failure> {
+        let candidates = self.0.get(&Self::key(call, value)?);
+        candidates.map_or(Ok(false), |candidates| holds(call, candidates, value))
+    }
+}
+
 fn distinct(call: &mut Call<'_, '_>, values: &[Value]) -> Result<Vec<Value>, Failure> {
-    let mut distinct = Vec::new();
+    let (mut seen, mut distinct) = (ValueSet::default(), Vec::new());
     for value in values {
-        if !holds(call, &distinct, value)? {
+        if seen.insert(call, value)? {
             distinct.push(value.clone());
         }
     }
@@ -229,18 +256,19 @@ fn distinct_values(call: &mut Call<'_, '_>) -> Outcome {
 
 fn duplicate_values(call: &mut Call<'_, '_>) -> Outcome {
     let list = call.list(0)?;
-    let (mut seen, mut duplicates) = (Vec::new(), Vec::new());
+    let (mut seen, mut duplicates) = (ValueSet::default(), ValueSet::default());
+    let mut distinct = Vec::new();
     for value in &list {
-        if !holds(call, &seen, &value)? {
-            seen.push(value);
-        } else if !holds(call, &duplicates, &value)? {
-            duplicates.push(value);
+        if seen.insert(call, &value)? {
+            distinct.push(value);
+        } else {
+            duplicates.insert(call, &value)?;
         }
     }
     // In the order of first appearance.
-    let mut ordered = Vec::with_capacity(duplicates.len());
-    for value in seen {
-        if holds(call, &duplicates, &value)? {
+    let mut ordered = Vec::new();
+    for value in distinct {
+        if duplicates.contains(call, &value)? {
             ordered.push(value);
         }
     }

@@ -442,3 +442,30 @@ fn mutated_expressions_never_panic() {
     }
     assert!(parsed > 1_000 && evaluated > 1_000, "{parsed} parsed, {evaluated} evaluated");
 }
+
+#[test]
+fn long_lists_are_deduplicated_within_the_default_budget() {
+    for (item, equal) in [
+        ("i", "i * 1.00"),
+        (r#""A-" + string(i)"#, r#""A-" + string(i)"#),
+        ("{id: i, tags: [null]}", "{tags: [null], id: i}"),
+        (
+            r#"@"2026-01-01T10:00:00+01:00" + @"PT1S" * i"#,
+            r#"@"2026-01-01T09:00:00Z" + @"PT1S" * i"#,
+        ),
+    ] {
+        for check in [
+            "distinct values(concatenate(whole, part)) = whole",
+            "union(whole, part) = whole",
+            "duplicate values(concatenate(whole, part)) = reverse(part)",
+        ] {
+            let text = format!(
+                "{{whole: for i in 1..10000 return {item}, part: for i in 3000..1 return {equal}, \
+                 result: {check}}}.result"
+            );
+            let result =
+                Expression::parse(&text).unwrap().evaluate(&NoVariables, &Environment::at(0));
+            assert_eq!(result.unwrap().value.to_json(), "true", "{text}");
+        }
+    }
+}
