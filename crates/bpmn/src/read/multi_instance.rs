@@ -2,13 +2,14 @@
 
 use std::sync::Arc;
 
+use skep_feel::Expression;
 use skep_xml::Report;
 
 use crate::model::{Collected, MultiInstance};
 use crate::read::extensions::{Extensions, Host};
 use crate::read::scope::is_true;
 use crate::read::tag::{Tag, refused_child};
-use crate::read::value::{expression, variable_path};
+use crate::read::value::{expression, expression_text, variable_path};
 use crate::xml::{Node, bpmn_children, is_bpmn, text_of};
 
 /// Reads the marker of an activity, if it has one.
@@ -42,22 +43,25 @@ pub(crate) fn read(report: &mut Report, node: Node<'_>, tag: Tag) -> Option<Box<
         sequential: is_true(marker, "isSequential"),
         input_collection: input_collection?,
         input_element,
-        is_output_read: output.as_ref().is_some_and(|it| mentions(node, marker, &it.collection)),
+        is_output_read: output.as_ref().is_some_and(|it| reads(node, marker, &it.collection)),
         output,
         completion_condition,
     }))
 }
 
-/// Whether a name occurs as a word in an expression of an activity or of the elements inside. Its marker and its own
+/// Whether an expression of an activity, or of an element inside, may read a variable. Its marker and its own
 /// output mappings do not count: the engine hands the collection to them directly.
-fn mentions(activity: Node<'_>, marker: Node<'_>, name: &str) -> bool {
+fn reads(activity: Node<'_>, marker: Node<'_>, name: &str) -> bool {
     let is_own_output = |node: Node<'_>| {
         node.tag_name().name() == "output" && node.ancestors().nth(3) == Some(activity)
     };
     let has_name = |text: &str| {
-        let mut words =
-            text.split(|character: char| !character.is_alphanumeric() && character != '_');
-        text.trim_start().starts_with('=') && words.any(|word| word == name)
+        let feel = expression_text(text).filter(|feel| feel.contains(name));
+        let parsed = feel.map(Expression::parse);
+        // Headers are evaluated by workers, whose FEEL may be more than Skep parses.
+        parsed.is_some_and(|it| {
+            it.ok().is_none_or(|it| it.variables().iter().any(|it| **it == *name))
+        })
     };
     let parts = activity.children().filter(|child| *child != marker);
     parts.flat_map(|part| part.descendants()).filter(|node| !is_own_output(*node)).any(|node| {
@@ -92,10 +96,40 @@ pub(crate) fn collected(report: &mut Report, holder: Node<'_>) -> Option<Option<
 pub(crate) fn completion_condition(
     report: &mut Report,
     holder: Node<'_>,
-) -> Option<Option<skep_feel::Expression>> {
+) -> Option<Option<Expression>> {
     let node = bpmn_children(holder).find(|child| is_bpmn(*child, "completionCondition"));
     let Some(node) = node.filter(|node| !text_of(*node).trim().is_empty()) else {
         return Some(None);
     };
     expression(report, node, "the completion condition", &text_of(node)).map(Some)
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn only_a_variable_reference_reads_the_output_collection() {
+        for (source, is_read) in [
+            ("count(results)", true),
+            ("results[1].id", true),
+            ("response.results", false),
+            ("{results: 1}", false),
+            ("&quot;no results&quot;", false),
+            ("for results in [1] return results", false),
+        ] {
+            let model = format!(
+                r#"<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" targetNamespace="t"
+                  xmlns:z="http://camunda.org/schema/zeebe/1.0"><process id="p" isExecutable="true">
+                <startEvent id="s"/><sequenceFlow id="f" sourceRef="s" targetRef="t"/>
+                <scriptTask id="t">
+                  <extensionElements><z:script expression="={source}" resultVariable="r"/></extensionElements>
+                  <multiInstanceLoopCharacteristics><extensionElements>
+                    <z:loopCharacteristics inputCollection="=items" outputCollection="results" outputElement="=r"/>
+                  </extensionElements></multiInstanceLoopCharacteristics>
+                </scriptTask></process></definitions>"#
+            );
+            let processes = crate::parse_deployed(&model).unwrap();
+            let marker = processes[0].find("t").unwrap().1.multi_instance.as_ref().unwrap();
+            assert_eq!(marker.is_output_read, is_read, "{source}");
+        }
+    }
 }
