@@ -72,6 +72,9 @@ pub const COMPENSATIONS_INDEXED_FROM: usize = 32;
 /// Conditional subscriptions from which a process instance has an index of them; fewer are scanned.
 pub const CONDITIONS_INDEXED_FROM: usize = 32;
 
+/// Consecutive tombstones from which later scans seek past them: a seek costs about one page of so many rows.
+pub(crate) const TOMBSTONE_RUN_MIN: usize = 16;
+
 /// Children that one step terminates before the next slice goes on.
 pub const TERMINATE_CHILDREN_MAX: usize = 100;
 

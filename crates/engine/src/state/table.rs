@@ -11,6 +11,7 @@
 
 mod clear;
 mod scan;
+mod tombstones;
 mod used;
 
 use std::cell::RefCell;
@@ -23,6 +24,7 @@ use std::sync::Arc;
 use prost::Message;
 
 use self::clear::Clearing;
+use self::tombstones::EmptyRanges;
 pub(crate) use self::used::UsedTables;
 use super::backing::{Backing, BackingError, CheckpointSection};
 use super::key::TableKey;
@@ -78,6 +80,7 @@ pub(crate) struct Table<K, V> {
     /// again; without it each read would step over everything that was taken before. Reads remember it
     /// for the next ones: it is no state.
     head: RefCell<K>,
+    empty_ranges: RefCell<EmptyRanges<K>>,
     /// Estimated bytes in `recent`.
     recent_bytes: usize,
     /// Bytes of a value in memory, without its texts.
@@ -106,6 +109,7 @@ impl<K: TableKey, V: TableValue> Table<K, V> {
             clearing: Clearing::default(),
             written: None,
             head: RefCell::new(K::smallest()),
+            empty_ranges: RefCell::new(EmptyRanges::new()),
             recent_bytes: 0,
             row_bytes: size_of::<V>(),
             looked_up: RefCell::default(),
@@ -345,7 +349,7 @@ impl<K: TableKey, V: TableValue> Table<K, V> {
         let weight = Self::weight(self.row_bytes, value.as_ref());
         self.recent_bytes += weight as usize;
         if value.is_some() {
-            self.lower_head(&key);
+            self.reveal(&key);
         }
         match self.recent.entry(key.clone()) {
             Entry::Vacant(entry) => {
@@ -386,7 +390,9 @@ impl<K: TableKey, V: TableValue> Table<K, V> {
         first
     }
 
-    fn lower_head(&mut self, key: &K) {
+    /// Keeps reads from skipping a key that may be live now.
+    fn reveal(&mut self, key: &K) {
+        self.empty_ranges.get_mut().split(key);
         let head = self.head.get_mut();
         if key < head {
             head.clone_from(key);
@@ -416,10 +422,10 @@ impl<K: TableKey, V: TableValue> Table<K, V> {
             if let Some(written) = &mut self.written {
                 written.insert(key.clone());
             }
+            self.reveal(&key);
             let current = match old {
                 Some(slot) => {
                     self.recent_bytes += slot.weight as usize;
-                    self.lower_head(&key);
                     self.recent.insert(key, slot)
                 }
                 None => self.recent.remove(&key),
@@ -471,6 +477,7 @@ impl<K: TableKey, V: TableValue> Table<K, V> {
     /// The frozen layer is in the backing now.
     pub(crate) fn thaw(&mut self) -> Result<(), BackingError> {
         self.looked_up.get_mut().clear();
+        self.empty_ranges.get_mut().clear();
         if self.frozen.take().is_some() {
             let before = self.backing_last.as_ref().map(|last| last.bytes.clone());
             self.backing_last = self.backing.last_key(self.id)?.max(before).map(LastKey::new);

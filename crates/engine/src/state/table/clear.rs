@@ -80,6 +80,7 @@ impl<K: TableKey, V: TableValue> Table<K, V> {
         self.backing_last = before.backing_last;
         self.undo = before.undo;
         self.clearing.is_pending = before.is_pending;
+        self.empty_ranges.get_mut().clear();
         self.head.replace(K::smallest());
         true
     }

@@ -7,6 +7,9 @@ use super::{Slot, Table, TableValue};
 use crate::state::TableKey;
 use crate::state::backing::BackingError;
 
+/// Sees a row, or a tombstone as `None`.
+type SlotVisitor<'a, K, V> = dyn FnMut(&K, Option<&V>) -> ControlFlow<()> + 'a;
+
 impl<K: TableKey, V: TableValue> Table<K, V> {
     /// Visits the entries in `from..to` (to the end without `to`), ascending.
     pub(crate) fn scan(
@@ -15,7 +18,6 @@ impl<K: TableKey, V: TableValue> Table<K, V> {
         to: Option<&K>,
         visit: &mut dyn FnMut(&K, &V) -> ControlFlow<()>,
     ) {
-        let upper = to.map_or(Bound::Unbounded, Bound::Excluded);
         if self.frozen.is_none() && self.is_above_backing(from) {
             // One descent instead of the two of a bounded range.
             let rows =
@@ -25,12 +27,34 @@ impl<K: TableKey, V: TableValue> Table<K, V> {
                 .try_for_each(|(key, value)| visit(key, value));
             return;
         }
-        let mut lower = Bound::Included(from.clone());
+        let (mut run, mut seek) = (None, Some(from.clone()));
+        while let Some(from) = seek.take() {
+            self.scan_layers(from, to, &mut |key, value| {
+                let Some(value) = value else {
+                    seek = self.empty_ranges.borrow().pass(&mut run, key);
+                    return if seek.is_some() {
+                        ControlFlow::Break(())
+                    } else {
+                        ControlFlow::Continue(())
+                    };
+                };
+                if let Some(run) = run.take() {
+                    self.empty_ranges.borrow_mut().add(run);
+                }
+                visit(key, value)
+            });
+        }
+        if let Some(run) = run {
+            self.empty_ranges.borrow_mut().add(run);
+        }
+    }
+
+    /// Visits the rows and tombstones of all layers in `from..to`.
+    fn scan_layers(&self, from: K, to: Option<&K>, visit: &mut SlotVisitor<'_, K, V>) {
+        let upper = to.map_or(Bound::Unbounded, Bound::Excluded);
+        let mut lower = Bound::Included(from);
         let mut rows_max = Self::PAGE_ROWS_MIN;
-        loop {
-            if is_empty_range(lower.as_ref(), upper) {
-                return;
-            }
+        while !is_empty_range(lower.as_ref(), upper) {
             let page = self.rows_below(lower.as_ref(), to, rows_max);
             let page_upper = page.next.as_ref().map_or(upper, Bound::Included);
             let above = self.recent.range((lower.as_ref(), page_upper));
@@ -52,7 +76,7 @@ impl<K: TableKey, V: TableValue> Table<K, V> {
     /// Bytes of values after which a page ends: large variables are read a few at a time.
     const PAGE_BYTES_MAX: usize = 1024 * 1024;
 
-    /// Live rows of the frozen layer and the backing, merged, at most so many of each. Empty at no cost for ranges above
+    /// Slots of the frozen layer and the backing, merged, at most so many of each. Empty at no cost for ranges above
     /// everything that was ever checkpointed.
     pub(super) fn rows_below(
         &self,
@@ -68,14 +92,11 @@ impl<K: TableKey, V: TableValue> Table<K, V> {
         if frozen.peek().is_none() {
             return page;
         }
-        let mut merged: BTreeMap<K, V> = page.rows.into_iter().collect();
+        let mut merged: BTreeMap<K, Option<V>> = page.rows.into_iter().collect();
         let mut last = None;
         for (key, slot) in frozen.by_ref().take(rows_max) {
             last = Some(key);
-            match &slot.value {
-                Some(value) => merged.insert(key.clone(), value.clone()),
-                None => merged.remove(key),
-            };
+            merged.insert(key.clone(), slot.value.clone());
         }
         if let (Some(last), Some(_)) = (last, frozen.peek()) {
             // What is behind belongs to the next page, whichever layer it is in.
@@ -119,7 +140,7 @@ impl<K: TableKey, V: TableValue> Table<K, V> {
                 page.next = Some(key.clone());
             }
             if let Some(value) = self.decode(value) {
-                page.rows.push((key, value));
+                page.rows.push((key, Some(value)));
             }
             if stop { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
         });
@@ -132,7 +153,7 @@ impl<K: TableKey, V: TableValue> Table<K, V> {
 
 /// Rows from below, up to and including `next` when there may be more.
 pub(super) struct Page<K, V> {
-    pub(super) rows: Vec<(K, V)>,
+    pub(super) rows: Vec<(K, Option<V>)>,
     next: Option<K>,
 }
 
@@ -147,8 +168,8 @@ fn is_empty_range<K: Ord>(lower: Bound<&K>, upper: Bound<&K>) -> bool {
 /// Visits two sorted sequences as one; `above` wins, and its empty slots hide rows below.
 fn merge<'a, K: Ord + 'a, V: 'a>(
     above: impl Iterator<Item = (&'a K, &'a Slot<V>)>,
-    below: &[(K, V)],
-    visit: &mut dyn FnMut(&K, &V) -> ControlFlow<()>,
+    below: &[(K, Option<V>)],
+    visit: &mut SlotVisitor<'_, K, V>,
 ) -> ControlFlow<()> {
     let mut above = above.peekable();
     let mut below = below.iter().peekable();
@@ -167,11 +188,11 @@ fn merge<'a, K: Ord + 'a, V: 'a>(
             }
         };
         if take_above {
-            if let Some((key, Slot { value: Some(value), .. })) = above.next() {
-                visit(key, value)?;
+            if let Some((key, slot)) = above.next() {
+                visit(key, slot.value.as_ref())?;
             }
         } else if let Some((key, value)) = below.next() {
-            visit(key, value)?;
+            visit(key, value.as_ref())?;
         }
     }
 }

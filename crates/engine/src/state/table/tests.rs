@@ -182,3 +182,47 @@ fn a_clear_does_not_read_the_store_and_its_checkpoint_reports_that_it_cannot() {
     section.visit(&mut |_, _, _| {});
     assert_eq!(section.failure().unwrap().0, "the disk is gone");
 }
+
+#[test]
+fn scans_that_skip_tombstones_agree_with_a_plain_set() {
+    for seed in 0..30 {
+        let mut chance = skep_random::Chance::new(seed);
+        let mut expected: BTreeSet<u64> = (0..600).step_by(2).collect();
+        let stored = expected.iter().map(|key| (key.bytes(), 1_u32.encode_to_vec()));
+        let backing: Arc<dyn Backing> = Arc::new(Stored(stored.collect()));
+        let mut table: Table<u64, u32> = Table::new(1, &backing).unwrap();
+        let mut committed = expected.clone();
+        for _ in 0..300 {
+            let key = chance.below(600) as u64;
+            match chance.below(12) {
+                0..2 => {
+                    let gone = expected.extract_if(key..key + 80, |_| true);
+                    gone.for_each(|key| table.remove(&key));
+                }
+                2..8 => {
+                    table.insert(key, 2);
+                    expected.insert(key);
+                }
+                8 => {
+                    table.rollback();
+                    expected.clone_from(&committed);
+                }
+                kind => {
+                    table.commit();
+                    committed.clone_from(&expected);
+                    if kind == 9 {
+                        table.unfreeze();
+                        table.freeze();
+                    }
+                }
+            }
+            let (from, most, mut seen) = (chance.below(600) as u64, 1 + chance.below(40), vec![]);
+            table.scan(&from, None, &mut |key, _| {
+                seen.push(*key);
+                if seen.len() < most { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
+            });
+            assert!(seen.iter().eq(expected.range(from..).take(most)), "seed {seed}");
+            assert_eq!(table.first().map(|it| it.0), expected.first().copied(), "seed {seed}");
+        }
+    }
+}
