@@ -132,6 +132,9 @@ pub const JOBS_INDEXED_MAX: usize = 1_000;
 /// Job queues that a read cache takes between evictions: a process has a few job types, a client can name any number.
 pub const JOB_QUEUES_CACHED_MAX: usize = 10_000;
 
+/// Resolved bindings to processes, forms and resources that are cached: about 2 MB.
+pub(crate) const BINDINGS_CACHED_MAX: usize = 10_000;
+
 /// Longest error message of a job that is kept, in characters.
 pub const ERROR_MESSAGE_CHARS_MAX: usize = 10_000;
 

@@ -2,12 +2,18 @@
 
 use skep_protocol::{Key, ProcessIntent, ProcessRecord};
 
-use crate::state::{State, TenantName};
+use crate::state::{DefinitionKind, State, TenantName};
 
 pub(crate) fn apply(state: &mut State, key: Key, intent: ProcessIntent, value: &ProcessRecord) {
     let id = TenantName::new(&value.tenant_id, &value.bpmn_process_id);
     match intent {
         ProcessIntent::Created => {
+            state.version_created(
+                DefinitionKind::Process,
+                &id,
+                value.deployment_key,
+                &value.version_tag,
+            );
             state.processes.insert(key, value.clone());
             state.process_versions.insert((id.clone(), value.version), key);
             let highest = state.process_versions_highest.get(&id).unwrap_or_default();
@@ -15,11 +21,12 @@ pub(crate) fn apply(state: &mut State, key: Key, intent: ProcessIntent, value: &
         }
         // No new instances: the version is not found any more, but what runs can go on.
         ProcessIntent::Deleting => {
+            state.version_deleted(key);
             state.process_versions.remove(&(id, value.version));
         }
         ProcessIntent::Deleted => {
+            state.version_deleted(key);
             // DELETING took the version already.
-
             state.process_versions.remove_if_there(&(id, value.version));
             state.processes.remove(&key);
         }

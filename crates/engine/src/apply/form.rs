@@ -2,7 +2,7 @@
 
 use skep_protocol::{DeployedResourceRecord, FormIntent, FormRecord, Key, ResourceIntent};
 
-use crate::state::{State, Table, TableValue, TenantName};
+use crate::state::{DefinitionKind, State, Table, TableValue, TenantName};
 
 /// The tables of something that has versions.
 struct Versions<'a, V> {
@@ -33,8 +33,19 @@ pub(crate) fn apply(state: &mut State, key: Key, intent: FormIntent, value: &For
     };
     let id = TenantName::new(&value.tenant_id, &value.form_id);
     match intent {
-        FormIntent::Created => versions.create(key, id, value.version, value.clone()),
-        FormIntent::Deleted => versions.delete(key, id, value.version),
+        FormIntent::Created => {
+            versions.create(key, id.clone(), value.version, value.clone());
+            state.version_created(
+                DefinitionKind::Form,
+                &id,
+                value.deployment_key,
+                &value.version_tag,
+            );
+        }
+        FormIntent::Deleted => {
+            versions.delete(key, id, value.version);
+            state.version_deleted(key);
+        }
     }
 }
 
@@ -52,8 +63,17 @@ pub(crate) fn apply_resource(
     let id = TenantName::new(&value.tenant_id, &value.resource_id);
     match intent {
         ResourceIntent::Created => {
-            versions.create(key, id, value.version, value.clone());
+            versions.create(key, id.clone(), value.version, value.clone());
+            state.version_created(
+                DefinitionKind::Resource,
+                &id,
+                value.deployment_key,
+                &value.version_tag,
+            );
         }
-        ResourceIntent::Deleted => versions.delete(key, id, value.version),
+        ResourceIntent::Deleted => {
+            versions.delete(key, id, value.version);
+            state.version_deleted(key);
+        }
     }
 }

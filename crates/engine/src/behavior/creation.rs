@@ -3,14 +3,14 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use skep_bpmn::model::ElementIndex;
+use skep_bpmn::model::{Binding, ElementIndex};
 use skep_protocol::{
     ElementType, EventType, Key, NO_KEY, Payload, ProcessInstanceIntent, ProcessInstanceRecord,
 };
 
 use crate::context::Context;
 use crate::definitions::Definition;
-use crate::state::TenantName;
+use crate::state::{DefinitionKind, TenantName};
 
 /// What a new instance starts with.
 #[derive(Default)]
@@ -33,10 +33,7 @@ pub(crate) struct NewInstance {
 impl Context<'_> {
     /// The latest version of a process.
     pub(crate) fn latest_definition_key(&self, id: &TenantName) -> Option<Key> {
-        let highest = self.state.process_versions_highest.get(id)?;
-        (1..=highest)
-            .rev()
-            .find_map(|version| self.state.process_versions.get(&(id.clone(), version)))
+        self.state.bound_version(DefinitionKind::Process, id, &Binding::Latest, NO_KEY)
     }
 
     /// Whether a definition may get new instances: it exists and is not being deleted. The parsed one says what it is:

@@ -8,6 +8,7 @@ use super::job::header;
 use crate::context::Context;
 use crate::element::Current;
 use crate::problem::{Outcome, Problem};
+use crate::state::DefinitionKind;
 
 /// The form of a user task.
 pub(crate) enum FoundForm {
@@ -31,10 +32,9 @@ impl Context<'_> {
             Form::Deployed { id, binding } => (self.evaluate_string(id, current.key)?, binding),
         };
         let deployment = current.definition.deployment_key;
-        let found = self.state.form_where(&current.definition.name(&id), |form| {
-            is_bound(binding, deployment, form.deployment_key, &form.version_tag)
-        });
-        found.map(|form| FoundForm::Deployed(form.form_key)).ok_or_else(|| {
+        let name = current.definition.name(&id);
+        let found = self.state.bound_version(DefinitionKind::Form, &name, binding, deployment);
+        found.map(FoundForm::Deployed).ok_or_else(|| {
             let message = format!(
                 "Expected to find a form with id '{id}'{}, but no form with this id is found. \
                  Deploy it, then resolve this incident.",
@@ -54,9 +54,12 @@ impl Context<'_> {
         let mut list = Vec::new();
         for resource in linked {
             let id = current.definition.name(&resource.id);
-            let found = self.state.resource_where(&id, |found| {
-                is_bound(&resource.binding, deployment, found.deployment_key, &found.version_tag)
-            });
+            let found = self.state.bound_version(
+                DefinitionKind::Resource,
+                &id,
+                &resource.binding,
+                deployment,
+            );
             let Some(found) = found else {
                 let message = format!(
                     "Expected to find a resource with id '{}'{}, but no such resource was found. Deploy it, then \
@@ -69,26 +72,12 @@ impl Context<'_> {
             let text = |text: &str| Value::from(text).to_json();
             list.push(format!(
                 "{{\"resourceKey\":\"{}\",\"resourceType\":{},\"linkName\":{}}}",
-                found.resource_key,
+                found,
                 text(&resource.resource_type),
                 text(&resource.link_name)
             ));
         }
         Ok(header("linkedResources", format!("[{}]", list.join(","))))
-    }
-}
-
-/// Whether a reference means this version.
-pub(crate) fn is_bound(
-    binding: &Binding,
-    deployment: Key,
-    deployed_with: Key,
-    version_tag: &str,
-) -> bool {
-    match binding {
-        Binding::Latest => true,
-        Binding::Deployment => deployed_with == deployment,
-        Binding::VersionTag(tag) => **tag == *version_tag,
     }
 }
 

@@ -10,7 +10,7 @@ use crate::behavior::creation::{NewInstance, none_start};
 use crate::behavior::variables;
 use crate::context::Context;
 use crate::problem::{Outcome, Problem};
-use crate::state::TenantName;
+use crate::state::DefinitionKind;
 
 fn called_element_error(message: String) -> Problem {
     Problem::new(ErrorType::CalledElementError, message)
@@ -82,21 +82,14 @@ impl Context<'_> {
     }
 
     fn called_definition_key(
-        &mut self,
+        &self,
         current: &Current,
         process_id: &str,
         binding: &Binding,
     ) -> Outcome<Key> {
         let id = current.definition.name(process_id);
-        let found = match binding {
-            Binding::Latest => self.latest_definition_key(&id),
-            Binding::Deployment => self.definition_key_where(&id, |deployment_key, _| {
-                deployment_key == current.definition.deployment_key
-            }),
-            Binding::VersionTag(tag) => {
-                self.definition_key_where(&id, |_, version_tag| *version_tag == **tag)
-            }
-        };
+        let deployment = current.definition.deployment_key;
+        let found = self.state.bound_version(DefinitionKind::Process, &id, binding, deployment);
         found.ok_or_else(|| {
             let which = match binding {
                 Binding::Latest => String::new(),
@@ -107,30 +100,6 @@ impl Context<'_> {
                 "Expected process with BPMN process id '{process_id}' to be deployed{which}, but not found. \
                  Deploy it, then resolve this incident."
             ))
-        })
-    }
-
-    /// The latest version whose deployment and version tag fit.
-    fn definition_key_where(
-        &mut self,
-        id: &TenantName,
-        wanted: impl Fn(Key, &str) -> bool,
-    ) -> Option<Key> {
-        let highest = self.state.process_versions_highest.get(id)?;
-        (1..=highest).rev().find_map(|version| {
-            let key = self.state.process_versions.get(&(id.clone(), version))?;
-            // The stored one has its whole file.
-            let parsed = if self.definitions.is_parsed(key) { self.definition(key) } else { None };
-            let fits = match parsed {
-                Some(definition) => {
-                    Some(wanted(definition.deployment_key, &definition.process.version_tag))
-                }
-                None => self
-                    .state
-                    .processes
-                    .read(&key, |process| wanted(process.deployment_key, &process.version_tag)),
-            };
-            fits.filter(|fits| *fits).map(|_| key)
         })
     }
 

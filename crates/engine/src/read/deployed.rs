@@ -5,7 +5,7 @@ use skep_bpmn::model::{Form, Value};
 use skep_protocol::{FormRecord, Key};
 
 use super::lookup::Lookup;
-use crate::behavior::forms::is_bound;
+use crate::state::DefinitionKind;
 
 /// What people fill in to start a process.
 #[derive(Clone, PartialEq, Message)]
@@ -30,8 +30,8 @@ pub(super) fn start_form(lookup: &mut Lookup<'_>, process_definition_key: Key) -
     else {
         return StartForm { process_definition_key, ..StartForm::default() };
     };
-    let form = lookup.state.form_where(&definition.name(id), |form| {
-        is_bound(binding, definition.deployment_key, form.deployment_key, &form.version_tag)
-    });
+    let (name, deployment) = (definition.name(id), definition.deployment_key);
+    let key = lookup.state.bound_version(DefinitionKind::Form, &name, binding, deployment);
+    let form = key.and_then(|key| lookup.state.forms.get(&key));
     StartForm { process_definition_key, form_id: id.to_string(), form }
 }

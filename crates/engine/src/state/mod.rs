@@ -8,7 +8,6 @@ mod cluster_variables;
 mod compensations;
 mod conditions;
 mod counts;
-mod decisions;
 mod digest;
 mod identity;
 mod incident_counts;
@@ -25,6 +24,7 @@ mod shared;
 mod table;
 mod tenant_name;
 mod tree;
+mod versions;
 
 use std::cell::RefCell;
 use std::sync::Arc;
@@ -61,6 +61,7 @@ pub(crate) use rows::*;
 pub(crate) use shared::Shared;
 pub(crate) use table::{Table, TableValue};
 pub(crate) use tenant_name::TenantName;
+pub(crate) use versions::DefinitionKind;
 
 /// Sees rows as bytes: table, key, value.
 pub type RowVisitor<'a> = dyn FnMut(u8, &[u8], &[u8]) + 'a;
@@ -82,6 +83,7 @@ macro_rules! tables {
             pub(crate) incident_counts: IncidentCounts,
             incident_counts_undo: IncidentCounts,
             cluster_variable_cache: RefCell<cluster_variables::Cache>,
+            bindings: RefCell<versions::BindingCache>,
             counts: RefCell<counts::Counts>,
             compensation_indexes: RefCell<compensations::Indexes>,
             condition_indexes: RefCell<conditions::Indexes>,
@@ -103,6 +105,7 @@ macro_rules! tables {
                     job_heads: JobHeads::default(),
                     jobs_by_process: RefCell::default(),
                     cluster_variable_cache: RefCell::default(),
+                    bindings: RefCell::default(),
                     counts: RefCell::default(),
                     lanes: RefCell::default(),
                     compensation_indexes: RefCell::default(),
@@ -136,6 +139,7 @@ macro_rules! tables {
                 self.job_heads.forget();
                 self.jobs_by_process.take();
                 self.cluster_variable_cache.take();
+                self.bindings.take();
                 self.counts.take();
                 self.lanes.take();
                 self.compensation_indexes.take();

@@ -88,7 +88,7 @@ pub(super) fn assign(
 
 /// The latest version of a form, if it is from this file.
 fn known_form(context: &Context<'_>, tenant_id: &str, form: &Named<'_>) -> Option<FormRecord> {
-    let latest = context.state.form_where(&TenantName::new(tenant_id, &form.id), |_| true)?;
+    let latest = context.state.latest_form(&TenantName::new(tenant_id, &form.id))?;
     let same =
         latest.resource == form.resource.content && latest.resource_name == form.resource.name;
     same.then_some(latest)
@@ -100,7 +100,7 @@ fn known_resource(
     tenant_id: &str,
     other: &Named<'_>,
 ) -> Option<DeployedResourceRecord> {
-    let latest = context.state.resource_where(&TenantName::new(tenant_id, &other.id), |_| true)?;
+    let latest = context.state.latest_resource(&TenantName::new(tenant_id, &other.id))?;
     let file = other.resource;
     (latest.resource == file.content && latest.resource_name == file.name).then_some(latest)
 }
