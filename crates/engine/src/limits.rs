@@ -72,6 +72,15 @@ pub const COMPENSATIONS_INDEXED_FROM: usize = 32;
 /// Conditional subscriptions from which a process instance has an index of them; fewer are scanned.
 pub const CONDITIONS_INDEXED_FROM: usize = 32;
 
+/// Subscriptions with one message name and correlation key from which they have an index; fewer are scanned.
+pub(crate) const SUBSCRIPTIONS_INDEXED_FROM: usize = 32;
+
+/// Correlated messages that a lookup in the buffer passes before it stores a cursor behind them.
+pub(crate) const MESSAGE_CURSOR_FROM: usize = 8;
+
+/// Such cursors that are cached: about 2 MB.
+pub(crate) const MESSAGE_CURSORS_MAX: usize = 10_000;
+
 /// Consecutive tombstones from which later scans seek past them: a seek costs about one page of so many rows.
 pub(crate) const TOMBSTONE_RUN_MIN: usize = 16;
 

@@ -16,6 +16,15 @@ pub(crate) fn apply(
     intent: MessageSubscriptionIntent,
     value: &MessageSubscriptionRecord,
 ) {
+    state.change_subscription(key, |state| change(state, key, intent, value));
+}
+
+fn change(
+    state: &mut State,
+    key: Key,
+    intent: MessageSubscriptionIntent,
+    value: &MessageSubscriptionRecord,
+) {
     match intent {
         MessageSubscriptionIntent::Created => {
             let row =
@@ -65,8 +74,7 @@ pub(crate) fn apply(
         MessageSubscriptionIntent::Rejected => {
             // The message may go to another subscription of the same process, if it has not expired:
             // then it is forgotten where it went.
-            let correlation = (value.message_key, value.bpmn_process_id.clone());
-            state.message_correlations.remove_if_there(&correlation);
+            state.undo_correlation(value.message_key, &value.bpmn_process_id);
             answered(state, key, value.message_key);
         }
         MessageSubscriptionIntent::Deleted => {
@@ -90,9 +98,7 @@ fn migrated(state: &mut State, key: Key, value: &MessageSubscriptionRecord) {
     let row = state.message_subscriptions.expect(&key);
     for CorrelatingMessage { message_key, .. } in row.correlating {
         if state.messages.contains(&message_key) {
-            let old = (message_key, row.record.bpmn_process_id.clone());
-            // Another subscription of the old process may have rejected it.
-            state.message_correlations.remove_if_there(&old);
+            state.undo_correlation(message_key, &row.record.bpmn_process_id);
             state.message_correlations.insert((message_key, value.bpmn_process_id.clone()), ());
         }
     }

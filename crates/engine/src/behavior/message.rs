@@ -34,27 +34,12 @@ impl Context<'_> {
     /// Offers a new message to open subscriptions, then to start events. Once per process id.
     pub(crate) fn correlate_message(&mut self, key: Key, message: &MessageRecord) -> Correlated {
         let mut processes: Vec<String> = Vec::new();
-        let mut subscriptions = Vec::new();
         let name = TenantName::new(&message.tenant_id, &message.name);
-        let from = (name.clone(), message.correlation_key.clone(), NO_KEY);
-        let to = (name, message.correlation_key.clone(), Key::MAX);
-        self.state.message_subscriptions_by_name.scan(
-            &from,
-            Some(&to),
-            &mut |(_, _, subscription), ()| {
-                subscriptions.push(*subscription);
-                ControlFlow::Continue(())
-            },
-        );
         let mut correlated = Correlated::default();
-        for subscription_key in subscriptions {
+        for subscription_key in self.state.message_recipients(name, &message.correlation_key) {
             let Some(row) = self.state.message_subscriptions.get(&subscription_key) else {
                 continue;
             };
-            let busy = row.record.interrupting && !row.correlating.is_empty();
-            if busy || processes.contains(&row.record.bpmn_process_id) {
-                continue;
-            }
             processes.push(row.record.bpmn_process_id.clone());
             self.correlate_to_subscription(subscription_key, &row.record, key, message);
             correlated.subscriptions += 1;
@@ -94,9 +79,13 @@ impl Context<'_> {
     ) -> bool {
         let mut correlated = false;
         let name = TenantName::new(&value.tenant_id, &value.message_name);
-        while let Some((message_key, message)) =
-            self.oldest_message(&name, &value.correlation_key, &value.bpmn_process_id, NO_KEY)
-        {
+        while let Some((message_key, message)) = self.state.oldest_message(
+            &name,
+            &value.correlation_key,
+            &value.bpmn_process_id,
+            NO_KEY,
+            self.now_ms,
+        ) {
             self.correlate_to_subscription(subscription_key, value, message_key, &message);
             correlated = true;
             if value.interrupting {
@@ -219,9 +208,13 @@ impl Context<'_> {
             else {
                 continue;
             };
-            if let Some((key, message)) =
-                self.oldest_message(&name, correlation_key, bpmn_process_id, *message_key)
-                && oldest.as_ref().is_none_or(|(other, ..)| key < *other)
+            if let Some((key, message)) = self.state.oldest_message(
+                &name,
+                correlation_key,
+                bpmn_process_id,
+                *message_key,
+                self.now_ms,
+            ) && oldest.as_ref().is_none_or(|(other, ..)| key < *other)
             {
                 oldest = Some((key, message, subscription));
             }
@@ -229,33 +222,6 @@ impl Context<'_> {
         if let Some((key, message, subscription)) = oldest {
             self.start_by_message(&subscription, key, &message);
         }
-    }
-
-    /// The oldest buffered message after a key that has not been correlated to the process yet.
-    pub(crate) fn oldest_message(
-        &self,
-        name: &TenantName,
-        correlation_key: &str,
-        bpmn_process_id: &str,
-        after: Key,
-    ) -> Option<(Key, MessageRecord)> {
-        let mut found = None;
-        let from = (name.clone(), correlation_key.to_owned(), after + 1);
-        let to = (name.clone(), correlation_key.to_owned(), Key::MAX);
-        self.state.messages_by_name.scan(&from, Some(&to), &mut |(_, _, key), ()| {
-            let correlated =
-                self.state.message_correlations.contains(&(*key, bpmn_process_id.to_owned()));
-            let message =
-                self.state.messages.get(key).filter(|message| message.deadline_ms > self.now_ms);
-            match message {
-                Some(message) if !correlated => {
-                    found = Some((*key, message));
-                    ControlFlow::Break(())
-                }
-                _ => ControlFlow::Continue(()),
-            }
-        });
-        found
     }
 }
 

@@ -6,7 +6,7 @@ use skep_protocol::{
 };
 
 use crate::context::Context;
-use crate::state::{MessageSubscription, TenantName};
+use crate::state::MessageSubscription;
 
 pub(super) fn process(
     context: &mut Context<'_>,
@@ -172,7 +172,8 @@ fn rejected(
         key,
         Payload::MessageSubscription(MessageSubscriptionIntent::Rejected, value.clone()),
     );
-    let next = context.next_subscription(value);
+    let next = context.state.next_recipient(key);
+    let next = next.and_then(|key| Some((key, context.state.message_subscriptions.get(&key)?)));
     match (next, context.state.messages.get(&value.message_key)) {
         (Some((key, row)), Some(message)) => {
             context.correlate_to_subscription(key, &row.record, value.message_key, &message);
@@ -182,35 +183,6 @@ fn rejected(
             &value.message_name,
             &value.correlation_key,
         ),
-    }
-}
-
-impl Context<'_> {
-    /// The oldest other subscription of the same process that could take the message.
-    fn next_subscription(
-        &self,
-        value: &MessageSubscriptionRecord,
-    ) -> Option<(Key, MessageSubscription)> {
-        let mut found = None;
-        let name = TenantName::new(&value.tenant_id, &value.message_name);
-        let from = (name.clone(), value.correlation_key.clone(), NO_KEY);
-        let to = (name, value.correlation_key.clone(), Key::MAX);
-        self.state.message_subscriptions_by_name.scan(&from, Some(&to), &mut |(_, _, key), ()| {
-            let free = self.state.message_subscriptions.get(key).filter(|row| {
-                let busy = row.record.interrupting && !row.correlating.is_empty();
-                !busy
-                    && row.record.bpmn_process_id == value.bpmn_process_id
-                    && row.record.subscription_key != value.subscription_key
-            });
-            match free {
-                Some(row) => {
-                    found = Some((*key, row));
-                    std::ops::ControlFlow::Break(())
-                }
-                None => std::ops::ControlFlow::Continue(()),
-            }
-        });
-        found
     }
 }
 

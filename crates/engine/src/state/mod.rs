@@ -4,6 +4,7 @@
 //! checkpoints and snapshots: they are never reused.
 
 mod backing;
+mod buffered_messages;
 mod cluster_variables;
 mod compensations;
 mod conditions;
@@ -21,6 +22,7 @@ mod outputs;
 mod purge;
 mod rows;
 mod shared;
+mod subscriptions;
 mod table;
 mod tenant_name;
 mod tree;
@@ -84,6 +86,8 @@ macro_rules! tables {
             incident_counts_undo: IncidentCounts,
             cluster_variable_cache: RefCell<cluster_variables::Cache>,
             bindings: RefCell<versions::BindingCache>,
+            subscription_indexes: RefCell<subscriptions::Indexes>,
+            message_cursors: RefCell<buffered_messages::Cursors>,
             counts: RefCell<counts::Counts>,
             compensation_indexes: RefCell<compensations::Indexes>,
             condition_indexes: RefCell<conditions::Indexes>,
@@ -106,6 +110,8 @@ macro_rules! tables {
                     jobs_by_process: RefCell::default(),
                     cluster_variable_cache: RefCell::default(),
                     bindings: RefCell::default(),
+                    subscription_indexes: RefCell::default(),
+                    message_cursors: RefCell::default(),
                     counts: RefCell::default(),
                     lanes: RefCell::default(),
                     compensation_indexes: RefCell::default(),
@@ -140,6 +146,8 @@ macro_rules! tables {
                 self.jobs_by_process.take();
                 self.cluster_variable_cache.take();
                 self.bindings.take();
+                self.subscription_indexes.take();
+                self.message_cursors.take();
                 self.counts.take();
                 self.lanes.take();
                 self.compensation_indexes.take();

@@ -1,0 +1,63 @@
+//! Lookups in the message buffer, where a correlated message stays until it expires.
+
+use std::collections::BTreeMap;
+use std::ops::ControlFlow;
+
+use skep_protocol::{Key, MessageRecord};
+
+use super::{State, TenantName};
+use crate::limits::{MESSAGE_CURSOR_FROM, MESSAGE_CURSORS_MAX};
+
+/// (name, correlation key, process id) to a key up to which all messages are correlated. Derived, never stored.
+pub(super) type Cursors = BTreeMap<(TenantName, String, String), Key>;
+
+impl State {
+    /// The oldest unexpired message after a key that has not been correlated to the process yet.
+    pub(crate) fn oldest_message(
+        &self,
+        name: &TenantName,
+        correlation_key: &str,
+        bpmn_process_id: &str,
+        after: Key,
+        now_ms: i64,
+    ) -> Option<(Key, MessageRecord)> {
+        let mut cursors = self.message_cursors.borrow_mut();
+        let id = (name.clone(), correlation_key.to_owned(), bpmn_process_id.to_owned());
+        let mut cursor = cursors.get(&id).copied().unwrap_or_default();
+        let (mut found, mut passed, mut is_contiguous) = (None, 0, after <= cursor);
+        let from = (name.clone(), correlation_key.to_owned(), after.max(cursor) + 1);
+        let to = (name.clone(), correlation_key.to_owned(), Key::MAX);
+        self.messages_by_name.scan(&from, Some(&to), &mut |(_, _, key), ()| {
+            if !self.message_correlations.contains(&(*key, bpmn_process_id.to_owned())) {
+                is_contiguous = false;
+                found = self
+                    .messages
+                    .get(key)
+                    .filter(|it| it.deadline_ms > now_ms)
+                    .map(|it| (*key, it));
+            } else if is_contiguous {
+                (cursor, passed) = (*key, passed + 1);
+            }
+            if found.is_some() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+        });
+        if passed >= MESSAGE_CURSOR_FROM {
+            if cursors.len() >= MESSAGE_CURSORS_MAX {
+                cursors.clear();
+            }
+            cursors.insert(id, cursor);
+        }
+        found
+    }
+
+    /// Makes a message available to a process again, unless it has expired.
+    pub(crate) fn undo_correlation(&mut self, message_key: Key, bpmn_process_id: &str) {
+        self.message_correlations.remove_if_there(&(message_key, bpmn_process_id.to_owned()));
+        let id = self.messages.read(&message_key, |it| {
+            let name = TenantName::new(&it.tenant_id, &it.name);
+            (name, it.correlation_key.clone(), bpmn_process_id.to_owned())
+        });
+        if let Some(cursor) = id.and_then(|id| self.message_cursors.get_mut().get_mut(&id)) {
+            *cursor = (*cursor).min(message_key - 1);
+        }
+    }
+}

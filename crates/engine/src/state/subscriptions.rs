@@ -1,0 +1,105 @@
+//! Lookups of message subscriptions. A correlation key with many has an index in memory, derived on first use.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::ControlFlow;
+
+use skep_protocol::{Key, NO_KEY};
+
+use super::{MessageSubscription, State, TenantName};
+use crate::limits::SUBSCRIPTIONS_INDEXED_FROM;
+
+/// A message name and a correlation key.
+type Topic = (TenantName, String);
+
+pub(super) type Indexes = BTreeMap<Topic, Index>;
+
+/// The subscriptions of one topic.
+#[derive(Default)]
+pub(super) struct Index {
+    count: usize,
+    /// By process id: those that can take a message.
+    available: BTreeMap<String, BTreeSet<Key>>,
+}
+
+impl Index {
+    fn insert(&mut self, key: Key, row: &MessageSubscription) {
+        self.count += 1;
+        if !row.record.interrupting || row.correlating.is_empty() {
+            self.available.entry(row.record.bpmn_process_id.clone()).or_default().insert(key);
+        }
+    }
+
+    fn remove(&mut self, key: Key, row: &MessageSubscription) {
+        self.count -= 1;
+        let process = &row.record.bpmn_process_id;
+        if self.available.get_mut(process).is_some_and(|it| it.remove(&key) && it.is_empty()) {
+            self.available.remove(process);
+        }
+    }
+}
+
+impl State {
+    /// The oldest available subscription of each process, oldest first.
+    pub(crate) fn message_recipients(&self, name: TenantName, correlation_key: &str) -> Vec<Key> {
+        self.with_index((name, correlation_key.to_owned()), |index| {
+            let mut keys =
+                Vec::from_iter(index.available.values().filter_map(|it| it.first().copied()));
+            keys.sort_unstable();
+            keys
+        })
+    }
+
+    /// The oldest other available subscription with the same topic and process.
+    pub(crate) fn next_recipient(&self, key: Key) -> Option<Key> {
+        let (topic, process) = self
+            .message_subscriptions
+            .read(&key, |row| (topic_of(row), row.record.bpmn_process_id.clone()))?;
+        self.with_index(topic, |index| {
+            index.available.get(&process)?.iter().copied().find(|it| *it != key)
+        })
+    }
+
+    fn with_index<R>(&self, topic: Topic, read: impl FnOnce(&Index) -> R) -> R {
+        let mut indexes = self.subscription_indexes.borrow_mut();
+        if let Some(index) = indexes.get(&topic) {
+            return read(index);
+        }
+        let mut index = Index::default();
+        let (from, to) = ((topic.0.clone(), topic.1.clone(), NO_KEY), (topic.0, topic.1, Key::MAX));
+        self.message_subscriptions_by_name.scan(&from, Some(&to), &mut |(_, _, key), ()| {
+            self.message_subscriptions.read(key, |row| index.insert(*key, row));
+            ControlFlow::Continue(())
+        });
+        let result = read(&index);
+        if index.count >= SUBSCRIPTIONS_INDEXED_FROM {
+            indexes.insert((to.0, to.1), index);
+        }
+        result
+    }
+
+    /// Creates, changes or deletes a subscription, and keeps its index current.
+    pub(crate) fn change_subscription(&mut self, key: Key, change: impl FnOnce(&mut Self)) {
+        self.update_index(key, Index::remove);
+        change(self);
+        self.update_index(key, Index::insert);
+    }
+
+    fn update_index(&mut self, key: Key, update: fn(&mut Index, Key, &MessageSubscription)) {
+        let indexes = self.subscription_indexes.get_mut();
+        if indexes.is_empty() {
+            return;
+        }
+        self.message_subscriptions.read(&key, |row| {
+            let topic = topic_of(row);
+            let Some(index) = indexes.get_mut(&topic) else { return };
+            update(index, key, row);
+            if index.count < SUBSCRIPTIONS_INDEXED_FROM / 2 {
+                indexes.remove(&topic);
+            }
+        });
+    }
+}
+
+fn topic_of(MessageSubscription { record, .. }: &MessageSubscription) -> Topic {
+    (TenantName::new(&record.tenant_id, &record.message_name), record.correlation_key.clone())
+}
