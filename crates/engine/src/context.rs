@@ -14,7 +14,7 @@ use crate::command::batch_operation;
 use crate::definitions::{Definition, Definitions};
 use crate::distribute::Receivers;
 use crate::engine::Settings;
-use crate::limits::{RunawayLimits, SLICE_STEPS_MAX};
+use crate::limits::{RunawayLimits, SLICE_BYTES_MAX, SLICE_STEPS_MAX};
 use crate::outcome::{Effect, Outcome, RequestId, Response};
 use crate::problem::Problem;
 use crate::state::{State, TenantName};
@@ -384,8 +384,14 @@ impl<'a> Context<'a> {
                 .element_instances
                 .read(&first.step.key(), |instance| instance.record.process_instance_key)
                 .unwrap_or_default();
-            let steps =
-                Queued::encode_all(rest.by_ref().take(SLICE_STEPS_MAX), lane.name(), parked_by);
+            // What a slice leaves of its batch is written again, so a batch has to be far smaller than an entry.
+            let mut bytes = 0;
+            let batch = std::iter::from_fn(|| {
+                let next = rest.next_if(|_| bytes < SLICE_BYTES_MAX)?;
+                bytes += next.step.variables_bytes();
+                Some(next)
+            });
+            let steps = Queued::encode_all(batch.take(SLICE_STEPS_MAX), lane.name(), parked_by);
             let key = self.next_key();
             let record = ProcessInstanceBatchRecord {
                 process_instance_key,

@@ -91,6 +91,9 @@ pub const TERMINATE_CHILDREN_MAX: usize = 100;
 /// would take a tenth of a second.
 pub const SIGNALLED_MAX: usize = SLICE_STEPS_MAX;
 
+/// Bytes of variables that one step copies to the subscribers of a signal. A larger signal reaches one at a time.
+pub(crate) const SIGNALLED_BYTES_MAX: usize = SLICE_BYTES_MAX / 4;
+
 /// Items of a collection that are kept in one row: one is found fast, and a long list is few rows.
 pub const MULTI_INSTANCE_CHUNK: u32 = 64;
 

@@ -424,6 +424,20 @@ impl Step {
         })
     }
 
+    /// The size of the variables that it carries.
+    pub(crate) fn variables_bytes(&self) -> usize {
+        if let Self::Enter { triggered: Some(variables), .. }
+        | Self::Complete { variables, .. }
+        | Self::ThrowError { variables, .. }
+        | Self::Trigger { variables, .. }
+        | Self::SpreadSignal { variables, .. } = self
+        {
+            variables.len()
+        } else {
+            0
+        }
+    }
+
     /// The element instance that the step is about, if it is about one.
     pub(crate) fn key(&self) -> Key {
         match self {

@@ -14,7 +14,7 @@ use crate::behavior::creation::NewInstance;
 use crate::context::Context;
 use crate::distribute;
 use crate::element::Current;
-use crate::limits::SIGNALLED_MAX;
+use crate::limits::{SIGNALLED_BYTES_MAX, SIGNALLED_MAX};
 use crate::problem::{Outcome, Problem};
 use crate::state::TenantName;
 use crate::step::Step;
@@ -104,7 +104,13 @@ impl Context<'_> {
     pub(crate) fn spread_signal(&mut self, signal: &SignalRecord, starts: bool) {
         let newest = key::compose(self.settings.partition_id, self.state.meta.key_counter);
         let name = TenantName::new(&signal.tenant_id, &signal.signal_name);
-        self.spread_signal_behind(name, &signal.variables, NO_KEY, newest, starts);
+        if signal.variables.len() <= SIGNALLED_BYTES_MAX {
+            self.spread_signal_behind(name, &signal.variables, NO_KEY, newest, starts);
+        } else if !self.who_waits_for(&name, NO_KEY, newest, 1).is_empty() {
+            // A receiver cannot reject a distribution, so it must not write more copies than the origin has.
+            let variables = signal.variables.clone();
+            self.step(Step::SpreadSignal { name, variables, after: NO_KEY, newest, starts });
+        }
     }
 
     /// The same for those who waited when `newest` was the newest key and have not had it: some at a time.
@@ -116,8 +122,9 @@ impl Context<'_> {
         newest: Key,
         starts: bool,
     ) {
-        let waiting = self.who_waits_for(&name, after, newest);
-        let is_full = waiting.len() == SIGNALLED_MAX;
+        let most = (SIGNALLED_BYTES_MAX / variables.len().max(1)).clamp(1, SIGNALLED_MAX);
+        let waiting = self.who_waits_for(&name, after, newest, most);
+        let is_full = waiting.len() == most;
         let last = waiting.last().filter(|_| is_full).map(|last| last.subscription_key);
         for waiting in waiting {
             match waiting.catch_event_instance_key {
@@ -158,17 +165,14 @@ impl Context<'_> {
         signal_name: &TenantName,
         after: Key,
         newest: Key,
+        most: usize,
     ) -> Vec<SignalSubscriptionRecord> {
         let mut waiting = Vec::new();
         let from = (signal_name.clone(), after + 1);
         let to = (signal_name.clone(), newest + 1);
         self.state.signal_subscriptions.scan(&from, Some(&to), &mut |_, subscription| {
             waiting.push(subscription.clone());
-            if waiting.len() < SIGNALLED_MAX {
-                ControlFlow::Continue(())
-            } else {
-                ControlFlow::Break(())
-            }
+            if waiting.len() < most { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
         });
         waiting
     }
