@@ -118,6 +118,8 @@ pub(crate) struct Context<'a> {
     /// Running callers and scopes around them: tokens, flow scope, call activity. The steps of a slice share most of
     /// them. An entry may be stale for the rest of this command, which delays a stop by one slice.
     pub(crate) callers: BTreeMap<Key, (u32, Key, Key)>,
+    /// (scope, element id) to the instance that an activation has last passed through.
+    pub(crate) entered_scopes: BTreeMap<(Key, Arc<str>), Key>,
     /// Commands for this partition itself that follow from this one.
     pub(crate) local_commands: VecDeque<Command>,
     /// The path of the step that runs.
@@ -170,6 +172,7 @@ impl<'a> Context<'a> {
             steps: VecDeque::new(),
             parked: BTreeMap::new(),
             callers: BTreeMap::new(),
+            entered_scopes: BTreeMap::new(),
             limits,
             feature_level,
             local_commands: VecDeque::new(),

@@ -107,6 +107,13 @@ pub const BATCH_ITEMS_MAX: usize = 10;
 /// Items that one operation on many instances has at most.
 pub const BATCH_OPERATION_ITEMS_MAX: usize = 100_000;
 
+/// Elements that one modification activates, moved ones included. They begin in one command, with at least two records
+/// each.
+pub const MODIFICATION_ACTIVATIONS_MAX: usize = skep_protocol::codec::ENTRY_RECORDS_MAX / 2;
+
+/// Errors after which the rest of a modification is not checked.
+pub(crate) const MODIFICATION_ERRORS_MAX: usize = 100;
+
 /// Active elements that a process instance has at most when it is migrated: all go in one command.
 pub const MIGRATED_ELEMENTS_MAX: usize = 2_000;
 

@@ -114,9 +114,9 @@ impl Context<'_> {
         let mut way = way(process, scope.index, target).into_iter().peekable();
         while let Some(next) = way.next() {
             let element = process.element(next);
-            let inside = self.children_at(room, &element.id);
-            let inside = inside.into_iter().find(|key| !beginning.ending.contains(key));
-            let Some(inside) = inside.filter(|_| way.peek().is_some()) else {
+            let inside =
+                way.peek().and_then(|_| self.scope_to_enter(room, &element.id, beginning.ending));
+            let Some(inside) = inside else {
                 return self.begin_in_room(room, &definition, next, beginning);
             };
             let variables = variables_for(beginning.variables, &element.id).collect();
@@ -130,6 +130,26 @@ impl Context<'_> {
             }
             room = inside;
         }
+    }
+
+    /// The oldest instance of an element that stays active. Many activations may pass through it, so it is cached.
+    fn scope_to_enter(
+        &mut self,
+        scope_key: Key,
+        element_id: &std::sync::Arc<str>,
+        ending: &BTreeSet<Key>,
+    ) -> Option<Key> {
+        let instances = &self.state.element_instances;
+        let stays = |key: &Key| {
+            !ending.contains(key)
+                && instances.read(key, |it| it.is(Lifecycle::Terminating)) == Some(false)
+        };
+        let id = (scope_key, element_id.clone());
+        let cached = self.entered_scopes.get(&id).copied().filter(stays);
+        let found =
+            cached.or_else(|| self.children_at(scope_key, element_id).into_iter().find(stays))?;
+        self.entered_scopes.insert(id, found);
+        Some(found)
     }
 
     fn begin_in_room(

@@ -13,6 +13,7 @@ use crate::behavior::tree::way;
 use crate::context::Context;
 use crate::document;
 use crate::element::{closed_between, startable};
+use crate::limits::{MODIFICATION_ACTIVATIONS_MAX, MODIFICATION_ERRORS_MAX};
 use crate::state::{ElementInstance, Lifecycle};
 
 /// An element that will begin.
@@ -39,6 +40,8 @@ struct Planner<'a, 'context> {
     root_key: Key,
     plan: Plan,
     blockers: Vec<String>,
+    /// (scope, element id) to the instances that stay active.
+    staying: BTreeMap<(Key, &'a str), Vec<Key>>,
 }
 
 impl Plan {
@@ -57,8 +60,18 @@ impl Plan {
             tokens: BTreeMap::new(),
         };
         let process = &root.definition.process;
-        let mut planner = Planner { context, process, root_key, plan, blockers: Vec::new() };
+        let mut planner = Planner {
+            context,
+            process,
+            root_key,
+            plan,
+            blockers: Vec::new(),
+            staying: BTreeMap::new(),
+        };
         planner.read(value);
+        if planner.has_given_up() {
+            planner.blockers.push("further instructions were not checked".to_owned());
+        }
         planner.end_empty_scopes();
         if planner.blockers.is_empty() { Ok(planner.plan) } else { Err(planner.blockers) }
     }
@@ -67,19 +80,32 @@ impl Plan {
 impl Planner<'_, '_> {
     fn read(&mut self, value: &ProcessInstanceModificationRecord) {
         let mut moves = Vec::new();
+        let mut seen = BTreeSet::new();
         for instruction in &value.terminate_instructions {
-            if !self.remove_tokens(instruction).is_empty() {
+            let is_new = seen.insert((instruction.element_instance_key, &instruction.element_id));
+            if !is_new || self.has_given_up() || !self.remove_tokens(instruction).is_empty() {
                 continue;
             }
             let ends = self.named(instruction);
             self.plan.ending.extend(ends);
         }
+        let mut activations = value.activate_instructions.len();
         for instruction in &value.move_instructions {
+            if activations > MODIFICATION_ACTIVATIONS_MAX || self.has_given_up() {
+                break;
+            }
             let (Some(source), Some(target)) = (&instruction.source, &instruction.target) else {
                 self.blockers.push("a move instruction names no source or no target".to_owned());
                 continue;
             };
-            moves.push((self.leave(source), target, instruction.infers_ancestor));
+            let sources = self.leave(source);
+            activations += sources.len();
+            moves.push((sources, target, instruction.infers_ancestor));
+        }
+        if activations > MODIFICATION_ACTIVATIONS_MAX {
+            return self.blockers.push(format!(
+                "it activates more than {MODIFICATION_ACTIVATIONS_MAX} elements: split it into several modifications"
+            ));
         }
         for instruction in &value.activate_instructions {
             self.activate(instruction, instruction.ancestor_scope_key);
@@ -97,6 +123,10 @@ impl Planner<'_, '_> {
                 }
             }
         }
+    }
+
+    fn has_given_up(&self) -> bool {
+        self.blockers.len() >= MODIFICATION_ERRORS_MAX
     }
 
     /// Plans to end the source of a move. Returns the scopes around each place that is left, the innermost first.
@@ -197,6 +227,9 @@ impl Planner<'_, '_> {
 
     /// Plans a beginning; `false`: something stands in the way.
     fn activate(&mut self, instruction: &ActivateInstruction, ancestor: Key) -> bool {
+        if self.has_given_up() {
+            return false;
+        }
         let id = &instruction.element_id;
         let found = startable(self.process, id).and_then(|target| {
             let place = self.place(instruction, target, ancestor);
@@ -217,7 +250,7 @@ impl Planner<'_, '_> {
     }
 
     fn place(
-        &self,
+        &mut self,
         instruction: &ActivateInstruction,
         target: ElementIndex,
         ancestor: Key,
@@ -244,8 +277,10 @@ impl Planner<'_, '_> {
         let mut done = 0;
         for index in way.iter().take(way.len().saturating_sub(1)) {
             let id = &self.process.element(*index).id;
-            let mut inside = self.context.children_at(scope_key, id);
-            inside.retain(|key| !self.plan.ending.contains(key));
+            let inside = self.staying.entry((scope_key, id)).or_insert_with(|| {
+                let children = self.context.children_at(scope_key, id).into_iter();
+                children.filter(|key| !self.plan.ending.contains(key)).collect()
+            });
             match inside.as_slice() {
                 [] => break,
                 [one] if self.process.element(*index).multi_instance.is_none() => {
@@ -360,7 +395,9 @@ impl Planner<'_, '_> {
                             && instance.flows_active == removed.get(&scope).copied().unwrap_or(0)
                     }) == Some(true);
                 if is_empty {
-                    ends.retain(|key| !inside.contains(key));
+                    for key in &inside {
+                        ends.remove(key);
+                    }
                     ends.insert(scope);
                     removed.remove(&scope);
                     goes_on = true;
