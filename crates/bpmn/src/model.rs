@@ -59,6 +59,8 @@ pub struct Process {
     pub has_inclusive_joins: bool,
     /// Whether something can be compensated.
     pub has_compensation: bool,
+    /// About how much memory it takes.
+    pub bytes_estimate: usize,
     /// Something in it that earlier releases cannot parse.
     pub newer_construct: Option<NewerConstruct>,
     /// Warnings that did not stop the deployment (for example dropped empty headers).

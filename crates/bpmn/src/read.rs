@@ -8,6 +8,7 @@ mod draft;
 mod elements;
 mod events;
 mod extensions;
+mod footprint;
 mod globals;
 mod listeners;
 mod mappings;
@@ -109,6 +110,7 @@ fn check_ids(report: &mut Report, definitions: Node<'_>) {
 
 /// Turns a draft without violations into a process; nothing if something is missing.
 fn finish(draft: ProcessDraft<'_>, warnings: Vec<Violation>) -> Option<Process> {
+    let bytes_estimate = footprint::estimate(&draft);
     let newer_construct = newer::find(&draft);
     let mut elements = Vec::with_capacity(draft.elements.len());
     for element in draft.elements {
@@ -153,6 +155,7 @@ fn finish(draft: ProcessDraft<'_>, warnings: Vec<Violation>) -> Option<Process> 
     Some(Process {
         has_inclusive_joins,
         has_compensation,
+        bytes_estimate,
         newer_construct,
         id: Arc::clone(&root.id),
         name: Arc::clone(&root.name),

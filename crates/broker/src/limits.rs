@@ -470,9 +470,11 @@ pub const GIVEN_UP_MAX: usize = 256;
 /// change takes seconds, and looking costs a message to a leader.
 pub const CHANGE_STEP_PAUSE_MS: u64 = 50;
 
-/// The part of a node's memory that keeps what was read of stored state lately: one in so many. The rest is for what
-/// no checkpoint holds, which cannot be anywhere else.
+/// The part of a node's memory that keeps what was read of stored state lately: one in so many.
 pub(crate) const STATE_CACHE_SHARE: usize = 16;
+
+/// The part of a replica's memory for parsed processes and decisions: one in so many.
+pub(crate) const MODEL_CACHE_SHARE: usize = 3;
 
 /// Least memory for what was read lately of the state of one partition, in bytes: the way to some hundred thousand rows.
 pub(crate) const STATE_CACHE_BYTES_MIN: usize = 1024 * 1024;

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use skep_dmn::{Model, Options, Violations};
 use skep_protocol::{DecisionRequirementsRecord, Key, NO_KEY};
 
+use crate::limits::DMN_BYTES_PER_FILE_BYTE;
 use crate::parsed::{Parsed, stored_text_of};
 use crate::state::State;
 
@@ -37,16 +38,11 @@ impl DecisionGraph {
 /// Parsed graphs; parsing happens at first use.
 pub(crate) struct DecisionGraphs(Parsed<DecisionGraph>);
 
-/// Graphs that are kept parsed.
-const GRAPHS_PARSED_MAX: usize = 2_000;
-
-impl Default for DecisionGraphs {
-    fn default() -> Self {
-        Self(Parsed::new(GRAPHS_PARSED_MAX))
-    }
-}
-
 impl DecisionGraphs {
+    pub(crate) fn new(bytes_max: usize) -> Self {
+        Self(Parsed::new(bytes_max))
+    }
+
     /// The graph with this key, if state has it.
     pub(crate) fn get(&mut self, state: &State, key: Key) -> Option<Arc<DecisionGraph>> {
         self.0.get(key, || read_graph(state, key))
@@ -58,7 +54,7 @@ impl DecisionGraphs {
     }
 }
 
-fn read_graph(state: &State, key: Key) -> Option<DecisionGraph> {
+fn read_graph(state: &State, key: Key) -> Option<(DecisionGraph, usize)> {
     let row = state.decision_requirements.get(&key)?;
     let decisions = decisions_of(state, key)
         .into_iter()
@@ -66,7 +62,9 @@ fn read_graph(state: &State, key: Key) -> Option<DecisionGraph> {
         .map(|decision| (decision.decision_id, (decision.decision_key, decision.version)))
         .collect();
     let (model, deployment_key) = (read_stored(&row)?, row.deployment_key);
-    Some(DecisionGraph { model, deployment_key, decisions })
+    let imported: usize = row.imports.iter().map(|file| file.content.len()).sum();
+    let bytes = (row.resource.len() + imported) * DMN_BYTES_PER_FILE_BYTE;
+    Some((DecisionGraph { model, deployment_key, decisions }, bytes))
 }
 
 /// The decisions of a graph, in the order of the file.

@@ -37,21 +37,23 @@ impl Definition {
 pub(crate) struct Definitions {
     processes: Parsed<Definition>,
     files: Files,
+    bytes_max: usize,
     /// What is parsed of DMN.
     pub(crate) graphs: DecisionGraphs,
 }
 
-/// Definitions that are kept parsed.
-const DEFINITIONS_PARSED_MAX: usize = 10_000;
-
-impl Default for Definitions {
-    fn default() -> Self {
-        let processes = Parsed::new(DEFINITIONS_PARSED_MAX);
-        Self { processes, files: Files::default(), graphs: DecisionGraphs::default() }
-    }
-}
-
 impl Definitions {
+    /// Processes get two thirds of the budget, and decisions the rest.
+    pub(crate) fn new(bytes_max: usize) -> Self {
+        let (processes, graphs) =
+            (Parsed::new(bytes_max / 3 * 2), DecisionGraphs::new(bytes_max / 3));
+        Self { processes, files: Files::default(), bytes_max, graphs }
+    }
+
+    pub(crate) fn clear(&mut self) {
+        *self = Self::new(self.bytes_max);
+    }
+
     /// The definition with this key, if state has it.
     pub(crate) fn get(&mut self, state: &State, key: Key) -> Option<Arc<Definition>> {
         self.processes.get(key, || read(state, key, &mut self.files))
@@ -106,14 +108,16 @@ impl Files {
     }
 }
 
-fn read(state: &State, key: Key, files: &mut Files) -> Option<Definition> {
+fn read(state: &State, key: Key, files: &mut Files) -> Option<(Definition, usize)> {
     let row = state.processes.get(&key)?;
     let process = files.take(&row.resource, &row.bpmn_process_id)?;
-    Some(Definition {
+    let bytes = process.bytes_estimate;
+    let definition = Definition {
         key,
         version: row.version,
         deployment_key: row.deployment_key,
         tenant_id: row.tenant_id,
         process,
-    })
+    };
+    Some((definition, bytes))
 }

@@ -20,8 +20,8 @@ use crate::context::{Context, Waiting};
 use crate::definitions::Definitions;
 use crate::distribute::Receivers;
 use crate::limits::{
-    OUTCOME_BYTES_MAX, RunawayLimits, SLICE_BYTES_MAX, SLICE_RECORDS_MAX, SLICE_STEPS_MAX,
-    SLICE_WORK_MAX,
+    MODEL_CACHE_BYTES, OUTCOME_BYTES_MAX, RunawayLimits, SLICE_BYTES_MAX, SLICE_RECORDS_MAX,
+    SLICE_STEPS_MAX, SLICE_WORK_MAX,
 };
 use crate::outcome::{Effect, Outcome, RequestId, Response};
 use crate::problem::Problem;
@@ -71,7 +71,7 @@ impl Engine {
             settings,
             stored_position: state.meta.last_position,
             state,
-            definitions: Definitions::default(),
+            definitions: Definitions::new(MODEL_CACHE_BYTES),
             waiting: Waiting::default(),
             receivers: Receivers::default(),
             resending: Resending::default(),
@@ -86,6 +86,11 @@ impl Engine {
     /// Replaces the default limits on runaway models.
     pub fn set_limits(&mut self, limits: RunawayLimits) {
         self.limits = limits;
+    }
+
+    /// Sets the memory budget of parsed processes and decisions.
+    pub fn set_model_cache_bytes(&mut self, bytes: usize) {
+        self.definitions = Definitions::new(bytes);
     }
 
     /// Sets the level that commands are processed at; the default is the latest. Like the time, it is an input of the
@@ -182,7 +187,7 @@ impl Engine {
     /// remembered by key and is not state goes too.
     fn undo(&mut self, request: Option<RequestId>, outcome: &mut Outcome, effects_before: usize) {
         self.state.rollback();
-        self.definitions = Definitions::default();
+        self.definitions.clear();
         self.waiting.forget(request);
         self.receivers.forget_undone(&self.state);
         outcome.records.clear();

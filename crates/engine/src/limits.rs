@@ -151,6 +151,15 @@ pub const JOBS_INDEXED_MAX: usize = 1_000;
 /// Job queues that a read cache takes between evictions: a process has a few job types, a client can name any number.
 pub const JOB_QUEUES_CACHED_MAX: usize = 10_000;
 
+/// Default budget of a partition's parsed processes and decisions, in bytes.
+pub(crate) const MODEL_CACHE_BYTES: usize = 256 * 1024 * 1024;
+
+/// Parsed models that stay whatever their size: one command alternates between a few.
+pub(crate) const MODELS_CACHED_MIN: usize = 8;
+
+/// Estimated bytes of a parsed DMN model for each byte of its files.
+pub(crate) const DMN_BYTES_PER_FILE_BYTE: usize = 8;
+
 /// Resolved bindings to processes, forms and resources that are cached: about 2 MB.
 pub(crate) const BINDINGS_CACHED_MAX: usize = 10_000;
 

@@ -2,44 +2,57 @@
 //! parsed again.
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use lru::LruCache;
 use skep_bpmn::Violations;
 use skep_protocol::Key;
 
-/// Parsed resources; beyond the most that are kept, the oldest are parsed again when needed.
+use crate::limits::MODELS_CACHED_MIN;
+
+/// An LRU cache of parsed resources, with a budget in bytes.
 pub(crate) struct Parsed<T> {
-    by_key: BTreeMap<Key, Arc<T>>,
-    kept_max: usize,
+    entries: LruCache<Key, (Arc<T>, usize)>,
+    bytes: usize,
+    bytes_max: usize,
 }
 
 impl<T> Parsed<T> {
-    pub(crate) const fn new(kept_max: usize) -> Self {
-        Self { by_key: BTreeMap::new(), kept_max }
+    pub(crate) fn new(bytes_max: usize) -> Self {
+        Self { entries: LruCache::unbounded(), bytes: 0, bytes_max }
     }
 
-    /// What is parsed under this key, or what `parse` gives now.
-    pub(crate) fn get(&mut self, key: Key, parse: impl FnOnce() -> Option<T>) -> Option<Arc<T>> {
-        if let Some(parsed) = self.by_key.get(&key) {
+    /// The cached value, or the one that `parse` returns with its estimated bytes.
+    pub(crate) fn get(
+        &mut self,
+        key: Key,
+        parse: impl FnOnce() -> Option<(T, usize)>,
+    ) -> Option<Arc<T>> {
+        // The steps of a command mostly use one model, which needs no hashing.
+        if let Some((_, (parsed, _))) = self.entries.peek_mru().filter(|(last, _)| **last == key) {
             return Some(Arc::clone(parsed));
         }
-        let parsed = Arc::new(parse()?);
-        if self.by_key.len() >= self.kept_max {
-            self.by_key.pop_first();
+        if let Some((parsed, _)) = self.entries.get(&key) {
+            return Some(Arc::clone(parsed));
         }
-        self.by_key.insert(key, Arc::clone(&parsed));
+        let (parsed, bytes) = parse()?;
+        let parsed = Arc::new(parsed);
+        self.entries.put(key, (Arc::clone(&parsed), bytes));
+        self.bytes += bytes;
+        while self.bytes > self.bytes_max && self.entries.len() > MODELS_CACHED_MIN {
+            self.bytes -= self.entries.pop_lru().map_or(0, |(_, (_, bytes))| bytes);
+        }
         Some(parsed)
     }
 
     /// Whether it is parsed already.
     pub(crate) fn has(&self, key: Key) -> bool {
-        self.by_key.contains_key(&key)
+        self.entries.contains(&key)
     }
 
     /// Forgets what changed or went away.
     pub(crate) fn forget(&mut self, key: Key) {
-        self.by_key.remove(&key);
+        self.bytes -= self.entries.pop(&key).map_or(0, |(_, bytes)| bytes);
     }
 }
 
@@ -57,6 +70,20 @@ pub(crate) fn stored_text_of(content: &[u8]) -> Option<Cow<'_, str>> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_least_recently_used_models_leave_beyond_the_budget() {
+        let mut cache = Parsed::new(200);
+        for key in 1..=100 {
+            cache.get(key, || Some(((), 10)));
+            assert!(cache.get(1, || None).is_some());
+        }
+        assert_eq!((cache.bytes, cache.has(81), cache.has(82)), (200, false, true));
+        cache.get(101, || Some(((), 1_000)));
+        assert_eq!(cache.entries.len(), MODELS_CACHED_MIN);
+        cache.forget(101);
+        assert_eq!(cache.bytes, 10 * (MODELS_CACHED_MIN - 1));
+    }
 
     #[test]
     fn what_was_stored_is_read_whatever_it_declares() {

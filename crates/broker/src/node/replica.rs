@@ -83,7 +83,7 @@ pub(crate) struct ReplicasParts {
     pub(crate) hub: Arc<JobHub>,
     pub(crate) transport: Arc<dyn Transport>,
     /// Bytes of state that no checkpoint holds, per replica, that make the next one due.
-    pub(crate) dirty_bytes: usize,
+    pub(crate) memory_bytes: usize,
     /// Number of partitions of the cluster, as this node was told at its start.
     pub(crate) partitions: u32,
     pub(crate) random: Arc<dyn Random>,
@@ -159,7 +159,7 @@ impl Replicas {
             dir: self.parts.data.dir.clone(),
             features: self.parts.data.features.clone(),
             writer: self.writer.clone(),
-            dirty_bytes: self.parts.dirty_bytes,
+            memory_bytes: self.parts.memory_bytes,
             partitions: self.message_partitions(),
         };
         let name = format!("skep-part-{}", member.id);
@@ -269,7 +269,7 @@ struct Seed {
     dir: Arc<DataDir>,
     features: Arc<Features>,
     writer: mpsc::Sender<WriteJob>,
-    dirty_bytes: usize,
+    memory_bytes: usize,
     partitions: u32,
     backup: Option<PartSettings>,
 }
@@ -355,10 +355,16 @@ async fn run_partition(seed: Seed) -> Result<(), ReplicaFailure> {
         hub: seed.hub,
         transport: seed.transport,
         replication,
-        factory: engine_factory(id, seed.partitions, seed.store.clone(), seed.config.runaway),
+        factory: engine_factory(
+            id,
+            seed.partitions,
+            seed.store.clone(),
+            seed.config.runaway,
+            seed.memory_bytes / limits::MODEL_CACHE_SHARE,
+        ),
         checkpoints: checkpoint_settings(
             &seed.config,
-            seed.dirty_bytes,
+            seed.memory_bytes - seed.memory_bytes / limits::MODEL_CACHE_SHARE,
             seed.store,
             seed.writer.clone(),
         ),
@@ -438,11 +444,13 @@ fn engine_factory(
     partitions: u32,
     store: Store,
     runaway: RunawayLimits,
+    model_cache_bytes: usize,
 ) -> EngineFactory<Engine> {
     Box::new(move || {
         let settings = Settings { partition_id, partitions };
         let mut engine = Engine::new(settings, Arc::new(store.clone()))?;
         engine.set_limits(runaway);
+        engine.set_model_cache_bytes(model_cache_bytes);
         Ok(engine)
     })
 }

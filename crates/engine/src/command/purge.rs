@@ -10,7 +10,6 @@ use skep_protocol::{
 };
 
 use crate::context::{Context, DistributionWaiter, Waiting};
-use crate::definitions::Definitions;
 use crate::distribute::{self, Receivers};
 use crate::limits::PURGE_ANSWER_WAIT_MS;
 use crate::outcome::{Effect, Response};
@@ -105,7 +104,7 @@ fn purge(context: &mut Context<'_>, key: Key, purge_id: u64) {
         ..PurgeRecord::default()
     };
     context.event(key, Payload::Purge(PurgeIntent::Purged, record));
-    *context.definitions = Definitions::default();
+    context.definitions.clear();
     *context.receivers = Receivers::default();
     let Waiting { results, awaited: _, correlations, user_tasks, distributions } =
         std::mem::take(context.waiting);

@@ -7,7 +7,6 @@ use skep_protocol::{Key, Payload, PurgeIntent, Record, RecordType, ValueType};
 
 use super::{Engine, panic_message};
 use crate::apply;
-use crate::definitions::Definitions;
 
 /// A record cannot be applied: this replica must stop.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -82,7 +81,7 @@ impl Engine {
             Payload::DecisionRequirements(_, graph) => {
                 self.definitions.graphs.forget(graph.decision_requirements_key);
             }
-            Payload::Purge(PurgeIntent::Purged, _) => self.definitions = Definitions::default(),
+            Payload::Purge(PurgeIntent::Purged, _) => self.definitions.clear(),
             _ => {}
         }
     }
