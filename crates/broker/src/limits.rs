@@ -473,6 +473,12 @@ pub const CHANGE_STEP_PAUSE_MS: u64 = 50;
 /// The part of a node's memory that keeps what was read of stored state lately: one in so many.
 pub(crate) const STATE_CACHE_SHARE: usize = 16;
 
+/// Groups of equivalent long polls in which an announcement wakes only one; it wakes all polls of further groups.
+pub(crate) const POLL_GROUPS_MAX: usize = 32;
+
+/// Long polls that a woken one wakes if jobs may be left. Two reach all polls in a logarithmic number of round trips.
+pub(crate) const POLL_RELAY_FAN_OUT: usize = 2;
+
 /// The part of a replica's memory for parsed processes and decisions: one in so many.
 pub(crate) const MODEL_CACHE_SHARE: usize = 3;
 

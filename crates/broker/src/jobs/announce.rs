@@ -2,6 +2,9 @@
 //!
 //! A poll subscribes, asks the partitions, and parks if they have nothing. A partition of this node activates new jobs for
 //! a parked poll in the round that creates them. It announces those that are left, and so do other nodes.
+//!
+//! An announcement wakes one of the parked polls that can take the same jobs. That poll is their *relay*: unless it finds
+//! nothing and parks again, it wakes more of them.
 
 use std::collections::BTreeMap;
 use std::future::Future;
@@ -18,7 +21,7 @@ use tokio::time::Instant;
 use crate::cluster::NodeName;
 use crate::cluster::limits::INTERESTS_MAX;
 use crate::jobs::ActivatedJobs;
-use crate::limits::EMPTY_POLL_TRUSTED;
+use crate::limits::{EMPTY_POLL_TRUSTED, POLL_GROUPS_MAX, POLL_RELAY_FAN_OUT};
 use crate::partition::{Accepted, Answer, Reply};
 
 /// Who waits for which job type. One path for all partitions.
@@ -30,13 +33,59 @@ pub(crate) struct Announcements {
     nodes: Mutex<BTreeMap<String, Nodes>>,
 }
 
-/// The polls of one type since its last announcement, oldest first.
-type Waiters = BTreeMap<u64, Waiter>;
+/// The polls of one type.
+#[derive(Default)]
+struct Waiters {
+    /// By id, so oldest first.
+    polls: BTreeMap<u64, Waiter>,
+    /// The first id after the last announcement. Earlier polls do not prove that there is no job.
+    fresh_from: u64,
+    /// The activations of the woken polls that others rely on.
+    relays: BTreeMap<u64, Box<Parked>>,
+}
+
+impl Waiters {
+    /// Wakes the polls that are not parked, and the oldest of each group of the others.
+    fn announce(&mut self, next_id: u64) {
+        self.fresh_from = next_id;
+        let mut relays: Vec<(u64, Box<Parked>)> = Vec::new();
+        self.polls.retain(|id, waiter| {
+            let stays = relays.iter().any(|(_, relay)| waiter.is_parked_like(relay));
+            if !stays && relays.len() < POLL_GROUPS_MAX {
+                relays.extend(waiter.parked.take().map(|parked| (*id, parked)));
+            }
+            stays
+        });
+        self.relays.extend(relays);
+    }
+
+    /// Lets a relay wake its successors, unless an equivalent poll has found nothing since the announcement.
+    fn end_relay(&mut self, id: u64) {
+        let Some(relay) = self.relays.remove(&id) else { return };
+        if self.polls.range(self.fresh_from..).any(|(_, it)| it.is_parked_like(&relay)) {
+            return;
+        }
+        let next = self.polls.extract_if(.., |_, it| it.is_parked_like(&relay));
+        self.relays
+            .extend(next.take(POLL_RELAY_FAN_OUT).filter_map(|(id, it)| Some((id, it.parked?))));
+    }
+}
 
 struct Waiter {
     /// Dropping it is the announcement.
     reply: Reply,
     parked: Option<Box<Parked>>,
+}
+
+impl Waiter {
+    /// Whether it is parked for the same jobs.
+    fn is_parked_like(&self, other: &Parked) -> bool {
+        self.parked.as_ref().is_some_and(|own| {
+            own.caller == other.caller
+                && own.request.tenant_ids == other.request.tenant_ids
+                && own.request.with_lease == other.request.with_lease
+        })
+    }
 }
 
 /// The activation of a poll that no partition has jobs for.
@@ -60,28 +109,35 @@ impl Announcements {
     /// Registers now, not when first polled: nothing that is announced after this call is missed.
     pub(crate) fn wait(self: &Arc<Self>, job_type: &str) -> JobsAvailable {
         let (reply, receiver) = oneshot::channel();
-        let (id, waiter) =
-            (self.next_id.fetch_add(1, Ordering::Relaxed), Waiter { reply, parked: None });
         let mut waiting = self.waiting.lock();
-        match waiting.get_mut(job_type) {
-            Some(waiters) => drop(waiters.insert(id, waiter)),
-            None => drop(waiting.insert(job_type.to_owned(), Waiters::from([(id, waiter)]))),
-        }
+        let id = self.next_id.fetch_add(1, Ordering::Relaxed);
+        let waiters = match waiting.get_mut(job_type) {
+            Some(waiters) => waiters,
+            None => waiting.entry(job_type.to_owned()).or_default(),
+        };
+        waiters.polls.insert(id, Waiter { reply, parked: None });
         JobsAvailable { id, receiver, announcements: self.clone(), job_type: job_type.to_owned() }
+    }
+
+    /// Changes the polls of a type, and forgets the type with its last poll.
+    fn change<R>(&self, job_type: &str, change: impl FnOnce(&mut Waiters) -> R) -> Option<R> {
+        let mut waiting = self.waiting.lock();
+        let waiters = waiting.get_mut(job_type)?;
+        let result = change(waiters);
+        if waiters.polls.is_empty() {
+            waiting.remove(job_type);
+        }
+        Some(result)
     }
 
     /// Takes the poll that has been parked longest. It hears no announcement any more.
     pub(crate) fn take_parked(&self, job_type: &str) -> Option<(Box<Parked>, Reply)> {
-        let mut waiting = self.waiting.lock();
-        let waiters = waiting.get_mut(job_type)?;
-        let (_, waiter) = waiters.extract_if(.., |_, waiter| waiter.parked.is_some()).next()?;
-        if waiters.is_empty() {
-            waiting.remove(job_type);
-        }
+        let take = |it: &mut Waiters| it.polls.extract_if(.., |_, it| it.parked.is_some()).next();
+        let (_, waiter) = self.change(job_type, take)??;
         Some((waiter.parked?, waiter.reply))
     }
 
-    /// Wakes everybody who waits for this type, here and on other nodes.
+    /// Wakes polls of this type, here and on other nodes.
     pub(crate) fn announce(&self, job_type: &str) {
         self.announce_here(job_type);
         let nodes = self.nodes.lock().remove(job_type);
@@ -90,10 +146,9 @@ impl Announcements {
         }
     }
 
-    /// Wakes everybody who waits for this type on this node.
+    /// Wakes polls of this type on this node.
     pub(crate) fn announce_here(&self, job_type: &str) {
-        let waiters = self.waiting.lock().remove(job_type);
-        drop(waiters);
+        self.change(job_type, |it| it.announce(self.next_id.load(Ordering::Relaxed)));
     }
 
     /// Wakes everybody who waits on this node: something has changed about all job types.
@@ -131,7 +186,9 @@ impl Announcements {
 }
 
 /// Resolves with `None` when jobs of a type are announced after the registration. That says "ask again", not "there is one
-/// for you": others were told the same. A parked poll may get jobs instead.
+/// for you": others may be faster. A parked poll may get jobs instead.
+///
+/// Dropping it may wake other polls, so keep it until the next round has found jobs or has parked.
 pub struct JobsAvailable {
     id: u64,
     receiver: Accepted,
@@ -143,7 +200,8 @@ impl JobsAvailable {
     /// Lets a partition of this node run this activation. Every partition must have been asked since the registration.
     pub fn park(&self, caller: Caller, request: JobBatchRecord) {
         let mut waiting = self.announcements.waiting.lock();
-        if let Some(own) = waiting.get_mut(&self.job_type).and_then(|it| it.get_mut(&self.id)) {
+        if let Some(own) = waiting.get_mut(&self.job_type).and_then(|it| it.polls.get_mut(&self.id))
+        {
             own.parked = Some(Box::new(Parked { caller, request, asked: Instant::now() }));
         }
     }
@@ -153,27 +211,25 @@ impl JobsAvailable {
     pub fn park_behind(&self, caller: Caller, request: &JobBatchRecord) -> bool {
         let mut waiting = self.announcements.waiting.lock();
         let Some(waiters) = waiting.get_mut(&self.job_type) else { return false };
-        let last = waiters.values().rev().find_map(|waiter| waiter.parked.as_deref());
+        let last = waiters
+            .polls
+            .range(waiters.fresh_from..)
+            .rev()
+            .find_map(|(_, waiter)| waiter.parked.as_deref());
         let proof = last.filter(|it| {
             (&it.caller, &it.request.worker, &it.request.tenant_ids)
                 == (&caller, &request.worker, &request.tenant_ids)
                 && it.asked.elapsed() < EMPTY_POLL_TRUSTED
         });
         let asked = proof.map(|it| it.asked);
-        let Some((asked, own)) = asked.zip(waiters.get_mut(&self.id)) else { return false };
+        let Some((asked, own)) = asked.zip(waiters.polls.get_mut(&self.id)) else { return false };
         own.parked = Some(Box::new(Parked { caller, request: request.clone(), asked }));
         true
     }
 
     /// Ends the registration. The future then resolves at once, unless a partition is activating jobs for it.
     pub fn withdraw(&self) {
-        let mut waiting = self.announcements.waiting.lock();
-        if let Some(waiters) = waiting.get_mut(&self.job_type) {
-            waiters.remove(&self.id);
-            if waiters.is_empty() {
-                waiting.remove(&self.job_type);
-            }
-        }
+        self.announcements.change(&self.job_type, |it| it.polls.remove(&self.id));
     }
 }
 
@@ -192,7 +248,10 @@ impl Future for JobsAvailable {
 impl Drop for JobsAvailable {
     fn drop(&mut self) {
         self.receiver.close();
-        self.withdraw();
+        self.announcements.change(&self.job_type, |it| {
+            it.polls.remove(&self.id);
+            it.end_relay(self.id);
+        });
     }
 }
 
@@ -236,6 +295,29 @@ mod tests {
         assert!(futures::poll!(&mut first).is_pending());
         drop(reply);
         assert!(first.await.is_none());
+    }
+
+    #[test]
+    fn an_announcement_wakes_one_poll_of_a_group_and_more_while_jobs_may_be_left() {
+        use futures::FutureExt;
+        let announcements = Arc::new(Announcements::default());
+        let parked = |request| {
+            let poll = announcements.wait("pay");
+            poll.park(Caller::default(), request);
+            poll
+        };
+        let mut polls = Vec::from_iter((0..100).map(|worker| parked(request(&worker.to_string()))));
+        let other = parked(JobBatchRecord { tenant_ids: vec!["red".into()], ..request("a") });
+        let mut woken = || Vec::from_iter(polls.extract_if(.., |it| it.now_or_never().is_some()));
+        announcements.announce("pay");
+        assert!(other.now_or_never().is_some());
+        assert!(!announcements.wait("pay").park_behind(Caller::default(), &request("99")));
+        assert_eq!(woken().len(), 1);
+        assert_eq!(woken().len(), 2);
+        let (last, _found_nothing) = (woken(), parked(request("a")));
+        assert_eq!(last.len(), 4);
+        drop(last);
+        assert_eq!(woken().len(), 0);
     }
 
     #[test]

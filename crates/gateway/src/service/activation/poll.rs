@@ -80,6 +80,8 @@ impl Scope {
 impl Poll {
     /// The next jobs; `None` at the end.
     pub(crate) async fn next(&mut self) -> Result<Option<Box<dyn Delivery>>, GatewayError> {
+        // The subscription that has woken this poll. Dropping it wakes others, unless this one has parked again.
+        let mut woken_by = None;
         loop {
             let mut round = match self.round.take() {
                 Some(round) => round,
@@ -105,7 +107,8 @@ impl Poll {
             if !is_parked && round.refused.is_none() {
                 self.access.scope.park(&mut *round.subscription, self.record.clone());
             }
-            let delivery = wait(&mut self.access, round.subscription, deadline).await?;
+            let subscription = woken_by.insert(round.subscription);
+            let delivery = wait(&mut self.access, subscription, deadline).await?;
             // After a change of rights, dropping the delivery hands back its jobs.
             if !self.renew()?
                 && let Some(delivery) = delivery
@@ -219,7 +222,7 @@ impl Poll {
 /// Waits for the jobs of a parked poll, until the next round is due or the deadline has passed.
 async fn wait(
     access: &mut RenewedScope,
-    mut subscription: Box<dyn JobSubscription>,
+    subscription: &mut Box<dyn JobSubscription>,
     deadline: Instant,
 ) -> Result<Option<Box<dyn Delivery>>, GatewayError> {
     let gateway = access.scope.gateway().clone();
@@ -227,7 +230,7 @@ async fn wait(
     let stopped = || GatewayError::stopping("Poll again with backoff");
     tokio::select! {
         biased;
-        delivery = &mut subscription => return Ok(delivery),
+        delivery = &mut *subscription => return Ok(delivery),
         () = tokio::time::sleep_until((Instant::now() + POLL_PROBE).min(deadline)) => {}
         () = access.due() => {}
         () = gateway.stopping() => return Err(stopped()),
