@@ -56,6 +56,27 @@ fn an_inline_append_survives_a_crash() {
 }
 
 #[test]
+fn an_inline_append_does_not_overtake_a_delayed_one() {
+    let memory = MemoryDisk::new();
+    let disk = FaultyDisk::new(Arc::new(memory.clone()));
+    let journal = open_with(Arc::new(disk.clone()), folder(), Arc::default());
+    let stream = journal.stream(1);
+    append_until_inline(&stream);
+    disk.faults().sync_latency(std::time::Duration::from_millis(200));
+    let (done, delayed) = done();
+    stream.append(stream.next_index(), vec![Bytes::from_static(b"delayed")], done);
+    while !journal.shared.queue.lock().operations.is_empty() {
+        thread::yield_now();
+    }
+    // The writer reads the latency under its lock.
+    drop(journal.shared.writer.get().unwrap().upgrade().unwrap().lock());
+    disk.faults().clear();
+    try_inline(&stream, b"next").0.expect("append");
+    delayed.try_recv().expect("in order").expect("append");
+    assert_eq!(content(&open(&memory.crash(0)).stream(1)), content(&stream));
+}
+
+#[test]
 fn a_failed_inline_flush_poisons_the_journal() {
     let disk = FaultyDisk::new(Arc::new(MemoryDisk::new()));
     let faults = disk.faults();
