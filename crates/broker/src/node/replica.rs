@@ -82,7 +82,7 @@ pub(crate) struct ReplicasParts {
     pub(crate) data: Data,
     pub(crate) hub: Arc<JobHub>,
     pub(crate) transport: Arc<dyn Transport>,
-    /// Bytes of state that no checkpoint holds, per replica, that make the next one due.
+    /// Each replica's share of the memory budget.
     pub(crate) memory_bytes: usize,
     /// Number of partitions of the cluster, as this node was told at its start.
     pub(crate) partitions: u32,
