@@ -47,7 +47,8 @@ pub struct Settings {
 /// One partition's engine.
 pub struct Engine {
     settings: Settings,
-    state: State,
+    /// Boxed: its tables take tens of kilobytes, which every future that holds an engine would copy on the stack.
+    state: Box<State>,
     definitions: Definitions,
     waiting: Waiting,
     receivers: Receivers,
@@ -66,7 +67,7 @@ impl Engine {
     /// # Errors
     /// When the backing cannot be read.
     pub fn new(settings: Settings, backing: Arc<dyn Backing>) -> Result<Self, BackingError> {
-        let state = State::new(&backing)?;
+        let state = Box::new(State::new(&backing)?);
         Ok(Self {
             settings,
             stored_position: state.meta.last_position,
