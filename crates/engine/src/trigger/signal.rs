@@ -106,10 +106,9 @@ impl Context<'_> {
         let name = TenantName::new(&signal.tenant_id, &signal.signal_name);
         if signal.variables.len() <= SIGNALLED_BYTES_MAX {
             self.spread_signal_behind(name, &signal.variables, NO_KEY, newest, starts);
-        } else if !self.who_waits_for(&name, NO_KEY, newest, 1).is_empty() {
+        } else {
             // A receiver cannot reject a distribution, so it must not write more copies than the origin has.
-            let variables = signal.variables.clone();
-            self.step(Step::SpreadSignal { name, variables, after: NO_KEY, newest, starts });
+            self.defer_signal(name, &signal.variables, NO_KEY, newest, starts);
         }
     }
 
@@ -141,8 +140,41 @@ impl Context<'_> {
             }
         }
         if let Some(after) = last {
+            self.defer_signal(name, variables, after, newest, starts);
+        }
+    }
+
+    /// Leaves the waiting instances after a key to a later step. Start events cannot wait for it: a deployment in between
+    /// would replace their subscriptions, and neither version would start.
+    fn defer_signal(
+        &mut self,
+        name: TenantName,
+        variables: &Bytes,
+        after: Key,
+        newest: Key,
+        starts: bool,
+    ) {
+        let (mut start_events, mut has_instances) = (Vec::new(), false);
+        let (from, to) = ((name.clone(), after + 1), (name.clone(), newest + 1));
+        self.state.signal_subscriptions.scan(&from, Some(&to), &mut |_, subscription| {
+            self.work.set(self.work.get() + 1);
+            match subscription.catch_event_instance_key {
+                NO_KEY if starts => start_events.push(subscription.clone()),
+                NO_KEY => {}
+                _ => has_instances = true,
+            }
+            if has_instances && !starts {
+                ControlFlow::Break(())
+            } else {
+                ControlFlow::Continue(())
+            }
+        });
+        for start_event in &start_events {
+            self.start_by_signal(start_event, variables.clone());
+        }
+        if has_instances {
             let variables = variables.clone();
-            self.step(Step::SpreadSignal { name, variables, after, newest, starts });
+            self.step(Step::SpreadSignal { name, variables, after, newest, starts: false });
         }
     }
 

@@ -48,6 +48,13 @@ fn publish(partition: &mut Partition, count: u64) {
     (0..count).for_each(|_| partition.send(command.clone()));
 }
 
+fn signal(key: Key, bytes: u32) -> Command {
+    let head = [&[0x81, 0xa1, b'v', 0xdb][..], &bytes.to_be_bytes()].concat();
+    let variables = [head, vec![b'x'; bytes as usize]].concat().into();
+    let value = SignalRecord { signal_name: "p".into(), variables, ..Default::default() };
+    Command::new(key, Payload::Signal(SignalIntent::Broadcast, value))
+}
+
 fn modification(partition: &Partition, element_id: &str, count: u64) -> Command {
     let instruction = ActivateInstruction { element_id: element_id.into(), ..Default::default() };
     let activate_instructions = (0..count).map(|_| instruction.clone()).collect();
@@ -147,13 +154,20 @@ fn a_distributed_signal_of_any_size_reaches_every_subscriber() {
     for (bytes, subscribers) in [(40_000_u32, 600), (500_000, 40), (4_000_000, 5)] {
         let mut partition = Partition::of(&["start -> catch wait signal=p -> end done"]);
         create(&mut partition, subscribers);
-        let head = [&[0x81, 0xa1, b'v', 0xdb][..], &bytes.to_be_bytes()].concat();
-        let variables = [head, vec![b'x'; bytes as usize]].concat().into();
-        let value = SignalRecord { signal_name: "p".into(), variables, ..Default::default() };
-        partition.send(Command::new(
-            key::compose(2, 1),
-            Payload::Signal(SignalIntent::Broadcast, value),
-        ));
+        partition.send(signal(key::compose(2, 1), bytes));
         assert_eq!(partition.activations("done").len() as u64, subscribers, "{bytes} bytes");
+    }
+}
+
+#[test]
+fn a_signal_starts_a_process_that_is_redeployed_during_its_delivery() {
+    for (bytes, subscribers) in [(10, 1_200), (40_000, 250), (2_000_000, 3)] {
+        let mut partition = Partition::of(&["start -> catch wait signal=p -> end done"]);
+        create(&mut partition, subscribers);
+        partition.deploy("started", "", &["start heard signal=p -> end old"]);
+        partition.process(signal(NO_KEY, bytes), None);
+        partition.deploy("started", "", &["start heard signal=p -> end new"]);
+        let counts = ["old", "new", "done"].map(|id| partition.activations(id).len() as u64);
+        assert_eq!(counts, [1, 0, subscribers], "{bytes} bytes");
     }
 }

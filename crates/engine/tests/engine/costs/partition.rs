@@ -75,13 +75,18 @@ impl Partition {
         let (first, mut due, mut request) = (self.log.len(), vec![command], Some(RequestId(1)));
         while !due.is_empty() {
             for command in due {
-                let mut outcome = Outcome::default();
-                self.engine.process(command, request.take(), self.now_ms, &mut outcome);
-                self.log.extend(outcome.records);
+                self.process(command, request.take());
             }
             due = self.engine.due(self.now_ms, &mut Vec::new());
         }
         self.log[first..].iter().find_map(|it| Some(it.rejection.as_ref()?.reason.clone()))
+    }
+
+    /// Processes one command, and leaves its queued steps for later.
+    pub(super) fn process(&mut self, command: Command, request: Option<RequestId>) {
+        let mut outcome = Outcome::default();
+        self.engine.process(command, request, self.now_ms, &mut outcome);
+        self.log.extend(outcome.records);
     }
 
     pub(super) fn send(&mut self, command: Command) {
