@@ -57,10 +57,10 @@ fn reads(activity: Node<'_>, marker: Node<'_>, name: &str) -> bool {
     };
     let has_name = |text: &str| {
         let feel = expression_text(text).filter(|feel| feel.contains(name));
-        let parsed = feel.map(Expression::parse);
-        // Headers are evaluated by workers, whose FEEL may be more than Skep parses.
-        parsed.is_some_and(|it| {
-            it.ok().is_none_or(|it| it.variables().iter().any(|it| **it == *name))
+        feel.is_some_and(|feel| match Expression::parse(feel) {
+            Ok(expression) => expression.variables().iter().any(|variable| **variable == *name),
+            // Headers are evaluated by workers, whose FEEL may be more than Skep parses.
+            Err(_) => true,
         })
     };
     let parts = activity.children().filter(|child| *child != marker);

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use skep_bpmn::model::Binding;
 use skep_protocol::{DeployedResourceRecord, FormRecord, Key, NO_KEY, ProcessRecord};
 
-use super::{State, TenantName};
+use super::{State, Table, TenantName};
 use crate::limits::BINDINGS_CACHED_MAX;
 
 /// The kinds of definitions without a stored index by version tag and deployment.
@@ -38,15 +38,13 @@ impl State {
     /// The latest version of a decision.
     pub(crate) fn latest_decision(&self, id: &TenantName) -> Option<Key> {
         let highest = self.decision_versions_highest.get(id)?;
-        (1..=highest).rev().find_map(|version| self.decision_versions.get(&(id.clone(), version)))
+        newest_first(&self.decision_versions, id, highest).next()
     }
 
     /// The latest version of a decision requirements graph.
     pub(crate) fn latest_decision_requirements(&self, id: &TenantName) -> Option<Key> {
         let highest = self.decision_requirements_versions_highest.get(id)?;
-        (1..=highest)
-            .rev()
-            .find_map(|version| self.decision_requirements_versions.get(&(id.clone(), version)))
+        newest_first(&self.decision_requirements_versions, id, highest).next()
     }
 
     /// The latest version of a form.
@@ -83,8 +81,7 @@ impl State {
             DefinitionKind::Resource => (&self.resource_versions_highest, &self.resource_versions),
         };
         // Ids that were never deployed stay out of the cache: clients can name any number.
-        let newest_first = (1..=highest.get(id)?).rev();
-        let mut keys = newest_first.filter_map(|version| versions.get(&(id.clone(), version)));
+        let mut keys = newest_first(versions, id, highest.get(id)?);
         let found = keys.find(|key| self.is_selected(kind, *key, &entry.2));
         if cache.len() >= BINDINGS_CACHED_MAX {
             cache.clear();
@@ -132,4 +129,13 @@ impl State {
     pub(crate) fn version_deleted(&mut self, key: Key) {
         self.bindings.get_mut().0.retain(|_, bound| *bound != Some(key));
     }
+}
+
+/// The keys of the versions that are still deployed.
+fn newest_first(
+    versions: &Table<(TenantName, u32), Key>,
+    id: &TenantName,
+    highest: u32,
+) -> impl Iterator<Item = Key> {
+    (1..=highest).rev().filter_map(move |version| versions.get(&(id.clone(), version)))
 }

@@ -38,13 +38,10 @@ impl<K: Ord + Clone> EmptyRanges<K> {
         known.map(|(_, end)| end.clone())
     }
 
-    /// Remembers a run that has ended, if skipping it pays.
-    pub(super) fn add(&mut self, Run { mut start, end, cost }: Run<K>) {
+    /// Remembers a run that has ended, if skipping it pays. It covers every known range that it has touched.
+    pub(super) fn add(&mut self, Run { start, end, cost }: Run<K>) {
         if cost < TOMBSTONE_RUN_MIN {
             return;
-        }
-        if let Some((earlier, _)) = self.0.range(..&start).next_back().filter(|it| start < *it.1) {
-            start = earlier.clone();
         }
         self.0.extract_if(&start..&end, |_, _| true).for_each(drop);
         self.0.insert(start, end);
