@@ -21,7 +21,7 @@ use crate::limits::{
 use crate::others::Others;
 use crate::partition::Partition;
 use crate::question::{Answer, Asked, Copied, Copying, ProblemKind, Question};
-use crate::sending::copy_number;
+use crate::snapshot::Checksums;
 use crate::view::View;
 
 /// Whether a copy of this size fits, without making the disk nearly full.
@@ -117,7 +117,7 @@ impl Fetching<'_> {
             self.local.sources().responded(node, false);
         }
         let mut download = Download::new(self.view.path(self.partition));
-        let mut heard = Instant::now();
+        let (mut heard, mut previous_pass) = (Instant::now(), None);
         loop {
             match self.next_piece(node, &download).await {
                 // The snapshot is being verified there.
@@ -127,7 +127,13 @@ impl Fetching<'_> {
                     self.check_room(copied.bytes.saturating_sub(copied.offset))?;
                     download.take(&copied)?;
                     if download.bytes >= copied.bytes {
-                        return self.finish(node, download);
+                        // An earlier release may change its snapshot unnoticed, so two passes have to agree.
+                        let pass = Some(download.checksums.digest);
+                        if download.digest.is_some() || copied.offset == 0 || previous_pass == pass
+                        {
+                            return self.finish(node, download);
+                        }
+                        (previous_pass, download) = (pass, Download::new(download.database.take()));
                     }
                     continue;
                 }
@@ -149,7 +155,8 @@ impl Fetching<'_> {
     }
 
     async fn next_piece(&self, node: u32, download: &Download) -> Result<Copied, FetchError> {
-        let copying = Copying { copy: download.copy, offset: download.bytes };
+        let copying =
+            Copying { copy: download.copy, offset: download.bytes, digest: download.digest };
         let Answer { copied, problem, .. } = self.query(node, Question::Copy(copying)).await?;
         let reason = problem.map_or_else(|| "its response is empty".to_owned(), |it| it.reason);
         copied.ok_or(FetchError::Failed(reason))
@@ -168,8 +175,8 @@ impl Fetching<'_> {
     }
 
     fn finish(&self, node: u32, download: Download) -> Result<Replacement, FetchError> {
-        let Download { file, image, copy, bytes, sum, .. } = download;
-        if copy_number(sum) != copy {
+        let Download { file, image, copy, digest, bytes, checksums, .. } = download;
+        if checksums.copy_number() != copy || digest.is_some_and(|it| it != checksums.digest) {
             return Err(FetchError::Failed("checksum mismatch in its snapshot".to_owned()));
         }
         let database = match &file {
@@ -199,8 +206,9 @@ struct Download {
     file: Option<StagedFile>,
     image: Vec<u8>,
     copy: u64,
+    digest: Option<u64>,
     bytes: u64,
-    sum: u32,
+    checksums: Checksums,
 }
 
 impl Download {
@@ -210,8 +218,12 @@ impl Download {
 
     /// Adds a piece; the first one of another snapshot starts again.
     fn take(&mut self, copied: &Copied) -> Result<(), FetchError> {
-        if copied.copy != self.copy {
-            *self = Self { copy: copied.copy, ..Self::new(self.database.take()) };
+        if (copied.copy, copied.digest) != (self.copy, self.digest) {
+            *self = Self {
+                copy: copied.copy,
+                digest: copied.digest,
+                ..Self::new(self.database.take())
+            };
             self.file =
                 self.database.as_ref().map(|it| StagedFile::create(it, FETCHED)).transpose()?;
         }
@@ -226,7 +238,7 @@ impl Download {
             }
             None => self.image.extend_from_slice(&copied.piece),
         }
-        self.sum = crc32c::crc32c_append(self.sum, &copied.piece);
+        self.checksums = self.checksums.append(&copied.piece);
         self.bytes += copied.piece.len() as u64;
         Ok(())
     }

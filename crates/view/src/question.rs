@@ -116,6 +116,9 @@ pub struct Copying {
     /// Bytes that are there.
     #[prost(uint64, tag = "2")]
     pub offset: u64,
+    /// [`Copied::digest`] of those pieces.
+    #[prost(fixed64, optional, tag = "3")]
+    pub digest: Option<u64>,
 }
 
 /// A piece of a copy; without one the copy is still being written: ask again.
@@ -133,6 +136,9 @@ pub struct Copied {
     /// The piece.
     #[prost(bytes = "bytes", tag = "4")]
     pub piece: bytes::Bytes,
+    /// Hash of all of it. Earlier releases send none, and their `copy` is equal for all snapshots of one size.
+    #[prost(fixed64, optional, tag = "5")]
+    pub digest: Option<u64>,
 }
 
 /// A definition that has a file.

@@ -12,7 +12,7 @@ use crate::error::ViewError;
 use crate::limits::{COPY_KEPT, COPY_KEPT_AFTER_END};
 use crate::partition::Partition;
 use crate::question::{Copied, Copying};
-use crate::snapshot::Snapshot;
+use crate::snapshot::{Checksums, Snapshot};
 
 /// See the module.
 #[derive(Debug, Default)]
@@ -31,8 +31,9 @@ enum State {
 
 #[derive(Debug)]
 struct Ready {
-    /// Tells copies apart, and says whether all of it arrived.
-    copy: u64,
+    checksums: Checksums,
+    /// The end of the last piece that any replica has received.
+    sent_bytes: u64,
     position: u64,
     snapshot: Snapshot,
     expires: Instant,
@@ -49,7 +50,7 @@ impl Sending {
         let mut state = self.0.lock();
         match &mut *state {
             State::Making => return Ok(Copied::default()),
-            State::Ready(ready) if ready.copy == copying.copy || ready.position >= position => {
+            State::Ready(ready) if ready.continues(&copying) || ready.position >= position => {
                 return ready.piece(copying);
             }
             State::Nothing | State::Ready(_) | State::Failed(_) => {}
@@ -77,14 +78,22 @@ impl Sending {
 }
 
 impl Ready {
+    /// Whether the requester's pieces are of this snapshot. For an earlier release that can only be ruled out.
+    fn continues(&self, copying: &Copying) -> bool {
+        copying.copy == self.checksums.copy_number()
+            && copying
+                .digest
+                .map_or(copying.offset <= self.sent_bytes, |it| it == self.checksums.digest)
+    }
+
     fn piece(&mut self, copying: Copying) -> Result<Copied, ViewError> {
-        let (copy, bytes) = (self.copy, self.snapshot.bytes());
-        // Who has pieces of another copy begins anew.
-        let offset = if copying.copy == copy { copying.offset } else { 0 };
+        let (copy, bytes) = (self.checksums.copy_number(), self.snapshot.bytes());
+        let offset = if self.continues(&copying) { copying.offset } else { 0 };
         let piece = self.snapshot.piece(offset)?;
+        self.sent_bytes = self.sent_bytes.max(offset + piece.len() as u64);
         let is_last = offset + piece.len() as u64 >= bytes;
         self.expires = Instant::now() + if is_last { COPY_KEPT_AFTER_END } else { COPY_KEPT };
-        Ok(Copied { copy, bytes, offset, piece: piece.into() })
+        Ok(Copied { copy, bytes, offset, piece: piece.into(), digest: Some(self.checksums.digest) })
     }
 }
 
@@ -94,11 +103,6 @@ fn make(partition: &Partition) -> Result<Box<Ready>, ViewError> {
     if partition.is_closed() {
         return Err(ViewError::Closed);
     }
-    let copy = copy_number(snapshot.verify()?);
-    Ok(Box::new(Ready { copy, position, snapshot, expires: Instant::now() + COPY_KEPT }))
-}
-
-/// The number of a copy with this checksum; never 0, which stands for none.
-pub(crate) fn copy_number(sum: u32) -> u64 {
-    (1 << 32) | u64::from(sum)
+    let (checksums, expires) = (snapshot.verify()?, Instant::now() + COPY_KEPT);
+    Ok(Box::new(Ready { checksums, sent_bytes: 0, position, snapshot, expires }))
 }

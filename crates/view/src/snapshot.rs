@@ -11,6 +11,7 @@ use std::{fmt, io};
 
 use rusqlite::Connection;
 use skep_env::{Disk, DiskFile, OpenMode, OsDisk, knob};
+use skep_protocol::fnv;
 
 use crate::checksum::{self, FRAME_HEADER_BYTES, WAL_HEADER_BYTES};
 use crate::error::ViewError;
@@ -19,6 +20,33 @@ use crate::limits::COPY_PIECE_BYTES;
 
 /// SQLite keeps the page at this offset for locks, and never writes it.
 const LOCK_PAGE_OFFSET: u64 = 1 << 30;
+
+/// The checksums of a database file.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Checksums {
+    /// Each page ends in its own CRC-32C, which cancels its content out of this one: it detects damage, but not a
+    /// page of another snapshot.
+    crc: u32,
+    /// Tells snapshots apart.
+    pub(crate) digest: u64,
+}
+
+impl Default for Checksums {
+    fn default() -> Self {
+        Self { crc: 0, digest: fnv::EMPTY }
+    }
+}
+
+impl Checksums {
+    pub(crate) fn append(self, bytes: &[u8]) -> Self {
+        Self { crc: crc32c::crc32c_append(self.crc, bytes), digest: fnv::add(self.digest, bytes) }
+    }
+
+    /// The value of [`crate::question::Copied::copy`]; never 0, which stands for none.
+    pub(crate) fn copy_number(self) -> u64 {
+        (1 << 32) | u64::from(self.crc)
+    }
+}
 
 /// A database as of one transaction, readable as the bytes of a database file.
 pub struct Snapshot {
@@ -111,9 +139,9 @@ impl Snapshot {
         damage.map(Err).into_iter().chain(offsets.map(|offset| self.piece(offset)))
     }
 
-    /// Reads everything, and returns the CRC-32C of the file.
-    pub(crate) fn verify(&self) -> Result<u32, ViewError> {
-        self.pieces().try_fold(0, |sum, piece| Ok(crc32c::crc32c_append(sum, &piece?)))
+    /// Reads everything.
+    pub(crate) fn verify(&self) -> Result<Checksums, ViewError> {
+        self.pieces().try_fold(Checksums::default(), |sums, piece| Ok(sums.append(&piece?)))
     }
 
     /// Runs SQLite's own check of the b-trees.

@@ -175,3 +175,76 @@ async fn an_unrecorded_gap_of_an_earlier_release_is_found_by_its_counts() {
         assert_eq!(work.keys("process-instances", position).await, expected);
     }
 }
+
+/// A replica whose snapshot changes after the first chunk, as after a restart.
+#[derive(Debug)]
+struct Restarting {
+    before: View,
+    after: View,
+    has_restarted: AtomicBool,
+    is_earlier_release: bool,
+    sizes: std::sync::Mutex<std::collections::BTreeSet<u64>>,
+}
+
+#[async_trait]
+impl Others for Restarting {
+    fn nodes(&self, _: PartitionId) -> Vec<u32> {
+        vec![1]
+    }
+
+    fn is_leader(&self, _: PartitionId) -> bool {
+        false
+    }
+
+    async fn ask(
+        &self,
+        _: u32,
+        id: PartitionId,
+        asked: Asked,
+        timeout: Duration,
+    ) -> Option<Answer> {
+        let view =
+            if self.has_restarted.load(Ordering::Relaxed) { &self.after } else { &self.before };
+        // A third replica fetches the same snapshot.
+        let first = Asked { position: 0, question: Some(Question::Copy(Default::default())) };
+        while view.ask(id, first.clone(), 0, timeout).await.copied?.copy == 0 {
+            tokio::task::yield_now().await;
+        }
+        let mut answer = view.ask(id, asked, 0, timeout).await;
+        if let Some(copied) = &mut answer.copied {
+            assert!((copied.piece.len() as u64) < copied.bytes, "it has several chunks");
+            self.sizes.lock().unwrap().insert(copied.bytes);
+            self.has_restarted.store(true, Ordering::Relaxed);
+            copied.digest.take_if(|_| self.is_earlier_release);
+        }
+        Some(answer)
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn chunks_of_two_snapshots_of_one_size_are_not_mixed() {
+    for is_earlier_release in [false, true] {
+        let folder = tempfile::tempdir().unwrap();
+        let place = |name: &str| Place::Folder(folder.path().join(name));
+        let logs = [Log::new(), Log::new(), Log::new()];
+        let start =
+            |log: &Log| log.commit(0, (1..=5_000).flat_map(|it| begun(100 * it, 0)).collect());
+        let [started, ..] = logs.each_ref().map(start);
+        let donors = [Work::on(place("a"), &logs[0]).await, Work::on(place("b"), &logs[1]).await];
+        for donor in &donors {
+            donor.keys("process-instances", started).await;
+        }
+        let ended = logs[1].commit(1, completed(500_000));
+        donors[1].keys("process-instances", ended).await;
+        let [before, after] = donors.each_ref().map(|it| it.view.clone());
+        let (has_restarted, sizes) = Default::default();
+        let peer = Arc::new(Restarting { before, after, has_restarted, is_earlier_release, sizes });
+        let view = View::new(place("c"));
+        view.know(peer.clone());
+        logs[2].purge(1, Vec::new());
+        let work = Work::begin(view, &logs[2]).await;
+        work.keys("process-instances", started).await;
+        assert_eq!(peer.sizes.lock().unwrap().len(), 1);
+        assert_eq!(work.ask("process-instances", started).await.position, ended);
+    }
+}
