@@ -40,6 +40,10 @@ pub(super) async fn run(
     let cluster = &run.cluster;
     let healed = members.replicas.keys().map(|it| (*it, run.recorder.position(*it))).collect();
     sleep(WARM_UP).await;
+    // A delayed scaling request may have arrived meanwhile.
+    if Membership::of(cluster).await.as_ref() != Some(members) {
+        return Ok(true);
+    }
     let intact = lose_majority(run, disaster, members, chance).await;
     let lost: BTreeSet<u32> = members.brokers.difference(&intact).copied().collect();
     violations.extend(watch_reports(cluster, &healed).await);

@@ -57,6 +57,7 @@ impl Disaster {
 }
 
 /// The brokers of a cluster and their replicas.
+#[derive(PartialEq, Eq)]
 pub(crate) struct Membership {
     pub(crate) brokers: BTreeSet<u32>,
     replicas: BTreeMap<PartitionId, BTreeSet<u32>>,

@@ -8,7 +8,8 @@ use std::time::Duration;
 use skep_check::check::Violation;
 use skep_protocol::{Key, PartitionId};
 use skep_search::{Condition, Search, Test};
-use skep_view::{Asked, Entity, Phase, Question, Searched, View};
+use skep_view::{Asked, Entity, Phase, ProblemKind, Question, Searched, View};
+use tokio::time::{Instant, sleep};
 
 use super::VIEWS;
 use super::list::{KINDS, List, Numbered};
@@ -20,6 +21,9 @@ const REPAIR_MAX: Duration = Duration::from_secs(60);
 
 /// How long a view may take to write what is committed, in simulated time.
 const QUERY_TIMEOUT: Duration = Duration::from_secs(20);
+
+/// Pause before a refused query is repeated.
+const QUERY_RETRY: Duration = Duration::from_millis(500);
 
 /// Waits until the views of these replicas follow the log and know of no gap.
 pub(super) async fn await_repairs(cluster: &SimCluster, replicas: &[(NodeId, PartitionId)]) {
@@ -74,7 +78,16 @@ async fn compare(
             let expected: BTreeSet<Key> = expected.map(|(key, _)| *key).collect();
             let searched = Searched { entity: kind.to_owned(), search, ..Searched::default() };
             let asked = Asked { position, question: Some(Question::Keys(searched)) };
-            let answer = view.ask(partition, asked, position, QUERY_TIMEOUT).await;
+            let deadline = Instant::now() + REPAIR_MAX;
+            let answer = loop {
+                let answer = view.ask(partition, asked.clone(), position, QUERY_TIMEOUT).await;
+                // A view may notice a gap only now, and refuses queries while it fetches the history.
+                let kind = answer.problem.as_ref().map(|it| it.kind());
+                if kind != Some(ProblemKind::Unavailable) || Instant::now() >= deadline {
+                    break answer;
+                }
+                sleep(QUERY_RETRY).await;
+            };
             if let Some(problem) = answer.problem {
                 return Err(problem.reason);
             }
