@@ -124,6 +124,9 @@ pub trait ArchiveStore {
     /// The complete files of a folder whose names sort after `after`, sorted.
     fn list_files(&self, folder: &str, after: &str) -> io::Result<Vec<String>>;
 
+    /// The complete files of a folder with their sizes in bytes, sorted.
+    fn list_sizes(&self, folder: &str) -> io::Result<Vec<(String, u64)>>;
+
     /// Removes those of the files that exist.
     fn remove_files(&self, keys: Vec<String>) -> io::Result<()>;
 }
@@ -251,6 +254,17 @@ impl ArchiveStore for FolderStore {
         let mut names = self.names(&self.folder.join(ARCHIVE).join(folder))?;
         names.retain(|name| name.as_str() > after);
         Ok(names)
+    }
+
+    fn list_sizes(&self, folder: &str) -> io::Result<Vec<(String, u64)>> {
+        let (folder, mut sizes) = (self.folder.join(ARCHIVE).join(folder), Vec::new());
+        for name in self.names(&folder)? {
+            match self.disk.open(&folder.join(&name), OpenMode::Read) {
+                Err(error) if error.kind() == io::ErrorKind::NotFound => {}
+                file => sizes.push((name, file?.len_bytes()?)),
+            }
+        }
+        Ok(sizes)
     }
 
     fn remove_files(&self, keys: Vec<String>) -> io::Result<()> {

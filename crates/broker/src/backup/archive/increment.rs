@@ -18,7 +18,7 @@ impl Archive<'_> {
     /// Whether every partition has shipped its log up to the cut.
     pub(super) fn has_reached(&self, cut: &Cut) -> io::Result<bool> {
         for (partition, position) in (1..).zip(&cut.positions) {
-            if self.segments(partition, *position)?.is_empty() {
+            if !self.segments(partition, *position)?.iter().any(|it| it.is_of(cut.lineage)) {
                 return Ok(false);
             }
         }
@@ -47,7 +47,9 @@ impl Archive<'_> {
     fn extend_part(&self, base: &Part, cut: &Cut, position: u64) -> io::Result<Part> {
         let all = self.segments(base.partition_id, base.checkpoint_position)?;
         let start = (base.checkpoint_id, base.checkpoint_position);
-        let ends = all.iter().filter(|it| it.checkpoint == (cut.checkpoint, position));
+        let ends = all
+            .iter()
+            .filter(|it| it.checkpoint == (cut.checkpoint, position) && it.is_of(cut.lineage));
         let chains = ends.filter_map(|last| Some((*last, chain(&all, start, *last)?)));
         let Some((last, segments)) = chains.max_by_key(|(last, _)| last.last_entry.term) else {
             return Err(broken(format!(
@@ -141,4 +143,29 @@ async fn build(
         manifest.documents = None;
     }
     Ok(Manifest { replication_factor: cluster.replication_factor, ..manifest })
+}
+
+#[cfg(test)]
+mod tests {
+    use skep_env::OsDisk;
+
+    use super::*;
+    use crate::backup::FolderStore;
+    use crate::backup::owner::Owner;
+    use crate::incarnation::Lineage;
+
+    #[test]
+    fn a_cut_waits_for_the_log_of_its_own_incarnation() {
+        let folder = tempfile::tempdir().unwrap();
+        let store = FolderStore::new(Arc::new(OsDisk), folder.path());
+        let lineage = Lineage { id: 1, started_ms: 200 };
+        let archive = Archive::of(&store, &Owner { cluster_id: "c".to_owned(), lineage }).unwrap();
+        let cut = Cut { checkpoint: 5, positions: vec![20], at_ms: 300, lineage };
+        for (started_ms, content, has_reached) in [(100, "a", false), (200, "abc", true)] {
+            let name = format!("{:020}-10-1-4-5-20-3-0-0-{started_ms}.log", 20);
+            archive.put("partition-1", &name, content.as_bytes()).unwrap();
+            assert_eq!(archive.has_reached(&cut).unwrap(), has_reached);
+        }
+        assert_eq!(archive.whole_segments(1).unwrap().len(), 1, "the first one is truncated");
+    }
 }

@@ -140,7 +140,7 @@ fn points_of(
     }
     let parts = bases.iter().flat_map(|it| it.partitions.iter().map(|part| part.partition_id));
     for partition in BTreeSet::from_iter(parts) {
-        let segments = archive.segments(partition, 0)?;
+        let segments = archive.whole_segments(partition)?;
         for base in bases {
             let mut parts = base.partitions.iter().filter_map(|it| it.part.as_ref());
             let Some(part) = parts.find(|it| it.partition_id == partition) else { continue };

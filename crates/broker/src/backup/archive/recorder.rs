@@ -106,6 +106,7 @@ impl Recorder {
             }
             progress.has_read_lag = true;
         }
+        progress.pending.retain(|(cut, _)| cut.lineage == cluster.owner.lineage);
         while let Some((cut, at_us)) = progress.pending.front().cloned() {
             if !self.record(&archive, &cut, at_us, progress).await? {
                 break;

@@ -14,6 +14,7 @@ use crate::backup::archive::{Archive, broken};
 use crate::backup::log_file::LogReader;
 use crate::backup::manifest::measure;
 use crate::backup::{BackupStore, Manifest, Part, part_folder};
+use crate::incarnation::Lineage;
 use crate::replication::EntryId;
 
 /// The name of a segment.
@@ -31,6 +32,8 @@ pub(crate) struct Segment {
     pub(super) previous: u32,
     /// CRC-32C of the log up to its end.
     pub(super) checksum: u32,
+    /// The start of the incarnation that shipped it. After a forced reconfiguration, positions and checkpoints repeat.
+    pub(super) started_ms: u64,
 }
 
 impl Segment {
@@ -38,13 +41,19 @@ impl Segment {
     pub(super) fn name(&self) -> String {
         let Self { after, position, bytes, previous, checksum, .. } = self;
         let (EntryId { term, index }, (id, at)) = (self.last_entry, self.checkpoint);
-        format!("{position:020}-{after}-{term}-{index}-{id}-{at}-{bytes}-{previous}-{checksum}.log")
+        let start =
+            if self.started_ms == 0 { String::new() } else { format!("-{}", self.started_ms) };
+        format!(
+            "{position:020}-{after}-{term}-{index}-{id}-{at}-{bytes}-{previous}-{checksum}{start}.log"
+        )
     }
 
     pub(super) fn parse(name: &str) -> Option<Self> {
         let fields = name.strip_suffix(".log")?.split('-').map(|it| it.parse().ok());
         let fields: Vec<u64> = fields.collect::<Option<_>>()?;
-        let [position, after, term, index, id, at, bytes, previous, checksum] = fields[..] else {
+        let [position, after, term, index, id, at, bytes, previous, checksum, ref start @ ..] =
+            fields[..]
+        else {
             return None;
         };
         Some(Self {
@@ -55,7 +64,13 @@ impl Segment {
             bytes,
             previous: previous.try_into().ok()?,
             checksum: checksum.try_into().ok()?,
+            started_ms: start.first().copied().unwrap_or(0),
         })
+    }
+
+    /// Whether the latest incarnation of this lineage has shipped it.
+    pub(super) fn is_of(&self, lineage: Lineage) -> bool {
+        self.started_ms == lineage.started_ms.cast_unsigned()
     }
 }
 
@@ -89,6 +104,14 @@ impl Archive<'_> {
     pub(super) fn segments(&self, partition: PartitionId, from: u64) -> io::Result<Vec<Segment>> {
         let names = self.list(&part_folder(partition), &format!("{from:020}"))?;
         Ok(names.iter().filter_map(|name| Segment::parse(name)).collect())
+    }
+
+    /// All segments of a partition, except truncated ones.
+    pub(super) fn whole_segments(&self, partition: PartitionId) -> io::Result<Vec<Segment>> {
+        let sizes = self.files.list_sizes(&format!("{}/{}", self.root, part_folder(partition)))?;
+        let whole =
+            |(name, bytes): (String, u64)| Segment::parse(&name).filter(|it| it.bytes == bytes);
+        Ok(sizes.into_iter().filter_map(whole).collect())
     }
 
     /// The segments that a part adds to its base.
@@ -174,7 +197,16 @@ mod tests {
 
     fn segment((after, previous): (u64, u32), (position, checksum): (u64, u32)) -> Segment {
         let (last_entry, checkpoint) = (EntryId { term: 1, index: position }, (position, position));
-        Segment { after, position, last_entry, checkpoint, bytes: 9, previous, checksum }
+        Segment {
+            after,
+            position,
+            last_entry,
+            checkpoint,
+            bytes: 9,
+            previous,
+            checksum,
+            started_ms: 7,
+        }
     }
 
     #[test]

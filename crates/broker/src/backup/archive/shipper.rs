@@ -173,6 +173,7 @@ impl Shipping {
             bytes: open.bytes.len() as u64,
             previous: open.previous,
             checksum: crc32c::crc32c_append(open.previous, &open.bytes),
+            started_ms: 0,
         };
         let mut has_warned = false;
         loop {
@@ -207,7 +208,9 @@ impl Shipping {
 
     /// `None` until the cluster has formed.
     fn upload(&self, segment: &Segment) -> Option<io::Result<()>> {
-        let archive = Archive::of(&*self.shipper.store, &self.shipper.cluster.facts()?.owner);
+        let owner = self.shipper.cluster.facts()?.owner;
+        let segment = Segment { started_ms: owner.lineage.started_ms.cast_unsigned(), ..*segment };
+        let archive = Archive::of(&*self.shipper.store, &owner);
         let folder = part_folder(self.feed.partition());
         Some(archive.and_then(|it| it.put(&folder, &segment.name(), &self.open.bytes)))
     }
