@@ -75,7 +75,7 @@ pub use owner::ClusterSource;
 pub(crate) use owner::{ClusterFacts, Owner};
 pub(crate) use part::{Captured, PartFailure, PartSettings, write_part};
 pub use request::REQUEST;
-pub use restore::{RestoreSettings, Restored, restore, restore_manifest};
+pub use restore::{RestoreSettings, Restored, restore, restore_manifest, verify_files};
 pub use retention::Retention;
 pub(crate) use running::PartFailures;
 pub use schedule::Schedule;

@@ -63,8 +63,8 @@ pub(crate) fn formation(
         Some(incarnation) => Formation::Adopt(incarnation.clone()),
         None => Formation::Wait(format!(
             "this broker was restored from {backup}, and needs {needed} of {} brokers that were restored with it: \
-             {others}. Stop them, and run `skep restore` on each with the same backup or time. To replace only this broker's \
-             disk, start it with an empty data folder instead",
+             {others}. Stop them, and run `skep restore` on each with the same backup or time. If other brokers have \
+             replicas of its partitions, start it with an empty data folder instead",
             brokers.len()
         )),
     }

@@ -65,7 +65,7 @@ impl Inner {
             text += &format!(". Start the brokers {away:?}");
         }
         text + match members.len() {
-            1 => ". If its only replica is lost, restore a backup with `skep restore`",
+            1 => ". If its only replica is lost, stop all brokers and run `skep restore` on each",
             _ => {
                 ". If half or more of its replicas are lost for good, `skep recover --dry-run` shows how the others \
                  can continue; otherwise restore a backup with `skep restore`"

@@ -175,8 +175,10 @@ async fn start_member(
         hub: hub.clone(),
         faults: env.faults.clone(),
     });
-    let contacts =
-        if settings.join { settings.peers.values().cloned().collect() } else { Vec::new() };
+    // A broker that joins again may still be in --peers.
+    let others =
+        settings.peers.iter().filter(|(id, _)| **id != node_id || settings.peers.len() == 1);
+    let contacts = others.filter(|_| settings.join).map(|(_, address)| address.clone()).collect();
     cluster::start(&cluster, listener, contacts).await?;
     let transport: Arc<dyn Transport> =
         Arc::new(ClusterTransport { members: members.clone(), cluster: Arc::downgrade(&cluster) });

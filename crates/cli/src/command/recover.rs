@@ -54,6 +54,11 @@ impl RecoverArgs {
         let is_refused = has("TOTAL") || has("POSSIBLE") && !self.accept_data_loss;
         if format != Format::Json {
             partitions.iter().try_for_each(|partition| print_line(&describe(partition)))?;
+            if let Some(at) = self.later_restore_point(partitions) {
+                print_line(&format!(
+                    "The backup store has a later state: `skep restore --at {at}` may lose less."
+                ))?;
+            }
         } else if self.dry_run || is_refused {
             format.record(&planned)?;
         }
@@ -88,6 +93,16 @@ impl RecoverArgs {
             _ => ", then add brokers and raise the replication factor",
         };
         print_line(&format!("Every partition has a leader again. Take a backup{next}."))
+    }
+
+    /// The cluster's last restore point, if it is later than the end of a log that may be incomplete.
+    fn later_restore_point(&self, partitions: &[Value]) -> Option<jiff::Timestamp> {
+        let time = |value: &Value| value.as_str()?.parse::<jiff::Timestamp>().ok();
+        let lossy = partitions.iter().filter(|it| it["dataLoss"] != "NONE");
+        let end = lossy.map(|it| time(&it["lastRecordAt"])).min()?;
+        let ranges = self.request("GET", "/actuator/backups/ranges", None).ok()?;
+        let own = ranges.as_array()?.iter().filter(|it| it["own"] == true);
+        own.map(|it| time(&it["to"])).max().filter(|last| *last > end)?
     }
 
     fn force(&self, dry_run: bool) -> Result<Value, Failure> {

@@ -6,7 +6,7 @@ use clap::Args;
 use serde_json::json;
 use skep_broker::backup::{
     BackupError, BackupStore, DocumentTarget, Manifest, PointQuery, RestoreSettings, Restored,
-    find_restore_point, read_manifest, restore_manifest,
+    find_restore_point, read_manifest, restore_manifest, verify_files,
 };
 use skep_broker::{BrokerConfig, Environment};
 
@@ -113,13 +113,28 @@ impl RestoreArgs {
 
     pub(crate) fn run(self, format: Format) -> Result<(), Failure> {
         let store = self.store.open()?;
-        let manifest = self.manifest(&*store).map_err(refused)?;
+        let manifest = self.manifest(&*store).map_err(|error| {
+            let is_empty = matches!(error, BackupError::NotFound { .. })
+                && store.list().is_ok_and(|it| it.is_empty());
+            match store.location().or_else(|| store.url()).filter(|_| is_empty) {
+                Some(place) => Failure::guided(
+                    4,
+                    format!("{error}, but {place} has none"),
+                    "Nothing was restored. Check the store's folder or URL.",
+                ),
+                None => refused(error),
+            }
+        })?;
         let point = self.at.map(|_| rfc3339(manifest.completed_at_ms));
         let source = match &point {
             Some(at) => format!("The restore point of {at} (backup {})", manifest.backup_id),
             None => format!("Backup {}", manifest.backup_id),
         };
         let Some(data_dir) = self.data_dir.clone().filter(|_| !self.check) else {
+            // `skep backup verify` cannot address a restore point.
+            if point.is_some() {
+                verify_files(&*store, &manifest, self.without_history).map_err(refused)?;
+            }
             let json = serde_json::to_value(&manifest)
                 .map_err(|error| Failure::Local(error.to_string()))?;
             let sentence = format!(

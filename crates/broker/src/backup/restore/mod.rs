@@ -97,17 +97,7 @@ pub async fn restore_manifest(
 ) -> Result<Restored, BackupError> {
     let shape = shape_of(&manifest, settings)?;
     let archive = documents::plan(store, &manifest, settings)?;
-    for part in &manifest.partitions {
-        let history = part.history.iter().filter(|_| !settings.without_history);
-        for file in part.snapshot.iter().chain([&part.log]).chain(history) {
-            verify_file(store, manifest.full_backup_id(), file)?;
-        }
-        if part.increment.is_some() {
-            let verified =
-                Archive::of(store, &manifest.owner()).and_then(|it| it.verify_segments(part));
-            verified.map_err(|error| archive_error(&manifest, &error))?;
-        }
-    }
+    verify_files(store, &manifest, settings.without_history)?;
     let latest_start_ms = latest_start_ms(store).map_err(|error| BackupError::store(&error))?;
     let backup = backup_ref(&manifest, latest_start_ms);
     let holder = format!("a restore, process {}", std::process::id());
@@ -138,6 +128,29 @@ pub async fn restore_manifest(
             Err(error)
         }
     }
+}
+
+/// Compares the state, the log and the history of a backup with their checksums.
+///
+/// # Errors
+/// When a file is missing or damaged, or the store fails.
+pub fn verify_files(
+    store: &dyn BackupStore,
+    manifest: &Manifest,
+    without_history: bool,
+) -> Result<(), BackupError> {
+    for part in &manifest.partitions {
+        let history = part.history.iter().filter(|_| !without_history);
+        for file in part.snapshot.iter().chain([&part.log]).chain(history) {
+            verify_file(store, manifest.full_backup_id(), file)?;
+        }
+        if part.increment.is_some() {
+            let verified =
+                Archive::of(store, &manifest.owner()).and_then(|it| it.verify_segments(part));
+            verified.map_err(|error| archive_error(manifest, &error))?;
+        }
+    }
+    Ok(())
 }
 
 /// The error of a read from the log archive.

@@ -113,6 +113,14 @@ impl Folders {
             None => self.by_node.keys().copied().collect(),
         }
     }
+
+    /// How many replicas of a partition intersect each of its quorums.
+    pub(super) fn replicas_needed(&self, partition: PartitionId) -> usize {
+        let members = self.members(partition).len();
+        // During a change, one of them may not vote.
+        let is_changing = self.config.as_ref().is_some_and(|it| it.pending.is_some());
+        if is_changing { members / 2 + 1 } else { members.div_ceil(2) }
+    }
 }
 
 fn lock(disk: &dyn Disk, path: &Path) -> Result<DataDir, BackupError> {

@@ -1,6 +1,6 @@
 //! A backup of stopped data folders.
 //!
-//! Each partition is taken from the replica with the most up-to-date log among a majority, as an election would choose it.
+//! Each partition is taken from the replica with the most up-to-date log among at least half, as an election would choose it.
 //! That log has every committed entry. Commands leave a partition only after their commit, so the ends of these logs are a
 //! consistent cut. The folders are locked and copied, and only the copies are opened: opening may repair or migrate them.
 
@@ -28,7 +28,7 @@ use replica::Replica;
 pub struct StoppedSettings {
     /// The backup's id; by default the time in epoch milliseconds.
     pub backup_id: Option<BackupId>,
-    /// The folder of a standalone broker, or those of a cluster with a majority of each partition's replicas.
+    /// The folder of a standalone broker, or those of a cluster with at least half of each partition's replicas.
     pub data_dirs: Vec<PathBuf>,
     /// An empty folder for copies of them, which the caller removes.
     pub scratch: PathBuf,

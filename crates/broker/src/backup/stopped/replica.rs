@@ -69,7 +69,7 @@ fn start_of(log: &StoppedLog, stored: Place) -> io::Result<Place> {
 }
 
 impl Replica {
-    /// The most up-to-date replica among a majority.
+    /// The most up-to-date replica among at least half.
     pub(super) fn choose(
         folders: &Folders,
         partition: PartitionId,
@@ -85,7 +85,7 @@ impl Replica {
                 ))
             })?);
         }
-        let (found, needed) = (replicas.len(), members.len() / 2 + 1);
+        let (found, needed) = (replicas.len(), folders.replicas_needed(partition));
         let best = replicas.into_iter().max_by_key(|it| (it.last_entry, it.has_whole_history()));
         best.filter(|_| found >= needed).ok_or_else(|| {
             BackupError::target(format!(

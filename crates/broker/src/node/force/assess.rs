@@ -128,6 +128,7 @@ pub(super) fn describe(config: &ClusterConfig, reports: &Reports, partition: Par
         "replicas": voters,
         "sourceBroker": source.map(|(node, _)| node),
         "lastPosition": source.map(|(_, log)| log.position),
+        "lastRecordAt": source.and_then(|(_, log)| log.timestamp_ms).map(rfc3339),
         "dataLoss": loss,
         "incomplete": missing.iter().map(|kind| kind.name()).collect::<Vec<_>>(),
         "detail": detail,
