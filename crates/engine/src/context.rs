@@ -10,7 +10,7 @@ use skep_protocol::{
 };
 
 use crate::apply;
-use crate::command::batch_operation;
+use crate::command::{batch, batch_operation};
 use crate::definitions::{Definition, Definitions};
 use crate::distribute::Receivers;
 use crate::engine::Settings;
@@ -341,6 +341,11 @@ impl<'a> Context<'a> {
         self.steps.push_back(Queued { step, path });
     }
 
+    /// Leaves a step to a later command.
+    pub(crate) fn defer(&mut self, step: Step, lane: &TenantName) {
+        self.enqueue(vec![Queued { step, path: Path::default() }], lane, NO_KEY);
+    }
+
     /// The definition with this key.
     pub(crate) fn definition(&mut self, key: Key) -> Option<Arc<Definition>> {
         self.definitions.get(&self.state, key)
@@ -413,16 +418,7 @@ impl<'a> Context<'a> {
     pub(crate) fn drop_failed_work(&mut self, command: &Command, problem: Problem) {
         match &command.payload {
             Payload::ProcessInstanceBatch(..) => {
-                if let Some(mut record) = self.state.batches.get(&command.key) {
-                    record.steps.clear();
-                    self.event(
-                        command.key,
-                        Payload::ProcessInstanceBatch(
-                            ProcessInstanceBatchIntent::Continued,
-                            record,
-                        ),
-                    );
-                }
+                batch::park_failed_step(self, command.key, problem)
             }
             Payload::BatchOperationExecution(..) => {
                 batch_operation::turn_failed(self, command.key, &problem.message);

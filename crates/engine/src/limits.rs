@@ -78,7 +78,16 @@ pub(crate) const SUBSCRIPTIONS_INDEXED_FROM: usize = 32;
 /// Correlated messages that a lookup in the buffer passes before it stores a cursor behind them.
 pub(crate) const MESSAGE_CURSOR_FROM: usize = 8;
 
-/// Such cursors that are cached: about 2 MB.
+/// Messages in flight to one subscription; the others wait in the buffer. Their handlers fit one slice.
+pub(crate) const MESSAGE_WINDOW: usize = 64;
+
+/// Bytes of their variables, unless it is one message. Each is in about five records.
+pub(crate) const MESSAGE_WINDOW_BYTES: usize = SLICE_BYTES_MAX / 8;
+
+/// Shortest time for which a backlog postpones the expiry of a message, in milliseconds. It doubles with each repetition.
+pub(crate) const MESSAGE_POSTPONEMENT_MS: i64 = 10_000;
+
+/// Cursors into the message buffer that are cached: about 2 MB.
 pub(crate) const MESSAGE_CURSORS_MAX: usize = 10_000;
 
 /// Consecutive tombstones from which later scans seek past them: a seek costs about one page of so many rows.

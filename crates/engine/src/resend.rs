@@ -188,8 +188,11 @@ fn is_unanswered(state: &State, id: &Unanswered) -> bool {
         Unanswered::Subscription(element, name) => {
             state.process_message_subscriptions_pending.contains(&(*element, name.clone()))
         }
-        Unanswered::Correlating(subscription, _) => {
-            state.message_subscriptions_pending.contains(subscription)
+        Unanswered::Correlating(subscription, message_key) => {
+            let is_in_flight = state.message_subscriptions.read(subscription, |row| {
+                row.correlating.iter().any(|it| it.message_key == *message_key)
+            });
+            is_in_flight == Some(true)
         }
         Unanswered::Correlated(element, message_key) => {
             state.process_message_correlations.contains(&(*element, *message_key))

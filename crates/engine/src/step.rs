@@ -132,6 +132,11 @@ pub(crate) enum Step {
         /// Start events hear it in this partition.
         starts: bool,
     },
+    /// Send the next window of a subscription's message backlog.
+    DrainBacklog {
+        /// Message name, correlation key and subscription.
+        id: (TenantName, String, Key),
+    },
     /// Create the next timer of a cycle whose expression could not be evaluated.
     RepeatTimer {
         /// Element instance that the timer belongs to.
@@ -350,6 +355,14 @@ impl Step {
                 count: i32::from(starts),
                 ..StepRecord::default()
             },
+            Self::DrainBacklog { id: (name, correlation_key, other_key) } => StepRecord {
+                kind: 16,
+                text: name.name().to_owned(),
+                tenant_id: name.tenant_id().to_owned(),
+                element_id: correlation_key,
+                other_key,
+                ..StepRecord::default()
+            },
             Self::RepeatTimer { key, element_id, due_date_ms, repetitions, counted_from_ms } => {
                 StepRecord {
                     kind: 9,
@@ -420,6 +433,13 @@ impl Step {
                 newest: record.time_ms.cast_unsigned(),
                 starts: record.count > 0,
             },
+            16 => Self::DrainBacklog {
+                id: (
+                    TenantName::new(&record.tenant_id, &record.text),
+                    record.element_id,
+                    record.other_key,
+                ),
+            },
             _ => return None,
         })
     }
@@ -441,7 +461,7 @@ impl Step {
     /// The element instance that the step is about, if it is about one.
     pub(crate) fn key(&self) -> Key {
         match self {
-            Self::SpreadSignal { .. } => NO_KEY,
+            Self::SpreadSignal { .. } | Self::DrainBacklog { .. } => NO_KEY,
             Self::Enter { scope_key, .. }
             | Self::CheckJoins { scope_key }
             | Self::TerminateChildren { scope_key, .. } => *scope_key,
@@ -485,6 +505,7 @@ mod tests {
             Step::Listened { key: 12, event: 1, next: 2 },
             Step::NextInstance { key: 13, loop_counter: 4 },
             Step::CheckJoins { scope_key: 14 },
+            Step::DrainBacklog { id: (TenantName::new("red", "x"), "k".into(), 17) },
             Step::FireCondition { key: 15, element_id: "high".into() },
             Step::CheckConditions { key: 15, name: "x".into(), created: true },
             Step::SpreadSignal {

@@ -5,9 +5,10 @@
 use std::fmt;
 
 use crate::{
-    BatchOperationType, Command, DEFAULT_TENANT, MessageStartEventSubscriptionIntent,
-    MessageSubscriptionIntent, Payload, ProcessMessageSubscriptionIntent, Rejection, RejectionType,
-    identity_payload, tenant_or_default,
+    BatchOperationType, Command, DEFAULT_TENANT, MessageIntent,
+    MessageStartEventSubscriptionIntent, MessageSubscriptionIntent, Payload,
+    ProcessMessageSubscriptionIntent, Rejection, RejectionType, identity_payload,
+    tenant_or_default,
 };
 
 /// A set of record types and features. Each level includes the ones below it.
@@ -20,7 +21,7 @@ impl FeatureLevel {
     /// Access control, tenants, the audit log, purges, cluster variables, the migration of message subscriptions,
     /// and compact log entries.
     pub const V2: Self = Self(2);
-    /// Cluster incarnations, forced reconfiguration, and incremental and continuous backups.
+    /// Cluster incarnations, forced reconfiguration, incremental and continuous backups, and message backlogs.
     pub const V3: Self = Self(3);
     /// The highest level that this release supports.
     pub const LATEST: Self = Self::V3;
@@ -80,6 +81,8 @@ impl Feature {
     pub const DECISION_DELETION: Self = Self::v2("deleting decision instances");
     /// An earlier release would not fence the brokers that were removed.
     pub const FORCED_RECONFIGURATION: Self = Self::v3("a forced reconfiguration");
+    /// Below it, a subscription takes all its messages at once.
+    pub const MESSAGE_BACKLOG: Self = Self::v3("a message backlog");
 
     /// A feature of level 2.
     #[must_use]
@@ -132,6 +135,11 @@ impl Payload {
                 MessageStartEventSubscriptionIntent::Migrated,
                 _,
             ) => Some(Feature::MESSAGE_MIGRATION),
+            Self::Message(MessageIntent::ExpiryPostponed, _)
+            | Self::MessageSubscription(
+                MessageSubscriptionIntent::Backlogged | MessageSubscriptionIntent::Drained,
+                _,
+            ) => Some(Feature::MESSAGE_BACKLOG),
             _ => None,
         }
     }

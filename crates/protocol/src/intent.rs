@@ -96,6 +96,7 @@ intents! {
     /// Intents of MESSAGE.
     MessageIntent {
         Publish = 0 "PUBLISH", Published = 1 "PUBLISHED", Expire = 2 "EXPIRE", Expired = 3 "EXPIRED",
+        ExpiryPostponed = 20 "EXPIRY_POSTPONED",
     }
     /// Intents of MESSAGE_BATCH.
     MessageBatchIntent { Expire = 0 "EXPIRE", }
@@ -110,6 +111,7 @@ intents! {
         Correlated = 3 "CORRELATED", Reject = 4 "REJECT", Rejected = 5 "REJECTED",
         Delete = 6 "DELETE", Deleted = 7 "DELETED", Correlating = 8 "CORRELATING",
         Migrate = 9 "MIGRATE", Migrated = 10 "MIGRATED",
+        Backlogged = 20 "BACKLOGGED", Drained = 21 "DRAINED",
     }
     /// Intents of PROCESS_MESSAGE_SUBSCRIPTION: the instance's side.
     ProcessMessageSubscriptionIntent {

@@ -58,8 +58,8 @@ impl Fold for Unique {
                     None => Ok(()),
                 }
             }
-            // An id is known for as long as its message is.
-            Payload::Message(MessageIntent::Expired, message) => {
+            // An id is known until its message's deadline.
+            Payload::Message(MessageIntent::Expired | MessageIntent::ExpiryPostponed, message) => {
                 self.messages.remove(&id(message));
                 Ok(())
             }

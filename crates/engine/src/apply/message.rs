@@ -30,13 +30,26 @@ pub(crate) fn apply(state: &mut State, key: Key, intent: MessageIntent, value: &
                 message.correlation_key.clone(),
                 key,
             ));
-            state.message_deadlines.remove(&(message.deadline_ms, key));
-            if !message.message_id.is_empty() {
-                state.message_ids.remove(&id_of(&message));
-            }
+            remove_deadline(state, key, &message);
             forget_correlations(state, key);
         }
+        MessageIntent::ExpiryPostponed => {
+            remove_deadline(state, key, &state.messages.expect(&key));
+            state.messages_postponed.insert(key, value.deadline_ms);
+            state.message_deadlines.insert((value.deadline_ms, key), ());
+        }
         MessageIntent::Publish | MessageIntent::Expire => {}
+    }
+}
+
+/// The message id is released at the first deadline.
+fn remove_deadline(state: &mut State, key: Key, message: &MessageRecord) {
+    let postponed_ms = state.messages_postponed.get(&key);
+    state.message_deadlines.remove(&(postponed_ms.unwrap_or(message.deadline_ms), key));
+    if postponed_ms.is_some() {
+        state.messages_postponed.remove(&key);
+    } else if !message.message_id.is_empty() {
+        state.message_ids.remove(&id_of(message));
     }
 }
 

@@ -8,15 +8,18 @@ use skep_protocol::{
 };
 
 use crate::limits::{CLOSED_FORGOTTEN_MAX, CLOSED_KEYS_REMEMBERED};
-use crate::state::{CorrelatingMessage, MessageSubscription, State, TenantName};
+use crate::state::{
+    CorrelatingMessage, MessageBacklog, MessageSubscription, State, subscription_id,
+};
 
 pub(crate) fn apply(
     state: &mut State,
     key: Key,
     intent: MessageSubscriptionIntent,
     value: &MessageSubscriptionRecord,
+    now_ms: i64,
 ) {
-    state.change_subscription(key, |state| change(state, key, intent, value));
+    state.change_subscription(key, |state| change(state, key, intent, value, now_ms));
 }
 
 fn change(
@@ -24,20 +27,14 @@ fn change(
     key: Key,
     intent: MessageSubscriptionIntent,
     value: &MessageSubscriptionRecord,
+    now_ms: i64,
 ) {
     match intent {
         MessageSubscriptionIntent::Created => {
             let row =
                 MessageSubscription { record: value.clone(), correlating: Vec::new(), sequence: 0 };
             state.message_subscriptions.insert_new(key, row);
-            state.message_subscriptions_by_name.insert(
-                (
-                    TenantName::new(&value.tenant_id, &value.message_name),
-                    value.correlation_key.clone(),
-                    key,
-                ),
-                (),
-            );
+            state.message_subscriptions_by_name.insert(subscription_id(key, value), ());
             state
                 .message_subscriptions_by_element
                 .insert((value.element_instance_key, value.message_name.clone()), key);
@@ -85,6 +82,15 @@ fn change(
             remember_closed(state, key, value);
         }
         MessageSubscriptionIntent::Migrated => migrated(state, key, value),
+        MessageSubscriptionIntent::Backlogged => {
+            let id = subscription_id(key, value);
+            let since_ms =
+                state.message_backlogs.read(&id, |it| it.since_ms.min(now_ms)).unwrap_or(now_ms);
+            state.message_backlogs.insert(id, MessageBacklog { record: value.clone(), since_ms });
+        }
+        MessageSubscriptionIntent::Drained => {
+            state.message_backlogs.remove(&subscription_id(key, value))
+        }
         MessageSubscriptionIntent::Create
         | MessageSubscriptionIntent::Migrate
         | MessageSubscriptionIntent::Correlate
@@ -106,6 +112,12 @@ fn migrated(state: &mut State, key: Key, value: &MessageSubscriptionRecord) {
         row.record.bpmn_process_id.clone_from(&value.bpmn_process_id);
         row.record.generation = value.generation;
     });
+    let id = subscription_id(key, value);
+    if state.message_backlogs.contains(&id) {
+        state
+            .message_backlogs
+            .update(&id, |it| it.record.bpmn_process_id.clone_from(&value.bpmn_process_id));
+    }
 }
 
 fn answered(state: &mut State, key: Key, message_key: Key) {
@@ -123,11 +135,7 @@ fn remove(state: &mut State, key: Key, value: &MessageSubscriptionRecord) {
     state.message_subscriptions.remove(&key);
     // It is pending only while a message is on its way.
     state.message_subscriptions_pending.remove_if_there(&key);
-    state.message_subscriptions_by_name.remove(&(
-        TenantName::new(&value.tenant_id, &value.message_name),
-        value.correlation_key.clone(),
-        key,
-    ));
+    state.message_subscriptions_by_name.remove(&subscription_id(key, value));
     let by_element = (value.element_instance_key, value.message_name.clone());
     if state.message_subscriptions_by_element.get(&by_element) == Some(key) {
         state.message_subscriptions_by_element.remove(&by_element);

@@ -83,7 +83,7 @@ pub(crate) fn apply(state: &mut State, partition_id: PartitionId, record: &Recor
         }
         Payload::Message(intent, value) => message::apply(state, key, *intent, value),
         Payload::MessageSubscription(intent, value) => {
-            message_subscription::apply(state, key, *intent, value);
+            message_subscription::apply(state, key, *intent, value, record.timestamp_ms);
         }
         Payload::ProcessMessageSubscription(intent, value) => {
             process_message_subscription::apply(state, *intent, value);

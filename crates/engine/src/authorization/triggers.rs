@@ -2,7 +2,6 @@
 //!
 //! One forbidden process rejects the whole command: no recipient is skipped silently.
 
-use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 
 use skep_protocol::access::Ids;
@@ -40,28 +39,20 @@ impl Check<'_, '_> {
         };
 
         // A process that catches the message is not started by it.
-        let mut catching = BTreeSet::new();
-        let bound = |key: Key| (name.clone(), value.correlation_key.clone(), key);
-        state.message_subscriptions_by_name.scan(
-            &bound(NO_KEY),
-            Some(&bound(Key::MAX)),
-            &mut |(_, _, key), ()| {
-                let Some(row) = state.message_subscriptions.get(key) else {
-                    return ControlFlow::Continue(());
-                };
-                if !row.record.interrupting || row.correlating.is_empty() {
-                    catching.insert(row.record.bpmn_process_id.clone());
-                }
-                check(allows(UPDATE, &row.record.tenant_id, &row.record.bpmn_process_id), UPDATE)
-            },
-        );
+        let subscribed = state.subscribed_processes(name.clone(), &value.correlation_key);
+        for id in subscribed.keys() {
+            require(allows(UPDATE, &value.tenant_id, id), UPDATE)?;
+        }
         let bound = |key: Key| (name.clone(), key, String::new());
         state.message_start_subscriptions.scan(
             &bound(NO_KEY),
             Some(&bound(Key::MAX)),
             &mut |_, start| {
                 let id = &start.bpmn_process_id;
-                check(catching.contains(id) || allows(CREATE, &start.tenant_id, id), CREATE)
+                check(
+                    subscribed.get(id) == Some(&true) || allows(CREATE, &start.tenant_id, id),
+                    CREATE,
+                )
             },
         );
         verdict

@@ -41,7 +41,7 @@ impl Context<'_> {
                 continue;
             };
             processes.push(row.record.bpmn_process_id.clone());
-            self.correlate_to_subscription(subscription_key, &row.record, key, message);
+            self.correlate_or_queue(subscription_key, &row, key, message);
             correlated.subscriptions += 1;
         }
         self.correlate_to_start_events(key, message, processes, &mut correlated);
@@ -56,11 +56,12 @@ impl Context<'_> {
         message_key: Key,
         message: &MessageRecord,
     ) {
-        let row = self.state.message_subscriptions.get(&subscription_key);
+        let sequence =
+            self.state.message_subscriptions.read(&subscription_key, |row| row.sequence + 1);
         let record = MessageSubscriptionRecord {
             message_key,
             variables: message.variables.clone(),
-            sequence: row.map_or(0, |row| row.sequence + 1),
+            sequence: sequence.unwrap_or(0),
             ..subscription.clone()
         };
         self.event(
@@ -68,31 +69,6 @@ impl Context<'_> {
             Payload::MessageSubscription(MessageSubscriptionIntent::Correlating, record.clone()),
         );
         self.send_to_instance_side(&record, ProcessMessageSubscriptionIntent::Correlate);
-    }
-
-    /// Sends buffered messages to the instance of a subscription: one, or all when it goes on waiting. `false`: there
-    /// is none.
-    pub(crate) fn correlate_buffered(
-        &mut self,
-        subscription_key: Key,
-        value: &MessageSubscriptionRecord,
-    ) -> bool {
-        let mut correlated = false;
-        let name = TenantName::new(&value.tenant_id, &value.message_name);
-        while let Some((message_key, message)) = self.state.oldest_message(
-            &name,
-            &value.correlation_key,
-            &value.bpmn_process_id,
-            NO_KEY,
-            self.now_ms,
-        ) {
-            self.correlate_to_subscription(subscription_key, value, message_key, &message);
-            correlated = true;
-            if value.interrupting {
-                break;
-            }
-        }
-        correlated
     }
 
     /// Tells the instance's side what happened to its subscription.

@@ -11,6 +11,7 @@ pub(crate) mod job;
 mod mapped;
 pub(crate) mod mapping;
 pub(crate) mod message;
+mod message_backlog;
 mod path;
 pub(crate) mod tree;
 pub(crate) mod variables;

@@ -1,9 +1,10 @@
 //! PROCESS_INSTANCE_BATCH CONTINUE: takes up steps that did not fit an earlier slice.
 
-use skep_protocol::{Command, Payload, ProcessInstanceBatchIntent, RejectionType};
+use skep_protocol::{Command, Key, Payload, ProcessInstanceBatchIntent, RejectionType};
 
 use crate::context::Context;
-use crate::step::Queued;
+use crate::problem::Problem;
+use crate::step::{Queued, Step};
 
 pub(super) fn go_on(context: &mut Context<'_>, command: &Command) {
     let Some(mut record) = context.state.batches.get(&command.key) else {
@@ -26,4 +27,28 @@ pub(super) fn go_on(context: &mut Context<'_>, command: &Command) {
         command.key,
         Payload::ProcessInstanceBatch(ProcessInstanceBatchIntent::Continued, record),
     );
+}
+
+/// The first step of a batch has failed. The steps of its process instance wait behind the incident; the others continue.
+pub(crate) fn park_failed_step(context: &mut Context<'_>, key: Key, problem: Problem) {
+    let Some(mut record) = context.state.batches.get(&key) else { return };
+    let mut steps = std::mem::take(&mut record.steps).into_iter().map(Queued::decode);
+    let failed = record.process_instance_key;
+    context
+        .event(key, Payload::ProcessInstanceBatch(ProcessInstanceBatchIntent::Continued, record));
+    let first = steps.next().flatten();
+    if let Some(Queued { step: Step::DrainBacklog { id }, .. }) = &first {
+        context.skip_failed_message(id, problem);
+    }
+    let instances = &context.state.element_instances;
+    let instance_of =
+        |queued: &Queued| instances.read(&queued.step.key(), |it| it.record.process_instance_key);
+    let (own, others): (Vec<_>, Vec<_>) =
+        steps.flatten().partition(|it| instance_of(it) == Some(failed));
+    if context.state.incidents_by_element.contains(&failed) {
+        context.parked.entry(failed).or_default().extend(first.into_iter().chain(own));
+    }
+    context.steps.extend(others);
+    context.spill();
+    context.spill_parked();
 }

@@ -6,7 +6,7 @@ use skep_protocol::{Command, Key, MessageIntent, MessageRecord, NO_KEY, Payload,
 
 use crate::context::Context;
 use crate::document;
-use crate::limits::MESSAGE_EXPIRY_BATCH_MAX;
+use crate::limits::{MESSAGE_EXPIRY_BATCH_MAX, MESSAGE_POSTPONEMENT_MS};
 use crate::state::TenantName;
 
 pub(super) fn publish(context: &mut Context<'_>, command: &Command, value: &MessageRecord) {
@@ -51,6 +51,15 @@ impl Context<'_> {
 
     fn write_expired(&mut self, key: Key, mut record: MessageRecord) {
         record.variables = bytes::Bytes::new();
+        if self.is_in_backlog(key, &record) {
+            let delay_ms =
+                self.now_ms.saturating_sub(record.deadline_ms).max(MESSAGE_POSTPONEMENT_MS);
+            record.deadline_ms = self.now_ms.saturating_add(delay_ms);
+            return self.event(key, Payload::Message(MessageIntent::ExpiryPostponed, record));
+        }
+        if self.state.messages_postponed.contains(&key) && !self.state.is_correlated(key) {
+            self.answer_no_correlation(key, &record.name, &record.correlation_key);
+        }
         self.event(key, Payload::Message(MessageIntent::Expired, record));
     }
 }

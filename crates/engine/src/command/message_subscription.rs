@@ -138,6 +138,7 @@ fn correlated(
             let goes_on = MessageSubscriptionRecord { interrupting: false, ..row.record.clone() };
             context.correlate_buffered(*key, &goes_on);
         }
+        context.resume_backlog(*key, &row.record);
     } else {
         let reason = format!(
             "Expected to record a correlation of message '{}', but it is already recorded",
@@ -166,15 +167,18 @@ fn rejected(
         return context.reject(command, RejectionType::InvalidState, reason);
     };
     // A migration may have changed the process id while the message was in flight.
-    let value =
-        &MessageSubscriptionRecord { bpmn_process_id: row.record.bpmn_process_id, ..value.clone() };
+    let value = &MessageSubscriptionRecord {
+        bpmn_process_id: row.record.bpmn_process_id.clone(),
+        ..value.clone()
+    };
     context.event(
         key,
         Payload::MessageSubscription(MessageSubscriptionIntent::Rejected, value.clone()),
     );
-    let next = context.state.next_recipient(key);
-    let next = next.and_then(|key| Some((key, context.state.message_subscriptions.get(&key)?)));
-    match (next, context.state.messages.get(&value.message_key)) {
+    context.resume_backlog(key, &row.record);
+    let is_overdue = context.state.messages_postponed.contains(&value.message_key);
+    let message = context.state.messages.get(&value.message_key).filter(|_| !is_overdue);
+    match (context.state.next_recipient(key, &row.record), message) {
         (Some((key, row)), Some(message)) => {
             context.correlate_to_subscription(key, &row.record, value.message_key, &message);
         }

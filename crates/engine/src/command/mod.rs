@@ -1,7 +1,7 @@
 //! One file per kind of command: validate, decide, write records.
 
 mod ad_hoc;
-mod batch;
+pub(crate) mod batch;
 pub(crate) mod batch_operation;
 mod business_id;
 pub(crate) mod checkpoint;

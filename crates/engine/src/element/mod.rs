@@ -211,6 +211,10 @@ impl Context<'_> {
                 self.spread_signal_behind(name, &variables, after, newest, starts);
                 Ok(())
             }
+            Step::DrainBacklog { id } => {
+                self.drain_backlog(&id);
+                Ok(())
+            }
             Step::RepeatTimer { key, element_id, due_date_ms, repetitions, counted_from_ms } => {
                 let fired = TimerRecord {
                     target_element_id: element_id,

@@ -49,6 +49,17 @@ impl State {
         found
     }
 
+    /// Whether a message was correlated to any process, or is in flight to one.
+    pub(crate) fn is_correlated(&self, message_key: Key) -> bool {
+        let (from, to, mut found) =
+            ((message_key, String::new()), (message_key + 1, String::new()), false);
+        self.message_correlations.scan(&from, Some(&to), &mut |_, ()| {
+            found = true;
+            ControlFlow::Break(())
+        });
+        found
+    }
+
     /// Makes a message available to a process again, unless it has expired.
     pub(crate) fn undo_correlation(&mut self, message_key: Key, bpmn_process_id: &str) {
         self.message_correlations.remove_if_there(&(message_key, bpmn_process_id.to_owned()));

@@ -100,6 +100,7 @@ impl State {
             identities: key, password_hash, member_id, claim_value, resource_type, resource_id;
             identity_summary: version, rows, is_set_up;
             cluster_variables: value;
+            message_backlogs: record.message_key;
         }
         digest
     }

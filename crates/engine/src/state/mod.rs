@@ -61,6 +61,7 @@ pub(crate) use outputs::Outputs;
 pub(crate) use purge::LastPurge;
 pub(crate) use rows::*;
 pub(crate) use shared::Shared;
+pub(crate) use subscriptions::subscription_id;
 pub(crate) use table::{Table, TableValue};
 pub(crate) use tenant_name::TenantName;
 pub(crate) use versions::DefinitionKind;
@@ -386,6 +387,10 @@ tables! {
     80 identity_summary: u8 => IdentitySummary,
     /// (tenant, name); the tenant of a global variable is empty.
     81 cluster_variables: (String, String) => ClusterVariableRecord,
+    /// (name, correlation key, subscription): subscriptions that have yet to take buffered messages.
+    92 message_backlogs: (TenantName, String, Key) => MessageBacklog,
+    /// Messages that a backlog keeps past their deadline, to their time in `message_deadlines`.
+    93 messages_postponed: Key => i64,
     /// One row after the first purge. Not in the meta bytes: an earlier release would drop it there.
     90 last_purge: u8 => LastPurge,
 }

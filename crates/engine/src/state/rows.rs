@@ -297,6 +297,17 @@ pub(crate) struct MessageSubscription {
     pub(crate) sequence: u64,
 }
 
+/// The buffered messages that a subscription has yet to take.
+#[derive(Clone, PartialEq, prost::Message)]
+pub(crate) struct MessageBacklog {
+    /// The subscription. The backlog begins after its `message_key`.
+    #[prost(message, required, tag = "1")]
+    pub(crate) record: MessageSubscriptionRecord,
+    /// When the backlog arose, epoch milliseconds. Messages with an earlier deadline are not part of it.
+    #[prost(int64, tag = "2")]
+    pub(crate) since_ms: i64,
+}
+
 /// A message on its way to a subscription; it may expire meanwhile, so its variables are kept.
 #[derive(Clone, PartialEq, prost::Message)]
 pub(crate) struct CorrelatingMessage {

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 
-use skep_protocol::{Key, NO_KEY};
+use skep_protocol::{Key, MessageSubscriptionRecord, NO_KEY};
 
 use super::{MessageSubscription, State, TenantName};
 use crate::limits::SUBSCRIPTIONS_INDEXED_FROM;
@@ -17,25 +17,39 @@ pub(super) type Indexes = BTreeMap<Topic, Index>;
 #[derive(Default)]
 pub(super) struct Index {
     count: usize,
-    /// By process id: those that can take a message.
-    available: BTreeMap<String, BTreeSet<Key>>,
+    /// By process id: their number, and those that can take a message.
+    processes: BTreeMap<String, (usize, BTreeSet<Key>)>,
 }
 
 impl Index {
     fn insert(&mut self, key: Key, row: &MessageSubscription) {
         self.count += 1;
+        let (count, available) =
+            self.processes.entry(row.record.bpmn_process_id.clone()).or_default();
+        *count += 1;
         if !row.record.interrupting || row.correlating.is_empty() {
-            self.available.entry(row.record.bpmn_process_id.clone()).or_default().insert(key);
+            available.insert(key);
         }
     }
 
     fn remove(&mut self, key: Key, row: &MessageSubscription) {
         self.count -= 1;
         let process = &row.record.bpmn_process_id;
-        if self.available.get_mut(process).is_some_and(|it| it.remove(&key) && it.is_empty()) {
-            self.available.remove(process);
+        let Some((count, available)) = self.processes.get_mut(process) else { return };
+        available.remove(&key);
+        *count -= 1;
+        if *count == 0 {
+            self.processes.remove(process);
         }
     }
+}
+
+/// (name, correlation key, subscription).
+pub(crate) fn subscription_id(
+    key: Key,
+    record: &MessageSubscriptionRecord,
+) -> (TenantName, String, Key) {
+    (TenantName::new(&record.tenant_id, &record.message_name), record.correlation_key.clone(), key)
 }
 
 impl State {
@@ -43,19 +57,33 @@ impl State {
     pub(crate) fn message_recipients(&self, name: TenantName, correlation_key: &str) -> Vec<Key> {
         self.with_index((name, correlation_key.to_owned()), |index| {
             let mut keys =
-                Vec::from_iter(index.available.values().filter_map(|it| it.first().copied()));
+                Vec::from_iter(index.processes.values().filter_map(|(_, it)| it.first().copied()));
             keys.sort_unstable();
             keys
         })
     }
 
     /// The oldest other available subscription with the same topic and process.
-    pub(crate) fn next_recipient(&self, key: Key) -> Option<Key> {
-        let (topic, process) = self
-            .message_subscriptions
-            .read(&key, |row| (topic_of(row), row.record.bpmn_process_id.clone()))?;
-        self.with_index(topic, |index| {
-            index.available.get(&process)?.iter().copied().find(|it| *it != key)
+    pub(crate) fn next_recipient(
+        &self,
+        key: Key,
+        record: &MessageSubscriptionRecord,
+    ) -> Option<(Key, MessageSubscription)> {
+        let (name, correlation_key, _) = subscription_id(key, record);
+        let next = self.with_index((name, correlation_key), |index| {
+            index.processes.get(&record.bpmn_process_id)?.1.iter().copied().find(|it| *it != key)
+        })?;
+        Some((next, self.message_subscriptions.get(&next)?))
+    }
+
+    /// The ids of the processes that have a subscription, each with whether one is available.
+    pub(crate) fn subscribed_processes(
+        &self,
+        name: TenantName,
+        correlation_key: &str,
+    ) -> BTreeMap<String, bool> {
+        self.with_index((name, correlation_key.to_owned()), |index| {
+            index.processes.iter().map(|(id, (_, it))| (id.clone(), !it.is_empty())).collect()
         })
     }
 

@@ -296,7 +296,10 @@ impl<K: TableKey, V: TableValue> Table<K, V> {
     /// Changes a row that is there.
     pub(crate) fn update(&mut self, key: &K, change: impl FnOnce(&mut V)) {
         if let Some(slot) = self.recent.get_mut(key).filter(|slot| slot.value.is_some()) {
-            self.undo.push((key.clone(), Some(slot.clone())));
+            // A rollback restores the earlier copy anyway, and a growing row would be copied with every change.
+            if self.undo.last().is_none_or(|(last, _)| last != key) {
+                self.undo.push((key.clone(), Some(slot.clone())));
+            }
             slot.value.as_mut().map(change);
             let before = std::mem::replace(
                 &mut slot.weight,

@@ -75,7 +75,7 @@ pub struct MessageSubscriptionRecord {
     /// Process id.
     #[prost(string, tag = "5")]
     pub bpmn_process_id: String,
-    /// Message that is being correlated.
+    /// Message that is being correlated; in BACKLOGGED, the key after which the backlog begins.
     #[prost(uint64, tag = "6")]
     pub message_key: Key,
     /// Variables of that message.

@@ -1,0 +1,215 @@
+//! Flow control for subscriptions that take many messages (ADR 43).
+//!
+//! One window of messages is in flight to a subscription. The rest is its *backlog*: a cursor into the message buffer. When
+//! a window is acknowledged, a queued step sends the next. A message does not expire while it is in a backlog.
+
+use std::ops::ControlFlow;
+
+use skep_protocol::{
+    Feature, Key, MessageRecord, MessageSubscriptionIntent, MessageSubscriptionRecord, NO_KEY,
+    Payload,
+};
+
+use crate::context::Context;
+use crate::limits::{MESSAGE_WINDOW, MESSAGE_WINDOW_BYTES};
+use crate::problem::Problem;
+use crate::state::{MessageBacklog, MessageSubscription, TenantName, subscription_id};
+use crate::step::Step;
+
+impl Context<'_> {
+    /// Whether a window with so many messages and bytes has room for another message.
+    fn fits_window(&self, count: usize, bytes: usize, message: &MessageRecord) -> bool {
+        count == 0
+            || count < MESSAGE_WINDOW && bytes + message.variables.len() <= MESSAGE_WINDOW_BYTES
+            || self.feature_level < Feature::MESSAGE_BACKLOG.level
+    }
+
+    fn backlog(&self, key: Key, record: &MessageSubscriptionRecord) -> Option<MessageBacklog> {
+        let backlogs = &self.state.message_backlogs;
+        if backlogs.is_unused() { None } else { backlogs.get(&subscription_id(key, record)) }
+    }
+
+    /// Moves the cursor of a backlog; `None` ends it.
+    fn write_backlog(&mut self, key: Key, record: &MessageSubscriptionRecord, after: Option<Key>) {
+        let intent = after
+            .map_or(MessageSubscriptionIntent::Drained, |_| MessageSubscriptionIntent::Backlogged);
+        let record =
+            MessageSubscriptionRecord { message_key: after.unwrap_or(NO_KEY), ..record.clone() };
+        self.event(key, Payload::MessageSubscription(intent, record));
+    }
+
+    fn next_message(
+        &self,
+        record: &MessageSubscriptionRecord,
+        after: Key,
+        alive_at_ms: i64,
+    ) -> Option<(Key, MessageRecord)> {
+        let name = TenantName::new(&record.tenant_id, &record.message_name);
+        self.state.oldest_message(
+            &name,
+            &record.correlation_key,
+            &record.bpmn_process_id,
+            after,
+            alive_at_ms,
+        )
+    }
+
+    /// Sends a new message to a subscription, or leaves it to its backlog.
+    pub(super) fn correlate_or_queue(
+        &mut self,
+        key: Key,
+        row: &MessageSubscription,
+        message_key: Key,
+        message: &MessageRecord,
+    ) {
+        if let Some(backlog) = self.backlog(key, &row.record) {
+            // The clock has gone back, so the backlog would take the message for an expired one.
+            if message.deadline_ms < backlog.since_ms {
+                self.write_backlog(key, &row.record, Some(backlog.record.message_key));
+            }
+            return;
+        }
+        let bytes = row.correlating.iter().map(|it| it.variables.len()).sum();
+        if self.fits_window(row.correlating.len(), bytes, message) {
+            self.correlate_to_subscription(key, &row.record, message_key, message);
+        } else {
+            self.write_backlog(key, &row.record, Some(message_key - 1));
+        }
+    }
+
+    /// Sends buffered messages to an idle subscription: one, or a window if it is non-interrupting. `false`: there is none.
+    pub(crate) fn correlate_buffered(
+        &mut self,
+        key: Key,
+        record: &MessageSubscriptionRecord,
+    ) -> bool {
+        let (count, rest) = self.send_window(key, record, NO_KEY, self.now_ms);
+        if rest.is_some() {
+            self.write_backlog(key, record, rest);
+        }
+        count > 0
+    }
+
+    /// Returns the number of messages sent, and the cursor if there are more.
+    fn send_window(
+        &mut self,
+        key: Key,
+        record: &MessageSubscriptionRecord,
+        mut after: Key,
+        alive_at_ms: i64,
+    ) -> (usize, Option<Key>) {
+        let (mut count, mut bytes) = (0, 0);
+        while let Some((message_key, message)) = self.next_message(record, after, alive_at_ms) {
+            if !self.fits_window(count, bytes, &message) {
+                return (count, Some(after));
+            }
+            self.correlate_to_subscription(key, record, message_key, &message);
+            (after, count, bytes) = (message_key, count + 1, bytes + message.variables.len());
+            if record.interrupting {
+                break;
+            }
+        }
+        (count, None)
+    }
+
+    /// Queues the next window once nothing is in flight. It runs behind the steps that the last one has left.
+    pub(crate) fn resume_backlog(&mut self, key: Key, record: &MessageSubscriptionRecord) {
+        let subscriptions = &self.state.message_subscriptions;
+        if self.backlog(key, record).is_none()
+            || subscriptions.read(&key, |it| it.correlating.is_empty()) == Some(false)
+        {
+            return;
+        }
+        let lane = self.state.lane_of(record.element_instance_key);
+        let lane =
+            lane.unwrap_or_else(|| TenantName::new(&record.tenant_id, &record.bpmn_process_id));
+        self.defer(Step::DrainBacklog { id: subscription_id(key, record) }, &lane);
+    }
+
+    /// Sends the next window of a backlog.
+    pub(crate) fn drain_backlog(&mut self, id: &(TenantName, String, Key)) {
+        let (Some(backlog), key) = (self.state.message_backlogs.get(id), id.2) else { return };
+        match self.state.message_subscriptions.get(&key) {
+            Some(row) if row.correlating.is_empty() => {
+                let (_, rest) = self.send_window(
+                    key,
+                    &row.record,
+                    backlog.record.message_key,
+                    backlog.since_ms - 1,
+                );
+                self.write_backlog(key, &row.record, rest);
+            }
+            Some(_) => {}
+            None => self.hand_over_backlog(key, &backlog.record),
+        }
+    }
+
+    /// The subscription is closed: others of its process get the unexpired rest.
+    fn hand_over_backlog(&mut self, key: Key, record: &MessageSubscriptionRecord) {
+        let after = record.message_key;
+        match self.state.next_recipient(key, record).zip(self.next_message(
+            record,
+            after,
+            self.now_ms,
+        )) {
+            Some(((next, row), (message_key, message))) if row.record.interrupting => {
+                self.correlate_to_subscription(next, &row.record, message_key, &message);
+                self.write_backlog(key, record, Some(message_key));
+                return self.resume_backlog(key, record);
+            }
+            Some(((next, row), _)) => {
+                let own = self.backlog(next, &row.record).map_or(after, |it| it.record.message_key);
+                self.write_backlog(next, &row.record, Some(after.min(own)));
+                self.resume_backlog(next, &row.record);
+            }
+            None => {}
+        }
+        self.write_backlog(key, record, None);
+    }
+
+    /// The first message of a backlog cannot be delivered: it becomes an incident, and the others follow.
+    pub(crate) fn skip_failed_message(
+        &mut self,
+        id: &(TenantName, String, Key),
+        mut problem: Problem,
+    ) {
+        let Some(MessageBacklog { record, since_ms }) = self.state.message_backlogs.get(id) else {
+            return;
+        };
+        let failed =
+            self.next_message(&record, record.message_key, since_ms - 1).map(|(key, _)| key);
+        if let Some(key) = failed {
+            problem.message = format!(
+                "Message '{}' with key '{key}' was not delivered. {}",
+                record.message_name, problem.message
+            );
+            self.stop_at(record.element_instance_key, problem);
+        }
+        self.write_backlog(id.2, &record, failed);
+        self.resume_backlog(id.2, &record);
+    }
+
+    /// Whether a subscription has yet to take this message.
+    pub(crate) fn is_in_backlog(&self, message_key: Key, message: &MessageRecord) -> bool {
+        let (state, mut found) = (&self.state, false);
+        if state.message_backlogs.is_unused() {
+            return false;
+        }
+        let bound = |key| {
+            (
+                TenantName::new(&message.tenant_id, &message.name),
+                message.correlation_key.clone(),
+                key,
+            )
+        };
+        state.message_backlogs.scan(&bound(NO_KEY), Some(&bound(Key::MAX)), &mut |_, backlog| {
+            found = backlog.record.message_key < message_key
+                && backlog.since_ms <= message.deadline_ms
+                && !state
+                    .message_correlations
+                    .contains(&(message_key, backlog.record.bpmn_process_id.clone()));
+            if found { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+        });
+        found
+    }
+}
