@@ -1,7 +1,7 @@
 //! What a command works with: state to read, a writer of events, the queue of steps.
 
 use std::cell::Cell;
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use skep_protocol::{
@@ -10,6 +10,7 @@ use skep_protocol::{
 };
 
 use crate::apply;
+use crate::budget::Budget;
 use crate::command::{batch, batch_operation};
 use crate::definitions::{Definition, Definitions};
 use crate::distribute::Receivers;
@@ -130,13 +131,12 @@ pub(crate) struct Context<'a> {
     key_counter: u64,
     /// See [`crate::Engine::set_key_floor`].
     key_floor: u64,
-    /// About how many bytes the records so far take.
-    pub(crate) bytes: usize,
+    pub(crate) budget: Budget,
     intent: &'static str,
     /// Evaluations so far: each has a random seed of its own.
     pub(crate) evaluations: Cell<u64>,
-    /// Steps of all evaluations so far.
-    pub(crate) work: Cell<u64>,
+    /// Multi-instance bodies whose output collection has yet to be written.
+    pub(crate) stale_outputs: BTreeSet<Key>,
     /// Variables of the update that is being written, for conditional events.
     pub(crate) changed_variables: Vec<Change>,
 }
@@ -160,6 +160,7 @@ impl<'a> Context<'a> {
         Self {
             key_counter: state.meta.key_counter,
             key_floor,
+            budget: Budget::new(&state.rows_read),
             state: ReadOnly(state),
             definitions,
             waiting,
@@ -179,10 +180,9 @@ impl<'a> Context<'a> {
             path: Path::default(),
             outcome,
             source_position: 0,
-            bytes: 0,
             intent: "",
             evaluations: Cell::new(0),
-            work: Cell::new(0),
+            stale_outputs: BTreeSet::new(),
             changed_variables: Vec::new(),
         }
     }
@@ -258,7 +258,7 @@ impl<'a> Context<'a> {
         {
             panic!("{reason}");
         }
-        self.bytes += payload.bytes_estimate();
+        self.budget.charge_record(payload.bytes_estimate());
         let record = Record {
             position: self.state.meta.last_position + 1,
             source_position: self.source_position,

@@ -5,6 +5,7 @@ mod facts;
 mod replay;
 mod restore_point;
 
+use std::ops::Range;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
@@ -13,16 +14,12 @@ use skep_protocol::{
     Rejection, RejectionType,
 };
 
-use skep_protocol::codec::ENTRY_RECORDS_MAX;
-
+use crate::budget::Exceeded;
 use crate::command;
 use crate::context::{Context, Waiting};
 use crate::definitions::Definitions;
 use crate::distribute::Receivers;
-use crate::limits::{
-    MODEL_CACHE_BYTES, OUTCOME_BYTES_MAX, RunawayLimits, SLICE_BYTES_MAX, SLICE_RECORDS_MAX,
-    SLICE_STEPS_MAX, SLICE_WORK_MAX,
-};
+use crate::limits::{MODEL_CACHE_BYTES, REQUEST_ROWS_MAX, RunawayLimits, SLICE_STEPS_MAX};
 use crate::outcome::{Effect, Outcome, RequestId, Response};
 use crate::problem::Problem;
 use crate::resend::Resending;
@@ -112,6 +109,12 @@ impl Engine {
         self.state.meta.key_counter
     }
 
+    /// The rows and tombstones that this engine has read.
+    #[must_use]
+    pub fn rows_read(&self) -> u64 {
+        self.state.rows_read.total()
+    }
+
     /// Processes one command as of `now_ms` and adds what it gives to `outcome`, whose records must
     /// be empty.
     ///
@@ -135,15 +138,18 @@ impl Engine {
         crate::target::inherit_tenant(&self.state, &mut command);
         let effects_before = outcome.effects.len();
         let mut attempt = self.attempt(&command, request, now_ms, outcome, SLICE_STEPS_MAX);
-        if matches!(attempt, Attempt::TooLarge { steps: 1.., .. }) {
-            // What follows from the command may be too much for one entry, one step at a time is not.
+        let mut steps_max = SLICE_STEPS_MAX;
+        while let Err(failure) = &attempt
+            && let Some(fewer) = failure.retry_steps(&command).filter(|it| *it < steps_max)
+        {
             self.undo(request, outcome, effects_before);
-            attempt = self.attempt(&command, request, now_ms, outcome, 1);
+            steps_max = fewer;
+            attempt = self.attempt(&command, request, now_ms, outcome, steps_max);
         }
-        if !matches!(attempt, Attempt::Done) {
+        if let Err(Failure { cause, .. }) = attempt {
             self.undo(request, outcome, effects_before);
             let contained = catch_unwind(AssertUnwindSafe(|| {
-                self.contain(&command, request, now_ms, outcome, &attempt);
+                self.contain(&command, request, now_ms, outcome, &cause);
             }));
             if let Err(panic) = contained {
                 // Not even its incident can be written: only its sender hears of it.
@@ -170,18 +176,19 @@ impl Engine {
         now_ms: i64,
         outcome: &mut Outcome,
         steps_max: usize,
-    ) -> Attempt {
-        match catch_unwind(AssertUnwindSafe(|| {
-            self.try_process(command, request, now_ms, outcome, steps_max)
-        })) {
-            Ok((bytes, steps))
-                if bytes > OUTCOME_BYTES_MAX || outcome.records.len() > ENTRY_RECORDS_MAX =>
-            {
-                Attempt::TooLarge { bytes, records: outcome.records.len(), steps }
-            }
-            Ok(_) => Attempt::Done,
-            Err(panic) => Attempt::Failed(panic_message(panic.as_ref())),
-        }
+    ) -> Result<(), Failure> {
+        let mut steps = 0..steps_max;
+        let result = catch_unwind(AssertUnwindSafe(|| {
+            self.try_process(command, request, now_ms, outcome, &mut steps);
+        }));
+        result.map_err(|panic| {
+            self.state.rows_read.allow(None);
+            let cause = match panic.downcast_ref() {
+                Some(exceeded) => Cause::Exceeded(*exceeded),
+                None => Cause::Panic(panic_message(panic.as_ref())),
+            };
+            Failure { cause, steps: steps.start }
+        })
     }
 
     /// Takes back everything that an attempt did. Keys will be given out again, so whatever is
@@ -218,44 +225,43 @@ impl Engine {
         )
     }
 
-    /// Processes a command and its steps, at most so many; gives the bytes of its records, and how many steps
-    /// it ran.
+    /// Processes a command and its steps, each of which takes a number from `steps`.
     fn try_process(
         &mut self,
         command: &Command,
         request: Option<RequestId>,
         now_ms: i64,
         outcome: &mut Outcome,
-        steps_max: usize,
-    ) -> (usize, usize) {
+        steps: &mut Range<usize>,
+    ) {
         let mut context = self.context(request, now_ms, command, outcome);
         let audit = crate::audit::draft(&context, command);
+        context.budget.has_hard_limits = true;
+        // Only a client can be told to ask for less.
+        context.state.rows_read.allow(request.map(|_| REQUEST_ROWS_MAX));
         if command::purge::catch_up(&mut context, command) {
             command::process(&mut context, command);
         }
-        let mut steps = 0;
+        context.state.rows_read.allow(None);
         loop {
-            if steps >= steps_max
-                || context.outcome.records.len() >= SLICE_RECORDS_MAX
-                || context.bytes >= SLICE_BYTES_MAX
-                || context.work.get() >= SLICE_WORK_MAX
-            {
+            if steps.start == steps.end || context.budget.is_slice_spent(&context.state.rows_read) {
                 context.spill();
             }
             if let Some(queued) = context.steps.pop_front() {
                 context.path = queued.path;
+                steps.start += 1;
                 run_step(&mut context, queued.step);
-                steps += 1;
             } else if let Some(command) = context.local_commands.pop_front() {
                 context.path = Path::default();
                 command::process(&mut context, &command);
+            } else if !context.stale_outputs.is_empty() {
+                context.flush_outputs();
             } else {
                 context.spill_parked();
                 if let Some(audit) = audit {
                     audit.write(&mut context, command);
                 }
-                context.end();
-                return (context.bytes, steps);
+                return context.end();
             }
         }
     }
@@ -268,13 +274,13 @@ impl Engine {
         request: Option<RequestId>,
         now_ms: i64,
         outcome: &mut Outcome,
-        attempt: &Attempt,
+        cause: &Cause,
     ) {
         let mut context = self.context(request, now_ms, command, outcome);
         context.begin(command);
         let instance_key = instance_of(&context, command);
-        let (rejection_type, error_type, reason) = match attempt {
-            Attempt::Failed(message) => {
+        let (rejection_type, error_type, reason) = match cause {
+            Cause::Panic(message) => {
                 let record = ErrorRecord {
                     exception_message: message.clone(),
                     error_event_position: context.state.meta.last_position,
@@ -286,15 +292,11 @@ impl Engine {
                     format!("Expected to process the command, but the engine failed: {message}");
                 (RejectionType::ProcessingError, ErrorType::Unknown, reason)
             }
-            Attempt::TooLarge { bytes, records, .. } => {
-                let reason = format!(
-                    "Expected the command to produce at most {ENTRY_RECORDS_MAX} records of {OUTCOME_BYTES_MAX} \
-                     bytes, but it produces {records} of {bytes}. Use fewer or smaller variables: store large \
-                     documents elsewhere and pass a reference."
-                );
-                (RejectionType::ExceededBatchRecordSize, ErrorType::MessageSizeExceeded, reason)
-            }
-            Attempt::Done => return,
+            Cause::Exceeded(exceeded) => (
+                RejectionType::ExceededBatchRecordSize,
+                ErrorType::MessageSizeExceeded,
+                exceeded.to_string(),
+            ),
         };
         let by_client = request.is_some();
         context.reject(command, rejection_type, reason.clone());
@@ -372,18 +374,31 @@ impl Engine {
     }
 }
 
-/// How processing a command went.
-enum Attempt {
-    Done,
-    /// It has more records, or they take more bytes, than an entry may hold.
-    TooLarge {
-        bytes: usize,
-        records: usize,
-        /// Steps that it ran: with fewer at a time it may be small enough.
-        steps: usize,
-    },
-    /// The engine panicked, with this message.
-    Failed(String),
+/// A failed attempt to process a command.
+struct Failure {
+    cause: Cause,
+    /// The steps that it began.
+    steps: usize,
+}
+
+enum Cause {
+    Exceeded(Exceeded),
+    /// With its message.
+    Panic(String),
+}
+
+impl Failure {
+    /// With how many steps the command may succeed, so that the failure is left to one step and its instance.
+    fn retry_steps(&self, command: &Command) -> Option<usize> {
+        let completed = self.steps.checked_sub(1)?;
+        match (&command.payload, &self.cause) {
+            // A distribution that is not acknowledged blocks all later ones.
+            (Payload::Signal(..), _) if command.key != NO_KEY => Some(0),
+            (Payload::ProcessInstanceBatch(..), _) => Some((completed / 2).max(1)),
+            (_, Cause::Exceeded(_)) => Some(1),
+            (_, Cause::Panic(_)) => None,
+        }
+    }
 }
 
 /// Position of a checkpoint from its meta bytes; `None` when they are damaged.

@@ -94,6 +94,7 @@ mod apply;
 mod audit;
 mod authorization;
 mod behavior;
+mod budget;
 pub mod checkpoint_order;
 mod command;
 mod context;

@@ -13,6 +13,13 @@ pub const SLICE_RECORDS_MAX: usize = 2_000;
 /// expression does, however many it has.
 pub const SLICE_WORK_MAX: u64 = 200_000;
 
+/// Rows that a command reads before the rest is queued: several times those of an ordinary full slice.
+pub const SLICE_ROWS_MAX: u64 = 50_000;
+
+/// Rows that a client's command may read before its first step. It can pass twice over an instance with [`TOKENS_MAX`]
+/// elements, but not once per instruction.
+pub const REQUEST_ROWS_MAX: u64 = 5_000_000;
+
 /// Bytes of records after which the steps that are left go on with a later command, so that an
 /// instance that copies large variables fills neither a log entry nor the disk at once.
 pub const SLICE_BYTES_MAX: usize = 2 * 1024 * 1024;
@@ -90,6 +97,15 @@ pub(crate) const MESSAGE_POSTPONEMENT_MS: i64 = 10_000;
 /// Cursors into the message buffer that are cached: about 2 MB.
 pub(crate) const MESSAGE_CURSORS_MAX: usize = 10_000;
 
+/// Held steps from which a suspended instance has an index of them; fewer are scanned.
+pub(crate) const HELD_INDEXED_FROM: usize = 32;
+
+/// Children that a search in a scope passes before the next search begins at its result.
+pub(crate) const CHILD_HINT_FROM: usize = 32;
+
+/// Such results that are cached: about 300 KB.
+pub(crate) const CHILD_HINTS_MAX: usize = 10_000;
+
 /// Consecutive tombstones from which later scans seek past them: a seek costs about one page of so many rows.
 pub(crate) const TOMBSTONE_RUN_MIN: usize = 16;
 
@@ -109,6 +125,9 @@ pub const MULTI_INSTANCE_CHUNK: u32 = 64;
 /// Instances of a multi-instance activity up to which its output collection is always a variable while it runs. Each
 /// update writes the whole list, so a larger activity has it only when one of its expressions reads it.
 pub const MULTI_INSTANCE_PUBLISHED_MAX: u32 = 100;
+
+/// Bytes of such a collection from which it is written once per command, unless an expression reads it.
+pub(crate) const MULTI_INSTANCE_COALESCED_BYTES: usize = 1024;
 
 /// Items of an operation on many instances that have their turn in one command.
 pub const BATCH_ITEMS_MAX: usize = 10;

@@ -30,8 +30,17 @@ pub(crate) fn apply(state: &mut State, key: Key, intent: DecisionIntent, value: 
             state.decisions_by_requirements.remove(&graph);
         }
     }
-    if !value.version_tag.is_empty() {
-        update_version_tag(state, &id, value);
+    if value.version_tag.is_empty() {
+        return;
+    }
+    let tag = (id.clone(), value.version_tag.clone());
+    match intent {
+        DecisionIntent::Created
+            if state.decision_versions_highest.get(&id) == Some(value.version) =>
+        {
+            state.decision_version_tags.insert(tag, key);
+        }
+        _ => update_version_tag(state, &id, value),
     }
 }
 

@@ -17,7 +17,7 @@ pub(super) fn suspended(state: &mut State, key: Key) {
 }
 
 pub(super) fn resumed(state: &mut State, key: Key) {
-    state.suspended_instances.remove(&key);
+    state.end_suspension(key);
     for job in waiting_jobs(state, key) {
         let record = state.jobs.expect(&job).record;
         state.insert_activatable(&record, job, false);
@@ -30,7 +30,7 @@ pub(super) fn resumed(state: &mut State, key: Key) {
 
 /// It has ended.
 pub(super) fn forget(state: &mut State, key: Key) {
-    state.suspended_instances.remove(&key);
+    state.end_suspension(key);
     for (batch, _) in held(state, key) {
         state.batches_held.remove(&(key, batch));
     }

@@ -67,13 +67,10 @@ impl Check<'_, '_> {
             return Ok(());
         }
         let name = TenantName::new(&value.tenant_id, &value.signal_name);
-        let mut is_allowed = true;
-        let (from, to) = ((name.clone(), NO_KEY), (name, Key::MAX));
-        self.context.state.signal_subscriptions.scan(&from, Some(&to), &mut |_, it| {
-            is_allowed = it.catch_event_instance_key != NO_KEY
-                || self.rights.allows(CREATE, &it.bpmn_process_id);
-            if is_allowed { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
-        });
-        require(is_allowed, CREATE)
+        let start_events = self.context.signal_start_events(&name);
+        require(
+            start_events.iter().all(|it| self.rights.allows(CREATE, &it.bpmn_process_id)),
+            CREATE,
+        )
     }
 }

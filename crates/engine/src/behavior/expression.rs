@@ -170,7 +170,7 @@ impl Context<'_> {
         // Positions stay below 2^40, partitions below 2^16; what is shifted out does not matter.
         let random_seed = self.state.meta.last_position ^ (evaluation << 40) ^ (partition << 48);
         let environment = Environment { random_seed, ..Environment::at(self.now_ms) };
-        Evaluating { environment, work: &self.work }
+        Evaluating { environment, work: &self.budget.work }
     }
 
     /// Evaluates an expression over the variables of a scope.

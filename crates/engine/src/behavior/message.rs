@@ -1,6 +1,7 @@
 //! Correlating messages on the message's side.
 
-use std::ops::ControlFlow;
+use std::collections::BTreeSet;
+use std::ops::{ControlFlow, Range};
 
 use skep_protocol::{
     Command, Key, MessageRecord, MessageStartEventSubscriptionIntent,
@@ -33,14 +34,14 @@ pub(crate) struct RunningInstance {
 impl Context<'_> {
     /// Offers a new message to open subscriptions, then to start events. Once per process id.
     pub(crate) fn correlate_message(&mut self, key: Key, message: &MessageRecord) -> Correlated {
-        let mut processes: Vec<String> = Vec::new();
+        let mut processes = BTreeSet::new();
         let name = TenantName::new(&message.tenant_id, &message.name);
         let mut correlated = Correlated::default();
         for subscription_key in self.state.message_recipients(name, &message.correlation_key) {
             let Some(row) = self.state.message_subscriptions.get(&subscription_key) else {
                 continue;
             };
-            processes.push(row.record.bpmn_process_id.clone());
+            processes.insert(row.record.bpmn_process_id.clone());
             self.correlate_or_queue(subscription_key, &row, key, message);
             correlated.subscriptions += 1;
         }
@@ -85,11 +86,11 @@ impl Context<'_> {
         &mut self,
         message_key: Key,
         message: &MessageRecord,
-        mut processes: Vec<String>,
+        mut processes: BTreeSet<String>,
         correlated: &mut Correlated,
     ) {
         let name = TenantName::new(&message.tenant_id, &message.name);
-        for subscription in self.start_subscriptions(&name) {
+        for subscription in self.start_subscriptions(&name, NO_KEY..Key::MAX) {
             if processes.contains(&subscription.bpmn_process_id) {
                 continue;
             }
@@ -122,10 +123,11 @@ impl Context<'_> {
     fn start_subscriptions(
         &self,
         message_name: &TenantName,
+        definitions: Range<Key>,
     ) -> Vec<MessageStartEventSubscriptionRecord> {
         let mut subscriptions = Vec::new();
-        let from = (message_name.clone(), NO_KEY, String::new());
-        let to = (message_name.clone(), Key::MAX, String::new());
+        let from = (message_name.clone(), definitions.start, String::new());
+        let to = (message_name.clone(), definitions.end, String::new());
         self.state.message_start_subscriptions.scan(&from, Some(&to), &mut |_, subscription| {
             subscriptions.push(subscription.clone());
             ControlFlow::Continue(())
@@ -178,9 +180,9 @@ impl Context<'_> {
         for name in super::super::command::deployment::message_start_names(&definition) {
             let name = definition.name(&name);
             let Some(subscription) = self
-                .start_subscriptions(&name)
+                .start_subscriptions(&name, definition_key..definition_key + 1)
                 .into_iter()
-                .find(|subscription| subscription.process_definition_key == definition_key)
+                .next()
             else {
                 continue;
             };

@@ -1,8 +1,6 @@
 //! PROCESS_INSTANCE SUSPEND and RESUME. Nothing begins in a suspended instance: its jobs are not handed out, and what
 //! happens to it waits until it goes on. It can be changed and cancelled meanwhile.
 
-use std::ops::ControlFlow;
-
 use skep_protocol::{
     Command, Key, NO_KEY, Payload, ProcessInstanceBatchIntent, ProcessInstanceBatchRecord,
     ProcessInstanceIntent, RejectionType, TimerRecord,
@@ -84,21 +82,12 @@ impl Context<'_> {
     /// Whether an earlier firing of a timer waits for its process instance to be resumed.
     pub(super) fn holds_firing_of(&self, timer: &TimerRecord) -> bool {
         let instance = timer.process_instance_key;
-        if !self.state.is_suspended(instance) {
-            return false;
-        }
-        let firing = Some(Step::Trigger {
-            key: timer.element_instance_key,
-            element_id: timer.target_element_id.clone(),
-            variables: bytes::Bytes::new(),
-        });
-        let mut found = false;
-        let (from, to) = ((instance, NO_KEY), (instance + 1, NO_KEY));
-        self.state.batches_held.scan(&from, Some(&to), &mut |_, batch| {
-            found = batch.steps.iter().any(|step| Step::decode(step.clone()) == firing);
-            if found { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
-        });
-        found
+        self.state.is_suspended(instance)
+            && self.state.holds_trigger(
+                instance,
+                timer.element_instance_key,
+                &timer.target_element_id,
+            )
     }
 
     /// Keeps a step until its process instance goes on.

@@ -207,7 +207,7 @@ impl Context<'_> {
         let mut has_begun = false;
         while let Some((key, kept)) = self.kept_start(scope.key) {
             has_begun = true;
-            self.event(key, Payload::ProcessEvent(ProcessEventIntent::Triggered, kept.clone()));
+            self.write_triggered(key, &kept);
             let definition = &scope.definition;
             let Some((target, element)) = definition.process.find(&kept.target_element_id) else {
                 continue;

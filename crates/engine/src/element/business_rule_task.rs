@@ -17,6 +17,7 @@ impl Context<'_> {
         current: &Current,
         called: &CalledDecision,
     ) -> Outcome {
+        self.flush_outputs();
         let decision_id = self.evaluate_string(&called.decision_id, current.key)?;
         let decision = self.called_decision(current, &decision_id, &called.binding)?;
         let graph = self.decision_graph(&decision).ok_or_else(|| unreadable(&decision))?;

@@ -18,6 +18,7 @@ fn called_element_error(message: String) -> Problem {
 
 impl Context<'_> {
     pub(super) fn activate_call(&mut self, current: &Current, call: &CallActivity) -> Outcome {
+        self.flush_outputs();
         let process_id = self.evaluate_string(&call.process_id, current.key)?;
         let definition_key = self.called_definition_key(current, &process_id, &call.binding)?;
         let definition = self.definition(definition_key).ok_or_else(|| {

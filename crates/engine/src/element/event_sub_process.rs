@@ -98,8 +98,16 @@ impl Context<'_> {
     /// Takes it: the variables of the event.
     pub(super) fn take_start(&mut self, key: Key) -> Option<Bytes> {
         let (trigger_key, trigger) = self.kept_start(key)?;
-        let variables = trigger.variables.clone();
-        self.event(trigger_key, Payload::ProcessEvent(ProcessEventIntent::Triggered, trigger));
-        Some(variables)
+        self.write_triggered(trigger_key, &trigger);
+        Some(trigger.variables)
+    }
+
+    /// Removes what was kept. The caller writes its variables once more.
+    pub(super) fn write_triggered(&mut self, key: Key, kept: &ProcessEventRecord) {
+        let record = ProcessEventRecord {
+            variables: self.optional_copy(&kept.variables, 2),
+            ..kept.clone()
+        };
+        self.event(key, Payload::ProcessEvent(ProcessEventIntent::Triggered, record));
     }
 }

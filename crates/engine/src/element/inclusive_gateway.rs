@@ -2,7 +2,6 @@
 //! can come.
 
 use std::collections::BTreeSet;
-use std::ops::ControlFlow;
 
 use skep_bpmn::Process;
 use skep_bpmn::model::{ElementIndex, ElementKind, EventDefinition, ExclusiveGateway, FlowIndex};
@@ -11,7 +10,6 @@ use skep_protocol::{Key, ProcessInstanceIntent};
 use super::Current;
 use crate::context::Context;
 use crate::problem::Outcome;
-use crate::state::ElementInstance;
 use crate::step::Step;
 
 impl Context<'_> {
@@ -157,16 +155,9 @@ impl Context<'_> {
 
     fn any_child_is_at(&self, scope: &Current, places: &BTreeSet<ElementIndex>) -> bool {
         let process = &scope.definition.process;
-        let mut found = false;
-        let (from, to) = ((scope.key, 0), (scope.key + 1, 0));
-        self.state.element_children.scan(&from, Some(&to), &mut |(_, child), ()| {
-            let is_there = |child: &ElementInstance| {
-                process.find(&child.record.element_id).is_some_and(|(at, _)| places.contains(&at))
-            };
-            found = self.state.element_instances.read(child, is_there) == Some(true);
-            if found { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
-        });
-        found
+        self.state.has_child(scope.key, |child| {
+            process.find(&child.record.element_id).is_some_and(|(at, _)| places.contains(&at))
+        })
     }
 }
 

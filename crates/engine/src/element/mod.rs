@@ -184,7 +184,10 @@ impl Context<'_> {
                 self.trigger(key, &element_id, variables);
                 Ok(())
             }
-            Step::Terminate { key } => self.terminate(key),
+            Step::Terminate { key } => {
+                self.flush_outputs();
+                self.terminate(key)
+            }
             Step::TerminateChildren { scope_key, after } => {
                 self.terminate_children(scope_key, after);
                 Ok(())

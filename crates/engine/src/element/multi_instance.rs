@@ -18,7 +18,9 @@ use crate::apply::chunk_of;
 use crate::behavior::expression::{self, ScopeVariables};
 use crate::behavior::variables;
 use crate::context::Context;
-use crate::limits::{MULTI_INSTANCE_CHUNK, MULTI_INSTANCE_PUBLISHED_MAX};
+use crate::limits::{
+    MULTI_INSTANCE_CHUNK, MULTI_INSTANCE_COALESCED_BYTES, MULTI_INSTANCE_PUBLISHED_MAX,
+};
 use crate::problem::{Outcome, Problem};
 use crate::step::Step;
 
@@ -141,9 +143,29 @@ impl Context<'_> {
     fn publish_outputs(&mut self, body_key: Key, marker: &MultiInstance) {
         let Some(output) = &marker.output else { return };
         let instances = self.state.multi_instances.get(&body_key).unwrap_or_default().instances;
-        if instances <= MULTI_INSTANCE_PUBLISHED_MAX || marker.is_output_read {
-            let outputs = self.outputs_of(body_key, instances);
+        if instances > MULTI_INSTANCE_PUBLISHED_MAX && !marker.is_output_read
+            || self.stale_outputs.contains(&body_key)
+        {
+            return;
+        }
+        let outputs = self.outputs_of(body_key, instances);
+        if marker.is_output_read || outputs.len() < MULTI_INSTANCE_COALESCED_BYTES {
             self.set_local_all(body_key, vec![(output.collection.to_string(), outputs)]);
+        } else {
+            self.stale_outputs.insert(body_key);
+        }
+    }
+
+    /// Writes the output collections that were put off: before the command or a body ends, and before a called process or
+    /// decision sees them.
+    pub(crate) fn flush_outputs(&mut self) {
+        while let Some(key) = self.stale_outputs.pop_first() {
+            if let (Ok(body), Some(row)) = (self.current(key), self.state.multi_instances.get(&key))
+                && let Ok(MultiInstance { output: Some(output), .. }) = marker(&body)
+            {
+                let outputs = self.outputs_of(key, row.instances);
+                self.set_local_all(key, vec![(output.collection.to_string(), outputs)]);
+            }
         }
     }
 
@@ -276,6 +298,7 @@ impl Context<'_> {
 
     /// All instances have ended: their outputs propagate like any result.
     pub(super) fn complete_body(&mut self, body: &Current) -> Outcome {
+        self.flush_outputs();
         self.write(body, ProcessInstanceIntent::ElementCompleting);
         if let Some(output) = &marker(body)?.output {
             let instances = self.state.multi_instances.get(&body.key).unwrap_or_default().instances;

@@ -147,9 +147,9 @@ lane.name(), element.id))
         let may_throw =
             |it: &Element| throws_signal(it) || matches!(it.kind, ElementKind::CallActivity(_));
         let mut started = self
-            .started_by_signal(&definition.name(name))
+            .signal_start_events(&definition.name(name))
             .into_iter()
-            .filter_map(|key| self.definition(key));
+            .filter_map(|it| self.definition(it.process_definition_key));
         if !started.any(|started| started.process.elements.iter().any(may_throw)) {
             return Ok(());
         }

@@ -10,6 +10,7 @@ mod compensations;
 mod conditions;
 mod counts;
 mod digest;
+mod held_triggers;
 mod identity;
 mod incident_counts;
 mod job_heads;
@@ -43,6 +44,7 @@ use skep_protocol::{
     key::partition_of,
 };
 
+use crate::budget::RowMeter;
 pub use backing::{Backing, BackingError, Checkpoint, NoBacking};
 pub(crate) use cluster_variables::{CLUSTER_VARIABLES_ROOT, is_cluster_variables};
 pub(crate) use compensations::Compensations;
@@ -79,6 +81,7 @@ macro_rules! tables {
             pub(crate) meta: Meta,
             meta_undo: Meta,
             used: table::UsedTables,
+            pub(crate) rows_read: RowMeter,
             /// Where to look for jobs. No state.
             job_heads: JobHeads,
             jobs_by_process: RefCell<jobs_by_process::Indexes>,
@@ -89,6 +92,8 @@ macro_rules! tables {
             bindings: RefCell<versions::BindingCache>,
             subscription_indexes: RefCell<subscriptions::Indexes>,
             message_cursors: RefCell<buffered_messages::Cursors>,
+            child_hints: RefCell<tree::Hints>,
+            held_triggers: RefCell<held_triggers::Indexes>,
             counts: RefCell<counts::Counts>,
             compensation_indexes: RefCell<compensations::Indexes>,
             condition_indexes: RefCell<conditions::Indexes>,
@@ -103,7 +108,7 @@ macro_rules! tables {
                         .map_err(|error| BackingError(format!("its metadata is corrupt: {error}")))?,
                     None => Meta::default(),
                 };
-                let used = table::UsedTables::default();
+                let (used, rows_read) = (table::UsedTables::default(), RowMeter::default());
                 let mut state = Self {
                     meta_undo: meta.clone(),
                     meta,
@@ -113,13 +118,16 @@ macro_rules! tables {
                     bindings: RefCell::default(),
                     subscription_indexes: RefCell::default(),
                     message_cursors: RefCell::default(),
+                    child_hints: RefCell::default(),
+                    held_triggers: RefCell::default(),
                     counts: RefCell::default(),
                     lanes: RefCell::default(),
                     compensation_indexes: RefCell::default(),
                     condition_indexes: RefCell::default(),
                     incident_counts: IncidentCounts::default(),
                     incident_counts_undo: IncidentCounts::default(),
-                    $($name: Table::new($number, backing)?.noting(&used),)*
+                    $($name: Table::new($number, backing)?.noting(&used, &rows_read),)*
+                    rows_read,
                     used,
                 };
                 state.element_instances.add_row_bytes(size_of::<skep_protocol::ProcessInstanceRecord>());
@@ -149,6 +157,7 @@ macro_rules! tables {
                 self.bindings.take();
                 self.subscription_indexes.take();
                 self.message_cursors.take();
+                self.held_triggers.take();
                 self.counts.take();
                 self.lanes.take();
                 self.compensation_indexes.take();

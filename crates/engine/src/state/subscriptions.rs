@@ -94,10 +94,13 @@ impl State {
         }
         let mut index = Index::default();
         let (from, to) = ((topic.0.clone(), topic.1.clone(), NO_KEY), (topic.0, topic.1, Key::MAX));
+        // Built once: with a limit, every message for this topic would be rejected.
+        let allowance = self.rows_read.allow(None);
         self.message_subscriptions_by_name.scan(&from, Some(&to), &mut |(_, _, key), ()| {
             self.message_subscriptions.read(key, |row| index.insert(*key, row));
             ControlFlow::Continue(())
         });
+        self.rows_read.allow(allowance);
         let result = read(&index);
         if index.count >= SUBSCRIPTIONS_INDEXED_FROM {
             indexes.insert((to.0, to.1), index);

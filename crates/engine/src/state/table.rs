@@ -29,6 +29,7 @@ pub(crate) use self::used::UsedTables;
 use super::backing::{Backing, BackingError, CheckpointSection};
 use super::key::TableKey;
 use super::{RowVisitor, WrittenVisitor};
+use crate::budget::RowMeter;
 
 /// A value of a table.
 pub(crate) trait TableValue:
@@ -67,6 +68,7 @@ pub(crate) struct Table<K, V> {
     id: u8,
     /// Has `id` once anything was written, remembered or has failed.
     used: UsedTables,
+    meter: RowMeter,
     recent: Layer<K, V>,
     frozen: Option<Arc<Layer<K, V>>>,
     backing: Arc<dyn Backing>,
@@ -101,6 +103,7 @@ impl<K: TableKey, V: TableValue> Table<K, V> {
         Ok(Self {
             id,
             used: UsedTables::default(),
+            meter: RowMeter::default(),
             recent: BTreeMap::new(),
             frozen: None,
             backing: Arc::clone(backing),
@@ -117,9 +120,9 @@ impl<K: TableKey, V: TableValue> Table<K, V> {
         })
     }
 
-    /// Notes its first use in this set.
-    pub(crate) fn noting(self, used: &UsedTables) -> Self {
-        Self { used: used.clone(), ..self }
+    /// Notes its first use in this set, and its reads in this meter.
+    pub(crate) fn noting(self, used: &UsedTables, meter: &RowMeter) -> Self {
+        Self { used: used.clone(), meter: meter.clone(), ..self }
     }
 
     /// Every value has so many more bytes behind a pointer.
@@ -155,6 +158,7 @@ impl<K: TableKey, V: TableValue> Table<K, V> {
 
     /// What memory knows of a key, be it that it was removed.
     fn slot(&self, key: &K) -> Option<&Slot<V>> {
+        self.meter.charge();
         self.recent.get(key).or_else(|| self.frozen.as_ref()?.get(key))
     }
 

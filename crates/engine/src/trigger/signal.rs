@@ -16,7 +16,7 @@ use crate::distribute;
 use crate::element::Current;
 use crate::limits::{SIGNALLED_BYTES_MAX, SIGNALLED_MAX};
 use crate::problem::{Outcome, Problem};
-use crate::state::TenantName;
+use crate::state::{TableKey, TenantName};
 use crate::step::Step;
 
 /// A signal that an element will wait for.
@@ -154,42 +154,48 @@ impl Context<'_> {
         newest: Key,
         starts: bool,
     ) {
-        let (mut start_events, mut has_instances) = (Vec::new(), false);
-        let (from, to) = ((name.clone(), after + 1), (name.clone(), newest + 1));
-        self.state.signal_subscriptions.scan(&from, Some(&to), &mut |_, subscription| {
-            self.work.set(self.work.get() + 1);
-            match subscription.catch_event_instance_key {
-                NO_KEY if starts => start_events.push(subscription.clone()),
-                NO_KEY => {}
-                _ => has_instances = true,
-            }
-            if has_instances && !starts {
-                ControlFlow::Break(())
-            } else {
-                ControlFlow::Continue(())
-            }
-        });
-        for start_event in &start_events {
-            self.start_by_signal(start_event, variables.clone());
+        if starts {
+            let mut start_events = self.signal_start_events(&name);
+            start_events.retain(|it| (after + 1..=newest).contains(&it.subscription_key));
+            start_events.iter().for_each(|it| self.start_by_signal(it, variables.clone()));
         }
-        if has_instances {
+        let next = self.who_waits_for(&name, after, newest, 2);
+        if next.len() > 1 || next.iter().any(|it| it.catch_event_instance_key != NO_KEY) {
             let variables = variables.clone();
             self.step(Step::SpreadSignal { name, variables, after, newest, starts: false });
         }
     }
 
-    /// The process definitions that a signal starts.
-    pub(crate) fn started_by_signal(&self, signal_name: &TenantName) -> Vec<Key> {
-        let mut started = Vec::new();
-        let (from, to) = ((signal_name.clone(), NO_KEY), (signal_name.clone(), Key::MAX));
-        self.state.signal_subscriptions.scan(&from, Some(&to), &mut |_, subscription| {
-            self.work.set(self.work.get() + 1);
-            if subscription.catch_event_instance_key == NO_KEY {
-                started.push(subscription.process_definition_key);
-            }
-            ControlFlow::Continue(())
-        });
-        started
+    /// The start events of a signal, oldest first.
+    pub(crate) fn signal_start_events(&self, name: &TenantName) -> Vec<SignalSubscriptionRecord> {
+        let mut found = self.who_waits_for(name, NO_KEY, Key::MAX - 1, SIGNALLED_MAX);
+        if found.len() == SIGNALLED_MAX {
+            // Any number of instances may wait, so the rest is found through the processes.
+            let after = found.last().map_or(NO_KEY, |it| it.subscription_key);
+            self.state.process_versions_highest.scan(
+                &TenantName::smallest(),
+                None,
+                &mut |id, _| {
+                    let Some(key) = self.latest_definition_key(id) else {
+                        return ControlFlow::Continue(());
+                    };
+                    self.state.signals_awaited.scan(
+                        &(key, after + 1),
+                        Some(&(key + 1, NO_KEY)),
+                        &mut |(_, subscription), _| {
+                            found.extend(
+                                self.state.signal_subscriptions.get(&(name.clone(), *subscription)),
+                            );
+                            ControlFlow::Continue(())
+                        },
+                    );
+                    ControlFlow::Continue(())
+                },
+            );
+            found.sort_by_key(|it| it.subscription_key);
+        }
+        found.retain(|it| it.catch_event_instance_key == NO_KEY);
+        found
     }
 
     fn who_waits_for(

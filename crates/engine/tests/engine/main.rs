@@ -1,9 +1,8 @@
-//! Integration tests of the engine, in one binary to link only once. The golden scripts (`scripts`)
-//! and the random models (`random`) are separate binaries.
+//! Integration tests of the engine, in one binary to link only once. The golden scripts (`scripts`),
+//! the cost tests (`costs`) and the random models (`random`) are separate binaries.
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 mod authorization;
-mod costs;
 mod outcome_size;
 mod public_models;
 mod reads;

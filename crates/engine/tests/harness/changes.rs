@@ -9,7 +9,7 @@
 //! | `evaluate-conditions {JSON} [definition="ID v1"]` | conditional start events |
 //! | `suspend INSTANCE`, `resume INSTANCE` | nothing begins in it meanwhile |
 //! | `create-listener ID type= on=EVENT,EVENT [retries=] [priority=] [last]`, `update-listener`, `delete-listener` | task listeners of all processes |
-//! | `create-cluster-variable NAME {JSON}` | a global cluster variable |
+//! | `create-cluster-variable NAME {JSON}`, `update-cluster-variable`, `delete-cluster-variable` | a global cluster variable |
 //! | `assign-business-id INSTANCE ID` | a name for one that began without |
 //! | `forget INSTANCE` | what is kept of one that has ended |
 //! | `choose ADHOC a,b [cancel-rest]` | elements of an ad-hoc sub-process |
@@ -61,7 +61,15 @@ pub(super) fn run(world: &mut World, arguments: &Arguments<'_>) -> bool {
         "create-listener" => (NO_KEY, listener(GlobalListenerIntent::Create, arguments)),
         "update-listener" => (NO_KEY, listener(GlobalListenerIntent::Update, arguments)),
         "delete-listener" => (NO_KEY, listener(GlobalListenerIntent::Delete, arguments)),
-        "create-cluster-variable" => (NO_KEY, cluster_variable(arguments)),
+        "create-cluster-variable" => {
+            (NO_KEY, cluster_variable(ClusterVariableIntent::Create, arguments))
+        }
+        "update-cluster-variable" => {
+            (NO_KEY, cluster_variable(ClusterVariableIntent::Update, arguments))
+        }
+        "delete-cluster-variable" => {
+            (NO_KEY, cluster_variable(ClusterVariableIntent::Delete, arguments))
+        }
         "suspend-operation" => lifecycle(world, BatchOperationLifecycleIntent::Suspend),
         "resume-operation" => lifecycle(world, BatchOperationLifecycleIntent::Resume),
         "cancel-operation" => lifecycle(world, BatchOperationLifecycleIntent::Cancel),
@@ -92,10 +100,10 @@ pub(super) fn run(world: &mut World, arguments: &Arguments<'_>) -> bool {
     true
 }
 
-fn cluster_variable(arguments: &Arguments<'_>) -> Payload {
+fn cluster_variable(intent: ClusterVariableIntent, arguments: &Arguments<'_>) -> Payload {
     let (name, value) = (arguments.subject().to_owned(), arguments.variables());
     let record = ClusterVariableRecord { name, value, ..Default::default() };
-    Payload::ClusterVariable(ClusterVariableIntent::Create, record)
+    Payload::ClusterVariable(intent, record)
 }
 
 fn listener(intent: GlobalListenerIntent, arguments: &Arguments<'_>) -> Payload {
@@ -216,7 +224,14 @@ fn operation(world: &World, arguments: &Arguments<'_>) -> Payload {
 }
 
 fn lifecycle(world: &World, intent: BatchOperationLifecycleIntent) -> (Key, Payload) {
-    let batch_operation_key = world.names.key(Kind::Other, "operation");
+    let created = |record: &Record| match &record.payload {
+        Payload::BatchOperationCreation(BatchOperationCreationIntent::Created, _) => {
+            Some(record.key)
+        }
+        _ => None,
+    };
+    let batch_operation_key =
+        world.logs().flatten().filter_map(created).last().expect("an operation");
     let record = BatchOperationRecord { batch_operation_key, ..BatchOperationRecord::default() };
     (NO_KEY, Payload::BatchOperationLifecycle(intent, record))
 }

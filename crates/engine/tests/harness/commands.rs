@@ -17,6 +17,7 @@
 //! | `purge ID` | deletes all data on all partitions |
 //! | `scale N`, `scale-status` | more partitions, which are started first |
 //! | `advance PT1H` (stops wherever something is due), `jump PT1H` (as after a downtime), `restart`, `upgrade` (from the first released version), `downgrade` (from one to come) | time and restarts |
+//! | `flush` | moves the state to the store |
 //! | `hold-due`, `run-due` | timers, deadlines and queued slices wait, and go on |
 //! | `step-due` | one pass of what is held |
 //! | `limits [tokens=] [signals=] [depth=] [loop=]` | the limits on runaway models |
@@ -158,6 +159,7 @@ fn run_control(world: &mut World, arguments: &Arguments<'_>) -> bool {
         "advance" => world.advance_to(duration(arguments.subject(), world.now_ms)),
         "jump" => world.jump_to(duration(arguments.subject(), world.now_ms)),
         "restart" => world.restart(),
+        "flush" => world.flush_state(),
         "upgrade" => world.upgrade(),
         "downgrade" => world.downgrade(),
         "step-due" => world.step_due(),

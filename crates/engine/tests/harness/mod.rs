@@ -1,17 +1,17 @@
 //! What runs the golden scripts.
 
 mod changes;
-mod commands;
+pub(crate) mod commands;
 mod dmn;
 mod exported;
-mod model;
+pub(crate) mod model;
 mod print;
 mod released;
 mod roots;
 pub(crate) mod script;
-mod store;
+pub(crate) mod store;
 mod summary;
 mod tenants;
-mod text;
+pub(crate) mod text;
 mod trace;
 pub(crate) mod world;

@@ -25,6 +25,9 @@ pub(crate) enum Mode {
     Replay,
     /// In another tenant than the default (`tenants.rs`).
     Tenant,
+    /// Without comparing whole states after each command.
+    #[allow(dead_code, reason = "for the cost tests")]
+    Large,
 }
 
 /// 2026-01-01T00:00:00Z.
@@ -51,6 +54,8 @@ pub(crate) enum Fate {
 
 pub(crate) struct World {
     mode: Mode,
+    /// [`Engine::process`], or something that measures it.
+    pub(crate) processor: fn(&mut Engine, Command, Option<RequestId>, i64, &mut Outcome),
     pub(crate) now_ms: i64,
     pub(crate) limits: RunawayLimits,
     pub(crate) feature_level: FeatureLevel,
@@ -91,6 +96,7 @@ impl World {
     pub(crate) fn new(mode: Mode) -> Self {
         let mut world = Self {
             mode,
+            processor: Engine::process,
             now_ms: START_MS,
             limits: RunawayLimits::default(),
             feature_level: FeatureLevel::LATEST,
@@ -197,7 +203,7 @@ impl World {
         let mut outcome = Outcome::default();
         node.engine.set_limits(self.limits);
         node.engine.set_feature_level(self.feature_level);
-        node.engine.process(command, request, self.now_ms, &mut outcome);
+        (self.processor)(&mut node.engine, command, request, self.now_ms, &mut outcome);
         assert_eq!(outcome.failure, None);
         let mut position = node.log.last().map_or(0, |record| record.position);
         for record in &outcome.records {
@@ -207,8 +213,10 @@ impl World {
         assert_eq!(node.engine.last_position(), position, "what is not logged did not happen");
         node.log.extend(outcome.records.iter().cloned());
         node.replica.replay(&outcome.records).unwrap();
-        let (processed, replayed) = (node.engine.dump(), node.replica.dump());
-        assert!(processed == replayed, "the replayed state is another one");
+        assert!(
+            self.mode == Mode::Large || node.engine.dump() == node.replica.dump(),
+            "the replayed state is another one"
+        );
         if self.mode == Mode::Tenant {
             tenants::check_and_remove(&mut outcome.records);
         }
@@ -231,7 +239,7 @@ impl World {
         self.disturbed |= !self.cut_off.is_empty();
         let can_replace = self.waiting.is_empty() && self.sent.is_empty() && !self.disturbed;
         match self.mode {
-            Mode::Plain | Mode::Tenant => {}
+            Mode::Plain | Mode::Tenant | Mode::Large => {}
             Mode::Checkpoint => {
                 self.recover(partition);
                 let node = self.nodes.get_mut(&partition).unwrap();
@@ -269,6 +277,15 @@ impl World {
         engine.replay(&node.log).unwrap();
         assert!(engine.dump() == node.replica.dump(), "the log gives another state");
         node.engine = engine;
+    }
+
+    /// Every engine moves its state to the store.
+    pub(crate) fn flush_state(&mut self) {
+        for node in self.nodes.values_mut() {
+            node.engine.end_checkpoint().unwrap();
+            node.engine.begin_checkpoint().inspect(|it| node.store.write(it));
+            node.engine.end_checkpoint().unwrap();
+        }
     }
 
     /// Every engine is started anew from its last checkpoint and the log.

@@ -164,12 +164,17 @@ pub(in crate::command) fn close_start_events(context: &mut Context<'_>, definiti
             );
         }
     }
-    for (key, record) in conditional::who_waits(context) {
+    // Conditions and timers are found among those of all processes.
+    let conditions =
+        start_conditions(&definition.process).next().map(|_| conditional::who_waits(context));
+    for (key, record) in conditions.unwrap_or_default() {
         if record.process_definition_key == definition_key {
             let intent = ConditionalSubscriptionIntent::Deleted;
             context.event(key, Payload::ConditionalSubscription(intent, record));
         }
     }
     context.close_signals(definition_key, &|_| true);
-    context.cancel_start_timers(definition_key);
+    if start_timers(&definition.process).next().is_some() {
+        context.cancel_start_timers(definition_key);
+    }
 }

@@ -37,9 +37,9 @@ pub(super) fn go_on(context: &mut Context<'_>, command: &Command, partition_id: 
             format!("Expected partition '{partition_id}' to be bootstrapping, but it is not");
         return context.reject(command, RejectionType::NotFound, reason);
     };
-    let bytes_before = context.bytes;
+    let bytes_before = context.budget.bytes;
     for _ in 0..BOOTSTRAP_DEPLOYMENTS_MAX {
-        if context.bytes.saturating_sub(bytes_before) > BOOTSTRAP_BYTES_MAX {
+        if context.budget.bytes.saturating_sub(bytes_before) > BOOTSTRAP_BYTES_MAX {
             break;
         }
         let Some((deployment, last)) = next_deployment(context, row.definitions_up_to) else {

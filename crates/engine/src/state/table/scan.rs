@@ -23,6 +23,7 @@ impl<K: TableKey, V: TableValue> Table<K, V> {
             let rows =
                 self.recent.range(from..).take_while(|(key, _)| to.is_none_or(|to| *key < to));
             let _ = rows
+                .inspect(|_| self.meter.charge())
                 .filter_map(|(key, slot)| Some((key, slot.value.as_ref()?)))
                 .try_for_each(|(key, value)| visit(key, value));
             return;
@@ -30,6 +31,7 @@ impl<K: TableKey, V: TableValue> Table<K, V> {
         let (mut run, mut seek) = (None, Some(from.clone()));
         while let Some(from) = seek.take() {
             self.scan_layers(from, to, &mut |key, value| {
+                self.meter.charge();
                 let Some(value) = value else {
                     seek = self.empty_ranges.borrow().pass(&mut run, key);
                     return if seek.is_some() {

@@ -7,8 +7,8 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use skep_engine::{Backing, BackingError, Engine, Outcome, RequestId, Settings};
 use skep_protocol::*;
 
-use super::store::Store;
-use super::{model, text};
+use crate::harness::store::Store;
+use crate::harness::{model, text};
 
 #[derive(Default)]
 struct CountingStore {

@@ -1,14 +1,6 @@
 //! Cost follows the work: ten times the commands on ten times the state read about ten times the stored rows.
 
-#[path = "../../harness/model.rs"]
-mod model;
-mod partition;
-#[path = "../../harness/store.rs"]
-mod store;
-#[path = "../../harness/text.rs"]
-mod text;
-
-use partition::Partition;
+use crate::partition::Partition;
 use skep_engine::limits::{MODIFICATION_ACTIVATIONS_MAX, OPERATION_REFERENCE_WINDOW_MS};
 use skep_protocol::*;
 

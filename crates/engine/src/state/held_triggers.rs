@@ -1,0 +1,54 @@
+//! Lookups in the steps that wait for a suspended instance. One with many has an index in memory, derived on first use.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::ControlFlow;
+
+use skep_protocol::{Key, NO_KEY};
+
+use super::State;
+use crate::limits::HELD_INDEXED_FROM;
+use crate::step::Step;
+
+/// By process instance.
+pub(super) type Indexes = BTreeMap<Key, Index>;
+
+/// Batches are only appended until the instance resumes, so each lookup reads the new ones.
+#[derive(Default)]
+pub(super) struct Index {
+    last_batch: Key,
+    batches: usize,
+    /// (element instance, event).
+    triggers: BTreeSet<(Key, String)>,
+}
+
+impl State {
+    /// Whether a trigger of an element instance's event is held.
+    pub(crate) fn holds_trigger(&self, instance: Key, element: Key, event_id: &str) -> bool {
+        let mut indexes = self.held_triggers.borrow_mut();
+        let mut index = indexes.remove(&instance).unwrap_or_default();
+        self.batches_held.scan(
+            &(instance, index.last_batch + 1),
+            Some(&(instance + 1, NO_KEY)),
+            &mut |(_, key), batch| {
+                (index.last_batch, index.batches) = (*key, index.batches + 1);
+                for step in batch.steps.iter().cloned().filter_map(Step::decode) {
+                    if let Step::Trigger { key, element_id, .. } = step {
+                        index.triggers.insert((key, element_id));
+                    }
+                }
+                ControlFlow::Continue(())
+            },
+        );
+        let is_held = index.triggers.contains(&(element, event_id.to_owned()));
+        if index.batches >= HELD_INDEXED_FROM {
+            indexes.insert(instance, index);
+        }
+        is_held
+    }
+
+    /// Ends the suspension of an instance. The caller removes its held steps.
+    pub(crate) fn end_suspension(&mut self, instance: Key) {
+        self.suspended_instances.remove(&instance);
+        self.held_triggers.get_mut().remove(&instance);
+    }
+}

@@ -1,0 +1,108 @@
+//! A subscription gets any number of messages once and in order, in bounded commands.
+
+use skep_protocol::*;
+
+use crate::harness::world::World;
+use crate::meter::{self, completions, run};
+
+const MODEL: &str = r#"
+  start -> service hold
+  boundary told on=hold message=go key("k") non-interrupting -> end done"#;
+
+/// The partition of the messages, and the other one.
+fn partitions() -> [u32; 2] {
+    let own = key::partition_of_correlation_key("k", 2);
+    [own, 3 - own]
+}
+
+/// `$P` is the partition of the instances. Nothing of the backlog may remain.
+fn play(partition: u32, size: usize, script: &str) -> World {
+    let mut world = meter::world();
+    let script = script.replace("$P", &partition.to_string());
+    run(
+        &mut world,
+        &format!("partitions 2\ndeploy p{MODEL}\ndeploy q{MODEL}\n{script}\nadvance P1D\nrestart"),
+        size,
+    );
+    let tables = Vec::from_iter(world.rows().into_keys().map(skep_engine::state::table_name));
+    for table in ["messages", "message_backlogs", "messages_postponed", "message_ids", "batches"] {
+        assert!(!tables.contains(&table), "{table}");
+    }
+    world
+}
+
+fn assert_once_in_order(world: &World, count: usize) {
+    let keys = Vec::from_iter(world.logs().flatten().filter_map(|record| match &record.payload {
+        Payload::ProcessMessageSubscription(ProcessMessageSubscriptionIntent::Correlated, it) => {
+            Some(it.message_key)
+        }
+        _ => None,
+    }));
+    assert_eq!((keys.len(), completions(world, "done")), (count, count));
+    assert!(keys.is_sorted_by(|one, next| one < next));
+}
+
+#[test]
+fn the_largest_command_does_not_grow_with_the_buffer() {
+    for partition in partitions() {
+        let [small, large] = [250, 2_500].map(|size| {
+            assert_once_in_order(
+                &play(partition, size, "each publish go key=k ttl=PT1H\ncreate p partition=$P"),
+                size,
+            );
+            let costs = meter::take();
+            std::array::from_fn(|at| costs.values().flatten().map(|it| it[at]).max().unwrap())
+        });
+        assert_eq!(meter::excess("a command", small, large, 2), [""; 0]);
+    }
+}
+
+#[test]
+fn large_messages_need_not_fit_one_entry_together() {
+    let publish = |bytes| format!(r#"publish go key=k ttl=PT1H {{"v":"{}"}}"#, "x".repeat(bytes));
+    let script = format!(
+        "repeat 10 {0}\n{1}\n{0}\ncreate p partition=$P",
+        publish(500_000),
+        publish(3_900_000)
+    );
+    let handler = "deploy p\n  start -> service hold\n  on-event e\n  in e: start s message=go key(\"k\") non-interrupting -> end done\n";
+    let [own, other] = partitions();
+    // On one partition, an event sub-process needs four copies of the largest one in one entry.
+    for (partition, model, failed) in
+        [(own, "", 0), (other, "", 0), (other, handler, 0), (own, handler, 1)]
+    {
+        let world = play(partition, 0, &format!("{model}{script}"));
+        assert_once_in_order(&world, 12 - failed);
+        let is_report = |record: &&Record| matches!(&record.payload, Payload::Incident(_, it) if it.error_message.contains("was not delivered"));
+        assert_eq!(world.logs().flatten().filter(is_report).count(), failed);
+    }
+}
+
+#[test]
+fn nothing_expires_while_the_partition_of_the_instance_is_down() {
+    let script = "create p partition=$P\ncut-off $P\neach publish go key=k id=same\nadvance PT1M\nflush\nrestart\nreconnect $P";
+    assert_once_in_order(&play(partitions()[1], 300, script), 300);
+}
+
+#[test]
+fn new_messages_and_a_migration_keep_the_order() {
+    let script = "each publish go key=k ttl=PT1H\nhold-due\ncreate p partition=$P\npublish go key=k\ncorrelate go key=k
+migrate p to=\"q v1\" map=hold:hold,told:told\nrun-due";
+    for partition in partitions() {
+        assert_once_in_order(&play(partition, 300, script), 302);
+    }
+}
+
+#[test]
+fn another_instance_takes_over_from_one_that_ends() {
+    let script = "each publish go key=k ttl=PT1H\nhold-due\nrepeat 2 create p partition=$P\ncancel p\nrun-due";
+    for partition in partitions() {
+        assert_once_in_order(&play(partition, 300, script), 300);
+    }
+}
+
+#[test]
+fn an_earlier_feature_level_takes_all_at_once() {
+    let script = "features level=2\neach publish go key=k ttl=PT1H\ncreate p partition=$P";
+    assert_once_in_order(&play(partitions()[0], 300, script), 300);
+}
