@@ -54,6 +54,10 @@ pub(crate) const EMPTY_POLL_TRUSTED: std::time::Duration = std::time::Duration::
 /// answers, heartbeats and followers do not wait longer for commands that are not usual.
 pub const ROUND_TIME_US: u64 = 10_000;
 
+/// Time after which a round of due work ends while no request waits, in microseconds. A request that arrives waits for one
+/// such round at each stage of its commit.
+pub(crate) const ROUND_DUE_TIME_US: u64 = 1_000;
+
 /// A command that takes as long as a whole round is heavy, in microseconds: those like it wait in a line of
 /// their own.
 pub const HEAVY_COMMAND_US: u64 = ROUND_TIME_US;
@@ -479,8 +483,8 @@ pub(crate) const POLL_GROUPS_MAX: usize = 32;
 /// Long polls that a woken one wakes if jobs may be left. Two reach all polls in a logarithmic number of round trips.
 pub(crate) const POLL_RELAY_FAN_OUT: usize = 2;
 
-/// The part of a replica's memory for parsed processes and decisions: one in so many.
-pub(crate) const MODEL_CACHE_SHARE: usize = 3;
+/// Equal parts of a replica's memory: parsed models, the changes that a checkpoint is writing, and the changes since.
+pub(crate) const REPLICA_MEMORY_PARTS: usize = 3;
 
 /// Least memory for what was read lately of the state of one partition, in bytes: the way to some hundred thousand rows.
 pub(crate) const STATE_CACHE_BYTES_MIN: usize = 1024 * 1024;
@@ -560,3 +564,9 @@ pub const FORCE_REPORT_TIMEOUT: std::time::Duration = std::time::Duration::from_
 
 /// How often the coordinator looks for brokers at new addresses, while its flags differ from the configuration.
 pub const ADDRESS_UPDATE_POLL: std::time::Duration = std::time::Duration::from_secs(1);
+
+/// A replica that needs longer for one command, or for one commit, is unhealthy; microseconds. Clients have timed out by then.
+pub const PARTITION_STALL_US: u64 = 15_000_000;
+
+/// How much of a backup file is synced at a time, in bytes: on a shared disk, a flush of the journal waits behind it.
+pub(crate) const BACKUP_SYNC_BYTES: u64 = 2 * 1024 * 1024;

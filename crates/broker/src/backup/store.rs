@@ -9,6 +9,7 @@ use std::sync::Arc;
 use skep_env::{Disk, DiskFile, OpenMode, remove_tree};
 
 use crate::backup::BackupId;
+use crate::limits::BACKUP_SYNC_BYTES;
 
 /// A place for backups. Names have at most one `/`. Every call may block.
 pub trait BackupStore: Send + Sync + std::fmt::Debug {
@@ -359,7 +360,11 @@ struct FolderFile {
 impl NewFile for FolderFile {
     fn append(&mut self, bytes: &[u8]) -> io::Result<()> {
         self.file.write_at(self.bytes, bytes)?;
+        let before = self.bytes / BACKUP_SYNC_BYTES;
         self.bytes += bytes.len() as u64;
+        if self.bytes / BACKUP_SYNC_BYTES > before {
+            self.file.sync_data()?;
+        }
         Ok(())
     }
 

@@ -23,7 +23,7 @@ use crate::features::Features;
 use crate::feed::{Epoch, FeedParts, Feeds};
 use crate::jobs::JobHub;
 use crate::limits;
-use crate::metadata::{ClusterConfig, MemberState, ReplicaStart};
+use crate::metadata::{ClusterConfig, METADATA_PARTITION, MemberState, Operation, ReplicaStart};
 use crate::node::backups::store_of;
 use crate::node::checkpoint_writer::{
     WriteJob, checkpoint_settings, wait_for_checkpoints, write_checkpoints,
@@ -129,6 +129,26 @@ impl Replicas {
         config.map_or(self.parts.partitions, |config| config.message_partitions)
     }
 
+    /// The memory of a replica that starts now. A broker that has joined has more replicas than at its start.
+    fn memory_share(&self) -> usize {
+        let (node, cluster) =
+            (self.parts.config.node_id, self.parts.cluster.as_ref().and_then(Weak::upgrade));
+        let Some(config) = cluster.and_then(|it| it.config()) else {
+            return self.parts.memory_bytes;
+        };
+        let joining = config.pending.iter().flat_map(|it| &it.pending).filter_map(|it| match *it {
+            Operation::PartitionJoin { broker_id, partition_id, .. }
+            | Operation::PartitionBootstrap { broker_id, partition_id, .. } => {
+                (broker_id == node).then_some(partition_id)
+            }
+            _ => None,
+        });
+        let more = joining
+            .filter(|it| *it != METADATA_PARTITION && config.member(*it, node).is_none())
+            .count();
+        self.parts.config.memory_bytes / (config.partitions_of(node).count() + more).max(1)
+    }
+
     /// Opens the store of a replica and starts it.
     pub(crate) fn start(
         &self,
@@ -159,7 +179,7 @@ impl Replicas {
             dir: self.parts.data.dir.clone(),
             features: self.parts.data.features.clone(),
             writer: self.writer.clone(),
-            memory_bytes: self.parts.memory_bytes,
+            memory_bytes: self.memory_share(),
             partitions: self.message_partitions(),
         };
         let name = format!("skep-part-{}", member.id);
@@ -360,11 +380,11 @@ async fn run_partition(seed: Seed) -> Result<(), ReplicaFailure> {
             seed.partitions,
             seed.store.clone(),
             seed.config.runaway,
-            seed.memory_bytes / limits::MODEL_CACHE_SHARE,
+            seed.memory_bytes / limits::REPLICA_MEMORY_PARTS,
         ),
         checkpoints: checkpoint_settings(
             &seed.config,
-            seed.memory_bytes - seed.memory_bytes / limits::MODEL_CACHE_SHARE,
+            seed.memory_bytes / limits::REPLICA_MEMORY_PARTS,
             seed.store,
             seed.writer.clone(),
         ),

@@ -32,6 +32,7 @@ mod stored_meta;
 #[cfg(test)]
 mod tests;
 mod turns;
+mod watchdog;
 
 pub(crate) use captures::{PartStep, Wanted};
 pub(crate) use checkpoint::{CheckpointError, CheckpointJob, CheckpointSettings};

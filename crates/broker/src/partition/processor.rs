@@ -190,6 +190,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         let applied = Applied { entry: parts.checkpoint, position: Committed::stored(&engine) };
         // A replica that has nothing to replay is where its checkpoint is.
         parts.status.set_position(applied.position);
+        parts.status.watchdog.start(&parts.clock);
         parts.feeds.begin(applied.entry, applied.position);
         let now_us = parts.clock.monotonic_us();
         let checkpoints = Checkpoints::new(parts.checkpoint, now_us);
@@ -261,7 +262,15 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         self.parts.replication.shutdown().await;
     }
 
+    /// Arms the watchdog for the oldest uncommitted round, or else for work that begins now.
+    fn arm_watchdog(&self, is_working: bool) {
+        let proposed_us = self.held.front().map(|round| round.proposed_us);
+        let now_us = || is_working.then(|| self.parts.clock.monotonic_us());
+        self.parts.status.watchdog.set_busy_since(proposed_us.or_else(now_us));
+    }
+
     async fn step(&mut self) -> Step {
+        self.arm_watchdog(true);
         if let Some(entry) = self.parts.replication.events().take_replaced() {
             self.state_replaced(entry);
         }
@@ -296,6 +305,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
                 self.answer_quiesce();
             }
             self.answer_inspections();
+            self.arm_watchdog(false);
             self.wait(delay).await;
         }
         Ok(())

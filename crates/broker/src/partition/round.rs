@@ -123,6 +123,12 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             if has_due && let Some(due) = self.due.pop() {
                 due_left -= 1;
                 self.process(due, None, now_ms, &mut outcome, round);
+                let is_alone = round.requests.is_empty() && self.turns.is_empty();
+                if is_alone
+                    && round.at_us.saturating_sub(round.began_us) >= limits::ROUND_DUE_TIME_US
+                {
+                    due_left = 0;
+                }
             }
         }
     }

@@ -10,6 +10,7 @@ use tokio::sync::Notify;
 
 use crate::error::BrokerError;
 use crate::partition::Committed;
+use crate::partition::watchdog::Watchdog;
 use crate::replication::EntryId;
 use crate::topology::{DistributionStatus, PartitionHealth, PartitionRole, PartitionStatus};
 
@@ -31,6 +32,7 @@ pub(crate) struct Status {
     /// What other partitions have not acknowledged.
     distributions: Mutex<Vec<DistributionStatus>>,
     health: Mutex<PartitionHealth>,
+    pub(super) watchdog: Watchdog,
     dead: AtomicBool,
     /// The first entry that did not fit the state, and why.
     broken: Mutex<Option<(u64, String)>>,
@@ -55,6 +57,7 @@ impl Status {
             backup_failure: Mutex::new(None),
             distributions: Mutex::default(),
             health: Mutex::new(PartitionHealth::Healthy),
+            watchdog: Watchdog::default(),
             dead: AtomicBool::new(false),
             broken: Mutex::default(),
             resyncing: Mutex::default(),
@@ -210,12 +213,13 @@ impl Status {
             (true, false) => PartitionRole::Leader,
             (false, false) => PartitionRole::Follower,
         };
-        let resyncing =
-            self.resyncing.lock().clone().map(|reason| PartitionHealth::Unhealthy { reason });
+        let health = self.health.lock().clone();
+        let stall = self.watchdog.stall().filter(|_| health == PartitionHealth::Healthy);
+        let reason = self.resyncing.lock().clone().or(stall);
         PartitionStatus {
             id: self.id,
             role,
-            health: resyncing.unwrap_or_else(|| self.health.lock().clone()),
+            health: reason.map_or(health, |reason| PartitionHealth::Unhealthy { reason }),
             last_position: self.position.load(Ordering::Acquire),
         }
     }

@@ -5,6 +5,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use super::group::{Group, with_local};
+use crate::topology::PartitionHealth;
 
 fn slow_down(group: &mut Group, node: u64, flush_ms: u64) {
     group.machine(node).disk.faults().sync_latency(Duration::from_millis(flush_ms));
@@ -72,6 +73,28 @@ async fn a_killed_leader_is_replaced_within_some_flushes() {
             assert!(killed.elapsed() <= limit, "{flush_ms:?}, seed {seed}: {:?}", killed.elapsed());
             kill_all(group).await;
         }
+    })
+    .await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_leader_that_cannot_commit_is_unhealthy_until_it_does() {
+    with_local(async {
+        let mut group = Group::start(1).await;
+        let leader = group.until_led().await;
+        let is_healthy =
+            |group: &Group| group.node(leader).status.read().health == PartitionHealth::Healthy;
+        group.publish("before").await;
+        group.sleep_ms(20_000).await;
+        assert!(is_healthy(&group), "an idle partition is not stalled");
+        slow_down(&mut group, leader, 25_000);
+        let answer = group.node(leader).submit("slow");
+        group.sleep_ms(20_000).await;
+        assert!(!is_healthy(&group));
+        slow_down(&mut group, leader, 1);
+        assert!(answer.await.unwrap().is_ok());
+        group.until("healthy", is_healthy).await;
+        kill_all(group).await;
     })
     .await;
 }
