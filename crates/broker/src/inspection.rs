@@ -90,8 +90,8 @@ impl RunningNode {
         inspection.await.ok()
     }
 
-    /// The same, without holding the state in memory, however large it is.
-    pub async fn summarize(&self, partition: PartitionId) -> Option<StateSummary> {
+    /// The same, without holding the state in memory, however large it is. The partition waits meanwhile.
+    pub(crate) async fn summarize_blocking(&self, partition: PartitionId) -> Option<StateSummary> {
         let (reply, summary) = oneshot::channel();
         self.inbox_of(partition)?.control(Control::Inspect(Inspector::Summary(reply)));
         summary.await.ok()

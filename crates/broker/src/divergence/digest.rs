@@ -10,6 +10,7 @@ use skep_engine::{Backing, Engine, Settings};
 use skep_protocol::codec;
 
 use crate::cluster::NoAnswer;
+use crate::inspection::StateSummary;
 use crate::partition::{CheckpointSnapshot, Store};
 use crate::replication::{EntryId, LogReplay, RaftReplication};
 
@@ -47,8 +48,21 @@ impl PinnedState {
     }
 
     /// Replays and reads every row; blocks. Fails when the log was purged meanwhile.
-    pub(crate) fn digest(mut self, settings: Settings) -> Result<ReplicaDigest, NoAnswer> {
-        let broken = |error: &dyn std::fmt::Display| ReplicaDigest::Broken(error.to_string());
+    pub(crate) fn digest(self, settings: Settings) -> Result<ReplicaDigest, NoAnswer> {
+        let digest = self.replay(settings)?.and_then(|it| it.digest().map_err(|it| it.to_string()));
+        Ok(digest.map_or_else(ReplicaDigest::Broken, ReplicaDigest::Computed))
+    }
+
+    /// The same for an operator; `None` if the state cannot be read.
+    pub(crate) fn summary(self, settings: Settings, entry: EntryId) -> Option<StateSummary> {
+        let engine = self.replay(settings).ok()?.ok()?;
+        let mut summary = StateSummary::of(Some(entry), engine.last_position());
+        engine.visit_rows(&mut |table, key, value| summary.add(table, key, value));
+        engine.take_failure().is_none().then_some(summary)
+    }
+
+    /// The inner error says why the log does not fit the state.
+    fn replay(mut self, settings: Settings) -> Result<Result<Engine, String>, NoAnswer> {
         let mut engine = Engine::new(settings, self.checkpoint).map_err(unavailable)?;
         let mut unfit = None;
         // Read to the end in any case: only its last entry proves that this log is the leader's.
@@ -58,9 +72,6 @@ impl PinnedState {
                 unfit = unfit.or_else(|| engine.replay(&records).err());
             }
         }
-        Ok(match unfit {
-            Some(error) => broken(&error),
-            None => engine.digest().map_or_else(|error| broken(&error), ReplicaDigest::Computed),
-        })
+        Ok(unfit.map_or(Ok(engine), |error| Err(error.to_string())))
     }
 }

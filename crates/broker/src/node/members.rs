@@ -27,6 +27,8 @@ pub(crate) struct Member {
     parts: Mutex<Option<(Arc<RaftReplication>, Store)>>,
     /// The entry of its last digest, until the comparison is judged.
     pub(crate) digested: Mutex<Option<EntryId>>,
+    /// Held during a summary of its state, which takes a thread and memory.
+    pub(super) summarizing: Arc<tokio::sync::Mutex<()>>,
     /// Set when its log readers have started; `None` if it has none.
     pub(super) feeds: OnceLock<Option<Arc<FeedStatus>>>,
     pub(super) catch_up: Mutex<CatchUp>,
@@ -102,6 +104,7 @@ impl Members {
             status: Arc::new(Status::new(id, self.changed.clone())),
             parts: Mutex::default(),
             digested: Mutex::default(),
+            summarizing: Arc::default(),
             feeds: OnceLock::new(),
             catch_up: Mutex::default(),
         });

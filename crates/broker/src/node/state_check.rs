@@ -14,10 +14,11 @@ use tokio::time::{Instant, sleep, timeout};
 
 use crate::cluster::NoAnswer;
 use crate::divergence::{Comparison, Group, PinnedState, ReplicaDigest, Schedule, Verdict};
+use crate::inspection::StateSummary;
 use crate::limits;
-use crate::node::Inner;
 use crate::node::control::request::{NodeRequest, decode, encode};
 use crate::node::members::Member;
+use crate::node::{Inner, RunningNode};
 use crate::replication::EntryId;
 
 /// Compares the replicas of the partitions that this node leads, one partition at a time.
@@ -143,6 +144,27 @@ impl Inner {
         };
         let waited = timeout(limits::STATE_CHECK_DELAY, committed).await;
         waited.map_err(|_| NoAnswer::refused("this replica lags"))?;
+        self.scan_in_background(member, move |settings| pinned.digest(settings)).await?
+    }
+
+    /// The summary of a replica's committed state; `None` if that cannot be pinned.
+    async fn pinned_summary(&self, partition: PartitionId) -> Option<StateSummary> {
+        let member = self.members.get(partition).filter(|it| it.status.death().is_none())?;
+        let turn = member.summarizing.clone().lock_owned().await;
+        let (raft, store) = member.parts()?;
+        let entry = raft.last_applied()?;
+        let pinned = PinnedState::new(&store, &raft, entry).ok()?;
+        drop((raft, store));
+        let scan = move |settings| (pinned.summary(settings, entry), turn).0;
+        self.scan_in_background(&member, scan).await.ok()?
+    }
+
+    /// Runs a scan on a thread of low priority.
+    async fn scan_in_background<T: Send + 'static>(
+        &self,
+        member: &Member,
+        scan: impl FnOnce(Settings) -> T + Send + 'static,
+    ) -> Result<T, NoAnswer> {
         let (tasks, partitions) = {
             let replicas = self.replicas.lock();
             let replicas = replicas.as_ref().ok_or_else(not_running)?;
@@ -155,13 +177,13 @@ impl Inner {
                 if !skep_env::simulation::is_active() {
                     skep_env::give_way();
                 }
-                drop(reply.send(pinned.digest(settings)));
+                drop(reply.send(scan(settings)));
             })
         });
         tasks
             .dedicated("skep-digest", body)
             .map_err(|error| NoAnswer::refused(error.to_string()))?;
-        digest.await.map_err(|_| not_running())?
+        digest.await.map_err(|_| not_running())
     }
 
     /// Acts on a comparison, if this node's replica as it runs now took part in it.
@@ -199,6 +221,19 @@ impl Inner {
             )),
             Verdict::Diverged(difference) => cluster.spawn(self.clone().resync(member, difference)),
         }
+    }
+}
+
+impl RunningNode {
+    /// Row counts and a digest of this node's replica of a partition, computed beside it.
+    pub async fn summarize(&self, partition: PartitionId) -> Option<StateSummary> {
+        // A checkpoint may purge the log during the first attempt.
+        for _ in 0..2 {
+            if let Some(summary) = self.0.pinned_summary(partition).await {
+                return Some(summary);
+            }
+        }
+        self.summarize_blocking(partition).await
     }
 }
 

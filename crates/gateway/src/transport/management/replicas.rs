@@ -84,8 +84,7 @@ async fn control(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Reads the whole state of each replica, row by row, so that replicas can be compared. The partition does
-/// nothing else meanwhile.
+/// Reads the whole state of each replica, row by row, so that replicas can be compared.
 async fn state(State(management): State<Management>) -> Response {
     let backend = management.gateway().node();
     let mut json = Json::object();
