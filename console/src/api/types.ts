@@ -294,6 +294,8 @@ export interface ClusterPage {
   version: string;
   /** Parts that could not be learned in time; their lists say less than there is. */
   missing?: string[];
+  /** Describes the distributed commands that a partition has not acknowledged in time. */
+  lateDistributions?: string;
   clusterSize: number;
   partitionsCount: number;
   brokers: {

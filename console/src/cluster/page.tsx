@@ -45,6 +45,15 @@ export function ClusterPage() {
           <Icon name="incident" /> Could not be read: {it.missing.join(", ")}
         </p>
       )}
+      {it.lateDistributions && (
+        <div class="failed" role="alert">
+          <Icon name="incident" />
+          <div>
+            <b>Deployments or signals have not reached every partition</b>
+            <p>{it.lateDistributions}</p>
+          </div>
+        </div>
+      )}
       {faults.length > 0 && (
         <div class="failed" role="alert">
           <Icon name="incident" />

@@ -14,6 +14,7 @@ use crate::json::Json;
 use crate::limits::CONSOLE_QUERY_TIMEOUT;
 use crate::service::query::workers::{self, OpenJobsCache, Workload, Workloads};
 use crate::service::{Call, Operation, Scope};
+use crate::transport::management::distributions;
 use crate::version::SKEP_VERSION;
 
 pub(super) async fn cluster(
@@ -48,6 +49,9 @@ async fn read(scope: &Scope, cache: &OpenJobsCache) -> Result<Json, GatewayError
         BTreeMap::new()
     });
     json.raw("workers", &all(scope, work, &portraits).to_string());
+    if let Some(late) = distributions::late(scope.gateway()) {
+        json.string("lateDistributions", &late);
+    }
     json.raw("missing", &json!(missing).to_string());
     Ok(json)
 }

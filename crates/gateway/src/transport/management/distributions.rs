@@ -7,6 +7,7 @@ use skep_broker::limits::DISTRIBUTION_LATE_MS;
 
 use super::Management;
 use crate::json::Json;
+use crate::service::Gateway;
 
 /// `GET /actuator/distributions`: empty when all is well.
 pub(super) async fn pending(State(management): State<Management>) -> Response {
@@ -41,9 +42,9 @@ fn is_late(one: &DistributionStatus, now_ms: i64) -> bool {
     u64::try_from(age_ms(one, now_ms)).is_ok_and(|age_ms| age_ms >= DISTRIBUTION_LATE_MS)
 }
 
-/// A description of overdue distributions for the health report, if there are any.
-pub(super) fn late(management: &Management) -> Option<String> {
-    let backend = management.gateway().node();
+/// A description of overdue distributions for the health report and the console, if there are any.
+pub(crate) fn late(gateway: &Gateway) -> Option<String> {
+    let backend = gateway.node();
     let now_ms = backend.now_ms();
     let distributions = backend.distributions();
     let late = distributions.iter().filter(|one| is_late(one, now_ms)).map(|one| {

@@ -138,7 +138,7 @@ pub(super) async fn overall(State(management): State<Management>, request: Exten
         components.raw("identity", &component.end());
     }
     // Degraded but up: some partitions lack a deployment.
-    if let Some(late) = distributions::late(&management) {
+    if let Some(late) = distributions::late(management.gateway()) {
         let mut component = Json::object();
         component.string("status", "UP");
         component.string("reason", &late);

@@ -6,7 +6,7 @@
 mod backups;
 mod clock;
 mod cluster;
-mod distributions;
+pub(crate) mod distributions;
 mod exporters;
 mod faults;
 mod health;
