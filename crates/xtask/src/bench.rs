@@ -2,7 +2,7 @@
 //!
 //! Starts, loads, stops and kills the server; the load itself and its figures are those of `skep bench`.
 //! With `--decisions`: expressions and decisions beside a rival, which needs no server. With `--view`: what the view costs.
-//! With `--access`: the cost of access control. With `--sizing`: the tables of `docs/operating/sizing.md`.
+//! With `--access`: the cost of access control. With `--sizing` or `--long-running`: the tables of `docs/operating/sizing.md`.
 //! With `--rival` or `--against COMMIT`: ratios to other servers. `--counts`, `--overload` and `--drift` have a table each.
 
 mod access;
@@ -12,6 +12,7 @@ mod counts;
 mod endurance;
 mod figures;
 mod load;
+mod long_running;
 mod sizing;
 mod system;
 pub(crate) mod training;
@@ -55,6 +56,9 @@ pub(crate) struct Options {
           value_parser = clap::value_parser!(u32).range(1..=100_000),
           conflicts_with_all = ["decisions", "view", "access", "sizing", "rival", "counts", "overload", "against", "baseline", "only"])]
     drift: Option<u32>,
+    /// Hold `--waiting` instances of 20 000 definitions, and measure CPU, memory and a neighbour's latency; Linux only
+    #[arg(long, conflicts_with_all = ["decisions", "view", "access", "sizing", "rival", "counts", "overload", "drift", "against", "baseline"])]
+    long_running: bool,
     /// Another `skep` to compare with, like `--against COMMIT`; with `--access`, to compare the unprotected server with
     #[arg(long, value_name = "FILE", conflicts_with_all = ["decisions", "view", "sizing"])]
     baseline: Option<PathBuf>,
@@ -203,6 +207,12 @@ pub(crate) fn run(options: Options) -> Outcome {
     if options.sizing.sizing {
         let table = sizing::run(&binary, &load, &options)?;
         return finish(&table, options.output.as_deref());
+    }
+    if options.long_running {
+        return finish(
+            &long_running::run(&binary, &load.folder, &options)?,
+            options.output.as_deref(),
+        );
     }
     if options.access {
         let table =

@@ -54,6 +54,26 @@ impl Http {
         serde_json::from_str(&body).map_err(|error| failed(&error))
     }
 
+    /// Deploys files, given as names and texts.
+    pub(crate) fn deploy(
+        &self,
+        files: impl Iterator<Item = (String, String)>,
+    ) -> Result<(), String> {
+        let part = |(name, text)| {
+            format!(
+                "--=\r\nContent-Disposition: form-data; name=\"resources\"; filename=\"{name}\"\r\n\r\n{text}\r\n"
+            )
+        };
+        let body = files.map(part).collect::<String>() + "--=--\r\n";
+        let request = self.agent.post(self.url("/v2/deployments"));
+        let sent = request.content_type("multipart/form-data; boundary=\"=\"").send(body);
+        let response = sent.map_err(|error| format!("cannot deploy: {error}"))?;
+        if response.status().is_success() {
+            return Ok(());
+        }
+        Err(format!("cannot deploy: {}", response.into_body().read_to_string().unwrap_or_default()))
+    }
+
     pub(crate) fn put(&self, path: &str) -> Result<(), String> {
         self.succeed("PUT", path, "").map(drop)
     }

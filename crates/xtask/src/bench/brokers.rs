@@ -1,4 +1,4 @@
-//! The three broker processes of `--sizing` and of a comparison.
+//! The broker processes of `--sizing`, `--long-running` and a comparison.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -35,6 +35,9 @@ struct Settings {
     folder: PathBuf,
     first_port: u16,
     partitions: u32,
+    /// 1 is a standalone server.
+    count: u16,
+    arguments: Vec<String>,
 }
 
 /// Running brokers; they are killed when this is dropped.
@@ -61,7 +64,8 @@ impl Settings {
             peers.join(","),
             self.partitions
         );
-        let arguments: Vec<&str> = arguments.split(' ').collect();
+        let of_cluster = arguments.split(' ').filter(|_| self.count > 1);
+        let arguments = Vec::from_iter(of_cluster.chain(self.arguments.iter().map(String::as_str)));
         let data = self.folder.join(format!("broker-{id}"));
         let (log, ports) = (data.with_extension("log"), self.ports(id).0);
         Instance::launch(Command::new(&self.binary), &data, &log, ports, &arguments)
@@ -76,18 +80,31 @@ impl Brokers {
         first_port: u16,
         partitions: u32,
     ) -> Result<Self, String> {
+        Self::start_with(binary, folder, first_port, (COUNT, partitions), &[])
+    }
+
+    /// The same with further arguments. `count` is [`COUNT`], or 1 for a standalone server with one partition.
+    pub(super) fn start_with(
+        binary: &Path,
+        folder: &Path,
+        first_port: u16,
+        (count, partitions): (u16, u32),
+        arguments: &[&str],
+    ) -> Result<Self, String> {
         files::empty_folder(folder)?;
         let settings = Settings {
             binary: binary.to_owned(),
             folder: folder.to_owned(),
             first_port,
             partitions,
+            count,
+            arguments: arguments.iter().map(ToString::to_string).collect(),
         };
         // None is ready without another.
         let instances = std::thread::scope(|scope| {
             let settings = &settings;
             let starting: Vec<_> =
-                (0..COUNT).map(|id| scope.spawn(move || settings.start(id))).collect();
+                (0..count).map(|id| scope.spawn(move || settings.start(id))).collect();
             let panicked = |_| Err("starting a broker panicked".to_owned());
             starting
                 .into_iter()
@@ -109,6 +126,19 @@ impl Brokers {
 
     pub(super) fn process_ids(&self) -> impl Iterator<Item = u32> {
         self.instances.iter().filter_map(Instance::process_id)
+    }
+
+    pub(super) fn ports(&self) -> impl Iterator<Item = Ports> {
+        (0..self.settings.count).map(|id| self.settings.ports(id).0)
+    }
+
+    /// The anonymous memory of the largest broker.
+    pub(super) fn anonymous_mb(&self) -> Option<u64> {
+        let of = |instance| {
+            let status = std::fs::read_to_string(in_proc(instance, "status").ok()?).ok()?;
+            status.split_once("RssAnon:")?.1.split_whitespace().next()?.parse::<u64>().ok()
+        };
+        self.instances.iter().filter_map(of).max().map(|kb| kb / 1024)
     }
 
     /// The CPU time of all brokers so far.
