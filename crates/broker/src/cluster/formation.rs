@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::io;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use parking_lot::Mutex;
 use tokio::time::{Instant, sleep};
@@ -24,6 +25,8 @@ use crate::replication::quorum;
 pub(super) struct Unlinked {
     /// The last claim of each broker that is reachable, while this one has no incarnation.
     claims: Mutex<BTreeMap<u32, Claim>>,
+    /// This process has met a broker while it had no data.
+    was_empty: AtomicBool,
     /// Why this broker has no incarnation yet.
     waiting_for: Mutex<Option<String>>,
     /// The last problem with each broker of another incarnation.
@@ -82,10 +85,18 @@ impl Cluster {
             None => drop(self.unlinked.claims.lock().insert(peer, claim.clone())),
         }
         if before.claim.status == Status::Empty {
+            self.unlinked.was_empty.store(true, Ordering::Release);
             // The replicas have to know the level when they start.
             let _ = self.admit_level(theirs);
         }
-        match judge((node, &before.claim), (peer, &claim)) {
+        let verdict = match (judge((node, &before.claim), (peer, &claim)), claim.incarnation()) {
+            // It has met a removed broker first, and has received nothing from it.
+            (Verdict::Fenced(_), Some(other)) if self.is_still_empty(node, before) => {
+                Verdict::Adopt(other.clone())
+            }
+            (verdict, _) => verdict,
+        };
+        match verdict {
             Verdict::Link => {
                 self.unlinked.reports.lock().remove(&peer);
                 Ok(())
@@ -118,6 +129,13 @@ impl Cluster {
             }
             Verdict::Superseded(reason) => Err(self.halt(reason)),
         }
+    }
+
+    /// Only a founder gets data without a link.
+    fn is_still_empty(&self, node: u32, stored: &Stored) -> bool {
+        self.unlinked.was_empty.load(Ordering::Acquire)
+            && !self.was_linked.load(Ordering::Acquire)
+            && !stored.claim.is_original(node)
     }
 
     fn note_latecomer(&self, before: &Arc<Stored>, next: Option<Incarnation>) {

@@ -80,7 +80,7 @@ pub(crate) struct Cluster {
     wakes: Mutex<BTreeMap<u32, Arc<Notify>>>,
     sequence: AtomicU64,
     /// Whether a link was ever up: until then a refusal is for the operator.
-    was_linked: AtomicBool,
+    pub(super) was_linked: AtomicBool,
     failed: watch::Sender<Option<String>>,
     tasks: NodeTasks,
 }

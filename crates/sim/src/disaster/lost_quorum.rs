@@ -265,6 +265,8 @@ async fn add_again(
             return Err(format!("{id:?} was removed, and runs with its old data"));
         }
         run.cluster.wipe(id);
+        // If it links with the next removed broker, it is fenced again and needs another disk.
+        run.outages.damage(id);
         run.outages.end(id);
     }
     let wanted = Wanted::Shape {
