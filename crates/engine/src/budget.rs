@@ -118,6 +118,13 @@ impl Budget {
         }
     }
 
+    /// Fails the command before it builds a value that no record could hold.
+    pub(crate) fn check_value(&self, bytes: usize) {
+        if bytes > OUTCOME_BYTES_MAX {
+            Exceeded::Entry { records: self.records + 1, bytes }.abort();
+        }
+    }
+
     pub(crate) fn is_slice_spent(&self, rows: &RowMeter) -> bool {
         self.records >= SLICE_RECORDS_MAX
             || self.bytes >= SLICE_BYTES_MAX

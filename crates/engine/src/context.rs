@@ -358,7 +358,9 @@ impl<'a> Context<'a> {
         let mut lanes: BTreeMap<TenantName, Vec<Queued>> = BTreeMap::new();
         let mut lane = self.unnamed_lane();
         for queued in std::mem::take(&mut self.steps) {
-            if let Step::SpreadSignal { name, .. } = &queued.step {
+            if let Step::SpreadSignal { name, .. } | Step::ReleaseHeld { lane: name, .. } =
+                &queued.step
+            {
                 lane.clone_from(name);
             } else if let Some(own) = self.state.lane_of(queued.step.key()) {
                 lane = own;

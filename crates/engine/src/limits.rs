@@ -97,6 +97,12 @@ pub(crate) const MESSAGE_POSTPONEMENT_MS: i64 = 10_000;
 /// Cursors into the message buffer that are cached: about 2 MB.
 pub(crate) const MESSAGE_CURSORS_MAX: usize = 10_000;
 
+/// Held steps that one command releases. An instance with more has a backlog.
+pub(crate) const HELD_WINDOW: usize = 32;
+
+/// Bytes of held steps from which it has one too.
+pub(crate) const HELD_WINDOW_BYTES: usize = MESSAGE_WINDOW_BYTES;
+
 /// Held steps from which a suspended instance has an index of them; fewer are scanned.
 pub(crate) const HELD_INDEXED_FROM: usize = 32;
 

@@ -7,8 +7,8 @@ use std::fmt;
 use crate::{
     BatchOperationType, Command, DEFAULT_TENANT, MessageIntent,
     MessageStartEventSubscriptionIntent, MessageSubscriptionIntent, Payload,
-    ProcessMessageSubscriptionIntent, Rejection, RejectionType, identity_payload,
-    tenant_or_default,
+    ProcessInstanceBatchIntent, ProcessMessageSubscriptionIntent, Rejection, RejectionType,
+    identity_payload, tenant_or_default,
 };
 
 /// A set of record types and features. Each level includes the ones below it.
@@ -21,7 +21,7 @@ impl FeatureLevel {
     /// Access control, tenants, the audit log, purges, cluster variables, the migration of message subscriptions,
     /// and compact log entries.
     pub const V2: Self = Self(2);
-    /// Cluster incarnations, forced reconfiguration, incremental and continuous backups, and message backlogs.
+    /// Cluster incarnations, forced reconfiguration, incremental and continuous backups, and backlogs of messages and steps.
     pub const V3: Self = Self(3);
     /// The highest level that this release supports.
     pub const LATEST: Self = Self::V3;
@@ -83,6 +83,8 @@ impl Feature {
     pub const FORCED_RECONFIGURATION: Self = Self::v3("a forced reconfiguration");
     /// Below it, a subscription takes all its messages at once.
     pub const MESSAGE_BACKLOG: Self = Self::v3("a message backlog");
+    /// Below it, one event releases all steps that a suspension has held.
+    pub const STEP_BACKLOG: Self = Self::v3("a backlog of held steps");
 
     /// A feature of level 2.
     #[must_use]
@@ -140,6 +142,12 @@ impl Payload {
                 MessageSubscriptionIntent::Backlogged | MessageSubscriptionIntent::Drained,
                 _,
             ) => Some(Feature::MESSAGE_BACKLOG),
+            Self::ProcessInstanceBatch(
+                ProcessInstanceBatchIntent::Backlogged
+                | ProcessInstanceBatchIntent::Released
+                | ProcessInstanceBatchIntent::Drained,
+                _,
+            ) => Some(Feature::STEP_BACKLOG),
             _ => None,
         }
     }

@@ -75,6 +75,7 @@ intents! {
     ProcessInstanceBatchIntent {
         Terminate = 0 "TERMINATE", Activate = 1 "ACTIVATE",
         Enqueued = 10 "ENQUEUED", Continue = 11 "CONTINUE", Continued = 12 "CONTINUED",
+        Backlogged = 20 "BACKLOGGED", Released = 21 "RELEASED", Drained = 22 "DRAINED",
     }
     /// Intents of PROCESS_EVENT: a trigger that waits for its element.
     ProcessEventIntent { Triggering = 0 "TRIGGERING", Triggered = 1 "TRIGGERED", }

@@ -110,6 +110,8 @@ pub struct History {
     pub batches: BTreeSet<Key>,
     /// The same of suspended instances, each with its instance.
     held: BTreeSet<(Key, Key)>,
+    /// Instances whose held slices are released one by one.
+    backlogged: BTreeSet<Key>,
     /// Triggers that wait, by scope.
     pub triggers: BTreeSet<(Key, Key)>,
     /// Process definitions and decision requirements graphs that were not deleted: id by key.
@@ -185,6 +187,14 @@ impl History {
                     } else {
                         self.batches.insert(key);
                     }
+                }
+                ProcessInstanceBatchIntent::Backlogged => _ = self.backlogged.insert(key),
+                ProcessInstanceBatchIntent::Drained => _ = self.backlogged.remove(&key),
+                ProcessInstanceBatchIntent::Released => {
+                    assert!(
+                        self.held.remove(&(value.process_instance_key, key)),
+                        "{key} is not held"
+                    );
                 }
                 _ => assert!(self.batches.remove(&key), "batch {key} continues twice"),
             },
@@ -421,6 +431,9 @@ impl History {
 
     /// What was held of a process instance.
     fn take_held(&mut self, instance: Key) -> Vec<Key> {
+        if self.backlogged.contains(&instance) {
+            return Vec::new();
+        }
         let held: Vec<_> = self.held.range((instance, 0)..=(instance, Key::MAX)).copied().collect();
         for one in &held {
             self.held.remove(one);

@@ -108,6 +108,11 @@ pub(crate) fn apply(state: &mut State, partition_id: PartitionId, record: &Recor
             }
             ProcessInstanceBatchIntent::Enqueued => state.insert_batch(key, value.clone()),
             ProcessInstanceBatchIntent::Continued => state.remove_batch(key),
+            ProcessInstanceBatchIntent::Backlogged => state.step_backlogs.insert(key, ()),
+            ProcessInstanceBatchIntent::Released => {
+                state.batches_held.remove(&(value.process_instance_key, key))
+            }
+            ProcessInstanceBatchIntent::Drained => state.step_backlogs.remove(&key),
             ProcessInstanceBatchIntent::Terminate
             | ProcessInstanceBatchIntent::Activate
             | ProcessInstanceBatchIntent::Continue => {}

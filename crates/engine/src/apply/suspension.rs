@@ -36,8 +36,12 @@ pub(super) fn forget(state: &mut State, key: Key) {
     }
 }
 
+/// The held steps, unless they are a backlog, which later commands release.
 fn held(state: &State, key: Key) -> Vec<(Key, ProcessInstanceBatchRecord)> {
     let mut found = Vec::new();
+    if state.has_step_backlog(key) {
+        return found;
+    }
     let (from, to) = ((key, NO_KEY), (key + 1, NO_KEY));
     state.batches_held.scan(&from, Some(&to), &mut |(_, batch), record| {
         found.push((*batch, record.clone()));

@@ -13,5 +13,6 @@ pub(crate) mod mapping;
 pub(crate) mod message;
 mod message_backlog;
 mod path;
+mod step_backlog;
 pub(crate) mod tree;
 pub(crate) mod variables;

@@ -13,20 +13,22 @@ pub(super) fn go_on(context: &mut Context<'_>, command: &Command) {
         context.reject(command, RejectionType::NotFound, reason);
         return;
     };
-    for step in std::mem::take(&mut record.steps) {
-        // Without it the instance would stand still and nobody would know: the failure becomes its incident.
-        let queued = Queued::decode(step).unwrap_or_else(|| {
-            panic!(
-                "a step of batch {} cannot be read: the state is corrupt, or a newer release wrote it",
-                command.key
-            )
-        });
-        context.steps.push_back(queued);
-    }
+    queue_steps(context, command.key, std::mem::take(&mut record.steps));
     context.event(
         command.key,
         Payload::ProcessInstanceBatch(ProcessInstanceBatchIntent::Continued, record),
     );
+}
+
+/// Adds the encoded steps of a batch to those of this command.
+pub(crate) fn queue_steps(context: &mut Context<'_>, key: Key, steps: Vec<bytes::Bytes>) {
+    for step in steps {
+        // Without it the instance would stand still and nobody would know: the failure becomes its incident.
+        let queued = Queued::decode(step).unwrap_or_else(|| {
+            panic!("a step of batch {key} cannot be read: the state is corrupt, or a newer release wrote it")
+        });
+        context.steps.push_back(queued);
+    }
 }
 
 /// The first step of a batch has failed. The steps of its process instance wait behind the incident; the others continue.

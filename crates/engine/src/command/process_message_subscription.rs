@@ -7,6 +7,7 @@ use skep_protocol::{
 
 use crate::context::Context;
 use crate::state::{ProcessMessageSubscription, SubscriptionState};
+use crate::step::Step;
 
 pub(super) fn process(
     context: &mut Context<'_>,
@@ -179,6 +180,12 @@ fn correlate(
             record.clone(),
         ),
     );
-    context.trigger(record.element_instance_key, &record.element_id, value.variables.clone());
+    let (key, variables) = (record.element_instance_key, value.variables.clone());
+    if context.state.has_step_backlog(record.process_instance_key) {
+        // It must not overtake the messages that a suspension has held.
+        context.hold(Step::Trigger { key, element_id: record.element_id.clone(), variables });
+    } else {
+        context.trigger(key, &record.element_id, variables);
+    }
     context.send_to_message_side(&record, MessageSubscriptionIntent::Correlate);
 }

@@ -41,6 +41,7 @@ pub(super) fn change(context: &mut Context<'_>, command: &Command, intent: Proce
     context.event(key, payload.clone());
     context.respond_accepted(key, payload);
     if !suspends {
+        context.resume_step_backlog(key);
         for job_type in jobs {
             context.effect(Effect::JobsAvailable { job_type });
         }
@@ -109,5 +110,6 @@ impl Context<'_> {
         let key = self.next_key();
         let intent = ProcessInstanceBatchIntent::Enqueued;
         self.event(key, Payload::ProcessInstanceBatch(intent, record));
+        self.start_step_backlog(process_instance_key, &lane);
     }
 }

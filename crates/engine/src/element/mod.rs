@@ -214,6 +214,10 @@ impl Context<'_> {
                 self.spread_signal_behind(name, &variables, after, newest, starts);
                 Ok(())
             }
+            Step::ReleaseHeld { instance, lane, released } => {
+                self.release_held(instance, lane, released);
+                Ok(())
+            }
             Step::DrainBacklog { id } => {
                 self.drain_backlog(&id);
                 Ok(())

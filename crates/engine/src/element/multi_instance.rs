@@ -265,6 +265,7 @@ impl Context<'_> {
             (written..before).for_each(|_| msgpack::write_null(&mut list));
             let count = instances.saturating_sub(before).min(MULTI_INSTANCE_CHUNK);
             row.append_to(&mut list, before + 1, count);
+            self.budget.check_value(list.len());
             written = before + count;
             ControlFlow::Continue(())
         });

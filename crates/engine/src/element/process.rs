@@ -81,6 +81,7 @@ impl Context<'_> {
         self.waiting.take_result(current.key);
         let parent = current.instance.record.parent_element_instance_key;
         let lock = self.state.message_locks_held.get(&current.key);
+        self.resume_step_backlog(current.key);
         self.write(current, ProcessInstanceIntent::ElementTerminated);
         let caller = self.state.element_instances.get(&parent);
         if caller.is_some_and(|caller| caller.is(Lifecycle::Terminating)) {

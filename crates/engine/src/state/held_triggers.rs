@@ -46,6 +46,11 @@ impl State {
         is_held
     }
 
+    /// Whether the held steps of an instance outlast its suspension, and its end.
+    pub(crate) fn has_step_backlog(&self, instance: Key) -> bool {
+        !self.step_backlogs.is_unused() && self.step_backlogs.contains(&instance)
+    }
+
     /// Ends the suspension of an instance. The caller removes its held steps.
     pub(crate) fn end_suspension(&mut self, instance: Key) {
         self.suspended_instances.remove(&instance);

@@ -400,6 +400,8 @@ tables! {
     92 message_backlogs: (TenantName, String, Key) => MessageBacklog,
     /// Messages that a backlog keeps past their deadline, to their time in `message_deadlines`.
     93 messages_postponed: Key => i64,
+    /// Process instances whose rows in `batches_held` are released one by one.
+    94 step_backlogs: Key => (),
     /// One row after the first purge. Not in the meta bytes: an earlier release would drop it there.
     90 last_purge: u8 => LastPurge,
 }

@@ -25,7 +25,15 @@ fn play(partition: u32, size: usize, script: &str) -> World {
         size,
     );
     let tables = Vec::from_iter(world.rows().into_keys().map(skep_engine::state::table_name));
-    for table in ["messages", "message_backlogs", "messages_postponed", "message_ids", "batches"] {
+    for table in [
+        "messages",
+        "message_backlogs",
+        "messages_postponed",
+        "message_ids",
+        "batches_held",
+        "step_backlogs",
+        "batches",
+    ] {
         assert!(!tables.contains(&table), "{table}");
     }
     world
@@ -105,4 +113,37 @@ fn another_instance_takes_over_from_one_that_ends() {
 fn an_earlier_feature_level_takes_all_at_once() {
     let script = "features level=2\neach publish go key=k ttl=PT1H\ncreate p partition=$P";
     assert_once_in_order(&play(partitions()[0], 300, script), 300);
+}
+
+#[test]
+fn held_messages_are_neither_overtaken_nor_released_at_once() {
+    let script = r#"create p partition=$P
+suspend p
+each publish go key=k {"n":$I}
+hold-due
+resume p
+step-due
+publish go key=k {"n":9998}
+suspend p
+step-due
+resume p
+publish go key=k {"n":9999}
+run-due
+suspend p
+each publish go key=k
+cancel p"#;
+    for partition in partitions() {
+        let [small, large] = [150, 1_500].map(|size| {
+            let world = play(partition, size, script);
+            let values =
+                Vec::from_iter(world.logs().flatten().filter_map(|record| match &record.payload {
+                    Payload::Variable(_, it) => Some(it.value.clone()),
+                    _ => None,
+                }));
+            // Unsigned MessagePack integers sort like their bytes.
+            assert!(values.len() == size + 2 && values.is_sorted());
+            meter::take().values().flatten().map(|[rows, ..]| *rows).max().unwrap()
+        });
+        assert!(large <= 2 * small, "{small} and {large} rows");
+    }
 }

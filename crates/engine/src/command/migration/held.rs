@@ -26,6 +26,7 @@ impl Planner<'_, '_> {
         }
         let concerns = |step: Step| match &step {
             Step::SpreadSignal { name, .. } => signals.contains(name),
+            Step::ReleaseHeld { instance, .. } => *instance == key,
             step => elements.contains(&step.key()),
         };
         let own_lane = state.lane_of(key).unwrap_or_default();
