@@ -179,25 +179,7 @@ impl History {
             Payload::ProcessMessageSubscription(intent, value) => {
                 self.note_subscription(*intent, value);
             }
-            Payload::ProcessInstanceBatch(intent, value) => match intent {
-                ProcessInstanceBatchIntent::Enqueued => {
-                    self.created_here(key);
-                    if value.is_held {
-                        self.held.insert((value.process_instance_key, key));
-                    } else {
-                        self.batches.insert(key);
-                    }
-                }
-                ProcessInstanceBatchIntent::Backlogged => _ = self.backlogged.insert(key),
-                ProcessInstanceBatchIntent::Drained => _ = self.backlogged.remove(&key),
-                ProcessInstanceBatchIntent::Released => {
-                    assert!(
-                        self.held.remove(&(value.process_instance_key, key)),
-                        "{key} is not held"
-                    );
-                }
-                _ => assert!(self.batches.remove(&key), "batch {key} continues twice"),
-            },
+            Payload::ProcessInstanceBatch(intent, value) => self.note_batch(key, *intent, value),
             Payload::ProcessEvent(intent, value) => match intent {
                 ProcessEventIntent::Triggering => {
                     self.expect_alive(value.scope_key, "trigger");
@@ -427,6 +409,30 @@ impl History {
             assert_eq!(element.tokens, 0, "{} {key} completes around tokens", value.element_id);
         }
         element.life = to;
+    }
+
+    fn note_batch(
+        &mut self,
+        key: Key,
+        intent: ProcessInstanceBatchIntent,
+        value: &ProcessInstanceBatchRecord,
+    ) {
+        match intent {
+            ProcessInstanceBatchIntent::Enqueued => {
+                self.created_here(key);
+                if value.is_held {
+                    self.held.insert((value.process_instance_key, key));
+                } else {
+                    self.batches.insert(key);
+                }
+            }
+            ProcessInstanceBatchIntent::Backlogged => _ = self.backlogged.insert(key),
+            ProcessInstanceBatchIntent::Drained => _ = self.backlogged.remove(&key),
+            ProcessInstanceBatchIntent::Released => {
+                assert!(self.held.remove(&(value.process_instance_key, key)), "{key} is not held");
+            }
+            _ => assert!(self.batches.remove(&key), "batch {key} continues twice"),
+        }
     }
 
     /// What was held of a process instance.
