@@ -13,8 +13,7 @@ use crate::error::GatewayError;
 use crate::json::Json;
 use crate::limits::CONSOLE_QUERY_TIMEOUT;
 use crate::service::query::workers::{self, OpenJobsCache, Workload, Workloads};
-use crate::service::{Call, Operation, Scope};
-use crate::transport::management::distributions;
+use crate::service::{Call, Operation, Scope, distributions};
 use crate::version::SKEP_VERSION;
 
 pub(super) async fn cluster(

@@ -14,9 +14,9 @@ use axum::response::{IntoResponse, Response};
 use http::{Extensions, StatusCode};
 use skep_broker::{PartitionHealth, PartitionStatus, Topology};
 
-use super::{Management, distributions};
+use super::Management;
 use crate::json::Json;
-use crate::service::{Call, Operation, Protocol};
+use crate::service::{Call, Operation, Protocol, distributions};
 
 fn answer(up: bool, details: Option<String>) -> Response {
     let mut json = Json::object();

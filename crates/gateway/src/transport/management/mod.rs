@@ -6,7 +6,7 @@
 mod backups;
 mod clock;
 mod cluster;
-pub(crate) mod distributions;
+mod distributions;
 mod exporters;
 mod faults;
 mod health;
