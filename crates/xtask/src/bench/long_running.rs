@@ -24,6 +24,9 @@ const CLIENTS: u64 = 8;
 const DUE_VERSIONS: [u64; 2] = [2, 3];
 const CANCELLED_VERSIONS: [u64; 2] = [4, 5];
 
+/// They advance the virtual clock, which a cluster does not have.
+const CLOCK_PHASES: [&str; 2] = ["due timers", "retention"];
+
 /// A view that is so few records behind has caught up: the neighbour keeps writing.
 const LAG_RECORDS: u64 = 20_000;
 
@@ -76,6 +79,10 @@ fn measure(site: &Site, options: &Options) -> Result<String, String> {
         }),
     ];
     for (name, phase) in phases {
+        if site.management.len() > 1 && CLOCK_PHASES.contains(&name) {
+            table += &format!("| {name} | not measured | | | | | |\n");
+            continue;
+        }
         let row = row(name, &site.observe(phase)?, &idle);
         eprint!("{row}");
         table += &row;

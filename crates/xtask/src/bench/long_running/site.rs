@@ -58,15 +58,9 @@ impl Site {
         count: u16,
     ) -> Result<Self, String> {
         let backups = folder.join("backups").display().to_string();
-        let arguments = [
-            "--memory",
-            MEMORY,
-            "--virtual-time=true",
-            "--history",
-            "30d",
-            "--backup-dir",
-            &backups,
-        ];
+        let virtual_time = format!("--virtual-time={}", count == 1);
+        let arguments =
+            ["--memory", MEMORY, &virtual_time, "--history", "30d", "--backup-dir", &backups];
         let brokers =
             Brokers::start_with(binary, folder, first_port, (count, count.into()), &arguments)?;
         let management = brokers.ports().map(|it| Http::to(it.management, TIMEOUT)).collect();
