@@ -26,12 +26,14 @@
 //! | `retell` | the state as synthetic events, for log readers that start late |
 //! | `target` | the entity that a command names by key, and its tenant |
 //! | `step` | follow-up work inside a command, encoded into a record when a slice is full |
+//! | `budget` | the slice limits and hard limits of one command |
 //!
 //! # Execution
 //!
 //! Follow-up work runs from a queue, never by recursion. A slice ends after
 //! [`SLICE_STEPS_MAX`](limits::SLICE_STEPS_MAX) steps,
 //! [`SLICE_RECORDS_MAX`](limits::SLICE_RECORDS_MAX) records,
+//! [`SLICE_ROWS_MAX`](limits::SLICE_ROWS_MAX) rows read,
 //! [`SLICE_BYTES_MAX`](limits::SLICE_BYTES_MAX) bytes of records or
 //! [`SLICE_WORK_MAX`](limits::SLICE_WORK_MAX) expression steps. The remaining steps are written as a
 //! `PROCESS_INSTANCE_BATCH` record and continue with a later command, so no instance blocks the

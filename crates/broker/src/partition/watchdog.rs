@@ -7,7 +7,7 @@ use skep_env::Clock;
 
 use crate::limits::PARTITION_STALL_US;
 
-/// See the module.
+/// A watchdog timer: the deadline by which a busy replica must make progress.
 #[derive(Default)]
 pub(crate) struct Watchdog {
     clock: OnceLock<Arc<dyn Clock>>,
