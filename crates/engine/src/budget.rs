@@ -9,6 +9,7 @@ use std::panic::resume_unwind;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
+use bytes::Bytes;
 use skep_protocol::codec::ENTRY_RECORDS_MAX;
 
 use crate::limits::{
@@ -94,6 +95,8 @@ pub(crate) struct Budget {
     pub(crate) work: Cell<u64>,
     /// Off while a failed command's rejection is written.
     pub(crate) has_hard_limits: bool,
+    /// The last attempt of a command that did not fit an entry: it omits optional copies of variables.
+    pub(crate) omits_copies: bool,
     records: usize,
     rows_before: u64,
 }
@@ -104,6 +107,7 @@ impl Budget {
             bytes: 0,
             work: Cell::new(0),
             has_hard_limits: false,
+            omits_copies: false,
             records: 0,
             rows_before: rows.total(),
         }
@@ -123,6 +127,11 @@ impl Budget {
         if bytes > OUTCOME_BYTES_MAX {
             Exceeded::Entry { records: self.records + 1, bytes }.abort();
         }
+    }
+
+    /// Variables for a record that only repeats them.
+    pub(crate) fn optional_copy(&self, variables: &Bytes) -> Bytes {
+        if self.omits_copies { Bytes::new() } else { variables.clone() }
     }
 
     pub(crate) fn is_slice_spent(&self, rows: &RowMeter) -> bool {

@@ -192,7 +192,11 @@ impl<'a> Context<'a> {
         self.source_position = 0;
         self.intent = command.payload.intent_name();
         self.outcome.records.reserve(RECORDS_USUAL);
-        self.push(command.key, RecordType::Command, None, command.payload.clone());
+        let mut payload = command.payload.clone();
+        if let Payload::ProcessMessageSubscription(_, value) = &mut payload {
+            value.variables = self.budget.optional_copy(&value.variables);
+        }
+        self.push(command.key, RecordType::Command, None, payload);
         self.source_position = self.state.meta.last_position;
     }
 
@@ -339,6 +343,11 @@ impl<'a> Context<'a> {
         path.is_modification &=
             matches!(step, Step::Terminate { .. } | Step::TerminateChildren { .. });
         self.steps.push_back(Queued { step, path });
+    }
+
+    /// Whether further steps are left to a later command.
+    pub(crate) fn is_slice_spent(&self) -> bool {
+        self.budget.is_slice_spent(&self.state.rows_read)
     }
 
     /// Leaves a step to a later command.

@@ -137,14 +137,18 @@ impl Engine {
         }
         crate::target::inherit_tenant(&self.state, &mut command);
         let effects_before = outcome.effects.len();
-        let mut attempt = self.attempt(&command, request, now_ms, outcome, SLICE_STEPS_MAX);
+        let mut attempt = self.attempt(&command, request, now_ms, outcome, SLICE_STEPS_MAX, false);
         let mut steps_max = SLICE_STEPS_MAX;
         while let Err(failure) = &attempt
             && let Some(fewer) = failure.retry_steps(&command).filter(|it| *it < steps_max)
         {
             self.undo(request, outcome, effects_before);
             steps_max = fewer;
-            attempt = self.attempt(&command, request, now_ms, outcome, steps_max);
+            attempt = self.attempt(&command, request, now_ms, outcome, steps_max, false);
+        }
+        if let Err(Failure { cause: Cause::Exceeded(Exceeded::Entry { .. }), .. }) = attempt {
+            self.undo(request, outcome, effects_before);
+            attempt = self.attempt(&command, request, now_ms, outcome, steps_max, true);
         }
         if let Err(Failure { cause, .. }) = attempt {
             self.undo(request, outcome, effects_before);
@@ -176,10 +180,11 @@ impl Engine {
         now_ms: i64,
         outcome: &mut Outcome,
         steps_max: usize,
+        omits_copies: bool,
     ) -> Result<(), Failure> {
         let mut steps = 0..steps_max;
         let result = catch_unwind(AssertUnwindSafe(|| {
-            self.try_process(command, request, now_ms, outcome, &mut steps);
+            self.try_process(command, request, now_ms, outcome, &mut steps, omits_copies);
         }));
         result.map_err(|panic| {
             self.state.rows_read.allow(None);
@@ -233,10 +238,12 @@ impl Engine {
         now_ms: i64,
         outcome: &mut Outcome,
         steps: &mut Range<usize>,
+        omits_copies: bool,
     ) {
         let mut context = self.context(request, now_ms, command, outcome);
         let audit = crate::audit::draft(&context, command);
         context.budget.has_hard_limits = true;
+        context.budget.omits_copies = omits_copies;
         // Only a client can be told to ask for less.
         context.state.rows_read.allow(request.map(|_| REQUEST_ROWS_MAX));
         if command::purge::catch_up(&mut context, command) {
@@ -244,7 +251,7 @@ impl Engine {
         }
         context.state.rows_read.allow(None);
         loop {
-            if steps.start == steps.end || context.budget.is_slice_spent(&context.state.rows_read) {
+            if steps.start == steps.end || context.is_slice_spent() {
                 context.spill();
             }
             if let Some(queued) = context.steps.pop_front() {
@@ -306,7 +313,10 @@ impl Engine {
         if instance_key != NO_KEY
             && !(by_client && rejection_type == RejectionType::ExceededBatchRecordSize)
         {
-            context.stop_at(instance_key, Problem::new(error_type, reason.clone()));
+            let element = command::batch::first_element(&context, command.key);
+            let lead =
+                element.map(|id| format!("Element '{id}' cannot continue. ")).unwrap_or_default();
+            context.stop_at(instance_key, Problem::new(error_type, lead + &reason));
         }
         context.drop_failed_work(command, Problem::new(error_type, reason));
     }

@@ -106,11 +106,11 @@ pub(crate) const HELD_WINDOW_BYTES: usize = MESSAGE_WINDOW_BYTES;
 /// Held steps from which a suspended instance has an index of them; fewer are scanned.
 pub(crate) const HELD_INDEXED_FROM: usize = 32;
 
-/// Children that a search in a scope passes before the next search begins at its result.
-pub(crate) const CHILD_HINT_FROM: usize = 32;
+/// Children from which a scope has an index of them by element; fewer are scanned.
+pub(crate) const CHILDREN_INDEXED_FROM: usize = 32;
 
-/// Such results that are cached: about 300 KB.
-pub(crate) const CHILD_HINTS_MAX: usize = 10_000;
+/// Such indexes that are cached. Each takes about 20 bytes for a child.
+pub(crate) const CHILD_INDEXES_MAX: usize = 1_000;
 
 /// Consecutive tombstones from which later scans seek past them: a seek costs about one page of so many rows.
 pub(crate) const TOMBSTONE_RUN_MIN: usize = 16;
@@ -134,6 +134,18 @@ pub const MULTI_INSTANCE_PUBLISHED_MAX: u32 = 100;
 
 /// Bytes of such a collection from which it is written once per command, unless an expression reads it.
 pub(crate) const MULTI_INSTANCE_COALESCED_BYTES: usize = 1024;
+
+/// Bytes from which that of a parallel activity is written only when the number of results has doubled, and at the last.
+pub(crate) const MULTI_INSTANCE_LAGGING_BYTES: usize = 32 * 1024;
+
+/// Bytes of a variable from which its decoded value is cached: checking it takes as long as a step.
+pub(crate) const DECODED_FROM_BYTES: usize = 2 * 1024;
+
+/// Decoded variables that are cached; each lookup compares them all.
+pub(crate) const DECODED_CACHED_MAX: usize = 16;
+
+/// Their encoded bytes, unless it is one: what a single request can set.
+pub(crate) const DECODED_CACHED_BYTES: usize = DOCUMENT_BYTES_MAX;
 
 /// Items of an operation on many instances that have their turn in one command.
 pub const BATCH_ITEMS_MAX: usize = 10;

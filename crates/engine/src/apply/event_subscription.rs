@@ -40,12 +40,14 @@ pub(crate) fn apply_conditional(
     match intent {
         ConditionalSubscriptionIntent::Created => {
             state.index_condition(key, value, true);
+            state.index_start_event(id, value.process_definition_key, true);
             state.conditional_subscriptions.insert_new(id, value.clone());
         }
         // One that does not interrupt goes on waiting.
         ConditionalSubscriptionIntent::Triggered => {}
         ConditionalSubscriptionIntent::Deleted => {
             state.index_condition(key, value, false);
+            state.index_start_event(id, value.process_definition_key, false);
             state.conditional_subscriptions.remove(&id);
         }
     }

@@ -105,6 +105,7 @@ fn activating(state: &mut State, key: Key, value: &ProcessInstanceRecord, now_ms
     state.element_instances.insert_new(key, instance);
     state.adjust_tokens(value, 1, if value.loop_counter > 0 { 0 } else { value.tokens_taken });
     if value.flow_scope_key != NO_KEY {
+        state.index_child(key, value);
         state.element_children.insert_new((value.flow_scope_key, key), ());
         state.element_instances.update(&value.flow_scope_key, |scope| {
             assert!(scope.runs(), "{key} enters {}, which is not active", value.flow_scope_key);
@@ -187,6 +188,8 @@ fn flow_deleted(state: &mut State, value: &ProcessInstanceRecord) {
 fn migrated(state: &mut State, key: Key, value: &ProcessInstanceRecord) {
     let before = state.element_instances.read(&key, |instance| instance.record.clone());
     let before = before.unwrap_or_default();
+    state.unindex_child(key, &before);
+    state.index_child(key, value);
     state.element_instances.update(&key, |instance| instance.record = value.clone().into());
     if value.flow_scope_key != NO_KEY {
         return;
@@ -224,6 +227,7 @@ fn ended(state: &mut State, key: Key, value: &ProcessInstanceRecord, last: Lifec
         }
     }
     if value.flow_scope_key != NO_KEY {
+        state.unindex_child(key, value);
         state.element_children.remove(&(value.flow_scope_key, key));
         state.element_instances.update(&value.flow_scope_key, |scope| {
             take_from(&mut scope.children_active, 1, "children", value.flow_scope_key);

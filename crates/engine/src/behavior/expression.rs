@@ -51,11 +51,15 @@ impl<'a> ScopeVariables<'a> {
 
     /// The bytes of a variable.
     pub(crate) fn stored(&self, name: &str) -> Option<Bytes> {
-        if let Some((_, value)) = self.overlay.as_ref().filter(|(other, _)| other == name) {
-            return Some(value.clone());
-        }
-        let skipped = usize::from(self.hidden.contains(name));
-        variables::find(self.state, self.scopes.get(skipped..).unwrap_or_default(), name)
+        self.overlaid(name).or_else(|| variables::find(self.state, self.scopes_of(name), name))
+    }
+
+    fn overlaid(&self, name: &str) -> Option<Bytes> {
+        self.overlay.as_ref().filter(|(other, _)| other == name).map(|(_, value)| value.clone())
+    }
+
+    fn scopes_of(&self, name: &str) -> &[Key] {
+        self.scopes.get(usize::from(self.hidden.contains(name))..).unwrap_or_default()
     }
 }
 
@@ -65,10 +69,12 @@ impl Variables for ScopeVariables<'_> {
             Some(root) => self.state.element_instances.read(root, |it| it.record.tenant_id.clone()),
             None => self.tenant_id.map(str::to_owned),
         };
-        match self.stored(name) {
-            Some(bytes) => Value::from_msgpack_shared(bytes).ok(),
-            None => self.state.cluster_value(name, tenant_id),
+        if let Some(bytes) = self.overlaid(name) {
+            return Value::from_msgpack_shared(bytes).ok();
         }
+        let stored =
+            self.scopes_of(name).iter().find_map(|scope| self.state.decoded_variable(*scope, name));
+        stored.unwrap_or_else(|| self.state.cluster_value(name, tenant_id))
     }
 }
 

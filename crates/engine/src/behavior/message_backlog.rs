@@ -14,7 +14,7 @@ use crate::context::Context;
 use crate::limits::{MESSAGE_WINDOW, MESSAGE_WINDOW_BYTES};
 use crate::problem::Problem;
 use crate::state::{MessageBacklog, MessageSubscription, TenantName, subscription_id};
-use crate::step::Step;
+use crate::step::{Path, Queued, Step};
 
 impl Context<'_> {
     /// Whether a window with so many messages and bytes has room for another message.
@@ -167,26 +167,24 @@ impl Context<'_> {
         self.write_backlog(key, record, None);
     }
 
-    /// The first message of a backlog cannot be delivered: it becomes an incident, and the others follow.
-    pub(crate) fn skip_failed_message(
-        &mut self,
-        id: &(TenantName, String, Key),
-        mut problem: Problem,
-    ) {
-        let Some(MessageBacklog { record, since_ms }) = self.state.message_backlogs.get(id) else {
+    /// The next window cannot be delivered. The backlog waits behind an incident of its recipient, and keeps its messages.
+    pub(crate) fn park_backlog(&mut self, id: &(TenantName, String, Key), mut problem: Problem) {
+        let Some(MessageBacklog { record, .. }) = self.state.message_backlogs.get(id) else {
             return;
         };
-        let failed =
-            self.next_message(&record, record.message_key, since_ms - 1).map(|(key, _)| key);
-        if let Some(key) = failed {
-            problem.message = format!(
-                "Message '{}' with key '{key}' was not delivered. {}",
-                record.message_name, problem.message
-            );
-            self.stop_at(record.element_instance_key, problem);
+        let successor = || Some(self.state.next_recipient(id.2, &record)?.1);
+        let recipient = self.state.message_subscriptions.get(&id.2).or_else(successor);
+        let element = recipient.map_or(NO_KEY, |it| it.record.element_instance_key);
+        problem.message = format!(
+            "Message '{}' with correlation key '{}' cannot be delivered; it and later ones wait until this incident is resolved. {}",
+            record.message_name, record.correlation_key, problem.message
+        );
+        self.stop_at(element, problem);
+        // A window for another partition always fits: its handlers run there.
+        if self.state.incidents_by_element.contains(&element) {
+            let step = Step::DrainBacklog { id: id.clone() };
+            self.parked.entry(element).or_default().push(Queued { step, path: Path::default() });
         }
-        self.write_backlog(id.2, &record, failed);
-        self.resume_backlog(id.2, &record);
     }
 
     /// Whether a subscription has yet to take this message.

@@ -32,11 +32,12 @@ impl Context<'_> {
 
     /// Those of one element that have not begun to end.
     pub(crate) fn children_at(&self, scope_key: Key, element_id: &str) -> Vec<Key> {
-        let mut children = self.state.children_of(scope_key);
+        let mut children = self.state.children_with_id(scope_key, element_id);
         children.retain(|key| {
-            let goes_on = self.state.element_instances.read(key, |instance| {
-                instance.record.element_id == element_id && !instance.is(Lifecycle::Terminating)
-            });
+            let goes_on = self
+                .state
+                .element_instances
+                .read(key, |instance| !instance.is(Lifecycle::Terminating));
             goes_on == Some(true)
         });
         children

@@ -31,6 +31,17 @@ pub(crate) fn queue_steps(context: &mut Context<'_>, key: Key, steps: Vec<bytes:
     }
 }
 
+/// The id of the element that the first step of a batch is about.
+pub(crate) fn first_element(context: &Context<'_>, key: Key) -> Option<String> {
+    let first = context.state.batches.read(&key, |it| it.steps.first().cloned())??;
+    match Step::decode(first)? {
+        Step::Enter { element_id, .. } | Step::Trigger { element_id, .. } => Some(element_id),
+        step => {
+            context.state.element_instances.read(&step.key(), |it| it.record.element_id.clone())
+        }
+    }
+}
+
 /// The first step of a batch has failed. The steps of its process instance wait behind the incident; the others continue.
 pub(crate) fn park_failed_step(context: &mut Context<'_>, key: Key, problem: Problem) {
     let Some(mut record) = context.state.batches.get(&key) else { return };
@@ -40,7 +51,7 @@ pub(crate) fn park_failed_step(context: &mut Context<'_>, key: Key, problem: Pro
         .event(key, Payload::ProcessInstanceBatch(ProcessInstanceBatchIntent::Continued, record));
     let first = steps.next().flatten();
     if let Some(Queued { step: Step::DrainBacklog { id }, .. }) = &first {
-        context.skip_failed_message(id, problem);
+        context.park_backlog(id, problem);
     }
     let instances = &context.state.element_instances;
     let instance_of =

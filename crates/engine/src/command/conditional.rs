@@ -36,9 +36,13 @@ pub(super) fn evaluate(
         return context.reject(command, RejectionType::InvalidArgument, reason);
     };
     let mut starts = Vec::new();
-    for (_, waiting) in who_waits(context) {
+    let candidates = match wanted {
+        NO_KEY => who_waits(context),
+        _ => context.state.start_event_rows(&context.state.conditional_subscriptions, wanted),
+    };
+    for (_, waiting) in candidates {
         let definition_key = waiting.process_definition_key;
-        if waiting.tenant_id != value.tenant_id || wanted != NO_KEY && wanted != definition_key {
+        if waiting.tenant_id != value.tenant_id {
             continue;
         }
         let Some(definition) = context.definition(definition_key) else { continue };
@@ -78,7 +82,7 @@ pub(super) fn evaluate(
 }
 
 /// Start events: those that wait without a process instance.
-pub(super) fn who_waits(context: &Context<'_>) -> Vec<(Key, ConditionalSubscriptionRecord)> {
+fn who_waits(context: &Context<'_>) -> Vec<(Key, ConditionalSubscriptionRecord)> {
     let mut found = Vec::new();
     let to: (Key, Key) = (NO_KEY + 1, NO_KEY);
     context.state.conditional_subscriptions.scan(

@@ -69,7 +69,9 @@ pub(super) fn resolve(context: &mut Context<'_>, command: &Command, value: &Inci
     match step {
         Some(Step::ThrowError { job_key, .. }) if job_key != NO_KEY => context.replace_job(job_key),
         Some(step) => context.step(step),
-        None if incident.element_instance_key == NO_KEY => context.resume_start_timer(key),
+        None if incident.element_instance_key == NO_KEY => {
+            context.resume_start_timer(incident.process_definition_key, key)
+        }
         None => repeat(context, &incident),
     }
 }

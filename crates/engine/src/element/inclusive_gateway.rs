@@ -155,9 +155,8 @@ impl Context<'_> {
 
     fn any_child_is_at(&self, scope: &Current, places: &BTreeSet<ElementIndex>) -> bool {
         let process = &scope.definition.process;
-        self.state.has_child(scope.key, |child| {
-            process.find(&child.record.element_id).is_some_and(|(at, _)| places.contains(&at))
-        })
+        self.state
+            .has_child(scope.key, |id| process.find(id).is_some_and(|(at, _)| places.contains(&at)))
     }
 }
 

@@ -19,7 +19,8 @@ use crate::behavior::expression::{self, ScopeVariables};
 use crate::behavior::variables;
 use crate::context::Context;
 use crate::limits::{
-    MULTI_INSTANCE_CHUNK, MULTI_INSTANCE_COALESCED_BYTES, MULTI_INSTANCE_PUBLISHED_MAX,
+    MULTI_INSTANCE_CHUNK, MULTI_INSTANCE_COALESCED_BYTES, MULTI_INSTANCE_LAGGING_BYTES,
+    MULTI_INSTANCE_PUBLISHED_MAX,
 };
 use crate::problem::{Outcome, Problem};
 use crate::step::Step;
@@ -142,13 +143,25 @@ impl Context<'_> {
     /// reaches the result.
     fn publish_outputs(&mut self, body_key: Key, marker: &MultiInstance) {
         let Some(output) = &marker.output else { return };
-        let instances = self.state.multi_instances.get(&body_key).unwrap_or_default().instances;
-        if instances > MULTI_INSTANCE_PUBLISHED_MAX && !marker.is_output_read
-            || self.stale_outputs.contains(&body_key)
+        let row = self.state.multi_instances.get(&body_key).unwrap_or_default();
+        // Parallel instances cannot rely on each other's results, so a large list may lag behind them.
+        let lags = || {
+            let results = row.completed + 1;
+            !marker.sequential
+                && marker.completion_condition.is_none()
+                && !(results.is_power_of_two() || results == row.instances)
+                && variables::get(&self.state, body_key, &output.collection)
+                    .is_some_and(|it| it.value.len() >= MULTI_INSTANCE_LAGGING_BYTES)
+        };
+        if self.stale_outputs.contains(&body_key)
+            || !marker.is_output_read
+                && (row.instances > MULTI_INSTANCE_PUBLISHED_MAX
+                    || self.budget.omits_copies
+                    || lags())
         {
             return;
         }
-        let outputs = self.outputs_of(body_key, instances);
+        let outputs = self.outputs_of(body_key, row.instances);
         if marker.is_output_read || outputs.len() < MULTI_INSTANCE_COALESCED_BYTES {
             self.set_local_all(body_key, vec![(output.collection.to_string(), outputs)]);
         } else {

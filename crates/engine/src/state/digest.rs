@@ -73,6 +73,7 @@ impl State {
             message_ids message_deadlines message_correlations message_locks incidents_by_job flows_taken
             distributions_received distributions_last process_instances_by_definition business_ids decision_versions
             decision_versions_highest form_versions resource_versions multi_instance_items suspended_instances
+            messages_postponed step_backlogs
         }
         keys! {
             message_start_subscriptions process_message_correlations event_triggers distributions distributions_pending

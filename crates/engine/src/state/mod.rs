@@ -5,10 +5,12 @@
 
 mod backing;
 mod buffered_messages;
+mod children;
 mod cluster_variables;
 mod compensations;
 mod conditions;
 mod counts;
+mod decoded;
 mod digest;
 mod held_triggers;
 mod identity;
@@ -23,6 +25,7 @@ mod outputs;
 mod purge;
 mod rows;
 mod shared;
+mod start_events;
 mod subscriptions;
 mod table;
 mod tenant_name;
@@ -92,7 +95,9 @@ macro_rules! tables {
             bindings: RefCell<versions::BindingCache>,
             subscription_indexes: RefCell<subscriptions::Indexes>,
             message_cursors: RefCell<buffered_messages::Cursors>,
-            child_hints: RefCell<tree::Hints>,
+            child_indexes: RefCell<children::Indexes>,
+            decoded: RefCell<decoded::Cache>,
+            start_events: RefCell<Option<start_events::Index>>,
             held_triggers: RefCell<held_triggers::Indexes>,
             counts: RefCell<counts::Counts>,
             compensation_indexes: RefCell<compensations::Indexes>,
@@ -118,7 +123,9 @@ macro_rules! tables {
                     bindings: RefCell::default(),
                     subscription_indexes: RefCell::default(),
                     message_cursors: RefCell::default(),
-                    child_hints: RefCell::default(),
+                    child_indexes: RefCell::default(),
+                    decoded: RefCell::default(),
+                    start_events: RefCell::default(),
                     held_triggers: RefCell::default(),
                     counts: RefCell::default(),
                     lanes: RefCell::default(),
@@ -157,6 +164,9 @@ macro_rules! tables {
                 self.bindings.take();
                 self.subscription_indexes.take();
                 self.message_cursors.take();
+                self.child_indexes.take();
+                self.decoded.take();
+                self.start_events.take();
                 self.held_triggers.take();
                 self.counts.take();
                 self.lanes.take();
@@ -180,6 +190,8 @@ macro_rules! tables {
             }
 
             pub(crate) fn thaw(&mut self) -> Result<(), BackingError> {
+                // A decoded value may take many times its bytes, so an idle partition keeps none.
+                self.decoded.take();
                 $(self.$name.thaw()?;)*
                 Ok(())
             }

@@ -1,49 +1,12 @@
 //! Element instances and what is inside them.
 
-use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 
 use skep_protocol::{Key, NO_KEY};
 
-use super::{ElementInstance, State};
-use crate::limits::{CHILD_HINT_FROM, CHILD_HINTS_MAX};
-
-/// Scope to the child at which a search begins. Any value gives the same result.
-pub(super) type Hints = BTreeMap<Key, Key>;
+use super::State;
 
 impl State {
-    /// Whether a scope has a matching child. A repeated search does not pass the same others again.
-    pub(crate) fn has_child(
-        &self,
-        scope_key: Key,
-        matches: impl Fn(&ElementInstance) -> bool,
-    ) -> bool {
-        let mut hints = self.child_hints.borrow_mut();
-        let hint = hints.get(&scope_key).copied().unwrap_or(NO_KEY);
-        let mut passed = 0;
-        let found = [(hint, Key::MAX), (NO_KEY, hint)].into_iter().find_map(|(from, to)| {
-            let mut found = None;
-            self.element_children.scan(
-                &(scope_key, from),
-                Some(&(scope_key, to)),
-                &mut |(_, child), ()| {
-                    passed += 1;
-                    found = (self.element_instances.read(child, &matches) == Some(true))
-                        .then_some(*child);
-                    if found.is_some() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
-                },
-            );
-            found
-        });
-        if let Some(child) = found.filter(|_| passed >= CHILD_HINT_FROM) {
-            if hints.len() >= CHILD_HINTS_MAX {
-                hints.clear();
-            }
-            hints.insert(scope_key, child);
-        }
-        found.is_some()
-    }
-
     /// Element instances directly inside another one.
     pub(crate) fn children_of(&self, scope_key: Key) -> Vec<Key> {
         self.first_children(scope_key, usize::MAX)

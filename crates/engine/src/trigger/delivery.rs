@@ -7,12 +7,8 @@ use skep_protocol::{Key, NO_KEY, Payload, ProcessEventIntent, ProcessEventRecord
 
 use crate::context::Context;
 use crate::element::Current;
-use crate::limits::OUTCOME_BYTES_MAX;
 use crate::state::{ElementInstance, Lifecycle};
 use crate::step::Step;
-
-/// Records that have the variables of a trigger: its own two, and up to two of the element that it starts.
-const TRIGGER_COPIES: usize = 4;
 
 impl Context<'_> {
     /// Delivers a trigger to an element instance. `false`: it does not take triggers any more.
@@ -139,20 +135,10 @@ impl Context<'_> {
         self.step(Step::Terminate { key: current.key });
     }
 
-    /// Variables for a record that only repeats them; none if so many copies would fail the command. Another partition
-    /// would send its message again for ever.
-    pub(crate) fn optional_copy(&self, variables: &Bytes, copies: usize) -> Bytes {
-        let has_room = self.budget.bytes + copies * variables.len() <= OUTCOME_BYTES_MAX;
-        if has_room { variables.clone() } else { Bytes::new() }
-    }
-
     fn write_trigger(&mut self, current: &Current, target_element_id: &str, variables: &Bytes) {
         let key = self.next_key();
-        let record = trigger_record(
-            current,
-            target_element_id,
-            self.optional_copy(variables, TRIGGER_COPIES),
-        );
+        let record =
+            trigger_record(current, target_element_id, self.budget.optional_copy(variables));
         self.event(key, Payload::ProcessEvent(ProcessEventIntent::Triggering, record.clone()));
         self.event(key, Payload::ProcessEvent(ProcessEventIntent::Triggered, record));
     }

@@ -3,8 +3,6 @@
 //! No instance is there to show it. So the start event has an incident of its own, and a timer that starts
 //! nothing but tries again now and then; resolving the incident tries at once.
 
-use std::ops::ControlFlow;
-
 use skep_protocol::{Key, NO_KEY, Payload, TimerIntent, TimerRecord};
 
 use crate::context::Context;
@@ -37,9 +35,9 @@ impl Context<'_> {
     }
 
     /// The same at once, because somebody resolved the incident.
-    pub(crate) fn resume_start_timer(&mut self, incident_key: Key) {
-        let waiting = |timer: &TimerRecord| timer.incident_key == incident_key;
-        for (key, timer) in self.start_timers(waiting) {
+    pub(crate) fn resume_start_timer(&mut self, definition_key: Key, incident_key: Key) {
+        let timers = self.state.start_event_rows(&self.state.timers, definition_key);
+        for (key, timer) in timers.into_iter().filter(|(_, it)| it.incident_key == incident_key) {
             self.event(key, Payload::Timer(TimerIntent::Canceled, timer.clone()));
             if let Err(problem) = self.schedule_next(&timer) {
                 self.stop_start_timer(&TimerRecord { incident_key: NO_KEY, ..timer }, problem);
@@ -49,23 +47,10 @@ impl Context<'_> {
 
     /// Cancels the timers of the start events of a definition.
     pub(crate) fn cancel_start_timers(&mut self, definition_key: Key) {
-        let of_it = |timer: &TimerRecord| timer.process_definition_key == definition_key;
-        for (key, timer) in self.start_timers(of_it) {
+        for (key, timer) in self.state.start_event_rows(&self.state.timers, definition_key) {
             let incident_key = timer.incident_key;
             self.event(key, Payload::Timer(TimerIntent::Canceled, timer));
             self.resolve_incident(incident_key);
         }
-    }
-
-    fn start_timers(&self, wanted: impl Fn(&TimerRecord) -> bool) -> Vec<(Key, TimerRecord)> {
-        let mut timers = Vec::new();
-        let to = (NO_KEY + 1, NO_KEY);
-        self.state.timers.scan(&(NO_KEY, NO_KEY), Some(&to), &mut |(_, key), timer| {
-            if wanted(timer) {
-                timers.push((*key, timer.clone()));
-            }
-            ControlFlow::Continue(())
-        });
-        timers
     }
 }

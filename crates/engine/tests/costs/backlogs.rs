@@ -75,15 +75,59 @@ fn large_messages_need_not_fit_one_entry_together() {
     );
     let handler = "deploy p\n  start -> service hold\n  on-event e\n  in e: start s message=go key(\"k\") non-interrupting -> end done\n";
     let [own, other] = partitions();
-    // On one partition, an event sub-process needs four copies of the largest one in one entry.
-    for (partition, model, failed) in
-        [(own, "", 0), (other, "", 0), (other, handler, 0), (own, handler, 1)]
-    {
-        let world = play(partition, 0, &format!("{model}{script}"));
-        assert_once_in_order(&world, 12 - failed);
-        let is_report = |record: &&Record| matches!(&record.payload, Payload::Incident(_, it) if it.error_message.contains("was not delivered"));
-        assert_eq!(world.logs().flatten().filter(is_report).count(), failed);
+    for (partition, model) in [(own, ""), (other, ""), (other, handler), (own, handler)] {
+        assert_once_in_order(&play(partition, 0, &format!("{model}{script}")), 12);
     }
+}
+
+/// Handlers that evaluate an expression for each message: at a boundary, and in an event sub-process.
+fn mapping_handlers(expression: &str) -> [String; 2] {
+    let (main, event) =
+        ("deploy p\n  start -> service hold", r#"message=go key("k") non-interrupting"#);
+    [
+        format!("{main}\n  boundary told on=hold {event} out(copy={expression}) -> end done"),
+        format!("{main}\n  on-event e in(copy={expression})\n  in e: start s {event} -> end done"),
+    ]
+}
+
+#[test]
+fn the_mappings_of_a_window_need_not_fit_one_entry_together() {
+    let text = "x".repeat(300_000);
+    for model in mapping_handlers("[n, text]") {
+        let script = format!(
+            "{model}\neach publish go key=k ttl=PT1H {{\"n\":$I}}\ncreate p partition=$P {{\"text\":\"{text}\"}}"
+        );
+        assert_once_in_order(&play(partitions()[0], 130, &script), 130);
+    }
+}
+
+#[test]
+fn a_backlog_waits_behind_the_incident_of_an_undeliverable_message() {
+    let text = "x".repeat(3_000_000);
+    for model in mapping_handlers("[t, t, t, t, t]") {
+        let script = format!(
+            r#"{model}
+each publish go key=k ttl=PT1H
+hold-due
+create p partition=$P {{"t":""}}
+set-variables p {{"t":"{text}"}}
+run-due
+advance PT2H
+restart
+resolve incident
+resolve incident#2 {{"t":""}}"#
+        );
+        assert_once_in_order(&play(partitions()[0], 100, &script), 100);
+    }
+}
+
+#[test]
+fn process_events_keep_variables_that_fit() {
+    let script =
+        format!("create p partition=$P\npublish go key=k {{\"v\":\"{}\"}}", "x".repeat(3_400_000));
+    let world = play(partitions()[1], 0, &script);
+    let is_whole = |record: &&Record| matches!(&record.payload, Payload::ProcessEvent(_, it) if it.variables.len() > 3_400_000);
+    assert_eq!(world.logs().flatten().filter(is_whole).count(), 2);
 }
 
 #[test]

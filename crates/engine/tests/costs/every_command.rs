@@ -4,7 +4,8 @@ use bytes::Bytes;
 use skep_protocol::*;
 
 use crate::harness::world::World;
-use crate::meter::{self, Costs, excess, run, total, type_of};
+use crate::harness::world::kind_of;
+use crate::meter::{self, Costs, excess, run, total};
 
 const N: usize = 100;
 
@@ -28,7 +29,7 @@ const UNUSED: &[&str] = &[
 ];
 
 fn send(world: &mut World, payload: Payload) {
-    let name = type_of(&payload);
+    let name = kind_of(&payload);
     world.request(1, Command::new(NO_KEY, payload), &name);
 }
 
@@ -139,7 +140,7 @@ fn every_type_of_command_is_measured() {
             || ["TIMED_OUT", "RECURRED_AFTER_BACKOFF", "SCALING_UP", "SCALED_UP"].contains(&intent)
     };
     let mut missing =
-        Vec::from_iter(payloads.filter(|it| !is_event(it.intent_name())).map(|it| type_of(&it)));
+        Vec::from_iter(payloads.filter(|it| !is_event(it.intent_name())).map(|it| kind_of(&it)));
     missing.retain(|it| !costs.contains_key(it) && !UNUSED.contains(&it.as_str()));
     assert!(missing.is_empty(), "add these to commands.txt: {missing:#?}");
 }

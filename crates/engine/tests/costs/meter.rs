@@ -7,7 +7,7 @@ use skep_engine::{Engine, Outcome, RequestId};
 use skep_protocol::*;
 
 use crate::harness::commands;
-use crate::harness::world::{Mode, World};
+use crate::harness::world::{Mode, World, kind_of};
 
 const UNITS: [&str; 4] = ["rows read", "bytes written", "allocations", "bytes allocated"];
 
@@ -24,10 +24,6 @@ thread_local! {
     static COSTS: RefCell<Costs> = RefCell::default();
 }
 
-pub(crate) fn type_of(payload: &Payload) -> String {
-    format!("{} {}", payload.value_type().name(), payload.intent_name())
-}
-
 fn process(
     engine: &mut Engine,
     command: Command,
@@ -35,7 +31,7 @@ fn process(
     now_ms: i64,
     outcome: &mut Outcome,
 ) {
-    let (name, rows) = (type_of(&command.payload), engine.rows_read());
+    let (name, rows) = (kind_of(&command.payload), engine.rows_read());
     let heap = allocation_counter::measure(|| engine.process(command, request, now_ms, outcome));
     let written = outcome.records.iter().map(|it| it.payload.encoded_len() as u64).sum();
     let cost = [engine.rows_read() - rows, written, heap.count_total, heap.bytes_total];

@@ -29,6 +29,43 @@ fn a_small_output_collection_is_not_written_for_each_result() {
     assert_eq!(excess("100 results", measure(&script, 101), measure(&script, 100), 2), [""; 0]);
 }
 
+/// Parallel jobs with results of a size.
+fn collecting(bytes: usize) -> String {
+    let model = "deploy p\n  start -> service w each(for i in 1..$N return i) collect=all element(r) -> end done";
+    format!("{model}\ncreate p\neach complete w#$I {{\"r\":\"{}\"}}", "x".repeat(bytes))
+}
+
+#[test]
+fn a_large_output_collection_is_not_written_for_each_job() {
+    let script = collecting(50_000);
+    assert_eq!(excess("100 results", measure(&script, 101), measure(&script, 100), 3), [""; 0]);
+}
+
+#[test]
+fn an_oversized_output_collection_is_an_incident_that_a_modification_repairs() {
+    let mut world = meter::world();
+    run(&mut world, &collecting(500_000), 40);
+    let names_activity = |payload: &Payload| matches!(payload, Payload::Incident(_, it) if it.error_message.starts_with("Element 'w' cannot"));
+    assert_eq!(world.logs().flatten().filter(|it| names_activity(&it.payload)).count(), 1);
+    run(&mut world, "modify p move=w:done", 0);
+    assert_eq!(completions(&world, "p"), 1);
+    let mut tables = world.rows().into_keys().map(skep_engine::state::table_name);
+    assert_eq!(tables.find(|it| ["incidents", "batches"].contains(it)), None);
+}
+
+#[test]
+fn an_expression_sees_the_update_of_a_large_variable() {
+    let mut world = meter::world();
+    let script = r#"deploy p
+  start -> service w in(seen=list[1]) -> xor x
+  x ->(list[1] = 2) end done
+  x ->(list[1] = 1) end stale
+create p {"list":[<<1>>]}
+complete w {"list":[<<2>>]}"#;
+    run(&mut world, script, 5_000);
+    assert_eq!(completions(&world, "done"), 1);
+}
+
 #[test]
 fn a_subscriber_that_fails_blocks_neither_the_others_nor_later_distributions() {
     let mut world = meter::world();
@@ -56,7 +93,11 @@ fn a_request_that_reads_too_many_rows_is_rejected_whole() {
     let mut world = meter::world();
     run(
         &mut world,
-        "deploy p\n  start -> service one -> service w\ncreate p\nmodify p begin=<<w>>",
+        "deploy p
+  start -> sub s each(for i in 1..$N return i) -> service w
+  in s: start b -> service first -> service one
+create p
+complete first",
         2_000,
     );
     let before = world.rows();

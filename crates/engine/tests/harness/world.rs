@@ -88,7 +88,7 @@ fn settings(partition_id: PartitionId, partitions: u32) -> Settings {
 }
 
 /// Value type and intent, as scripts name commands.
-fn kind_of(payload: &Payload) -> String {
+pub(crate) fn kind_of(payload: &Payload) -> String {
     format!("{} {}", payload.value_type().name(), payload.intent_name())
 }
 

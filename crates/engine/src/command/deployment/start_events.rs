@@ -11,7 +11,6 @@ use skep_protocol::{
 
 use super::DEPLOYMENT_PARTITION;
 use crate::behavior::expression::Site;
-use crate::command::conditional;
 use crate::context::Context;
 use crate::definitions::Definition;
 use crate::trigger::NOT_BEGUN;
@@ -164,17 +163,12 @@ pub(in crate::command) fn close_start_events(context: &mut Context<'_>, definiti
             );
         }
     }
-    // Conditions and timers are found among those of all processes.
-    let conditions =
-        start_conditions(&definition.process).next().map(|_| conditional::who_waits(context));
-    for (key, record) in conditions.unwrap_or_default() {
-        if record.process_definition_key == definition_key {
-            let intent = ConditionalSubscriptionIntent::Deleted;
-            context.event(key, Payload::ConditionalSubscription(intent, record));
-        }
+    for (key, record) in
+        context.state.start_event_rows(&context.state.conditional_subscriptions, definition_key)
+    {
+        let intent = ConditionalSubscriptionIntent::Deleted;
+        context.event(key, Payload::ConditionalSubscription(intent, record));
     }
     context.close_signals(definition_key, &|_| true);
-    if start_timers(&definition.process).next().is_some() {
-        context.cancel_start_timers(definition_key);
-    }
+    context.cancel_start_timers(definition_key);
 }
