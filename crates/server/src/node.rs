@@ -139,7 +139,7 @@ impl Server {
 
     /// Resolves on a fatal error that needs an operator.
     pub async fn failure(&self) -> Failure {
-        Failure::guided(1, self.node.failure().await, "The node has stopped, and its data is kept.")
+        Failure::Stopped(self.node.failure().await)
     }
 
     /// Shuts down gracefully: drains requests in flight, then stops the node.

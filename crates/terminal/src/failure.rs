@@ -22,6 +22,8 @@ pub enum Failure {
     Local(String),
     /// The server cannot start here. Exit code 1.
     Start(String),
+    /// A running server had to stop. Exit code 1.
+    Stopped(String),
     /// Everything was said already; only the exit code is left.
     Said(u8),
     /// Something with advice of its own, and one of the documented exit codes.
@@ -60,7 +62,7 @@ impl Failure {
             Self::Unreachable(_) => ErrorKind::Unavailable.as_str(),
             Self::Cluster(error) => error.kind().as_str(),
             Self::Local(_) => ErrorKind::Internal.as_str(),
-            Self::Start(_) => ErrorKind::Unavailable.as_str(),
+            Self::Start(_) | Self::Stopped(_) => ErrorKind::Unavailable.as_str(),
             Self::Said(_) => "said",
             Self::Guided { code, .. } => match code {
                 2 => "usage",
@@ -89,6 +91,7 @@ impl Failure {
             | Self::Unreachable(message)
             | Self::Local(message)
             | Self::Start(message)
+            | Self::Stopped(message)
             | Self::Guided { message, .. } => message,
             Self::Cluster(error) => error.message(),
             Self::Said(_) => "",
@@ -107,6 +110,7 @@ impl Failure {
             }
             Self::Guided { advice, .. } => advice,
             Self::Said(_) => "",
+            Self::Stopped(_) => "The node has stopped, and its data is kept.",
             Self::Start(_) => "No server was started, and no data was changed.",
             Self::Local(_) => "This is a local error, not an error of the cluster.",
         }
@@ -115,7 +119,7 @@ impl Failure {
     /// The documented exit code.
     pub fn exit_code(&self) -> u8 {
         match self {
-            Self::Local(_) | Self::Start(_) => 1,
+            Self::Local(_) | Self::Start(_) | Self::Stopped(_) => 1,
             Self::Usage(_) => 2,
             Self::Answer(_) => 3,
             Self::Unreachable(_) => 7,
