@@ -568,5 +568,5 @@ pub const ADDRESS_UPDATE_POLL: std::time::Duration = std::time::Duration::from_s
 /// A replica that needs longer for one command, or for one commit, is unhealthy; microseconds. Clients have timed out by then.
 pub const PARTITION_STALL_US: u64 = 15_000_000;
 
-/// How much of a backup file is synced at a time, in bytes: on a shared disk, a flush of the journal waits behind it.
-pub(crate) const BACKUP_SYNC_BYTES: u64 = 2 * 1024 * 1024;
+/// Bytes of one write to a backup file, so that it can be synced in small steps.
+pub(crate) const BACKUP_WRITE_BYTES: usize = 256 * 1024;

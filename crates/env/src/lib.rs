@@ -13,6 +13,7 @@
 //!
 //! This crate never knows the domain: no records, process models or process instances.
 
+mod background;
 pub mod cgroup;
 mod clock;
 pub mod descriptors;
@@ -30,6 +31,7 @@ pub mod task;
 pub mod usage;
 pub mod watch;
 
+pub use background::{IncrementalSync, give_way};
 pub use clock::{ChangeListener, Clock, ControlledClock, SystemClock};
 pub use disk::{
     DirectWriter, Disk, DiskFile, DiskOperation, Faults, FaultyDisk, FolderLock, MemoryDisk,

@@ -72,11 +72,8 @@ pub(crate) const STATE_NODE_BYTES: usize = 4096;
 /// when its neighbours change.
 pub(crate) const STATE_VALUE_IN_NODE_BYTES_MAX: usize = 1024;
 
-/// How much of a commit is synced at a time, in bytes: a flush of the journal waits behind it at the disk.
-pub(crate) const STATE_SYNC_BYTES: usize = 2 * 1024 * 1024;
-
 /// How much of a commit is handed to the disk in one write, in bytes.
-pub(crate) const STATE_WRITE_BYTES: usize = 1024 * 1024;
+pub(crate) const STATE_WRITE_BYTES: usize = 256 * 1024;
 
 /// Smallest file of a state store that is made smaller when most of it is free, in blocks of 4096 bytes: what less is worth.
 pub(crate) const STATE_SWEEP_BLOCKS_MIN: u32 = 1024;

@@ -27,8 +27,7 @@ impl Reader for View {
     fn read(&self, mut feed: Box<dyn Feed>) -> Reading {
         let view = self.clone();
         Box::pin(async move {
-            // In a simulation this is everybody's thread.
-            if !view.is_in_memory() && !skep_env::simulation::is_active() {
+            if !view.is_in_memory() {
                 skep_env::give_way();
             }
             let mut open = None;

@@ -149,9 +149,7 @@ pub(crate) fn write_part(
     let (ended, copied) = (tell(PartStep::Ended(id)), tell(PartStep::LogCopied(id)));
     let body: MakeBody = Box::new(move || {
         Box::pin(async move {
-            if !skep_env::simulation::is_active() {
-                skep_env::give_way();
-            }
+            skep_env::give_way();
             place.write(captured, copied).await;
             drop(ended);
         })

@@ -6,10 +6,10 @@ use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use skep_env::{Disk, DiskFile, OpenMode, remove_tree};
+use skep_env::{Disk, DiskFile, IncrementalSync, OpenMode, remove_tree};
 
 use crate::backup::BackupId;
-use crate::limits::BACKUP_SYNC_BYTES;
+use crate::limits::BACKUP_WRITE_BYTES;
 
 /// A place for backups. Names have at most one `/`. Every call may block.
 pub trait BackupStore: Send + Sync + std::fmt::Debug {
@@ -234,7 +234,14 @@ impl FolderStore {
         self.disk.create_dir(parent(&path))?;
         let file = self.disk.open(&unfinished, OpenMode::Create)?;
         file.set_len(0)?;
-        Ok(Box::new(FolderFile { disk: self.disk.clone(), path, unfinished, file, bytes: 0 }))
+        Ok(Box::new(FolderFile {
+            disk: self.disk.clone(),
+            path,
+            unfinished,
+            file,
+            bytes: 0,
+            sync: IncrementalSync::default(),
+        }))
     }
 
     fn open_at(&self, path: &Path) -> io::Result<Box<dyn Read + Send>> {
@@ -355,15 +362,15 @@ struct FolderFile {
     unfinished: PathBuf,
     file: Arc<dyn DiskFile>,
     bytes: u64,
+    sync: IncrementalSync,
 }
 
 impl NewFile for FolderFile {
     fn append(&mut self, bytes: &[u8]) -> io::Result<()> {
-        self.file.write_at(self.bytes, bytes)?;
-        let before = self.bytes / BACKUP_SYNC_BYTES;
-        self.bytes += bytes.len() as u64;
-        if self.bytes / BACKUP_SYNC_BYTES > before {
-            self.file.sync_data()?;
+        for part in bytes.chunks(BACKUP_WRITE_BYTES) {
+            self.file.write_at(self.bytes, part)?;
+            self.bytes += part.len() as u64;
+            self.sync.wrote(part.len(), || self.file.sync_data())?;
         }
         Ok(())
     }

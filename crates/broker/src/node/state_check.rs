@@ -174,9 +174,7 @@ impl Inner {
         let (reply, digest) = oneshot::channel();
         let body: MakeBody = Box::new(move || {
             Box::pin(async move {
-                if !skep_env::simulation::is_active() {
-                    skep_env::give_way();
-                }
+                skep_env::give_way();
                 drop(reply.send(scan(settings)));
             })
         });

@@ -9,6 +9,7 @@ use std::{ptr, slice};
 
 use rusqlite::ffi::{self, SQLITE_OK, sqlite3_file, sqlite3_io_methods, sqlite3_vfs};
 use rusqlite::{Connection, OpenFlags};
+use skep_env::IncrementalSync;
 
 use super::{FRAME_HEADER_BYTES, RESERVED_BYTES, is_enabled, is_frame_intact, is_sealed, seal};
 
@@ -117,6 +118,7 @@ struct File {
     /// WAL: the open transaction has overwritten a page at this offset. From there on SQLite computes frame checksums only
     /// at the commit.
     stale_from: u64,
+    sync: IncrementalSync,
 }
 
 fn inner(file: *mut sqlite3_file) -> *mut sqlite3_file {
@@ -159,6 +161,7 @@ unsafe extern "C" fn open_file(
                 is_writable: flags & ffi::SQLITE_OPEN_READWRITE != 0,
                 header_end: 0,
                 stale_from: u64::MAX,
+                sync: IncrementalSync::default(),
             });
         }
         code
@@ -282,8 +285,16 @@ unsafe extern "C" fn write(
         state.stale_from = state.stale_from.min(at);
     }
     // SAFETY: `bytes` still has this length.
-    unsafe { call!(file.xWrite(bytes.as_ptr().cast(), length, offset)) }
-        .unwrap_or(ffi::SQLITE_IOERR)
+    let written = unsafe { call!(file.xWrite(bytes.as_ptr().cast(), length, offset)) };
+    let checked = |code: Option<c_int>| match code {
+        Some(SQLITE_OK) => Ok(()),
+        code => Err(code.unwrap_or(ffi::SQLITE_IOERR)),
+    };
+    // SAFETY: the inner file is open.
+    let sync = || {
+        checked(unsafe { call!(file.xSync(ffi::SQLITE_SYNC_NORMAL | ffi::SQLITE_SYNC_DATAONLY)) })
+    };
+    checked(written).and_then(|()| state.sync.wrote(bytes.len(), sync)).err().unwrap_or(SQLITE_OK)
 }
 
 /// Only whole pages can be verified, so SQLite must not read parts of one.

@@ -119,7 +119,7 @@ impl Folders {
         let members = self.members(partition).len();
         // During a change, one of them may not vote.
         let is_changing = self.config.as_ref().is_some_and(|it| it.pending.is_some());
-        if is_changing { members / 2 + 1 } else { members.div_ceil(2) }
+        if is_changing { crate::replication::quorum(members) } else { members.div_ceil(2) }
     }
 }
 

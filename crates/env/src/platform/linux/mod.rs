@@ -20,7 +20,7 @@ pub(crate) use process::kill_this;
 const NICE: i32 = 5;
 
 /// Lowers the scheduling priority of the calling thread.
-pub fn give_way() {
+pub(crate) fn lower_priority() {
     // SAFETY: no pointers; 0 is the calling thread.
     let _ = unsafe { libc::setpriority(libc::PRIO_PROCESS, 0, NICE) };
 }
@@ -68,7 +68,7 @@ mod tests {
         let nice = || unsafe { libc::getpriority(libc::PRIO_PROCESS, 0) };
         let before = nice();
         let there = crate::task::spawn_thread("background", move || {
-            super::give_way();
+            super::lower_priority();
             nice()
         });
         assert!(there.expect("a thread").join().expect("it ends") >= super::NICE);

@@ -3,13 +3,13 @@
 //! The changes of a commit go through the tree once, in the order of their keys. A node that they reach is taken apart, its
 //! entries go on with the changes, and new nodes are made of them. A node that became small takes its neighbour in.
 
+use skep_env::IncrementalSync;
+
 use super::node::{Entries, Node, Payload, common};
 use super::pages::Pages;
 use super::place::{BLOCK_BYTES, Place, blocks_of};
 use super::space::Space;
-use crate::limits::{
-    STATE_NODE_BYTES, STATE_SYNC_BYTES, STATE_VALUE_IN_NODE_BYTES_MAX, STATE_WRITE_BYTES,
-};
+use crate::limits::{STATE_NODE_BYTES, STATE_VALUE_IN_NODE_BYTES_MAX, STATE_WRITE_BYTES};
 use crate::state::StateError;
 
 /// A key of the tree, and what it gets; None removes it.
@@ -29,14 +29,14 @@ pub(super) struct Writing<'a> {
     /// What is to be written from a block on.
     buffer: Vec<u8>,
     buffer_block: u32,
-    unsynced_bytes: usize,
+    sync: IncrementalSync,
     node: Vec<u8>,
 }
 
 impl<'a> Writing<'a> {
     pub(super) fn new(pages: &'a Pages, space: &'a mut Space) -> Self {
-        let (taken, retired, buffer, node) = Default::default();
-        Self { pages, space, taken, retired, buffer, buffer_block: 0, unsynced_bytes: 0, node }
+        let (taken, retired, buffer, sync, node) = Default::default();
+        Self { pages, space, taken, retired, buffer, buffer_block: 0, sync, node }
     }
 
     /// Takes free blocks.
@@ -75,12 +75,9 @@ impl<'a> Writing<'a> {
             let offset = u64::from(self.buffer_block) * BLOCK_BYTES as u64;
             let written = self.pages.file.write_at(offset, &self.buffer);
             written.map_err(self.pages.failed("write"))?;
-            self.unsynced_bytes += self.buffer.len();
+            let synced = self.sync.wrote(self.buffer.len(), || self.pages.file.sync_data());
+            synced.map_err(self.pages.failed("sync"))?;
             self.buffer.clear();
-        }
-        if self.unsynced_bytes >= STATE_SYNC_BYTES {
-            self.unsynced_bytes = 0;
-            self.pages.file.sync_data().map_err(self.pages.failed("sync"))?;
         }
         Ok(())
     }
