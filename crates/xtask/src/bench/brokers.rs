@@ -55,6 +55,16 @@ impl Settings {
         (Ports { rest: first, grpc: first + 1, management: first + 2 }, first + 3)
     }
 
+    /// Starts them together: none is ready without another.
+    fn start_all(&self) -> Result<Vec<Instance>, String> {
+        std::thread::scope(|scope| {
+            let starting: Vec<_> =
+                (0..self.count).map(|id| scope.spawn(move || self.start(id))).collect();
+            let panicked = |_| Err("starting a broker panicked".to_owned());
+            starting.into_iter().map(|it| it.join().unwrap_or_else(panicked)).collect()
+        })
+    }
+
     /// Starts a broker and waits until it is ready.
     fn start(&self, id: u16) -> Result<Instance, String> {
         let peers: Vec<_> =
@@ -100,18 +110,16 @@ impl Brokers {
             count,
             arguments: arguments.iter().map(ToString::to_string).collect(),
         };
-        // None is ready without another.
-        let instances = std::thread::scope(|scope| {
-            let settings = &settings;
-            let starting: Vec<_> =
-                (0..count).map(|id| scope.spawn(move || settings.start(id))).collect();
-            let panicked = |_| Err("starting a broker panicked".to_owned());
-            starting
-                .into_iter()
-                .map(|it| it.join().unwrap_or_else(panicked))
-                .collect::<Result<_, _>>()
-        })?;
+        let instances = settings.start_all()?;
         Ok(Self { rest: Http::to(settings.ports(0).0.rest, TIMEOUT), settings, instances })
+    }
+
+    /// Restarts all brokers on their data, with further arguments.
+    pub(super) fn restart_with(&mut self, arguments: &[&str]) -> Result<(), String> {
+        self.instances.iter_mut().try_for_each(Instance::stop)?;
+        self.settings.arguments.extend(arguments.iter().map(ToString::to_string));
+        self.instances = self.settings.start_all()?;
+        Ok(())
     }
 
     /// Stops all brokers gracefully.

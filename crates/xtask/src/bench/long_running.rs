@@ -4,14 +4,14 @@ mod site;
 
 use std::path::Path;
 use std::thread::{scope, sleep};
-use std::time::Duration;
+use std::time::{Duration, UNIX_EPOCH};
 
 use serde_json::{Value, json};
 
 use super::{Options, brokers};
 use crate::package::files;
 use crate::shell::Outcome;
-use site::{MEMORY, Observed, Site, until};
+use site::{MEMORY, Observed, POLL, Site, until};
 
 const PROCESSES: u64 = 1_000;
 const VERSIONS: u64 = 20;
@@ -20,42 +20,55 @@ const VERSIONS: u64 = 20;
 const SAMPLE: u64 = 20_000;
 const CLIENTS: u64 = 8;
 
-/// The versions whose timers fire, and those that are cancelled: a tenth of the instances each.
-const DUE_VERSIONS: [u64; 2] = [2, 3];
+/// A tenth of the instances.
 const CANCELLED_VERSIONS: [u64; 2] = [4, 5];
 
-/// They advance the virtual clock, which a cluster does not have.
-const CLOCK_PHASES: [&str; 2] = ["due timers", "retention"];
+/// A further version, whose timers fire at once. It gets as many instances as are cancelled.
+const DUE_VERSION: u64 = VERSIONS + 1;
+
+/// The timers of all others.
+const LONG_WAIT: Duration = Duration::from_secs(900 * 86_400);
+
+/// Checkpoints that are observed: one is too short for a p99.
+const CHECKPOINTS: u64 = 3;
 
 /// A view that is so few records behind has caught up: the neighbour keeps writing.
 const LAG_RECORDS: u64 = 20_000;
+
+/// More records than the neighbour writes between two polls.
+const QUIET_RECORDS: u64 = 1_000;
+
+const POSITION: &str = "skep_last_position";
 
 /// Measures a table for one server, and one for three brokers.
 pub(super) fn run(binary: &Path, folder: &Path, options: &Options) -> Result<String, String> {
     let (folder, mut report) = (folder.join("long-running"), String::new());
     for (name, count) in [("one server", 1), ("three brokers", brokers::COUNT)] {
         if options.wants(name) {
-            let site = Site::start(binary, &folder, options.sizing.first_port, count)?;
-            report += &format!("{name}, {}\n", measure(&site, options)?);
+            let mut site = Site::start(binary, &folder, options.sizing.first_port, count)?;
+            report += &format!("{name}, {}\n", measure(&mut site, options)?);
         }
     }
     files::empty_folder(&folder)?;
     Ok(report)
 }
 
-fn measure(site: &Site, options: &Options) -> Result<String, String> {
+fn measure(site: &mut Site, options: &Options) -> Result<String, String> {
     let signals = options.waiting.div_ceil(PROCESSES * VERSIONS);
     let neighbour = include_str!("long_running/neighbour.xml");
     site.client().deploy(std::iter::once(("neighbour.bpmn".to_owned(), neighbour.to_owned())))?;
     deploy(site, 1)?;
     let empty = cpu_per_instance(site, "first")?;
-    let filling =
-        site.observe(|| (1..=VERSIONS).try_for_each(|version| fill(site, version, signals)))?;
-    let full = cpu_per_instance(site, "last")?;
+    let filling = site.observe(|| {
+        (1..=VERSIONS)
+            .try_for_each(|version| fill(site, version, signals, epoch_seconds_in(LONG_WAIT)))
+    })?;
     let idle = site.observe(|| {
         sleep(Duration::from_secs(options.seconds.into()));
         Ok(())
     })?;
+    // Not right after the searches of the filling: a view that is searched writes more often.
+    let full = cpu_per_instance(site, "last")?;
     let mut table = format!(
         "{} waiting instances, --memory {MEMORY}. CPU per new instance: {} us when empty, {} us when full, ratio {:.2}.\n\n\
          | phase | duration | neighbour p99 | to idle | slowest | failed | anonymous memory |\n|---|---|---|---|---|---|---|\n",
@@ -66,37 +79,54 @@ fn measure(site: &Site, options: &Options) -> Result<String, String> {
     );
     table += &(row("idle", &idle, &idle) + &row("filling", &filling, &idle));
     eprint!("{table}");
-    // The checkpoint needs changes to write.
-    create_sample(site, "changed")?;
-    let phases: [(&str, &(dyn Fn() -> Outcome + Sync)); 6] = [
-        ("checkpoint", &|| checkpoint(site)),
-        ("state digest", &|| site.management[0].get("/actuator/partitions/state").map(drop)),
-        ("backup", &|| back_up(site)),
-        ("due timers", &|| advance(site, 2).and_then(|()| until_none(site, &active(DUE_VERSIONS)))),
-        ("batch cancellation", &|| cancel(site)),
-        ("retention", &|| {
-            advance(site, 40).and_then(|()| until_none(site, &json!({"state": "TERMINATED"})))
-        }),
-    ];
-    for (name, phase) in phases {
-        if site.management.len() > 1 && CLOCK_PHASES.contains(&name) {
-            table += &format!("| {name} | not measured | | | | | |\n");
-            continue;
-        }
-        let row = row(name, &site.observe(phase)?, &idle);
+    let mut report = |name, seen: Observed| {
+        let row = row(name, &seen, &idle);
         eprint!("{row}");
         table += &row;
-    }
+    };
+    report("checkpoints", observe_checkpoints(site)?);
+    report(
+        "state digest",
+        site.observe(|| site.management[0].get("/actuator/partitions/state").map(drop))?,
+    );
+    report("backup", site.observe(|| back_up(site))?);
+    // Creating them takes about a tenth as long as the filling.
+    await_due_timers(site, 2 * signals, filling.duration / 6 + Duration::from_secs(5))?;
+    report("due timers", site.observe(|| until_none(site, &active(&[DUE_VERSION])))?);
+    report("batch cancellation", site.observe(|| cancel(site))?);
+    site.brokers.restart_with(&["--history", "1s"])?;
+    report("retention", site.observe(|| until_none(site, &json!({"state": "TERMINATED"})))?);
     Ok(table)
+}
+
+fn epoch_seconds_in(wait: Duration) -> u64 {
+    (UNIX_EPOCH.elapsed().unwrap_or_default() + wait).as_secs()
+}
+
+/// Creates instances whose timers are all due after this time, and waits for it. A cluster has no virtual clock.
+fn await_due_timers(site: &Site, signals: u64, wait: Duration) -> Outcome {
+    let due = epoch_seconds_in(wait);
+    fill(site, DUE_VERSION, signals, due)?;
+    let left = Duration::from_secs(due).checked_sub(UNIX_EPOCH.elapsed().unwrap_or_default());
+    sleep(left.ok_or("the timers were due before all existed; repeat the run on an idle machine")?);
+    Ok(())
+}
+
+fn observe_checkpoints(site: &Site) -> Result<Observed, String> {
+    (0..CHECKPOINTS).try_fold(Observed::default(), |all, n| {
+        // The changes that it writes.
+        create(site, &format!("changed-{n}"), SAMPLE / 4)?;
+        Ok(all.and(site.observe(|| checkpoint(site))?))
+    })
 }
 
 fn row(name: &str, seen: &Observed, idle: &Observed) -> String {
     format!(
         "| {name} | {:.1} s | {:.1} ms | {:.1} | {} ms | {} | {} MB |\n",
         seen.duration.as_secs_f64(),
-        seen.p99.as_secs_f64() * 1_000.0,
-        seen.p99.div_duration_f64(idle.p99),
-        seen.slowest.as_millis(),
+        seen.percentile(99).as_secs_f64() * 1_000.0,
+        seen.percentile(99).div_duration_f64(idle.percentile(99)),
+        seen.percentile(100).as_millis(),
         seen.failures,
         seen.anonymous_mb
     )
@@ -115,36 +145,44 @@ fn deploy(site: &Site, version: u64) -> Outcome {
 }
 
 /// Each signal starts an instance of every process.
-fn fill(site: &Site, version: u64, signals: u64) -> Outcome {
+fn fill(site: &Site, version: u64, signals: u64, due: u64) -> Outcome {
     deploy(site, version)?;
-    let (client, wait) =
-        (site.client(), if DUE_VERSIONS.contains(&version) { "P1D" } else { "P900D" });
+    let (client, process) = (site.client(), format!("p{}", PROCESSES - 1));
+    let filter = json!({"processDefinitionId": process, "processDefinitionVersion": version, "hasIncident": false});
+    let search = json!({"filter": filter, "page": {"limit": 1}});
     for n in 0..signals {
-        let variables = json!({"order": format!("{version}-{n}"), "wait": wait});
+        let variables = json!({"order": format!("{version}-{n}"), "due": due});
         client.post(
             "/v2/signals/broadcast",
             &json!({"signalName": "fill", "variables": variables}),
         )?;
     }
-    let process = format!("p{}", PROCESSES - 1);
-    let search = json!({"filter": {"processDefinitionId": process}, "page": {"limit": 1}});
-    until("the user tasks", || {
-        let found = client.post("/v2/user-tasks/search", &search)?["page"]["totalItems"].as_u64();
-        Ok(found >= Some(version * signals + SAMPLE / PROCESSES))
+    let expected = signals + if version == 1 { SAMPLE / PROCESSES } else { 0 };
+    until("the instances", || {
+        let found =
+            client.post("/v2/process-instances/search", &search)?["page"]["totalItems"].as_u64();
+        Ok(found >= Some(expected))
     })?;
-    eprintln!("version {version} of {VERSIONS} has its instances");
+    eprintln!("version {version} has its instances");
     await_views(site)
 }
 
 fn await_views(site: &Site) -> Outcome {
-    until("the views", || Ok(site.metric("skep_view_lag_records")? < LAG_RECORDS))
+    // Queued steps and subscriptions on other partitions outlast the requests that caused them.
+    until("the views", || {
+        let before = site.metric(POSITION)?;
+        sleep(POLL);
+        let is_quiet =
+            site.metric(POSITION)? < before + QUIET_RECORDS * site.management.len() as u64;
+        Ok(is_quiet && site.metric("skep_view_lag_records")? < LAG_RECORDS)
+    })
 }
 
-fn create_sample(site: &Site, name: &str) -> Outcome {
+fn create(site: &Site, name: &str, count: u64) -> Outcome {
     let create = |first| {
         let client = site.client();
-        (0..SAMPLE).filter(|n| n % CLIENTS == first).try_for_each(|n| {
-            let variables = json!({"order": format!("{name}-{n}"), "wait": "P900D"});
+        (0..count).filter(|n| n % CLIENTS == first).try_for_each(|n| {
+            let variables = json!({"order": format!("{name}-{n}"), "due": epoch_seconds_in(LONG_WAIT)});
             let body = json!({"processDefinitionId": format!("p{}", n % PROCESSES), "variables": variables});
             client.post("/v2/process-instances", &body).map(drop)
         })
@@ -162,7 +200,7 @@ fn create_sample(site: &Site, name: &str) -> Outcome {
 fn cpu_per_instance(site: &Site, name: &str) -> Result<Duration, String> {
     site.observe(|| checkpoint(site))?;
     let before = site.brokers.cpu_time()?;
-    create_sample(site, name)?;
+    create(site, name, SAMPLE)?;
     site.observe(|| checkpoint(site))?;
     Ok((site.brokers.cpu_time()? - before) / u32::try_from(SAMPLE).unwrap_or(u32::MAX))
 }
@@ -182,16 +220,12 @@ fn back_up(site: &Site) -> Outcome {
     (state == "COMPLETED").then_some(()).ok_or_else(|| format!("the backup is {state}"))
 }
 
-fn advance(site: &Site, days: u64) -> Outcome {
-    site.post_to_all("/actuator/clock/add", &json!({"offsetMilli": days * 86_400_000}))
-}
-
-fn active(versions: [u64; 2]) -> Value {
+fn active(versions: &[u64]) -> Value {
     json!({"state": "ACTIVE", "processDefinitionVersion": {"$in": versions}})
 }
 
 fn cancel(site: &Site) -> Outcome {
-    let filter = active(CANCELLED_VERSIONS);
+    let filter = active(&CANCELLED_VERSIONS);
     site.client().post("/v2/process-instances/cancellation", &json!({"filter": filter}))?;
     until_none(site, &filter)
 }
@@ -200,6 +234,7 @@ fn until_none(site: &Site, filter: &Value) -> Outcome {
     let (client, search) = (site.client(), json!({"filter": filter, "page": {"limit": 1}}));
     until(&format!("the end of {filter}"), || {
         // Frequent searches would be a load of their own.
+        await_views(site)?;
         sleep(Duration::from_secs(2));
         Ok(client.post("/v2/process-instances/search", &search)?["items"] == json!([]))
     })

@@ -16,7 +16,7 @@ pub(super) const MEMORY: &str = "256MB";
 /// The longest request or wait.
 const TIMEOUT: Duration = Duration::from_secs(30 * 60);
 
-const POLL: Duration = Duration::from_millis(250);
+pub(super) const POLL: Duration = Duration::from_millis(250);
 
 /// Pause between a response to the neighbour and its next request.
 const NEIGHBOUR_PAUSE: Duration = Duration::from_millis(5);
@@ -27,12 +27,29 @@ pub(super) struct Site {
 }
 
 /// What was seen during a phase.
+#[derive(Default)]
 pub(super) struct Observed {
     pub(super) duration: Duration,
-    pub(super) p99: Duration,
-    pub(super) slowest: Duration,
+    /// The latencies of the neighbour, ascending.
+    times: Vec<Duration>,
     pub(super) failures: u32,
     pub(super) anonymous_mb: u64,
+}
+
+impl Observed {
+    pub(super) fn percentile(&self, percent: usize) -> Duration {
+        self.times[(self.times.len() * percent).div_ceil(100) - 1]
+    }
+
+    /// Two phases as one.
+    pub(super) fn and(mut self, other: Self) -> Self {
+        self.duration += other.duration;
+        self.times.extend(other.times);
+        self.times.sort();
+        self.failures += other.failures;
+        self.anonymous_mb = self.anonymous_mb.max(other.anonymous_mb);
+        self
+    }
 }
 
 /// Repeats a check, also after errors: a busy view refuses searches.
@@ -58,9 +75,9 @@ impl Site {
         count: u16,
     ) -> Result<Self, String> {
         let backups = folder.join("backups").display().to_string();
-        let virtual_time = format!("--virtual-time={}", count == 1);
+        // The digest is a phase of its own. A routine one would add seconds of CPU time to whichever sample it meets.
         let arguments =
-            ["--memory", MEMORY, &virtual_time, "--history", "30d", "--backup-dir", &backups];
+            ["--memory", MEMORY, "--state-check-interval", "1d", "--backup-dir", &backups];
         let brokers =
             Brokers::start_with(binary, folder, first_port, (count, count.into()), &arguments)?;
         let management = brokers.ports().map(|it| Http::to(it.management, TIMEOUT)).collect();
@@ -110,13 +127,6 @@ impl Site {
             phase.join().unwrap_or_else(|_| Err("a phase panicked".to_owned()))
         })?;
         times.sort();
-        let at = |percent: usize| times[(times.len() * percent).div_ceil(100) - 1];
-        Ok(Observed {
-            duration: started.elapsed(),
-            p99: at(99),
-            slowest: at(100),
-            failures,
-            anonymous_mb,
-        })
+        Ok(Observed { duration: started.elapsed(), times, failures, anonymous_mb })
     }
 }

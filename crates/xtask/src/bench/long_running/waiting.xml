@@ -10,7 +10,7 @@
     <sequenceFlow id="b" sourceRef="filled" targetRef="approve"/>
     <userTask id="approve"><extensionElements><zeebe:userTask/></extensionElements></userTask>
     <boundaryEvent id="late" attachedToRef="approve">
-      <timerEventDefinition><timeDuration>=duration(wait)</timeDuration></timerEventDefinition>
+      <timerEventDefinition><timeDate>=@"1970-01-01T00:00:00Z" + @"PT1S" * due</timeDate></timerEventDefinition>
     </boundaryEvent>
     <boundaryEvent id="told" attachedToRef="approve"><messageEventDefinition messageRef="withdrawn"/></boundaryEvent>
     <sequenceFlow id="c" sourceRef="late" targetRef="end"/>
