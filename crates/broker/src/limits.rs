@@ -54,8 +54,22 @@ pub(crate) const EMPTY_POLL_TRUSTED: std::time::Duration = std::time::Duration::
 /// answers, heartbeats and followers do not wait longer for commands that are not usual.
 pub const ROUND_TIME_US: u64 = 10_000;
 
-/// Time after which a round of due work ends while no request waits, in microseconds. A request that arrives waits for one
-/// such round at each stage of its commit.
+/// How long due work is paced after a request, in microseconds.
+pub(crate) const CLIENTS_ACTIVE_US: u64 = 250_000;
+
+/// Processing time from which a round of due work is paced, in microseconds: a shorter one delays nobody.
+pub(crate) const PACED_ROUND_US_MIN: u64 = ROUND_DUE_TIME_US / 4;
+
+/// Longest wait of due work for the commit of its previous round, so that a slow disk does not starve it.
+pub(crate) const PACING_DELAY_MAX: std::time::Duration = std::time::Duration::from_millis(2);
+
+/// Its pause while the CPUs are saturated. A millisecond of it takes about ten in three replicas and their views.
+pub(crate) const THROTTLE_PAUSE: std::time::Duration = std::time::Duration::from_millis(30);
+
+/// Duration from which a burst no longer pauses, in microseconds: work may come due faster than pacing lets it run.
+pub(crate) const PACED_BURST_US_MAX: u64 = 180_000_000;
+
+/// Time that a round gives to due work for each request, in microseconds: worth the fixed cost of a round.
 pub(crate) const ROUND_DUE_TIME_US: u64 = 1_000;
 
 /// A command that takes as long as a whole round is heavy, in microseconds: those like it wait in a line of
@@ -483,8 +497,12 @@ pub(crate) const POLL_GROUPS_MAX: usize = 32;
 /// Long polls that a woken one wakes if jobs may be left. Two reach all polls in a logarithmic number of round trips.
 pub(crate) const POLL_RELAY_FAN_OUT: usize = 2;
 
-/// Equal parts of a replica's memory: parsed models, the changes that a checkpoint is writing, and the changes since.
-pub(crate) const REPLICA_MEMORY_PARTS: usize = 3;
+/// The part of a replica's memory for parsed models: one in so many.
+pub(crate) const MODEL_CACHE_SHARE: usize = 3;
+
+/// The part that its changes take before a checkpoint begins. While that is written, they are also there encoded, beside new
+/// ones; and each takes more than its estimate.
+pub(crate) const CHANGES_SHARE: usize = 7;
 
 /// Least memory for what was read lately of the state of one partition, in bytes: the way to some hundred thousand rows.
 pub(crate) const STATE_CACHE_BYTES_MIN: usize = 1024 * 1024;

@@ -50,6 +50,12 @@ impl Definitions {
         Self { processes, files: Files::default(), bytes_max, graphs }
     }
 
+    pub(crate) fn resize(&mut self, bytes_max: usize) {
+        if bytes_max != self.bytes_max {
+            *self = Self::new(bytes_max);
+        }
+    }
+
     pub(crate) fn clear(&mut self) {
         *self = Self::new(self.bytes_max);
     }

@@ -88,7 +88,7 @@ impl Engine {
 
     /// Sets the memory budget of parsed processes and decisions.
     pub fn set_model_cache_bytes(&mut self, bytes: usize) {
-        self.definitions = Definitions::new(bytes);
+        self.definitions.resize(bytes);
     }
 
     /// Sets the level that commands are processed at; the default is the latest. Like the time, it is an input of the

@@ -66,9 +66,12 @@ pub const SIGNAL_CHAIN_HOPS: u32 = 3;
 /// unless they are very small.
 pub const DUE_SLICES_MAX: usize = 32;
 
-/// Overdue timers or jobs that one call of [`crate::Engine::due`] groups by process: a few milliseconds, and ten
-/// times as many as it returns, so that the scan soon passes a burst.
-pub const DUE_SCAN_MAX: usize = 10 * DUE_COMMANDS_MAX;
+/// Overdue timers or jobs that one call of [`crate::Engine::due`] returns of a backlog. Each is read from the store.
+pub(crate) const DUE_BACKLOG_MAX: usize = 32;
+
+/// Those that it groups by process: about a millisecond, and ten times as many as it returns, so that the scan soon passes a
+/// burst.
+pub const DUE_SCAN_MAX: usize = 10 * DUE_BACKLOG_MAX;
 
 /// Elements in which a repeated termination looks for stuck user tasks: a few milliseconds.
 pub const STUCK_ELEMENTS_MAX: usize = 10_000;

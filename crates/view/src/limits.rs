@@ -7,7 +7,7 @@ use std::time::Duration;
 pub(crate) const WRITE_PAUSE: Duration = Duration::from_millis(200);
 
 /// The same while nobody searches. A transaction rewrites the last pages of every table and index, so larger ones are cheaper.
-pub(crate) const WRITE_PAUSE_DEFERRED: Duration = Duration::from_secs(1);
+pub(crate) const WRITE_PAUSE_DEFERRED: Duration = Duration::from_secs(3);
 
 /// Rows that must wait after [`WRITE_PAUSE`] for the write to be deferred: below that the view uses little CPU anyway.
 pub(crate) const ROWS_DEFERRED_MIN: usize = 200;

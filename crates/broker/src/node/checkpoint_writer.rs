@@ -54,14 +54,12 @@ pub(super) async fn wait_for_checkpoints(writer: &mpsc::Sender<WriteJob>) {
 
 pub(super) fn checkpoint_settings(
     config: &BrokerConfig,
-    dirty_bytes: usize,
     store: Store,
     writer: mpsc::Sender<WriteJob>,
 ) -> CheckpointSettings {
     let forgetting = writer.clone();
     CheckpointSettings {
         log_bytes: config.checkpoint_log_bytes,
-        dirty_bytes,
         interval_us: config.checkpoint_interval_ms.saturating_mul(1_000),
         replaced: {
             let store = store.clone();

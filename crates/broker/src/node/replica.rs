@@ -33,7 +33,7 @@ use crate::node::members::Member;
 use crate::node::search::OtherViews;
 use crate::node::space::Space;
 use crate::partition::{
-    EngineFactory, Inbox, KeyPolicy, Partition, Parts, ReplicaFailure, Status, Store,
+    EngineFactory, Inbox, KeyPolicy, MemoryShare, Partition, Parts, ReplicaFailure, Status, Store,
 };
 use crate::replication::{ForcedMembership, NoPeers, Peers, RaftReplication, RaftSettings};
 use crate::topology::PartitionHealth;
@@ -83,7 +83,7 @@ pub(crate) struct ReplicasParts {
     pub(crate) hub: Arc<JobHub>,
     pub(crate) transport: Arc<dyn Transport>,
     /// Each replica's share of the memory budget.
-    pub(crate) memory_bytes: usize,
+    pub(crate) memory: MemoryShare,
     /// Number of partitions of the cluster, as this node was told at its start.
     pub(crate) partitions: u32,
     pub(crate) random: Arc<dyn Random>,
@@ -129,12 +129,12 @@ impl Replicas {
         config.map_or(self.parts.partitions, |config| config.message_partitions)
     }
 
-    /// The memory of a replica that starts now. A broker that has joined has more replicas than at its start.
-    fn memory_share(&self) -> usize {
+    /// Divides the memory again for a replica that starts. A broker that has joined has more replicas than at its start.
+    fn memory_share(&self) -> MemoryShare {
         let (node, cluster) =
             (self.parts.config.node_id, self.parts.cluster.as_ref().and_then(Weak::upgrade));
         let Some(config) = cluster.and_then(|it| it.config()) else {
-            return self.parts.memory_bytes;
+            return self.parts.memory.clone();
         };
         let joining = config.pending.iter().flat_map(|it| &it.pending).filter_map(|it| match *it {
             Operation::PartitionJoin { broker_id, partition_id, .. }
@@ -146,7 +146,9 @@ impl Replicas {
         let more = joining
             .filter(|it| *it != METADATA_PARTITION && config.member(*it, node).is_none())
             .count();
-        self.parts.config.memory_bytes / (config.partitions_of(node).count() + more).max(1)
+        let replicas = config.partitions_of(node).count() + more;
+        self.parts.memory.set(self.parts.config.memory_bytes / replicas.max(1));
+        self.parts.memory.clone()
     }
 
     /// Opens the store of a replica and starts it.
@@ -179,7 +181,7 @@ impl Replicas {
             dir: self.parts.data.dir.clone(),
             features: self.parts.data.features.clone(),
             writer: self.writer.clone(),
-            memory_bytes: self.memory_share(),
+            memory: self.memory_share(),
             partitions: self.message_partitions(),
         };
         let name = format!("skep-part-{}", member.id);
@@ -289,7 +291,7 @@ struct Seed {
     dir: Arc<DataDir>,
     features: Arc<Features>,
     writer: mpsc::Sender<WriteJob>,
-    memory_bytes: usize,
+    memory: MemoryShare,
     partitions: u32,
     backup: Option<PartSettings>,
 }
@@ -375,20 +377,10 @@ async fn run_partition(seed: Seed) -> Result<(), ReplicaFailure> {
         hub: seed.hub,
         transport: seed.transport,
         replication,
-        factory: engine_factory(
-            id,
-            seed.partitions,
-            seed.store.clone(),
-            seed.config.runaway,
-            seed.memory_bytes / limits::REPLICA_MEMORY_PARTS,
-        ),
-        checkpoints: checkpoint_settings(
-            &seed.config,
-            seed.memory_bytes / limits::REPLICA_MEMORY_PARTS,
-            seed.store,
-            seed.writer.clone(),
-        ),
+        factory: engine_factory(id, seed.partitions, seed.store.clone(), seed.config.runaway),
+        checkpoints: checkpoint_settings(&seed.config, seed.store, seed.writer.clone()),
         checkpoint: stored.map(|meta| meta.entry),
+        memory: seed.memory,
         backup: seed.backup,
         round_bytes_max: skep_env::knob!(limits::ROUND_BYTES_MAX)
             .min(seed.journal.entry_bytes_max() / 2),
@@ -464,13 +456,11 @@ fn engine_factory(
     partitions: u32,
     store: Store,
     runaway: RunawayLimits,
-    model_cache_bytes: usize,
 ) -> EngineFactory<Engine> {
     Box::new(move || {
         let settings = Settings { partition_id, partitions };
         let mut engine = Engine::new(settings, Arc::new(store.clone()))?;
         engine.set_limits(runaway);
-        engine.set_model_cache_bytes(model_cache_bytes);
         Ok(engine)
     })
 }

@@ -305,7 +305,7 @@ fn start_replicas(
     let planned = inner.cluster.as_ref().and_then(|cluster| cluster.config());
     let planned = planned.map_or(members.len(), |it| it.partitions_of(config.node_id).count());
     let (replicas, writer) = Replicas::new(ReplicasParts {
-        memory_bytes: config.memory_bytes / planned.max(1),
+        memory: crate::partition::MemoryShare::new(config.memory_bytes / planned.max(1)),
         config,
         clock: env.clock.clock(),
         tasks: env.tasks.clone(),

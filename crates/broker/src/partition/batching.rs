@@ -9,7 +9,7 @@ use tokio::time::Instant;
 
 use crate::limits;
 use crate::partition::Processing;
-use crate::partition::processor::Partition;
+use crate::partition::processor::{Partition, Round};
 use crate::replication::Replication;
 
 /// How the next round waits for more requests.
@@ -21,6 +21,10 @@ pub(super) enum Batching {
     BehindCommit(Instant),
     /// Beyond that commit, until this time. With saturated CPUs, requests would only queue somewhere else.
     Linger(Instant),
+    /// Due work waits for that commit, at most until this time; a request does not. See [`super::pacing`].
+    Paced(Instant),
+    /// The same beyond the commit. With saturated CPUs, followers and views need the time.
+    Throttled(Instant),
 }
 
 impl Batching {
@@ -29,6 +33,7 @@ impl Batching {
         match self {
             Self::Off | Self::BehindCommit(_) => limits::BATCHING_REQUESTS,
             Self::Linger(_) => limits::LINGER_REQUESTS,
+            Self::Paced(_) | Self::Throttled(_) => 1,
         }
     }
 
@@ -38,15 +43,16 @@ impl Batching {
             Self::Linger(until) if latency >= limits::LINGER_COMMIT_MIN => {
                 Self::Linger(until.min(Instant::now() + latency * limits::LINGER_FACTOR))
             }
+            Self::Throttled(_) => *self,
             _ => Self::Off,
         };
     }
 
     fn delay(self, has_round_in_flight: bool, waiting: usize) -> Option<Duration> {
         let until = match self {
-            Self::BehindCommit(until) if has_round_in_flight => until,
-            Self::Linger(until) => until,
-            Self::Off | Self::BehindCommit(_) => return None,
+            Self::BehindCommit(until) | Self::Paced(until) if has_round_in_flight => until,
+            Self::Linger(until) | Self::Throttled(until) => until,
+            Self::Off | Self::BehindCommit(_) | Self::Paced(_) => return None,
         };
         let left = until.saturating_duration_since(Instant::now());
         (waiting < self.requests() && !left.is_zero()).then_some(left)
@@ -55,7 +61,8 @@ impl Batching {
 
 impl<E: Processing, R: Replication> Partition<E, R> {
     /// Starts the delay behind a round that is about to be proposed, unless it was long enough to be worth its cost.
-    pub(super) fn begin_batching(&mut self, round_us: u64, now_us: u64) {
+    pub(super) fn begin_batching(&mut self, round: &Round, now_us: u64) {
+        let round_us = now_us.saturating_sub(round.began_us);
         let (in_flight, limit) = self.parts.limiter.usage();
         let should_linger = in_flight >= limits::LINGER_IN_FLIGHT_MIN
             // Otherwise backpressure would reject the requests that it waits for.
@@ -64,6 +71,16 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             && self.contention.is_high(&*self.parts.clock, now_us);
         self.batching = if should_linger {
             Batching::Linger(Instant::now() + limits::LINGER_MAX)
+        } else if round.due_commands > 0
+            && round_us >= limits::PACED_ROUND_US_MIN
+            && self.is_due()
+            && self.pacing.pauses(now_us)
+        {
+            if self.contention.is_high(&*self.parts.clock, now_us) {
+                Batching::Throttled(Instant::now() + limits::THROTTLE_PAUSE)
+            } else {
+                Batching::Paced(Instant::now() + limits::PACING_DELAY_MAX)
+            }
         } else if round_us < limits::ROUND_SHORT_US {
             Batching::BehindCommit(Instant::now() + limits::BATCHING_DELAY_MAX)
         } else {
@@ -73,11 +90,22 @@ impl<E: Processing, R: Replication> Partition<E, R> {
 
     /// How long the next round waits at most, if it does.
     pub(super) fn batching_delay(&self) -> Option<Duration> {
-        let has_backlog =
-            !(self.turns.is_empty() && self.due.is_empty() && self.commands.is_empty());
-        if has_backlog || self.is_stopping() || self.leading.is_none() {
+        if !(self.turns.is_empty() && self.commands.is_empty())
+            || self.is_stopping()
+            || self.leading.is_none()
+        {
             return None;
         }
-        self.batching.delay(!self.held.is_empty(), self.parts.inbox.len())
+        let waiting = match self.batching {
+            // Commands of other partitions mostly follow from the same burst. A full round of them ends the pause.
+            Batching::Paced(_) | Batching::Throttled(_)
+                if self.parts.inbox.len() < limits::ROUND_COMMANDS_MAX =>
+            {
+                self.parts.inbox.requests()
+            }
+            _ if self.due.is_empty() => self.parts.inbox.len(),
+            _ => return None,
+        };
+        self.batching.delay(!self.held.is_empty(), waiting)
     }
 }

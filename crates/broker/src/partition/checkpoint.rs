@@ -17,8 +17,6 @@ use crate::replication::{EntryId, Replication};
 pub(crate) struct CheckpointSettings {
     /// Bytes of log since the last one.
     pub(crate) log_bytes: u64,
-    /// Bytes of state in memory that no checkpoint holds.
-    pub(crate) dirty_bytes: usize,
     /// Microseconds since the last one, while anything is new.
     pub(crate) interval_us: u64,
     /// How often the state in the store was replaced by that of another node.
@@ -200,7 +198,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         let since_us = now_us.saturating_sub(self.checkpoints.last_us);
         let news = self.applied.position > Committed::stored(&self.engine);
         self.checkpoints.log_bytes >= settings.log_bytes
-            || self.engine.dirty_bytes() >= settings.dirty_bytes
+            || self.engine.dirty_bytes() >= self.parts.memory.dirty_bytes()
             || (news && since_us >= settings.interval_us)
             || (news && self.parts.status.is_checkpoint_wanted())
             || (news && self.checkpoints.is_late)

@@ -54,6 +54,7 @@ pub(crate) trait Processing {
         None
     }
     fn set_feature_level(&mut self, _level: FeatureLevel) {}
+    fn set_model_cache_bytes(&mut self, _bytes: usize) {}
     fn set_key_floor(&mut self, _counter: u64) {}
     fn key_counter(&self) -> u64 {
         0
@@ -139,6 +140,10 @@ impl Processing for Engine {
 
     fn set_feature_level(&mut self, level: FeatureLevel) {
         Self::set_feature_level(self, level);
+    }
+
+    fn set_model_cache_bytes(&mut self, bytes: usize) {
+        Self::set_model_cache_bytes(self, bytes);
     }
 
     fn set_key_floor(&mut self, counter: u64) {

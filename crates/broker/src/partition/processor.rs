@@ -24,11 +24,12 @@ use crate::partition::committed_readers::PendingReaders;
 use crate::partition::contention::CpuContention;
 use crate::partition::distributions::Distributions;
 use crate::partition::incident_log::IncidentLog;
+use crate::partition::pacing::Pacing;
 use crate::partition::reads::Reads;
 use crate::partition::turns::Turns;
 use crate::partition::{
-    Answer, Committed, Control, EngineFactory, Inbox, KeyPolicy, Limiter, Pending, Processed,
-    Processing, ReplicaFailure, Reply, Request, Room, Status, StoreError,
+    Answer, Committed, Control, EngineFactory, Inbox, KeyPolicy, Limiter, MemoryShare, Pending,
+    Processed, Processing, ReplicaFailure, Reply, Request, Room, Status, StoreError,
 };
 use crate::replication::{EntryId, Replication, ReplicationEvent};
 use crate::topology::PartitionHealth;
@@ -46,6 +47,7 @@ pub(crate) struct Parts<E, R> {
     pub(crate) replication: Arc<R>,
     pub(crate) factory: EngineFactory<E>,
     pub(crate) checkpoints: CheckpointSettings,
+    pub(crate) memory: MemoryShare,
     /// The entry as of which the store holds the state.
     pub(crate) checkpoint: Option<EntryId>,
     /// Where and how parts of backups are written, if anywhere.
@@ -89,6 +91,7 @@ pub(super) struct Round {
     pub(super) at_us: u64,
     pub(super) requests: Vec<Taken>,
     pub(super) commands: usize,
+    pub(super) due_commands: usize,
     /// Incidents that it raises.
     pub(super) incidents: Vec<(Key, IncidentRecord)>,
 }
@@ -133,6 +136,7 @@ pub(crate) struct Partition<E, R> {
     /// The engine had nothing due at this time, and nothing has changed since.
     pub(super) nothing_due_at_ms: Option<i64>,
     pub(super) batching: Batching,
+    pub(super) pacing: Pacing,
     pub(super) contention: CpuContention,
     /// A recent reading of this thread's CPU time, and the monotonic time of it; microseconds.
     pub(super) thread_time: (u64, u64),
@@ -212,6 +216,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             due: DueQueue::default(),
             nothing_due_at_ms: None,
             batching: Batching::Off,
+            pacing: Pacing::default(),
             contention: CpuContention::default(),
             thread_time: (0, 0),
             stream_room: Vec::new(),
@@ -282,6 +287,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         if !self.needs_rebuild {
             self.take_events()?;
         }
+        self.engine.set_model_cache_bytes(self.parts.memory.model_cache_bytes());
         self.answer_readers();
         self.watch_space();
         self.show_distributions();
@@ -558,6 +564,8 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         let mut wait_ms = skep_env::knob!(limits::DUE_SLEEP_MAX_MS);
         if self.leading.is_some()
             && !self.parts.status.is_paused()
+            && !(batching_delay.is_some()
+                && matches!(self.batching, Batching::Paced(_) | Batching::Throttled(_)))
             && let Some(due_ms) = self.engine.next_due_ms()
         {
             let until_due = due_ms.saturating_sub(self.parts.clock.now_ms());

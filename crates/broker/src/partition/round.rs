@@ -11,7 +11,7 @@ use crate::limits;
 use crate::metrics::{figure, seconds};
 use crate::partition::processor::{Partition, Round, SLOTS_SWEEP_MIN, Slot, Step, Taken};
 use crate::partition::turns::Refused;
-use crate::partition::{Processing, Request};
+use crate::partition::{Processing, Request, pacing};
 use crate::replication::Replication;
 
 impl<E: Processing, R: Replication> Partition<E, R> {
@@ -98,7 +98,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
     /// Takes turns between clients, other partitions and due work.
     fn process_waiting(&mut self, now_ms: i64, round: &mut Round) {
         let mut outcome = Outcome::default();
-        let mut due_left = skep_env::knob!(limits::ROUND_DUE_COMMANDS_MAX);
+        let due_max = skep_env::knob!(limits::ROUND_DUE_COMMANDS_MAX);
         self.turns.forget(round.at_us);
         while self.failure.is_none() && !self.is_full(round) {
             if self.turns.is_heavy_next() {
@@ -112,8 +112,13 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             }
             let own_turn = self.turns.is_even();
             let any_request = self.process_next_request(now_ms, &mut outcome, round);
+            let round_us = round.at_us.saturating_sub(round.began_us);
+            let is_spent = round.due_commands > 0
+                && self.turns.is_empty()
+                && pacing::is_spent(round_us, round.requests.len());
             let command = if own_turn { self.commands.pop_front() } else { None };
-            let has_due = own_turn && due_left > 0 && !self.due.is_empty();
+            let has_due =
+                own_turn && round.due_commands < due_max && !is_spent && !self.due.is_empty();
             if !any_request && command.is_none() && !has_due {
                 return;
             }
@@ -121,13 +126,11 @@ impl<E: Processing, R: Replication> Partition<E, R> {
                 self.process(command, None, now_ms, &mut outcome, round);
             }
             if has_due && let Some(due) = self.due.pop() {
-                due_left -= 1;
+                round.due_commands += 1;
                 self.process(due, None, now_ms, &mut outcome, round);
-                let is_alone = round.requests.is_empty() && self.turns.is_empty();
-                if is_alone
-                    && round.at_us.saturating_sub(round.began_us) >= limits::ROUND_DUE_TIME_US
-                {
-                    due_left = 0;
+                // The engine lists a backlog in small parts, and it has to keep up with many clients.
+                if round.due_commands < due_max && !self.turns.is_empty() {
+                    self.ask_for_due(now_ms, round);
                 }
             }
         }
@@ -178,6 +181,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             self.refuse(request, BrokerError::exhausted(reason));
             return true;
         }
+        self.pacing.last_request_us = Some(round.at_us);
         let id = self.add_slot(Slot::Caller(request.reply));
         round.requests.push(Taken { bytes: request.bytes, accepted_us: request.accepted_us });
         self.process(request.command, Some(id), now_ms, outcome, round);
@@ -309,7 +313,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         round.proposed = true;
         self.metrics.append_bytes.record(figure(round.bytes as u64));
         let batch = Bytes::from(std::mem::take(&mut round.batch));
-        self.begin_batching(now_us.saturating_sub(round.began_us), now_us);
+        self.begin_batching(&round, now_us);
         self.held_bytes += round.bytes;
         self.held.push_back(round);
         skep_env::simulation::probe("rounds.in-flight", self.parts.id, self.held_bytes as u64);

@@ -1,12 +1,12 @@
 //! Overdue rows of a table of due dates, grouped by process, so that a burst does not hide the rows behind it.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::ControlFlow;
+use std::ops::{Bound, ControlFlow};
 
 use skep_protocol::Key;
 
 use super::first_rows;
-use crate::limits::{DUE_COMMANDS_MAX, DUE_SCAN_MAX};
+use crate::limits::{DUE_BACKLOG_MAX, DUE_COMMANDS_MAX, DUE_SCAN_MAX};
 use crate::state::{Table, TableValue, TenantName};
 
 /// Due date and key.
@@ -19,6 +19,8 @@ pub(super) struct Backlog {
     indexed: BTreeSet<Id>,
     /// The last row that the scan has seen.
     cursor: Option<Id>,
+    /// The lane that was served last.
+    last_lane: TenantName,
 }
 
 impl Backlog {
@@ -42,7 +44,7 @@ impl Backlog {
         table.scan(&self.cursor.unwrap_or(last), Some(&(now_ms, Key::MAX)), &mut |id, value| {
             self.cursor = Some(*id);
             rows.push((*id, value.clone()));
-            if rows.len() < DUE_SCAN_MAX {
+            if rows.len() < DUE_COMMANDS_MAX + DUE_SCAN_MAX {
                 ControlFlow::Continue(())
             } else {
                 ControlFlow::Break(())
@@ -56,10 +58,16 @@ impl Backlog {
         self.heads(table)
     }
 
+    /// Serves the lanes round robin.
     fn heads<V: TableValue>(&mut self, table: &Table<Id, V>) -> Vec<(Id, V)> {
-        let share = (DUE_COMMANDS_MAX / self.lanes.len().max(1)).max(1);
+        let share = (DUE_BACKLOG_MAX / self.lanes.len().max(1)).max(1);
         let mut rows = Vec::new();
-        self.lanes.retain(|_, lane| {
+        for _ in 0..self.lanes.len() {
+            let later = self.lanes.range((Bound::Excluded(&self.last_lane), Bound::Unbounded));
+            let next = later.chain(&self.lanes).next().filter(|_| rows.len() < DUE_BACKLOG_MAX);
+            let Some((name, _)) = next else { break };
+            self.last_lane.clone_from(name);
+            let Some(lane) = self.lanes.get_mut(&self.last_lane) else { break };
             let mut gone = Vec::new();
             let live = lane.iter().filter_map(|id| {
                 let value = table.get(id);
@@ -71,10 +79,11 @@ impl Backlog {
                 lane.remove(&id);
                 self.indexed.remove(&id);
             }
-            !lane.is_empty()
-        });
+            if lane.is_empty() {
+                self.lanes.remove(&self.last_lane);
+            }
+        }
         rows.sort_by_key(|(id, _)| *id);
-        rows.truncate(DUE_COMMANDS_MAX);
         rows
     }
 }

@@ -418,7 +418,6 @@ async fn start_node(start: Start) -> Node {
         factory: Box::new(move || Ok(Counter::load(&of_engine).shared(shared.clone()))),
         checkpoints: CheckpointSettings {
             log_bytes: start.checkpoint_log_bytes,
-            dirty_bytes: usize::MAX,
             interval_us: u64::MAX,
             replaced: Box::new(move || of_checks.replaced()),
             write: Box::new(move |job: CheckpointJob| {
@@ -429,6 +428,7 @@ async fn start_node(start: Start) -> Node {
         },
         checkpoint: stored.map(|meta| meta.entry),
         backup: None,
+        memory: crate::partition::MemoryShare::new(usize::MAX),
         round_bytes_max: 10_000,
         feeds: Feeds::none(),
         feature_level: Box::new(|| crate::FeatureLevel::LATEST),
