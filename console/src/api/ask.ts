@@ -48,12 +48,19 @@ export function useVersions(process: string | undefined, tenant: string | undefi
   });
 }
 
+export const isDeleted = ({ state }: Definition): boolean =>
+  state === "DELETED" || state === "DRAINING";
+
 /** Whether the versions are of unrelated processes that share an id. */
 export const spansTenants = (versions: readonly Definition[] | undefined): boolean =>
   new Set(versions?.map((it) => it.tenantId)).size > 1;
 
 /** How many instances run in each version of a process. */
-export function useVersionCounts(process: string | undefined, tenant: string | undefined) {
+export function useVersionCounts(
+  process: string | undefined,
+  tenant: string | undefined,
+  refetchInterval: number | false = false,
+) {
   const access = useAccess();
   return useQuery({
     queryKey: ["changing", "version-counts", process, tenant],
@@ -64,6 +71,7 @@ export function useVersionCounts(process: string | undefined, tenant: string | u
         { signal },
       ),
     enabled: Boolean(process) && access.canProcess("READ_PROCESS_INSTANCE", process),
+    refetchInterval,
     select: (found) => found.items,
   });
 }

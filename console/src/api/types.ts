@@ -119,6 +119,8 @@ export interface UserTask {
   processInstanceKey: string;
   businessId: string | null;
   formKey: string | null;
+  /** Whether the task has ended and its effective variables are those of that moment. */
+  hasVariableSnapshot?: boolean;
   customHeaders: Record<string, string>;
   tenantId: string;
 }
@@ -202,6 +204,8 @@ export interface Definition {
   resourceName: string;
   version: number;
   versionTag: string | null;
+  /** A deleted version is draining while it has active instances. */
+  state: "ACTIVE" | "DRAINING" | "DELETED";
   processDefinitionId: string;
   tenantId: string;
 }

@@ -7,7 +7,7 @@ import { lacking, permissionText } from "../access/denial.ts";
 import { canOpen } from "../access/pages.ts";
 import { TenantLabel, tenantColumns, useTenantFilter } from "../access/tenants.tsx";
 import { address, change, usePlace } from "../address.ts";
-import { spansTenants, useModel, useVersionCounts, useVersions } from "../api/ask.ts";
+import { isDeleted, spansTenants, useModel, useVersionCounts, useVersions } from "../api/ask.ts";
 import { post } from "../api/client.ts";
 import type { Definition } from "../api/types.ts";
 import { NotFound } from "../cluster/health.tsx";
@@ -106,7 +106,7 @@ function OneProcess({ process, tenant }: { process: string; tenant: string | und
   const [shown, setShown] = useState<string>();
   const [started, setStarted] = useState<Definition>();
   const [deleted, setDeleted] = useState<Definition>();
-  const newest = versions.data?.[0];
+  const newest = versions.data?.find((it) => !isDeleted(it)) ?? versions.data?.[0];
   const isAmbiguous = spansTenants(versions.data);
   const definition = isAmbiguous ? undefined : (shown ?? newest?.processDefinitionKey);
   const model = useModel(definition, process);
@@ -132,7 +132,7 @@ function OneProcess({ process, tenant }: { process: string; tenant: string | und
           }
           onClick={() => setShown(it.processDefinitionKey)}
         >
-          {it.version} {it.versionTag}
+          {it.version} {it.versionTag} {isDeleted(it) && "(deleted)"}
         </button>
       ),
     },
@@ -164,20 +164,21 @@ function OneProcess({ process, tenant }: { process: string; tenant: string | und
     },
     (canStart || canDelete) && {
       title: "Actions",
-      cell: (it) => (
-        <>
-          {canStart && (
-            <button type="button" class="bare" onClick={() => setStarted(it)}>
-              Start
-            </button>
-          )}
-          {canDelete && (
-            <button type="button" class="bare" onClick={() => setDeleted(it)}>
-              Delete
-            </button>
-          )}
-        </>
-      ),
+      cell: (it) =>
+        !isDeleted(it) && (
+          <>
+            {canStart && (
+              <button type="button" class="bare" onClick={() => setStarted(it)}>
+                Start
+              </button>
+            )}
+            {canDelete && (
+              <button type="button" class="bare" onClick={() => setDeleted(it)}>
+                Delete
+              </button>
+            )}
+          </>
+        ),
     },
   ];
   return (
@@ -186,7 +187,7 @@ function OneProcess({ process, tenant }: { process: string; tenant: string | und
         <h2>{newest?.name ?? process}</h2>
         {newest && <TenantLabel of={newest} />}
         <span class="end" />
-        {newest && canStart && (
+        {newest && !isDeleted(newest) && canStart && (
           <button type="button" class="main" onClick={() => setStarted(newest)}>
             Start instance
           </button>
