@@ -1,7 +1,7 @@
 /** The analytics page over two versions of a process. */
 import type { Page } from "playwright-core";
 import { beforeAll, expect, it } from "vitest";
-import { line, task } from "./models.ts";
+import { callActivity, line, needs, task } from "./models.ts";
 import { api, completeAll, deploy, failAll, search, start } from "./server.ts";
 import { session } from "./session.ts";
 
@@ -106,4 +106,17 @@ it("leads from the list to a report that fits a phone, and explains a bad range"
   await page.getByLabel("Time range").selectOption("Custom");
   await page.getByLabel("To", { exact: true }).fill("2001-01-01T00:00");
   await me.sees("Expected 'from' to be before 'to'");
+});
+
+it("shows the incidents in called processes that the home page counts", async () => {
+  await deploy({
+    "child.bpmn": line("stats-child", "Child", [needs("pay", "Pay", "kind")]),
+    "parent.bpmn": line("stats-parent", "Parent", [callActivity("call", "Call", "stats-child")]),
+  });
+  await Promise.all([1, 2, 3].map(() => start("stats-parent")));
+  const me = await open("/analytics?process=stats-parent");
+  await me.sees("here or in a called process: 3 in version 1.");
+  expect(await me.barriers()).toEqual([]);
+  await me.press("3 instances have an open incident");
+  await me.sees("3 found");
 });

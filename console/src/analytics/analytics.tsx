@@ -14,6 +14,7 @@ import { type Side, useAnalytics } from "./api.ts";
 import { Charts } from "./chart.tsx";
 import { Filters } from "./filters.tsx";
 import { Heatmaps } from "./heatmap.tsx";
+import { OpenIncidents } from "./open-incidents.tsx";
 import { type Range, readRange } from "./range.ts";
 import { Summary } from "./summary.tsx";
 import "./analytics.css";
@@ -95,6 +96,7 @@ function Process({ process }: { process: string }) {
         <span class="end">{all}</span>
       </div>
       <Filters versions={versions} version={version} range={range} />
+      <OpenIncidents of={latest} />
       {unknown === undefined ? (
         <Report definitions={chosen} range={range} />
       ) : (

@@ -60,7 +60,7 @@ export const COUNTS: readonly (readonly [field: keyof Counts, title: string])[] 
 ];
 
 /** Half of the shortest bucket. */
-const REFRESH_MS = 30_000;
+export const REFRESH_MS = 30_000;
 
 /** One query for all versions, so that a relative range is the same for each. */
 export function useAnalytics(definitions: readonly Definition[], range: Range) {

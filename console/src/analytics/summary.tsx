@@ -23,7 +23,7 @@ export function Summary({ sides }: { sides: readonly Side[] }) {
             <dl class="figures totals">
               {COUNTS.map(([field, title]) => (
                 <div key={field}>
-                  <dt>{title}</dt>
+                  <dt>{field === "incidents" ? "Own incidents" : title}</dt>
                   <dd class={field === "incidents" && total[field] > 0 ? "bad" : ""}>
                     {count(total[field])}
                   </dd>
