@@ -145,3 +145,25 @@ it("retries only the incidents of one cause, with variables", async () => {
   const limits = await search("variables", { scopeKey: { $in: keys }, name: "limit" });
   expect(limits.map((it) => it.value)).toEqual(Array(3).fill("9007199254740993"));
 });
+
+it("does not list a retry as a success if its instances failed again", async () => {
+  await deploy({
+    "child.bpmn": line("act-again-child", "Child", [needs("pay", "Payment", "kind")]),
+    "parent.bpmn": line("act-again", "Parent", [callActivity("call", "Call", "act-again-child")]),
+  });
+  await Promise.all([1, 2, 3].map(() => start("act-again")));
+  const retry = async (variables: object) => {
+    const { batchOperationKey } = await api<{ batchOperationKey: string }>(
+      "/v2/process-instances/incident-resolution",
+      { filter: { processDefinitionId: "act-again" }, variables },
+    );
+    const me = await at("/operations?type=RESOLVE_INCIDENT");
+    return me.page.locator(`tr[data-key="${batchOperationKey}"]`);
+  };
+  const failed = await retry({ kind: 1 });
+  await failed.getByRole("cell", { name: "3 failing" }).waitFor();
+  expect(await failed.locator(".state").innerText()).toContain("Incidents open");
+  const repaired = await retry({ kind: "act-again-work" });
+  await repaired.getByRole("cell", { name: "0", exact: true }).waitFor();
+  expect(await repaired.locator(".state").innerText()).toContain("Completed");
+});

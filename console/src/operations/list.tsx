@@ -10,7 +10,7 @@ import { PagedList } from "../parts/list.tsx";
 import { Time } from "../parts/small.tsx";
 import type { Column } from "../parts/table.tsx";
 import { processedOf } from "./controls.tsx";
-import { OperationState } from "./progress.tsx";
+import { FailedCount, OperationState } from "./result.tsx";
 
 /** The change stream does not report batch operations. */
 export const LIST_POLL_MS = 3_000;
@@ -57,12 +57,7 @@ const COLUMNS: readonly Column<BatchOperation>[] = [
       </span>
     ),
   },
-  {
-    title: "Failed",
-    kind: "action",
-    cell: ({ operationsFailedCount: failed }) =>
-      failed > 0 ? <b class="bad">{count(failed)}</b> : <span class="quiet">0</span>,
-  },
+  { title: "Failed", cell: (it) => <FailedCount of={it} /> },
   { title: "Actor", sort: "actorId", kind: "narrow", cell: actorOf },
   {
     title: "Start date",

@@ -14,10 +14,10 @@ import { Csv } from "../parts/csv.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { MorePages } from "../parts/more.tsx";
 import { Failed, Loading } from "../parts/small.tsx";
-import { State } from "../parts/state.tsx";
 import { Controls, isOpen, processedOf } from "./controls.tsx";
 import { openIncidents } from "./incidents.ts";
 import { ItemKey } from "./item.tsx";
+import { isRetry, OperationState } from "./result.tsx";
 
 const POLL_MS = 700;
 /** An operation looks completed until the other partitions have received their items. */
@@ -25,8 +25,6 @@ const ENDED_POLL_MS = 3_000;
 const MESSAGES_SHOWN = 20;
 /** Instances that are named beside a message that many have. */
 const LINKS_SHOWN = 3;
-
-const isRetry = (it: BatchOperation): boolean => it.batchOperationType === "RESOLVE_INCIDENT";
 
 export function useOperation(key: string) {
   return useQuery({
@@ -61,12 +59,6 @@ function BatchProgress({ operation }: { operation: string }) {
       <StillOpen operation={it} />
     </div>
   );
-}
-
-/** The server calls an operation completed even if all of its items failed. */
-export function OperationState({ of: { state, operationsFailedCount } }: { of: BatchOperation }) {
-  const hasFailures = state === "COMPLETED" && operationsFailedCount > 0;
-  return <State state={hasFailures ? "COMPLETED_WITH_FAILURES" : state} isFailure={hasFailures} />;
 }
 
 interface SummaryProps {
