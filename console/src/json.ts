@@ -26,6 +26,10 @@ export function pretty(json: string, indent = "  "): string {
   return out;
 }
 
+/** Whether two texts differ at most in whitespace, or are both absent. */
+export const isSameJson = (one: string | undefined, other: string | undefined): boolean =>
+  one === other || (one !== undefined && other !== undefined && pretty(one) === pretty(other));
+
 /** What is wrong with a text that should be JSON. */
 export function fault(text: string): string | undefined {
   if (text.trim() === "") return 'A value is missing. An empty text is "", nothing is null.';
@@ -45,17 +49,6 @@ export function fault(text: string): string | undefined {
 export const objectFault = (text: string): string | undefined =>
   fault(text) ??
   (text.trim().startsWith("{") ? undefined : 'Variables are an object: {"total": 30}');
-
-/** What somebody means who types a value without thinking of JSON: `DE` is a text, `30` a number. */
-export function meant(text: string): string {
-  const trimmed = text.trim();
-  try {
-    JSON.parse(trimmed);
-    return trimmed;
-  } catch {
-    return JSON.stringify(trimmed);
-  }
-}
 
 /** An object whose values are JSON texts already. */
 export const object = (members: Iterable<readonly [name: string, json: string]>): string =>

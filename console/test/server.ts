@@ -49,3 +49,6 @@ export const variablesOf = async (scopeKey: string): Promise<Record<string, stri
 /** Starts an instance with variables as JSON text, for numbers that JavaScript would round. */
 export const startWithJson = (process: string, variables: string): Promise<Started> =>
   api("/v2/process-instances", `{"processDefinitionId":"${process}","variables":${variables}}`);
+
+export const setVariables = (scopeKey: string, variables: object): Promise<void> =>
+  api(`/v2/element-instances/${scopeKey}/variables`, { variables }, "PUT");

@@ -56,7 +56,10 @@ export function useMatches(path: string, search: Search, text: string, enabled: 
 }
 
 /** A change of identity data. It refreshes the admin pages and the user's own rights. */
-export function useChange<T>(send: (draft: Row) => Promise<T>, onDone: (result: T) => void) {
+export function useChange<Draft, T>(
+  send: (draft: Draft) => Promise<T>,
+  onDone: (result: T) => void,
+) {
   const client = useQueryClient();
   const refresh = () => {
     client.invalidateQueries({ queryKey: ["admin"] });

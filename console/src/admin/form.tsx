@@ -3,12 +3,14 @@ import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { useAccess } from "../access/context.ts";
 import { go } from "../address.ts";
-import { call, post } from "../api/client.ts";
+import { call, get, post } from "../api/client.ts";
+import { SaveError } from "../conflicts/notice.tsx";
+import type { Resolution } from "../conflicts/resolver.ts";
 import { Dialog, DialogFooter } from "../parts/dialog.tsx";
-import { Failed } from "../parts/small.tsx";
 import { apiPath, idOf, pageOf, useChange } from "./api.ts";
 import { applicable, bodyOf, type Entity, type Field, type Row } from "./entities.ts";
 import { FieldInput } from "./fields.tsx";
+import { updateBody } from "./update.ts";
 
 const REPEATED: Field = { name: "repeated", title: "Repeat the password", type: "password" };
 
@@ -20,7 +22,7 @@ interface FormProps {
   action: string;
   isDangerous?: boolean;
   /** Sends the body. May return the URL to go to. */
-  send: (body: Row) => Promise<string | undefined>;
+  send: (body: Row, resolution?: Resolution) => Promise<string | undefined>;
   onClose: () => void;
   children?: ComponentChildren;
 }
@@ -30,13 +32,13 @@ export function FormDialog(props: FormProps) {
   const [draft, setDraft] = useState(initial);
   const hasPassword = fields.some((it) => it.type === "password");
   const submit = useChange(
-    async (entered) => {
+    async ({ entered, resolution }: { entered: Row; resolution?: Resolution }) => {
       if (hasPassword && entered.password !== entered.repeated)
         throw new Error("The passwords differ.");
       const body = bodyOf(fields, entered);
       const empty = fields.find((it) => it.type === "checkboxes" && body[it.name]?.length === 0);
       if (empty) throw new Error(`${empty.title}: choose at least one.`);
-      return send(body);
+      return send(body, resolution);
     },
     (next) => {
       onClose();
@@ -55,7 +57,7 @@ export function FormDialog(props: FormProps) {
         class="stack"
         onSubmit={(event) => {
           event.preventDefault();
-          submit.mutate(draft);
+          submit.mutate({ entered: draft });
         }}
       >
         {children}
@@ -67,7 +69,11 @@ export function FormDialog(props: FormProps) {
             onChange={(value) => setDraft((before) => ({ ...before, [field.name]: value }))}
           />
         ))}
-        <Failed error={submit.error} />
+        <SaveError
+          error={submit.error}
+          action={action}
+          onResolve={(resolution) => submit.mutate({ entered: draft, resolution })}
+        />
         <DialogFooter onCancel={onClose}>
           <button
             type="submit"
@@ -90,7 +96,8 @@ interface EntityProps {
   onClose: () => void;
 }
 
-export function EntityDialog({ entity, mode, row, onClose }: EntityProps) {
+export function EntityDialog({ entity, mode, row: latest, onClose }: EntityProps) {
+  const [row] = useState(latest);
   const access = useAccess();
   if (mode === "create" || !row) {
     const create = async (body: Row) => {
@@ -114,10 +121,12 @@ export function EntityDialog({ entity, mode, row, onClose }: EntityProps) {
   const id = idOf(entity, row);
   const editable = entity.fields.filter((it) => it.name !== entity.id && it.type !== "password");
   const isPassword = mode === "password";
-  const update = async (body: Row) => {
-    // A PUT replaces the entity, so a new password goes with the other fields.
-    const kept = isPassword && bodyOf(editable, row);
-    await call("PUT", apiPath(entity.path, id), { body: { ...kept, ...body } });
+  const update = async (entered: Row, resolution?: Resolution) => {
+    const path = apiPath(entity.path, id);
+    const opened = bodyOf(editable, row);
+    const versions = { opened, mine: isPassword ? opened : entered, current: await get<Row>(path) };
+    const body = { ...updateBody(editable, versions, resolution), ...(isPassword && entered) };
+    await call("PUT", path, { body });
     return undefined;
   };
   return (

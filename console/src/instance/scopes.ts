@@ -90,6 +90,12 @@ async function keyPaths(instance: string, keys: readonly string[]): Promise<stri
   }
 }
 
+/** The scopes whose variables an element instance sees, from the process instance down to itself. */
+export async function scopesAround(instance: string, element: string): Promise<string[]> {
+  const [path = []] = await keyPaths(instance, [element]);
+  return [instance, ...path];
+}
+
 export interface Iteration {
   /** `loopCounter`; unknown until the iteration has its variables. */
   number?: number;

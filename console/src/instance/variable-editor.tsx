@@ -4,10 +4,13 @@ import { useMutation, useQuery, useQueryClient } from "@tanstack/preact-query";
 import { useState } from "preact/hooks";
 import { call, get, Raw } from "../api/client.ts";
 import type { Variable } from "../api/types.ts";
+import { SaveError } from "../conflicts/notice.tsx";
+import { type Resolution, replacements } from "../conflicts/resolver.ts";
 import { fault, object, pretty } from "../json.ts";
 import { Dialog, DialogFooter } from "../parts/dialog.tsx";
 import { Failed, Loading } from "../parts/small.tsx";
 import { JsonField } from "./json-field.tsx";
+import { readVisible } from "./visible-variables.ts";
 
 interface EditorProps {
   /** The scopes that can take a new variable, innermost first. */
@@ -48,24 +51,32 @@ function EditorForm({
   onClose,
 }: Omit<EditorProps, "variable"> & { variable: Variable | undefined }) {
   const client = useQueryClient();
-  const before = variable ? pretty(variable.value) : "";
+  const [before] = useState(variable ? pretty(variable.value) : "");
   const [name, setName] = useState(variable?.name ?? "");
   const [text, setText] = useState(before);
   const [scope, setScope] = useState(variable?.scopeKey ?? scopes[0]?.key ?? "");
   const wrong = text === before ? undefined : fault(text);
   const save = useMutation({
-    mutationFn: () => setVariables(scope, [[name, text]], "local"),
+    mutationFn: async (resolution: Resolution | undefined) => {
+      const opened = new Map(variable ? [[name, before]] : []);
+      const current = await readVisible([scope], [name]);
+      const edited = replacements({ opened, current, mine: new Map([[name, text]]) }, resolution);
+      if (edited.size > 0) await setVariables(scope, edited, "local");
+    },
     onSuccess: async () => {
       await client.invalidateQueries({ queryKey: ["changing"] });
       onClose();
     },
   });
+  const submit = (resolution?: Resolution) => {
+    if (!fault(text) && name.trim() !== "") save.mutate(resolution);
+  };
   return (
     <form
       class="stack"
       onSubmit={(event) => {
         event.preventDefault();
-        if (!wrong && name.trim() !== "") save.mutate();
+        submit();
       }}
     >
       {!variable && (
@@ -93,7 +104,7 @@ function EditorForm({
           <pre>{before}</pre>
         </details>
       )}
-      <Failed error={save.error} />
+      <SaveError error={save.error} action="Save" onResolve={submit} />
       <DialogFooter onCancel={onClose}>
         <button
           type="submit"

@@ -11,7 +11,9 @@ import { Dialog } from "../parts/dialog.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { Failed, Loading } from "../parts/small.tsx";
 import { State } from "../parts/state.tsx";
-import { type Fix, Fixes, valuesOf } from "../repair/fixes.tsx";
+import { valuesIn } from "../repair/current-values.ts";
+import { Fixes } from "../repair/fixes.tsx";
+import { useFixes } from "../repair/use-fixes.ts";
 import { type Action, beginForMany, type Details, doWithOne } from "./actions.ts";
 import { MigrationFields } from "./migration.tsx";
 import { MigrationOutcome } from "./migration-outcome.tsx";
@@ -73,8 +75,8 @@ function Plan({ action, found: { able, refused }, cause, onClose }: PlanProps) {
   const rest = useMemo(() => able.filter((it) => !tried.has(it.processInstanceKey)), [able, tried]);
   const [first] = rest;
   const check = useMutation({ mutationFn: (with_: Details) => blockers(action, rest, with_) });
-  const [fixes, setFixes] = useState<Fix[]>([]);
-  const planned: Details = { ...details, cause, variables: valuesOf(fixes) };
+  const fixes = useFixes(useMemo(() => valuesIn(rest.map((it) => it.processInstanceKey)), [rest]));
+  const planned: Details = { ...details, cause, variables: fixes.variables };
   const one = useMutation({
     mutationFn: async (it: ProcessInstance) => {
       const operation = await doWithOne(action.id, it.processInstanceKey, planned);
@@ -93,7 +95,7 @@ function Plan({ action, found: { able, refused }, cause, onClose }: PlanProps) {
   }
   if (run.data) return <Progress operation={run.data} />;
   const isBusy = one.isPending || run.isPending || check.isPending;
-  const isReady = details !== undefined && first !== undefined && !isBusy;
+  const isReady = details !== undefined && first !== undefined && fixes.isValid && !isBusy;
   const isAlone = able.length === 1;
   const isOver = rest.length === 0;
   const { danger } = action;
@@ -124,9 +126,9 @@ function Plan({ action, found: { able, refused }, cause, onClose }: PlanProps) {
         <p class="quiet">Only the incidents with this error are retried.</p>
       )}
       {!isOver && action.id === "repair" && (
-        <details open={fixes.length > 0}>
+        <details open={fixes.rows.length > 0}>
           <summary>Set variables first</summary>
-          <Fixes fixes={fixes} onChange={setFixes} />
+          <Fixes draft={fixes} />
         </details>
       )}
       <Blockers

@@ -4,9 +4,11 @@ import { useMutation, useQuery, useQueryClient } from "@tanstack/preact-query";
 import { useMemo, useState } from "preact/hooks";
 import { useAccess } from "../access/context.ts";
 import { address } from "../address.ts";
-import { useVersions } from "../api/ask.ts";
+import { isDeleted, useVersions } from "../api/ask.ts";
 import { call, callForText, post, Raw } from "../api/client.ts";
 import type { Incident, InstancePage } from "../api/types.ts";
+import { SaveError } from "../conflicts/notice.tsx";
+import type { Resolution } from "../conflicts/resolver.ts";
 import { words } from "../format.ts";
 import { pathText, usePaths } from "../instance/scopes.ts";
 import { selecting } from "../instance/selection.ts";
@@ -18,10 +20,12 @@ import { PlanDialog } from "../operations/plan.tsx";
 import { Dialog } from "../parts/dialog.tsx";
 import { Failed, Time } from "../parts/small.tsx";
 import { causeOf } from "./cause.ts";
-import { type Fix, Fixes, valuesOf } from "./fixes.tsx";
-import { type ItemEdits, Items } from "./items.tsx";
+import { valuesAt } from "./current-values.ts";
+import { Fixes } from "./fixes.tsx";
+import { type ItemEdits, Items, saveItems } from "./items.tsx";
 import { incidentKeys, isOpen, outcomeOf } from "./outcome.ts";
 import { OutcomeLine } from "./outcome-line.tsx";
+import { useFixes } from "./use-fixes.ts";
 
 interface Props {
   page: InstancePage;
@@ -40,22 +44,22 @@ export function RepairDrawer({ page, incident, model, onClose }: Props) {
     () => causeOf(incident.errorMessage, page.variables.items),
     [incident, page.variables.items],
   );
-  const [fixes, setFixes] = useState<Fix[]>(() =>
-    cause.missing.map(({ name }) => ({ name, value: "" })),
+  const fixes = useFixes(
+    valuesAt(incident),
+    cause.missing.map((it) => it.name),
   );
   const [retries, setRetries] = useState(RETRIES);
-  const variables = valuesOf(fixes);
+  const { variables } = fixes;
   const paths = usePaths(incident.processInstanceKey, [incident.elementInstanceKey], model);
   const path = paths.data?.[incident.elementInstanceKey] ?? [];
   const [itemEdits, setItemEdits] = useState<ItemEdits>({});
   const items = Object.values(itemEdits).filter((it) => it !== undefined);
-  const isValid = items.every((it) => !fault(it.text));
+  const isValid = fixes.isValid && items.every((it) => !fault(it.text));
 
   const retry = useMutation({
-    mutationFn: async () => {
+    mutationFn: async (resolution: Resolution | undefined) => {
       const known = incidentKeys(page);
-      for (const { item, text } of items)
-        await setVariables(item.scopeKey, [[item.name, text]], "local");
+      await saveItems(items, resolution);
       if (variables.length > 0)
         await setVariables(incident.elementInstanceKey, variables, "nearest");
       if (incident.jobKey)
@@ -74,7 +78,7 @@ export function RepairDrawer({ page, incident, model, onClose }: Props) {
         class="stack"
         onSubmit={(event) => {
           event.preventDefault();
-          if (isValid) retry.mutate();
+          if (isValid) retry.mutate(undefined);
         }}
       >
         <Step number={1} title="Cause">
@@ -101,7 +105,7 @@ export function RepairDrawer({ page, incident, model, onClose }: Props) {
           <>
             <Step number={2} title="Fix">
               <Items path={path} edits={itemEdits} onChange={setItemEdits} />
-              <Fixes fixes={fixes} onChange={setFixes} />
+              <Fixes draft={fixes} />
               {incident.jobKey && (
                 <label class="row">
                   Retries
@@ -129,7 +133,11 @@ export function RepairDrawer({ page, incident, model, onClose }: Props) {
                   ]}
                 />
               )}
-              <Failed error={retry.error} />
+              <SaveError
+                error={retry.error}
+                action="Retry"
+                onResolve={(it) => isValid && retry.mutate(it)}
+              />
               <div>
                 <button type="submit" class="main" disabled={retry.isPending || !isValid}>
                   {variables.length + items.length > 0 ? "Save and retry" : "Retry"}
@@ -171,7 +179,8 @@ function OtherWays({ page, incident }: { page: InstancePage; incident: Incident 
   const [action, setAction] = useState<Action>();
   const access = useAccess();
   const process = page.instance.processDefinitionId;
-  const newest = useVersions(process, access.tenantOf(page.instance)).data?.[0]?.version ?? 0;
+  const versions = useVersions(process, access.tenantOf(page.instance)).data;
+  const newest = versions?.find((it) => !isDeleted(it))?.version ?? 0;
   return (
     <div class="row">
       {isOffered(access, ACTIONS.move, process) && (

@@ -1,56 +1,95 @@
-/** Variables that are set before a retry. */
-import { meant } from "../json.ts";
+/** The inputs for variables that are set before a retry, each with its current value and a preview. */
+import { count } from "../format.ts";
+import { Failed } from "../parts/small.tsx";
+import { TYPES, typeOf, typesOf, type ValueType } from "./typed-value.ts";
+import type { Fix, FixDraft, FixRow } from "./use-fixes.ts";
 
-export interface Fix {
-  name: string;
-  value: string;
-}
+const VALUES_SHOWN = 3;
+const CHARS_SHOWN = 500;
 
-/** Names with values as JSON texts; what is not filled in is left out. */
-export const valuesOf = (fixes: readonly Fix[]): (readonly [name: string, json: string])[] =>
-  fixes
-    .filter((it) => it.name.trim() !== "" && it.value.trim() !== "")
-    .map((it) => [it.name.trim(), meant(it.value)] as const);
-
-export function Fixes({
-  fixes,
-  onChange,
-}: {
-  fixes: readonly Fix[];
-  onChange: (fixes: Fix[]) => void;
-}) {
-  const set = (at: number, fix: Partial<Fix>) =>
-    onChange(fixes.map((it, other) => (other === at ? { ...it, ...fix } : it)));
+export function Fixes({ draft }: { draft: FixDraft }) {
   return (
     <div class="stack">
-      {fixes.map((fix, at) => (
-        <div class="fix" key={at}>
-          <input
-            aria-label="Variable"
-            placeholder="name"
-            value={fix.name}
-            onInput={(event) => set(at, { name: event.currentTarget.value })}
-          />
-          <span>=</span>
-          <input
-            aria-label={`Value of ${fix.name || "the variable"}`}
-            placeholder='30, DE or {"a": 1}'
-            value={fix.value}
-            onInput={(event) => set(at, { value: event.currentTarget.value })}
-          />
+      {draft.rows.map((row, at) => (
+        <div key={at}>
+          <Inputs row={row} onChange={(fix) => draft.change(at, fix)} />
+          <Preview row={row} />
         </div>
       ))}
-      {fixes.length > 0 && (
+      <Failed error={draft.error}>The current values are unknown, so choose each type.</Failed>
+      {draft.rows.length > 0 && (
         <p class="quiet">
           An existing variable is updated in its own scope. A new one is created in the process
-          instance.
+          instance. {draft.caveat}
         </p>
       )}
       <div>
-        <button type="button" onClick={() => onChange([...fixes, { name: "", value: "" }])}>
+        <button type="button" onClick={draft.add}>
           Set a variable
         </button>
       </div>
+    </div>
+  );
+}
+
+function Inputs({ row, onChange }: { row: FixRow; onChange: (fix: Partial<Fix>) => void }) {
+  const name = row.name || "the variable";
+  return (
+    <div class="fix">
+      <input
+        aria-label="Variable"
+        placeholder="name"
+        value={row.name}
+        onInput={(event) => onChange({ name: event.currentTarget.value })}
+      />
+      <span>=</span>
+      <input
+        aria-label={`Value of ${name}`}
+        placeholder="unchanged"
+        value={row.text}
+        onInput={(event) => onChange({ text: event.currentTarget.value })}
+      />
+      <select
+        aria-label={`Type of ${name}`}
+        value={row.type ?? ""}
+        onChange={(event) => {
+          const chosen = event.currentTarget.value as ValueType;
+          onChange({ chosen, ...(chosen === "null" && { text: "null" }) });
+        }}
+      >
+        <option value="" disabled>
+          type
+        </option>
+        {TYPES.map((it) => (
+          <option key={it} value={it}>
+            {it}
+          </option>
+        ))}
+      </select>
+    </div>
+  );
+}
+
+const described = (json: string): string =>
+  `${json.length > CHARS_SHOWN ? `${json.slice(0, CHARS_SHOWN)}…` : json} (${typeOf(json)})`;
+
+function Preview({ row: { current, type, value } }: { row: FixRow }) {
+  const replaced = typesOf(current ?? []).filter((it) => it !== type);
+  return (
+    <div class="fix-preview" aria-live="polite">
+      {current && (
+        <p class="quiet">
+          Current: {current.slice(0, VALUES_SHOWN).map(described).join(", ") || "not set"}
+          {current.length > VALUES_SHOWN && ` and ${count(current.length - VALUES_SHOWN)} more`}
+        </p>
+      )}
+      {value?.json && <p>New: {described(value.json)}</p>}
+      {value?.json && replaced.length > 0 && (
+        <p class="warned">
+          The type changes from {replaced.join(" or ")} to {type}.
+        </p>
+      )}
+      {value?.fault && <p class="warned">{value.fault}</p>}
     </div>
   );
 }

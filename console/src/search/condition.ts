@@ -1,5 +1,5 @@
 /** A condition on a variable, as it is typed and as the API takes it. `skep list --where` has the same syntax. */
-import { meant } from "../json.ts";
+import { fault } from "../json.ts";
 
 export interface VariableFilter {
   /** A name, or a path like `customer.id`. */
@@ -31,7 +31,7 @@ export function parseCondition(text: string): VariableFilter | string {
   if (TWO_CONDITIONS.test(value))
     return "add each condition by itself, or put the value in double quotes";
   if (/^'.*'$/s.test(value)) return "write a string without quotes, or in double quotes";
-  const json = meant(value);
+  const json = fault(value) ? JSON.stringify(value.trim()) : value.trim();
   if (value.startsWith('"') && json !== value)
     return 'close the double quotes, and write one inside them as \\"';
   const isString = json.startsWith('"');

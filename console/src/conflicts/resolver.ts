@@ -1,0 +1,65 @@
+/** Detects lost updates: values that changed on the server while the user was editing them. */
+import { isSameJson } from "../json.ts";
+
+/** JSON texts by name. */
+export type Values = ReadonlyMap<string, string>;
+
+/** Three versions of a value, as JSON texts. `undefined` means that it does not exist. */
+export interface Edit {
+  name: string;
+  opened: string | undefined;
+  current: string | undefined;
+  mine: string | undefined;
+}
+
+export class ConflictError extends Error {
+  constructor(readonly conflicts: readonly Edit[]) {
+    super("Nothing was saved: the stored values differ from those that you started with.");
+  }
+}
+
+/** The user's choice. It covers only the conflicts that were shown. */
+export interface Resolution {
+  keep: "mine" | "current";
+  conflicts: readonly Edit[];
+}
+
+/** Collects the conflicts of one attempt to save. */
+export class Resolver {
+  private readonly conflicts: Edit[] = [];
+  private isResolved = true;
+
+  constructor(private readonly resolution: Resolution | undefined) {}
+
+  /** The value to store. Call `check` before storing it. */
+  pick(edit: Edit): string | undefined {
+    const { name, opened, current, mine } = edit;
+    if (isSameJson(current, opened) || isSameJson(current, mine)) return mine;
+    this.conflicts.push(edit);
+    if (this.resolution?.conflicts.some((it) => it.name === name && it.current === current)) {
+      return edit[this.resolution.keep];
+    }
+    this.isResolved = false;
+    return current;
+  }
+
+  /** Throws all conflicts together, including those with a choice, so that one more choice settles them. */
+  check(): void {
+    if (!this.isResolved) throw new ConflictError(this.conflicts);
+  }
+}
+
+/** The values of `mine` to write, each replacing a whole value. Throws a `ConflictError`. */
+export function replacements(
+  { opened, current, mine }: Record<"opened" | "current" | "mine", Values>,
+  resolution: Resolution | undefined,
+): Values {
+  const resolver = new Resolver(resolution);
+  const kept = [...mine].filter(
+    ([name, json]) =>
+      resolver.pick({ name, opened: opened.get(name), current: current.get(name), mine: json }) ===
+      json,
+  );
+  resolver.check();
+  return new Map(kept);
+}
