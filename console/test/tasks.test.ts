@@ -1,14 +1,12 @@
 /** User tasks: forms keep data intact, claims are exclusive, and every task is listed. */
 import { expect, it } from "vitest";
-import { forEach, jobUserTask, line, task, userTask } from "./models.ts";
+import { form, startFormTask } from "./forms.ts";
+import { forEach, jobUserTask, line, userTask } from "./models.ts";
 import type { Person } from "./person.ts";
-import { api, deploy, search, start, startWithJson, stateOf, variablesOf } from "./server.ts";
+import { api, deploy, search, start, stateOf, variablesOf } from "./server.ts";
 import { session } from "./session.ts";
 
 const at = session("ut-");
-
-const form = (id: string, components: object[]): string =>
-  JSON.stringify({ id, type: "default", schemaVersion: 16, components });
 
 const group = (name: string): string => `<zeebe:assignmentDefinition candidateGroups="${name}"/>`;
 
@@ -21,13 +19,8 @@ async function openForm(
   components: object[],
   variables: string,
 ): Promise<[Person, string]> {
-  const steps = [
-    userTask("fill", "Fill in", `<zeebe:formDefinition formId="${id}"/>`),
-    task(`${id}-next`, "Next"),
-  ];
-  await deploy({ [`${id}.form`]: form(id, components), [`${id}.bpmn`]: line(id, id, steps) });
-  const { processInstanceKey: key } = await startWithJson(id, variables);
-  return [await at(`/tasks/${(await taskOf(key)).userTaskKey}?group=${id}`), key];
+  const { key, path } = await startFormTask(id, components, variables);
+  return [await at(path), key];
 }
 
 it("keeps every digit and member that the user did not edit, and the digits that were typed", async () => {

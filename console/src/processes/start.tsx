@@ -1,6 +1,6 @@
 /** Starts an instance, with the start form of the model where it has one. */
 
-import { useMutation, useQuery } from "@tanstack/preact-query";
+import { useMutation, useQuery, useQueryClient } from "@tanstack/preact-query";
 import { useRef, useState } from "preact/hooks";
 import { useAccess } from "../access/context.ts";
 import { canOpen } from "../access/pages.ts";
@@ -35,9 +35,12 @@ export function StartDialog({
   const [business, setBusiness] = useState("");
   const [text, setText] = useState("{}");
   const wrong = objectFault(text);
+  const client = useQueryClient();
+  const mutationKey = ["start", key];
   const start = useMutation({
+    mutationKey,
     mutationFn: async () => {
-      const variables = form.data ? await handle.current?.submit() : text;
+      const variables = form.data ? (await handle.current?.submit())?.variables : text;
       if (variables === undefined) return undefined;
       const ids = member("businessId", business.trim()) + member("tenantId", tenant);
       return post<ProcessInstance>(
@@ -47,6 +50,11 @@ export function StartDialog({
     },
     onSuccess: (it) => it && canFollow && go(address(["instances", it.processInstanceKey])),
   });
+  const isBlocked = start.isPending || form.isPending || (!form.data && wrong !== undefined);
+  const submit = () => {
+    // The second click of a double click can come before `isPending` is rendered.
+    if (!isBlocked && client.isMutating({ mutationKey }) === 0) start.mutate();
+  };
   return (
     <Dialog
       title={`Start ${definition.name ?? definition.processDefinitionId}, version ${definition.version}${tenant ? `, in tenant ${tenant}` : ""}`}
@@ -56,7 +64,7 @@ export function StartDialog({
         class="stack"
         onSubmit={(event) => {
           event.preventDefault();
-          start.mutate();
+          submit();
         }}
       >
         <label class="field">
@@ -68,8 +76,9 @@ export function StartDialog({
           />
         </label>
         {form.isPending && !form.error && <Loading />}
+        <Failed error={form.error}>The start form, if there is one, cannot be shown.</Failed>
         {form.data ? (
-          <FormView schema={form.data.schema} variables="{}" handle={handle} />
+          <FormView schema={form.data.schema} variables="{}" handle={handle} onSubmit={submit} />
         ) : (
           <div class="field">
             Variables, a JSON object
@@ -85,11 +94,7 @@ export function StartDialog({
         )}
         <footer class="row">
           <span class="end" />
-          <button
-            type="submit"
-            class="main"
-            disabled={start.isPending || (!form.data && wrong !== undefined)}
-          >
+          <button type="submit" class="main" disabled={isBlocked}>
             Start
           </button>
         </footer>

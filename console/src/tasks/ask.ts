@@ -37,14 +37,19 @@ export interface TaskPage {
   variables: Variable[];
 }
 
+export async function readVariables(key: string, signal?: AbortSignal): Promise<Variable[]> {
+  const path = `/v2/user-tasks/${key}/effective-variables/search?truncateValues=false`;
+  return (await searchAll<Variable>(path, {}, { signal })).items;
+}
+
 export async function readTask(key: string, signal: AbortSignal): Promise<TaskPage> {
   const path = `/v2/user-tasks/${key}`;
   const [task, form, variables] = await Promise.all([
     get<UserTask>(path, signal),
     get<FormSchema | undefined>(`${path}/form`, signal),
-    searchAll<Variable>(`${path}/effective-variables/search?truncateValues=false`, {}, { signal }),
+    readVariables(key, signal),
   ]);
-  return { task, form: form?.schema, variables: variables.items };
+  return { task, form: form?.schema, variables };
 }
 
 export function useTask(key: string, read: typeof readTask) {

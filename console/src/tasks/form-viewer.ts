@@ -1,5 +1,9 @@
 /** In a file of its own, so that pages without a form do not load it. */
 export { Form } from "@bpmn-io/form-js-viewer";
+export { Uploads } from "../documents/upload.ts";
+export { Baseline } from "./baseline.ts";
+export { registerDatetimeField } from "./datetime-field.ts";
 export { registerDocumentFields } from "./document-fields.tsx";
+export { readForm } from "./read-form.ts";
 
 import "@bpmn-io/form-js-viewer/dist/assets/form-js.css";

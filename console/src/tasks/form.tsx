@@ -1,15 +1,14 @@
 /** A form of bpmn.io, drawn by its viewer, which is loaded with the first form. */
-import type { Form, FormFieldRegistry } from "@bpmn-io/form-js-viewer";
+import type { Form } from "@bpmn-io/form-js-viewer";
 import { createPortal, Fragment, type RefObject } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
-import { Uploads } from "../documents/upload.ts";
 import { bytes } from "../format.ts";
 import { children, inexactNumbers } from "../json.ts";
 import { Loading } from "../parts/small.tsx";
 import { useZone } from "../parts/zone.tsx";
 import { LOCAL } from "../zone.ts";
+import type { Filled } from "./changes.ts";
 import type { Portal } from "./document-fields.tsx";
-import { NO_FILES, type Path, submission } from "./submission.ts";
 import "./form.css";
 
 export interface FormSchema {
@@ -21,10 +20,10 @@ export interface FormSchema {
 
 export interface FormHandle {
   /**
-   * Uploads the chosen files, and returns what was filled in, as JSON. Returns nothing when a field has a fault, which
+   * Uploads the chosen files, and returns what was filled in. Returns nothing when a field has a fault, which
    * the form shows. Fails if an upload fails, or if the form is closed during one.
    */
-  submit: () => Promise<string | undefined>;
+  submit: () => Promise<Filled | undefined>;
 }
 
 interface Props {
@@ -33,12 +32,14 @@ interface Props {
   variables: string;
   handle: RefObject<FormHandle | undefined>;
   isReadOnly?: boolean;
+  /** Called when the user presses a submit button of the form itself. */
+  onSubmit: () => void;
 }
 
 /** The form viewer has no setting for the time zone. */
 const DATE_TIME_FIELD = /"type"\s*:\s*"datetime"/;
 
-export function FormView({ schema, variables, handle, isReadOnly = false }: Props) {
+export function FormView({ schema, variables, handle, isReadOnly = false, onSubmit }: Props) {
   const place = useRef<HTMLDivElement>(null);
   const [state, setState] = useState<"loading" | "ready" | Error>("loading");
   // What is typed must survive an update of the page: the form is made once for a schema.
@@ -58,29 +59,27 @@ export function FormView({ schema, variables, handle, isReadOnly = false }: Prop
   useEffect(() => {
     let form: Form | undefined;
     const mounted = new AbortController();
-    const uploads = new Uploads(setUploading, mounted.signal);
     const show = async () => {
-      const { Form, registerDocumentFields } = await import("./form-viewer.ts");
+      const viewer = await import("./form-viewer.ts");
       if (mounted.signal.aborted || !place.current) return;
       // What is typed counts at once: who presses the button a moment later must not lose the last word.
       const options = { container: place.current, debounce: false };
-      form = new Form(options);
-      registerDocumentFields(form, (portal) => {
+      form = new viewer.Form(options);
+      viewer.registerDocumentFields(form, (portal) => {
         setPortals((all) => [...all, portal]);
         return () => setPortals((all) => all.filter((it) => it !== portal));
       });
-      const removed: Path[] = [];
-      form.on("repeatRenderManager.remove", (row: { dataPath: Path; index: number }) => {
-        removed.push([...row.dataPath, row.index]);
-      });
+      viewer.registerDatetimeField(form, options.container, mounted.signal);
+      const uploads = new viewer.Uploads(setUploading, mounted.signal);
+      const baseline = new viewer.Baseline(form, options.container, mounted.signal);
       await form.importSchema(JSON.parse(schema), JSON.parse(stored));
       if (isReadOnly) form.setProperty("readOnly", true);
       handle.current = {
         submit: async () =>
           form &&
-          submitted(form, stored, removed, options.container, uploads).finally(() =>
-            setUploading(undefined),
-          ),
+          viewer
+            .readForm(form, stored, baseline, options.container, uploads)
+            .finally(() => setUploading(undefined)),
       };
       setState("ready");
     };
@@ -107,7 +106,21 @@ export function FormView({ schema, variables, handle, isReadOnly = false }: Prop
         </p>
       )}
       {/* An edit during an upload would not be submitted. */}
-      <div class="form" ref={place} inert={uploading !== undefined} />
+      <div
+        class="form"
+        ref={place}
+        inert={uploading !== undefined}
+        onSubmitCapture={(event) => {
+          event.preventDefault();
+          event.stopPropagation();
+          if (!isReadOnly && event.submitter?.matches(".fjs-button")) onSubmit();
+        }}
+        onKeyDownCapture={(event) => {
+          // Enter confirms a date or an option. It must not also submit the form.
+          if (event.key === "Enter" && event.target instanceof HTMLInputElement)
+            event.preventDefault();
+        }}
+      />
       {uploading && (
         <p class="quiet" role="status">
           Uploading {uploading.name} ({bytes(uploading.size)})… Keep this form open.
@@ -118,43 +131,4 @@ export function FormView({ schema, variables, handle, isReadOnly = false }: Prop
       ))}
     </>
   );
-}
-
-type Tree = { [name: string]: unknown };
-
-interface FieldInstances {
-  getAllKeyed(): { id: string; valuePath: Path }[];
-}
-
-function markIfEmpty(data: Tree | undefined, [name = "", ...rest]: Path): void {
-  if (rest.length > 0) markIfEmpty(data?.[name] as Tree | undefined, rest);
-  else if (data?.[name] === null) data[name] = NO_FILES;
-}
-
-async function submitted(
-  form: Form,
-  stored: string,
-  removed: readonly Path[],
-  container: HTMLElement,
-  uploads: Uploads,
-): Promise<string | undefined> {
-  const { data: entered, errors, files } = form.submit();
-  if (Object.keys(errors).length > 0) return undefined;
-  // The viewer still owns the values, and needs them unchanged for a retry.
-  const data = JSON.parse(JSON.stringify(entered));
-  const instances = (form.get("formFieldInstanceRegistry") as FieldInstances).getAllKeyed();
-  const fields = form.get("formFieldRegistry") as FormFieldRegistry;
-  for (const { id, valuePath } of instances) {
-    if (fields.get(id).type === "filepicker") markIfEmpty(data, valuePath);
-  }
-  await uploads.resolve(data, files);
-  const inputs = container.querySelectorAll<HTMLInputElement>(".fjs-form-field-number input");
-  return submission({
-    stored,
-    initial: form._getState().initialData,
-    submitted: data,
-    removed,
-    fields: instances.map((it) => it.valuePath),
-    typed: [...inputs].map((it) => it.value.trim().replace(/^(-?)\./, "$10.")),
-  });
 }

@@ -114,7 +114,10 @@ export async function readJobTask(key: string, signal: AbortSignal): Promise<Tas
   const [job] = (await post<Found<Job>>("/v2/jobs/search", { filter }, signal)).items;
   if (!job) throw new Error(`There is no job-based user task with the key ${key}.`);
   const task = taskOf(job);
-  const [form, variables] = await Promise.all([formOf(task, signal), variablesOf(task, signal)]);
+  const [form, variables] = await Promise.all([
+    formOf(task, signal),
+    readJobVariables(task, signal),
+  ]);
   return { task, form, variables };
 }
 
@@ -134,7 +137,7 @@ async function formOf(task: Task, signal: AbortSignal): Promise<string | undefin
 }
 
 /** The variables that the task sees: of each name, the one in the innermost scope. */
-async function variablesOf(task: Task, signal: AbortSignal): Promise<Variable[]> {
+export async function readJobVariables(task: Task, signal?: AbortSignal): Promise<Variable[]> {
   const scopes = await scopesOf(task, signal);
   const { items } = await searchAll<Variable>(
     "/v2/variables/search?truncateValues=false",
@@ -154,7 +157,7 @@ const CONTAINERS = [
 ];
 
 /** The task's scopes, innermost first. The API can filter by parent scope but does not return it, so this bisects. */
-async function scopesOf(task: Task, signal: AbortSignal): Promise<string[]> {
+async function scopesOf(task: Task, signal?: AbortSignal): Promise<string[]> {
   const { processInstanceKey } = task;
   const path = "/v2/element-instances/search";
   const filter = { processInstanceKey, type: { $in: CONTAINERS } };

@@ -9,7 +9,7 @@ const submit = (
   removed: (string | number)[][] = [],
 ): string => submission({ stored, initial: JSON.parse(stored), submitted, fields, typed, removed });
 
-it("sends only variables that have a field, unedited ones as they are stored", () => {
+it("returns only variables that have a field, unedited ones as they are stored", () => {
   const stored = '{"rate":0.1234567890123456789012,"price":1.50,"other":1}';
   const { rate, price } = JSON.parse(stored);
   expect(submit(stored, { rate, price }, [["rate"], ["price"]])).toBe(

@@ -1,5 +1,5 @@
 /**
- * Builds the variables that a form submits. The viewer works on JavaScript values, so it rounds long numbers,
+ * Builds the variables of a filled form. The viewer works on JavaScript values, so it rounds long numbers,
  * coerces types and drops members that have no field. Whatever the user did not edit keeps its stored JSON text.
  */
 import { children, inexactNumbers, isInexact, object } from "../json.ts";
@@ -73,6 +73,20 @@ export function submission({
     return texts[0]?.replace(/^(-?)0+(?=\d)/, "$1") ?? JSON.stringify(value);
   };
 
+  /** A group's submitted value lacks its hidden and disabled fields. */
+  const isUnedited = (path: Path, before: unknown, value: unknown): boolean => {
+    if (fieldPaths.has(JSON.stringify(path))) return isSame(before, value);
+    if (isObject(value) && isObject(before)) {
+      return Object.entries(value).every(([name, it]) =>
+        isUnedited([...path, name], before[name], it),
+      );
+    }
+    if (Array.isArray(value) && Array.isArray(before)) {
+      return value.every((row, at) => isUnedited([...path, at], before[at], row ?? {}));
+    }
+    return isSame(before, value);
+  };
+
   const merge = (path: Path, text: string | undefined, before: unknown, value: unknown): string => {
     if (text === undefined || (typeof value === "number" && retyped.has(value)))
       return write(value);
@@ -94,7 +108,16 @@ export function submission({
       }
       return `[${rows.join(",")}]`;
     }
-    return isSame(before, value) ? text : write(value);
+    if (isUnedited(path, before, value)) return text;
+    if (Array.isArray(value) && Array.isArray(before) && text.startsWith("[")) {
+      // A checklist or tag list hides the items that are not among its options, so the user did not remove them.
+      const shown = new Set([...before, ...value].map((it) => JSON.stringify(it)));
+      const hidden = [...children(text).values()].filter(
+        (it) => !shown.has(JSON.stringify(JSON.parse(it))),
+      );
+      return `[${[...hidden, ...value.map(write)].join(",")}]`;
+    }
+    return write(value);
   };
 
   // Rows are added only at the end, so without the removed ones each row is at its submitted index.

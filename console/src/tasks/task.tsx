@@ -6,8 +6,10 @@ import { useAccess } from "../access/context.ts";
 import { PageLink } from "../access/link.tsx";
 import { TenantLabel } from "../access/tenants.tsx";
 import { useModel } from "../api/ask.ts";
+import { SaveError } from "../conflicts/notice.tsx";
+import { type Resolution, replacements, type Values } from "../conflicts/resolver.ts";
 import { Diagram } from "../diagram/diagram.tsx";
-import { object, objectFault, pretty } from "../json.ts";
+import { children, object, objectFault, pretty } from "../json.ts";
 import { Icon } from "../parts/icon.tsx";
 import { JsonEditor } from "../parts/json-editor.tsx";
 import { Failed, Loading, Time } from "../parts/small.tsx";
@@ -17,12 +19,14 @@ import {
   complete,
   type TaskPage as Page,
   readTask,
+  readVariables,
   type Task,
   unassign,
   useTask,
 } from "./ask.ts";
+import { changedVariables } from "./changes.ts";
 import { type FormHandle, FormView } from "./form.tsx";
-import { readJobTask } from "./jobs.ts";
+import { readJobTask, readJobVariables } from "./jobs.ts";
 
 /** A job has no names, so they come from its model. */
 export function useNames(task: Task): { name: string; instance: string } {
@@ -115,6 +119,9 @@ interface WorkProps {
   onChange: () => void;
 }
 
+const valuesOf = (variables: Page["variables"]): Values =>
+  new Map(variables.map((it) => [it.name, it.value]));
+
 function Work({ page: { task, form, variables }, me, onDone, onChange }: WorkProps) {
   const client = useQueryClient();
   const key = task.userTaskKey;
@@ -130,6 +137,7 @@ function Work({ page: { task, form, variables }, me, onDone, onChange }: WorkPro
   const [text, setText] = useState("");
   const isOpen =
     task.completionDate === null && !["CANCELED", "CANCELING", "FAILED"].includes(task.state);
+  const isUnrecorded = task.completionDate !== null && !task.hasVariableSnapshot;
   const wrong = text.trim() === "" ? undefined : objectFault(text);
   const changes = () => client.invalidateQueries({ queryKey: ["changing"] });
   const own = useMutation({
@@ -140,17 +148,38 @@ function Work({ page: { task, form, variables }, me, onDone, onChange }: WorkPro
       onChange();
     },
   });
+  const [opened] = useState(() => valuesOf(variables));
+  const readCurrent = async () =>
+    valuesOf(await (task.isJob ? readJobVariables(task) : readVariables(key)));
+  /** Nothing if the form has an invalid field. */
+  const edits = async (resolution: Resolution | undefined) => {
+    if (form) {
+      const filled = await handle.current?.submit();
+      return filled && changedVariables(filled, await readCurrent(), resolution);
+    }
+    const mine = children(text);
+    return mine.size > 0
+      ? replacements({ opened, mine, current: await readCurrent() }, resolution)
+      : mine;
+  };
+  const mutationKey = ["complete", key];
   const finish = useMutation({
-    mutationFn: async () => {
-      const filled = form ? await handle.current?.submit() : text.trim() || "{}";
-      if (filled === undefined) return false;
-      await complete(task, filled);
+    mutationKey,
+    mutationFn: async (resolution: Resolution | undefined) => {
+      const edited = await edits(resolution);
+      if (edited === undefined) return false;
+      await complete(task, object(edited));
       return true;
     },
     onSuccess: (isDone) => isDone && onDone(),
     onMutate: (): void => own.reset(),
     onError: onChange,
   });
+  const isBlocked = wrong !== undefined || isOthers || finish.isPending;
+  const submit = (resolution?: Resolution) => {
+    // The second click of a double click can come before `isPending` is rendered.
+    if (!isBlocked && client.isMutating({ mutationKey }) === 0) finish.mutate(resolution);
+  };
   return (
     <section class="sheet work">
       <header class="row">
@@ -167,26 +196,29 @@ function Work({ page: { task, form, variables }, me, onDone, onChange }: WorkPro
         <Facts task={task} />
       </header>
       <div class="padded stack">
-        {form ? (
+        {isUnrecorded ? (
+          <>
+            <p class="told warned">The values that this task ended with were not recorded.</p>
+            {variables.length > 0 && (
+              <details>
+                <summary>Current variables, which may have changed since</summary>
+                <VariableList variables={variables} />
+              </details>
+            )}
+          </>
+        ) : form ? (
           <FormView
+            key={task.completionDate}
             schema={form}
-            variables={object(variables.map((it) => [it.name, it.value]))}
+            variables={object(valuesOf(variables))}
             handle={handle}
             isReadOnly={!isOpen || !canComplete}
+            onSubmit={submit}
           />
         ) : (
           <>
             {task.externalFormReference && <ExternalForm reference={task.externalFormReference} />}
-            <dl class="pairs">
-              {variables.map((it) => (
-                <div key={it.variableKey}>
-                  <dt>{it.name}</dt>
-                  <dd>
-                    <pre>{pretty(it.value)}</pre>
-                  </dd>
-                </div>
-              ))}
-            </dl>
+            <VariableList variables={variables} />
             {isOpen && canComplete && (
               <div class="field">
                 Variables to set, a JSON object; may be empty
@@ -196,7 +228,7 @@ function Work({ page: { task, form, variables }, me, onDone, onChange }: WorkPro
             {wrong && <p class="warned">{wrong}</p>}
           </>
         )}
-        <Failed error={own.error ?? finish.error} />
+        <SaveError error={own.error ?? finish.error} action="Complete" onResolve={submit} />
         {isOpen && (
           <footer class="row">
             <span class="quiet">
@@ -216,12 +248,7 @@ function Work({ page: { task, form, variables }, me, onDone, onChange }: WorkPro
               </button>
             )}
             {canComplete && (
-              <button
-                type="button"
-                class="main"
-                disabled={wrong !== undefined || isOthers || finish.isPending}
-                onClick={() => finish.mutate()}
-              >
+              <button type="button" class="main" disabled={isBlocked} onClick={() => submit()}>
                 <Icon name="done" /> Complete and next
               </button>
             )}
@@ -229,6 +256,21 @@ function Work({ page: { task, form, variables }, me, onDone, onChange }: WorkPro
         )}
       </div>
     </section>
+  );
+}
+
+function VariableList({ variables }: Pick<Page, "variables">) {
+  return (
+    <dl class="pairs">
+      {variables.map((it) => (
+        <div key={it.name}>
+          <dt>{it.name}</dt>
+          <dd>
+            <pre>{pretty(it.value)}</pre>
+          </dd>
+        </div>
+      ))}
+    </dl>
   );
 }
 
