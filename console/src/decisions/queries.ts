@@ -1,15 +1,18 @@
 /** Queries for decision definitions. None is sent without the permission. */
 import { useQuery } from "@tanstack/preact-query";
 import { useAccess } from "../access/context.ts";
-import { callForText } from "../api/client.ts";
+import { callForText, get } from "../api/client.ts";
 import { searchAll } from "../api/paging.ts";
-import type { DecisionDefinition } from "../api/types.ts";
+import type { DecisionDefinition, DecisionTrace } from "../api/types.ts";
 import { readDecisions } from "./table.ts";
 
 export const READ_DEFINITION = "DECISION_DEFINITION:READ_DECISION_DEFINITION";
 export const READ_INSTANCE = "DECISION_DEFINITION:READ_DECISION_INSTANCE";
 
 export const xmlPath = (key: string): string => `/v2/decision-definitions/${key}/xml`;
+
+export const readTrace = (key: string, signal: AbortSignal): Promise<DecisionTrace> =>
+  get(`/v2/decision-instances/${encodeURIComponent(key)}`, signal);
 
 /** The DMN file of a definition, and its decisions by ID. */
 export function useDecisionFile(key: string, id: string) {

@@ -2,7 +2,7 @@
 
 export interface DecisionTable {
   hitPolicy: string;
-  inputs: { id: string; label: string }[];
+  inputs: { id: string; label: string; expression: string }[];
   outputs: { id: string; label: string }[];
   rules: { id: string; inputs: string[]; outputs: string[]; note: string }[];
 }
@@ -10,6 +10,8 @@ export interface DecisionTable {
 export interface Decision {
   id: string;
   name: string;
+  /** The name under which other decisions read its result, besides its ID. */
+  variable: string;
   /** The IDs of its required decisions. */
   requires: string[];
   table?: DecisionTable;
@@ -25,6 +27,7 @@ export function readDecisions(xml: string): Map<string, Decision> {
     return {
       id,
       name: it.getAttribute("name") ?? id,
+      variable: children(it, "variable")[0]?.getAttribute("name") ?? id,
       requires: children(it, "informationRequirement")
         .flatMap((requirement) => children(requirement, "requiredDecision"))
         .map((required) => required.getAttribute("href")?.split("#").at(-1) ?? ""),
@@ -46,6 +49,7 @@ function readTable(table: Element): DecisionTable {
     inputs: children(table, "input").map((it) => ({
       id: it.getAttribute("id") ?? "",
       label: it.getAttribute("label") || text(children(it, "inputExpression")[0]),
+      expression: text(children(it, "inputExpression")[0]),
     })),
     outputs: children(table, "output").map((it) => ({
       id: it.getAttribute("id") ?? "",
