@@ -20,10 +20,14 @@ const REJECTED: [(&str, &str); 12] = [
 ];
 
 fn render(values: &str) -> Outcome<String> {
+    render_with(&["--set", values])
+}
+
+fn render_with(arguments: &[&str]) -> Outcome<String> {
     let mut helm = Command::new(program::find("helm")?);
     helm.args(["template", "skep"]).arg(cluster::chart());
     // Generating RSA keys would take most of the time.
-    program::output(helm.args(["--set", "clusterTls.existingSecret=nodes", "--set", values]))
+    program::output(helm.args(["--set", "clusterTls.existingSecret=nodes"]).args(arguments))
 }
 
 fn has_helm() -> bool {
@@ -53,6 +57,32 @@ fn the_defaults_are_secure_and_run_this_version() -> Outcome {
         assert!(!rendered.contains("chaos"));
         // Nothing drains brokers without access to the cluster, so the guard must not be told otherwise.
         assert!(!rendered.contains("skep/drained-to:"));
+    }
+    Ok(())
+}
+
+const RESTORE: &str = "--set-string=backup.url=s3://backups/skep,restore.backupId=42";
+
+#[test]
+fn argo_cd_prunes_nothing_that_helm_keeps() -> Outcome {
+    if has_helm() {
+        let rendered = render_with(&[RESTORE])?;
+        let kept = || rendered.split("\n---").filter(|it| it.contains("resource-policy: keep"));
+        assert_eq!(kept().filter(|it| it.contains("kind: PersistentVolumeClaim")).count(), 3);
+        for manifest in kept() {
+            assert!(manifest.contains("sync-options: Prune=false,Delete=false"), "{manifest}");
+        }
+    }
+    Ok(())
+}
+
+#[test]
+fn large_numbers_reach_the_nodes_and_the_restore_jobs_as_written() -> Outcome {
+    if has_helm() {
+        // Like a values file, and unlike `--set`, this yields a float.
+        let rendered = render_with(&[RESTORE, "--set-json=config.documents-max-size=209715200"])?;
+        assert_eq!(rendered.matches("documents-max-size: 209715200").count(), 2);
+        assert_eq!(rendered.matches("SKEP_DOCUMENTS_MAX_SIZE, value: \"209715200\"").count(), 3);
     }
     Ok(())
 }

@@ -82,3 +82,14 @@
 {{- with concat ($all.authorizations | default list) $grants }}{{ $_ := set $all "authorizations" . }}{{ end -}}
 {{- toYaml $all -}}
 {{- end -}}
+
+{{/* A setting as an environment variable. Helm reads numbers as floats, which `toString` prints with an exponent. */}}
+{{- define "skep.settingText" -}}
+{{- if kindIs "slice" . -}}
+{{- range $at, $item := . }}{{ if $at }},{{ end }}{{ include "skep.settingText" $item }}{{ end -}}
+{{- else if kindIs "string" . -}}
+{{- . -}}
+{{- else -}}
+{{- toJson . -}}
+{{- end -}}
+{{- end -}}

@@ -77,3 +77,9 @@ labels:
 {{- end -}}
 {{- toJson $names -}}
 {{- end -}}
+
+{{/* Annotations of a resource that outlives the release. Argo CD prunes in spite of Helm's policy. */}}
+{{- define "skep.keep" -}}
+helm.sh/resource-policy: keep
+argocd.argoproj.io/sync-options: Prune=false,Delete=false
+{{- end -}}

@@ -13,7 +13,7 @@ kind: ConfigMap
 metadata:
   {{- include "skep.metadata" (list . "bootstrap") | nindent 2 }}
   annotations:
-    helm.sh/resource-policy: keep
+    {{- include "skep.keep" $ | nindent 4 }}
     skep/brokers: {{ int .Values.broker.replicas | quote }}
     skep/scaled: {{ quote $state.scaled }}
     skep/restoring: {{ not (empty (include "skep.restoreSource" .)) | quote }}

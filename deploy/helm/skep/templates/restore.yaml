@@ -15,7 +15,9 @@ metadata:
   labels:
     {{- include "skep.componentSelector" (list $ "broker") | nindent 4 }}
   annotations:
-    helm.sh/resource-policy: keep
+    {{- include "skep.keep" $ | nindent 4 }}
+    {{- /* The claim leaves the manifests after the restore. */}}
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
 spec:
   {{- include "skep.claim" $ | nindent 2 }}
 ---
@@ -51,9 +53,9 @@ spec:
             - {name: SKEP_CLUSTER_ID, value: {{ replace "$" "$$" $.Values.cluster.name | quote }}}
             {{- include "skep.storageEnv" $ | nindent 12 }}
             {{- /* The brokers' file would need all their Secrets. */}}
-            {{- range $key, $value := merge (dict) $own.config $.Values.config }}
-            {{- if or (hasPrefix "backup-" $key) (hasPrefix "documents-" $key) }}
-            - {name: SKEP_{{ upper $key | replace "-" "_" }}, value: {{ toString $value | replace "$" "$$" | quote }}}
+            {{- range $key, $value := mergeOverwrite (deepCopy $.Values.config) (deepCopy $own.config) }}
+            {{- if and (regexMatch "^(backup|documents)-" $key) (not (kindIs "invalid" $value)) }}
+            - {name: SKEP_{{ upper $key | replace "-" "_" }}, value: {{ include "skep.settingText" $value | replace "$" "$$" | quote }}}
             {{- end }}
             {{- end }}
             {{- with $own.env }}

@@ -19,7 +19,7 @@ kind: Secret
 metadata:
   {{- include "skep.metadata" (list $ $purpose) | nindent 2 }}
   annotations:
-    helm.sh/resource-policy: keep
+    {{- include "skep.keep" $ | nindent 4 }}
 type: {{ ternary "kubernetes.io/tls" "Opaque" (eq $purpose "cluster-tls") }}
 immutable: true
 data:
