@@ -116,8 +116,8 @@ scaling:
   timeoutSeconds: 1800
   # Without the Jobs, set this to broker.replicas to confirm that the other brokers were removed.
   drainedTo: 0
-  # An admission policy that rejects `kubectl scale` and other scale-downs that skip the drain.
-  # Installing it needs cluster-wide rights.
+  # Two admission policies. One rejects `kubectl scale` and other scale-downs that skip the drain. The other pauses a
+  # rolling update while a broker is not ready, and stays until you delete it. Installing them needs cluster-wide rights.
   guard: true
   resources:
     requests: {cpu: 50m, memory: 128Mi}

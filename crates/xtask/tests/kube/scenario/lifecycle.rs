@@ -86,6 +86,7 @@ pub(super) fn restart(cluster: &Cluster) -> Outcome {
     release.kubectl(&["cordon", "--selector=kubernetes.io/hostname"])?;
     let outcome = evict("skep-broker-0")
         .and_then(|_| rejected(evict("skep-broker-1"), "disruption budget"))
+        .and_then(|()| check_rollout_waits(&release))
         .and_then(|()| load.check(&release, "eviction"));
     release.kubectl(&["uncordon", "--selector=kubernetes.io/hostname"])?;
     outcome?;
@@ -101,6 +102,23 @@ pub(super) fn restart(cluster: &Cluster) -> Outcome {
     }
     load.check(&release, "new volumes")?;
     release.check_no_faults()
+}
+
+/// While broker 0 is down, a rolling update does not stop broker 2.
+fn check_rollout_waits(release: &Release) -> Outcome {
+    wait_for("the loss of a broker", || {
+        Ok(release.get("statefulset skep-broker")?["status"]["readyReplicas"] == 2)
+    })?;
+    let before = release.get("pod skep-broker-2")?;
+    release.kubectl(&["rollout", "restart", "statefulset/skep-broker"])?;
+    // The controller writes the status after its attempt to delete the pod.
+    wait_for("the start of the rollout", || {
+        let set = release.get("statefulset skep-broker")?;
+        Ok(set["status"]["observedGeneration"] == set["metadata"]["generation"])
+    })?;
+    let after = release.get("pod skep-broker-2")?;
+    expect("the pod of broker 2", &after["metadata"]["uid"], &before["metadata"]["uid"])?;
+    expect("broker 2 is stopping", after["metadata"]["deletionTimestamp"].is_string(), false)
 }
 
 /// The StatefulSet's status may still count the deleted pod.
