@@ -29,6 +29,9 @@ const DUE_VERSION: u64 = VERSIONS + 1;
 /// The timers of all others.
 const LONG_WAIT: Duration = Duration::from_secs(900 * 86_400);
 
+/// The longest time for which a view defers a write.
+const VIEW_DELAY: Duration = Duration::from_secs(3);
+
 /// Checkpoints that are observed: one is too short for a p99.
 const CHECKPOINTS: u64 = 3;
 
@@ -38,27 +41,29 @@ const LAG_RECORDS: u64 = 20_000;
 /// More records than the neighbour writes between two polls.
 const QUIET_RECORDS: u64 = 1_000;
 
-const POSITION: &str = "skep_last_position";
-
 /// Measures a table for one server, and one for three brokers.
 pub(super) fn run(binary: &Path, folder: &Path, options: &Options) -> Result<String, String> {
     let (folder, mut report) = (folder.join("long-running"), String::new());
     for (name, count) in [("one server", 1), ("three brokers", brokers::COUNT)] {
         if options.wants(name) {
-            let mut site = Site::start(binary, &folder, options.sizing.first_port, count)?;
-            report += &format!("{name}, {}\n", measure(&mut site, options)?);
+            let port = options.sizing.first_port;
+            let mut site = Site::start(binary, &folder, port, count)?;
+            let start_empty =
+                || Site::start(binary, &folder.join("empty"), port + 4 * count, count);
+            report += &format!("{name}, {}\n", measure(&mut site, start_empty, options)?);
         }
     }
     files::empty_folder(&folder)?;
     Ok(report)
 }
 
-fn measure(site: &mut Site, options: &Options) -> Result<String, String> {
+fn measure(
+    site: &mut Site,
+    start_empty: impl Fn() -> Result<Site, String>,
+    options: &Options,
+) -> Result<String, String> {
     let signals = options.waiting.div_ceil(PROCESSES * VERSIONS);
-    let neighbour = include_str!("long_running/neighbour.xml");
-    site.client().deploy(std::iter::once(("neighbour.bpmn".to_owned(), neighbour.to_owned())))?;
-    deploy(site, 1)?;
-    let empty = cpu_per_instance(site, "first")?;
+    prepare(site)?;
     let filling = site.observe(|| {
         (1..=VERSIONS)
             .try_for_each(|version| fill(site, version, signals, epoch_seconds_in(LONG_WAIT)))
@@ -68,11 +73,11 @@ fn measure(site: &mut Site, options: &Options) -> Result<String, String> {
         Ok(())
     })?;
     // Not right after the searches of the filling: a view that is searched writes more often.
-    let full = cpu_per_instance(site, "last")?;
+    let [empty, full] = compare_cpu(&start_empty()?, site)?;
     let mut table = format!(
         "{} waiting instances, --memory {MEMORY}. CPU per new instance: {} us when empty, {} us when full, ratio {:.2}.\n\n\
          | phase | duration | neighbour p99 | to idle | slowest | failed | anonymous memory |\n|---|---|---|---|---|---|---|\n",
-        signals * PROCESSES * VERSIONS + 2 * SAMPLE,
+        signals * PROCESSES * VERSIONS + SAMPLE,
         empty.as_micros(),
         full.as_micros(),
         full.div_duration_f64(empty)
@@ -97,6 +102,12 @@ fn measure(site: &mut Site, options: &Options) -> Result<String, String> {
     site.brokers.restart_with(&["--history", "1s"])?;
     report("retention", site.observe(|| until_none(site, &json!({"state": "TERMINATED"})))?);
     Ok(table)
+}
+
+fn prepare(site: &Site) -> Outcome {
+    let neighbour = include_str!("long_running/neighbour.xml");
+    site.client().deploy(std::iter::once(("neighbour.bpmn".to_owned(), neighbour.to_owned())))?;
+    deploy(site, 1)
 }
 
 fn epoch_seconds_in(wait: Duration) -> u64 {
@@ -157,11 +168,10 @@ fn fill(site: &Site, version: u64, signals: u64, due: u64) -> Outcome {
             &json!({"signalName": "fill", "variables": variables}),
         )?;
     }
-    let expected = signals + if version == 1 { SAMPLE / PROCESSES } else { 0 };
     until("the instances", || {
         let found =
             client.post("/v2/process-instances/search", &search)?["page"]["totalItems"].as_u64();
-        Ok(found >= Some(expected))
+        Ok(found >= Some(signals))
     })?;
     eprintln!("version {version} has its instances");
     await_views(site)
@@ -170,10 +180,9 @@ fn fill(site: &Site, version: u64, signals: u64, due: u64) -> Outcome {
 fn await_views(site: &Site) -> Outcome {
     // Queued steps and subscriptions on other partitions outlast the requests that caused them.
     until("the views", || {
-        let before = site.metric(POSITION)?;
+        let before = site.records()?;
         sleep(POLL);
-        let is_quiet =
-            site.metric(POSITION)? < before + QUIET_RECORDS * site.management.len() as u64;
+        let is_quiet = site.records()? < before + QUIET_RECORDS;
         Ok(is_quiet && site.metric("skep_view_lag_records")? < LAG_RECORDS)
     })
 }
@@ -196,13 +205,21 @@ fn create(site: &Site, name: &str, count: u64) -> Outcome {
     await_views(site)
 }
 
-/// It includes the view and the checkpoint.
-fn cpu_per_instance(site: &Site, name: &str) -> Result<Duration, String> {
-    site.observe(|| checkpoint(site))?;
-    let before = site.brokers.cpu_time()?;
-    create(site, name, SAMPLE)?;
-    site.observe(|| checkpoint(site))?;
-    Ok((site.brokers.cpu_time()? - before) / u32::try_from(SAMPLE).unwrap_or(u32::MAX))
+/// The CPU time of a new instance on both, with its view and checkpoint. They take turns, because a machine's speed drifts.
+fn compare_cpu(empty: &Site, full: &Site) -> Result<[Duration; 2], String> {
+    prepare(empty)?;
+    let (sites, mut times) = ([empty, full], [Duration::ZERO; 2]);
+    for (turn, index) in [1, 0, 0, 1].into_iter().enumerate() {
+        let site = sites[index];
+        site.observe(|| checkpoint(site))?;
+        let before = site.brokers.cpu_time()?;
+        create(site, &format!("sample-{turn}"), SAMPLE / 2)?;
+        site.observe(|| checkpoint(site))?;
+        // Without a search, the view writes its last rows later.
+        sleep(VIEW_DELAY);
+        times[index] += site.brokers.cpu_time()? - before;
+    }
+    Ok(times.map(|it| it / u32::try_from(SAMPLE).unwrap_or(u32::MAX)))
 }
 
 fn checkpoint(site: &Site) -> Outcome {

@@ -98,6 +98,17 @@ impl Site {
             .sum()
     }
 
+    /// The records of all partitions so far.
+    pub(super) fn records(&self) -> Result<u64, String> {
+        let partitions = self.management[0].get("/actuator/partitions")?;
+        Ok(partitions
+            .as_object()
+            .into_iter()
+            .flatten()
+            .filter_map(|(_, it)| it["processedPosition"].as_u64())
+            .sum())
+    }
+
     pub(super) fn post_to_all(&self, path: &str, body: &Value) -> Outcome {
         self.management
             .iter()
