@@ -8,6 +8,9 @@ use crate::limits::{
 
 use super::{EMPTY_DOCUMENT, TranscodeError, digits};
 
+/// The magnitude from which a double does not have every integer: 2^53.
+const WHOLE_DIGITS_LOST_FROM: f64 = 9_007_199_254_740_992.0;
+
 /// What editors and languages of Windows write in front of a text.
 const BYTE_ORDER_MARK: char = '\u{feff}';
 
@@ -436,7 +439,12 @@ impl Reader<'_> {
             return Ok(());
         }
         match text.parse::<f64>() {
-            Ok(value) if value.is_finite() && !digits::are_kept(text, value) => {
+            // A fraction may be rounded, as that of a division has to be. Whole digits may be an id.
+            Ok(value)
+                if value.is_finite()
+                    && value.abs() >= WHOLE_DIGITS_LOST_FROM
+                    && !digits::are_kept(text, value) =>
+            {
                 Err(self.error("the number would lose precision; send it as a string"))
             }
             Ok(value) if value.is_finite() => {

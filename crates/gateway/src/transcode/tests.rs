@@ -79,7 +79,7 @@ fn what_is_not_one_json_object_is_refused_with_its_place() {
         ("{\"a\":1e999}", "too large"),
         ("{\"a\":-9223372036854775809}", "lose precision"),
         ("{\"a\":12345678901234567890.55}", "lose precision"),
-        ("{\"a\":1.234567890123456789e-3}", "lose precision"),
+        ("{\"a\":1.234567890123456789e18}", "lose precision"),
         ("{\"a\":NaN}", "expected a value"),
         ("{\"a\":\"\u{1}\"}", "must be escaped"),
         ("{\"a\":\"x\n\"}", "must be escaped"),
@@ -98,12 +98,13 @@ fn what_is_not_one_json_object_is_refused_with_its_place() {
 }
 
 #[test]
-fn a_number_keeps_its_digits_or_is_refused() {
+fn a_number_keeps_its_whole_digits_or_is_refused() {
     for (number, kept) in [
         ("18446744073709551615", "18446744073709551615"),
         ("100000000000000000000000", "1e+23"),
         ("99999999999999991611392", "1e+23"),
         ("8.409999999999999E21", "8.41e+21"),
+        ("33.33333333333333333333333333333333", "33.333333333333336"),
         ("0.10000000000000000555", "0.1"),
         ("0.1000000000000000055511151231257827021181583404541015625", "0.1"),
         ("-0.000000000000000000000000000000000000001", "-1e-39"),
@@ -119,7 +120,7 @@ fn a_number_keeps_its_digits_or_is_refused() {
         "340434161094022115130001",
         "12345678901234567.89",
         "-18446744073709551617",
-        &format!("0.{endless}"),
+        &format!("0.{endless}e30"),
     ] {
         let error = document_to_msgpack(&format!("{{\"a\":{number}}}")).unwrap_err().to_string();
         assert!(error.contains("lose precision") && error.contains("as a string"), "{error}");
