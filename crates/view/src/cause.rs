@@ -17,6 +17,9 @@ const DECISION_DETAILS: [&str; 2] = ["; inputs: ", "; warnings: "];
 /// Warnings that quote a name from the model, and no value.
 const NAME_WARNINGS: [&str; 2] = ["[NO_VARIABLE_FOUND]", "[NO_FUNCTION_FOUND]"];
 
+/// Words before `code` that make it business data, and no error code.
+const DATA_CODES: &str = "access activation area article bank bar booking branch confirmation country coupon currency customer discount item order post postal product promo reference security sort tax tracking verification voucher zip";
+
 /// A message without the variable values that the engine puts into it.
 pub(crate) fn without_values(message: &str) -> Cow<'_, str> {
     let mut text = before(message, VARIABLES);
@@ -65,7 +68,9 @@ fn cause(message: &str) -> String {
         let word = first_word(tail);
         cause.push_str(gap);
         cause.push_str(if is_value(word, previous) { MASK } else { word });
-        (previous, rest) = (word, tail.split_at(word.len()).1);
+        let names_data = word.eq_ignore_ascii_case("code")
+            && DATA_CODES.split(' ').any(|it| it.eq_ignore_ascii_case(previous));
+        (previous, rest) = (if names_data { "" } else { word }, tail.split_at(word.len()).1);
     }
     cause.push_str(rest);
     cause.extend(end.map(|_| MASK));
@@ -120,6 +125,10 @@ mod tests {
     fn values_are_masked_and_codes_are_kept() {
         for (message, expected) in [
             ("", ""),
+            (
+                "unknown postal code 10115, ZIP Code 94103 (code 7)",
+                "unknown postal code …, ZIP Code … (code 7)",
+            ),
             ("HTTP 503 for order 17.", "HTTP 503 for order …."),
             ("Order 3f2b8c1e-abcd-4e6f-9b7a-1c2d3e4f5a6b: got 404", "Order …: got 404"),
             ("12.50 EUR of ada@example.org at 2026-01-31T13:00:00+01:00", "… EUR of … at …"),
