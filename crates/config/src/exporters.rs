@@ -146,6 +146,13 @@ pub(crate) fn read(properties: &mut Properties, report: &mut Report) -> Vec<Expo
             }
             exporters.extend(exporter(name, class, arguments, selector == "TYPE", report));
         }
+        if selector == "TYPE" {
+            let known = Kind::names().collect::<Vec<_>>().join(", ");
+            let error = format!("this exporter has no type; set its `type` to one of {known}");
+            report.errors.extend(
+                properties.take(prefix).values().map(|it| Problem::at(&it.origin, error.clone())),
+            );
+        }
     }
     exporters.sort_by(|a, b| a.name.cmp(&b.name));
     if !exporters.is_empty() {
@@ -265,10 +272,12 @@ mod tests {
     }
 
     #[test]
-    fn unknown_types_and_duplicate_names_are_errors() {
+    fn unknown_or_missing_types_and_duplicate_names_are_errors() {
         let twice =
             [("SKEP_EXPORTERS_A_TYPE", "pull"), ("ZEEBE_BROKER_EXPORTERS_A_CLASSNAME", "pull")];
-        for pairs in [&[("SKEP_EXPORTERS_A_TYPE", "fiel")][..], &twice] {
+        for pairs in
+            [&[("SKEP_EXPORTERS_A_TYPE", "fiel")][..], &[("SKEP_EXPORTERS_A_PATH", "/a")], &twice]
+        {
             assert_eq!(take(pairs).1.errors.len(), 1, "{pairs:?}");
         }
     }
