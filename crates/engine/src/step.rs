@@ -100,6 +100,11 @@ pub(crate) enum Step {
         /// Which one, from 1.
         loop_counter: u32,
     },
+    /// Subscribe the event sub-processes of a scope whose start event did not complete.
+    Subscribe {
+        /// Element instance.
+        key: Key,
+    },
     /// Look whether tokens have to wait any longer before the inclusive gateways of a scope.
     CheckJoins {
         /// Element instance around them.
@@ -196,6 +201,7 @@ impl Step {
             | Self::Complete { key, .. }
             | Self::ResumeCompletion { key }
             | Self::Terminate { key }
+            | Self::Subscribe { key }
             | Self::FinishTermination { key }
             | Self::ThrowError { key, .. }
             | Self::RepeatTimer { key, .. } => *key,

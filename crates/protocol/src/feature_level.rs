@@ -85,6 +85,8 @@ impl Feature {
     pub const MESSAGE_BACKLOG: Self = Self::v3("a message backlog");
     /// Below it, one event releases all steps that a suspension has held.
     pub const STEP_BACKLOG: Self = Self::v3("a backlog of held steps");
+    /// Below it, event sub-processes subscribe before the start event of their scope.
+    pub const LATE_SUBSCRIPTION: Self = Self::v3("subscribing after a start event");
 
     /// A feature of level 2.
     #[must_use]

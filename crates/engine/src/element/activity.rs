@@ -51,7 +51,15 @@ impl Context<'_> {
         current: &Current,
         start: Option<ElementIndex>,
     ) -> Outcome {
-        let waits = self.evaluate_waits(current, &[])?;
+        let process = &current.definition.process;
+        let first = || match self.kept_start(current.key) {
+            Some((_, kept)) => process.find(&kept.target_element_id).map(|(_, it)| it),
+            None => start.map(|index| process.element(index)),
+        };
+        let is_late = |id: &str| {
+            current.has_handler(id) && first().is_some_and(|it| self.subscribes_after(it))
+        };
+        let waits = self.evaluate_waits_except(current, &[], &is_late)?;
         self.open_waits(current, waits);
         self.write(current, ProcessInstanceIntent::ElementActivated);
         if self.begin_kept(current) {

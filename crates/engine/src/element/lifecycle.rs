@@ -275,6 +275,9 @@ impl Context<'_> {
         if self.is_event_in_ad_hoc(current) {
             return self.finish_ad_hoc_path(current);
         }
+        if self.subscribes_after(element) {
+            self.subscribe_handlers(current.flow_scope_key())?;
+        }
         let is_enough = current.is_one_of_many() && self.collect_output(current, element)?;
         if let ElementKind::AdHocSubProcess(ad_hoc) = &element.kind {
             self.hand_out_collected(current, ad_hoc);
@@ -400,6 +403,9 @@ impl Context<'_> {
         if current.index == ElementIndex::PROCESS {
             self.finish_process_termination(&current);
             return Ok(());
+        }
+        if self.subscribes_after(current.element()) {
+            self.step(Step::Subscribe { key: current.flow_scope_key() });
         }
         let trigger = self.pending_boundary_event(&current);
         self.write(&current, ProcessInstanceIntent::ElementTerminated);

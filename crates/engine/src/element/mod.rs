@@ -99,6 +99,11 @@ impl Current {
         inside.iter().filter_map(|index| self.event_start(*index))
     }
 
+    /// Whether an event starts one of them.
+    pub(crate) fn has_handler(&self, event_id: &str) -> bool {
+        self.event_sub_processes().any(|event| *event.start.id == *event_id)
+    }
+
     /// Whether an event that it waits for ends it, or what is in it; those of its own do.
     pub(crate) fn is_interrupted_by(&self, event_id: &str) -> bool {
         let process = &self.definition.process;
@@ -197,6 +202,9 @@ impl Context<'_> {
             Step::NextInstance { key, loop_counter } => {
                 self.next_instance(key, loop_counter);
                 Ok(())
+            }
+            Step::Subscribe { key } => {
+                self.subscribe_handlers(key).map_err(|it| it.retry_with(Step::Subscribe { key }))
             }
             Step::CheckJoins { scope_key } => {
                 self.check_joins(scope_key);

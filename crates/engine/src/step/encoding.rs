@@ -181,6 +181,7 @@ impl Step {
                 other_key: instance,
                 ..StepRecord::default()
             },
+            Self::Subscribe { key } => StepRecord { kind: 18, key, ..StepRecord::default() },
             Self::DrainBacklog { id: (name, correlation_key, other_key) } => StepRecord {
                 kind: 16,
                 text: name.name().to_owned(),
@@ -271,6 +272,7 @@ impl Step {
                 lane: TenantName::new(&record.tenant_id, &record.text),
                 released: 0,
             },
+            18 => Self::Subscribe { key: record.key },
             _ => return None,
         })
     }
@@ -300,6 +302,7 @@ mod tests {
             Step::Listened { key: 12, event: 1, next: 2 },
             Step::NextInstance { key: 13, loop_counter: 4 },
             Step::CheckJoins { scope_key: 14 },
+            Step::Subscribe { key: 18 },
             Step::DrainBacklog { id: (TenantName::new("red", "x"), "k".into(), 17) },
             Step::FireCondition { key: 15, element_id: "high".into() },
             Step::CheckConditions { key: 15, name: "x".into(), created: true },

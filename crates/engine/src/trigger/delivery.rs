@@ -80,8 +80,7 @@ impl Context<'_> {
     /// Whether an event of an element instance may still fire. One that starts an event sub-process does so only while
     /// the scope around that runs.
     pub(crate) fn takes_trigger(&self, current: &Current, target_element_id: &str) -> bool {
-        let starts_inside =
-            current.event_sub_processes().any(|event| *event.start.id == *target_element_id);
+        let starts_inside = current.has_handler(target_element_id);
         let hears = current.instance.runs() && !current.instance.event_taken;
         // End listeners run. A trigger that a suspension held may come after its subscription was closed.
         let is_done =

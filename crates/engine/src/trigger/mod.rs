@@ -8,6 +8,7 @@
     reason = "a kind of element or event that is forgotten would wait for ever"
 )]
 
+mod after_start;
 mod condition;
 mod delivery;
 mod error;

@@ -122,7 +122,7 @@ impl Context<'_> {
         }
     }
 
-    fn signals_of(&self, element_instance_key: Key) -> Vec<SignalSubscriptionRecord> {
+    pub(super) fn signals_of(&self, element_instance_key: Key) -> Vec<SignalSubscriptionRecord> {
         let mut ids = Vec::new();
         let (from, to) = ((element_instance_key, NO_KEY), (element_instance_key + 1, NO_KEY));
         self.state.signals_awaited.scan(&from, Some(&to), &mut |(_, subscription), name| {
