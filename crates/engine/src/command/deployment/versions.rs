@@ -1,11 +1,14 @@
 //! Keys and versions of a deployment, decided once on the deployment partition and the same on
 //! every other.
 
+use std::collections::BTreeSet;
+
 use bytes::Bytes;
 use skep_bpmn::Process;
+use skep_bpmn::model::Binding;
 use skep_protocol::{
     DecisionMetadata, DecisionRequirementsMetadata, DecisionRequirementsRecord,
-    DeployedResourceRecord, DeploymentRecord, FormMetadata, FormRecord, ProcessMetadata,
+    DeployedResourceRecord, DeploymentRecord, FormMetadata, FormRecord, Key, ProcessMetadata,
     ProcessRecord, ResourceMetadata, ResourceRecord, fnv,
 };
 
@@ -14,7 +17,7 @@ use super::references;
 use super::resources::{Named, Resources};
 use crate::context::Context;
 use crate::decision_graphs::decisions_of;
-use crate::state::TenantName;
+use crate::state::{DefinitionKind, State, TenantName};
 
 /// The metadata of everything that the resources define.
 pub(super) fn assign(
@@ -37,10 +40,14 @@ pub(super) fn assign(
         || graphs.iter().any(Option::is_none)
         || forms.iter().any(Option::is_none)
         || others.iter().any(Option::is_none);
-    // What refers to its own deployment is new when anything in the deployment is, and so is what it
-    // may refer to.
-    let renew =
-        any_new && resources.processes.iter().any(|(_, process)| binds_to_deployment(process));
+    // A process that binds to its own deployment is new unless that has all of these files, and so is what it may refer to.
+    let binders =
+        resources.processes.iter().zip(&processes).filter(|((_, it), _)| binds_to_deployment(it));
+    let earlier =
+        BTreeSet::from_iter(binders.map(|(_, known)| known.as_ref().map(|it| it.deployment_key)));
+    let renew = earlier.into_iter().any(|key| {
+        any_new || key.is_none_or(|key| !has_all(&context.state, tenant_id, key, resources))
+    });
     let mut record =
         DeploymentRecord { tenant_id: tenant_id.to_owned(), ..DeploymentRecord::default() };
     for ((resource, process), known) in resources.processes.iter().zip(processes) {
@@ -84,6 +91,42 @@ pub(super) fn assign(
         });
     }
     record
+}
+
+/// Whether bindings to an earlier deployment give the contents of these resources.
+fn has_all(state: &State, tenant_id: &str, deployment: Key, resources: &Resources<'_>) -> bool {
+    let has = |kind, id: &str, file: &ResourceRecord| {
+        let key = state.bound_version(
+            kind,
+            &TenantName::new(tenant_id, id),
+            &Binding::Deployment,
+            deployment,
+        );
+        let content = key.and_then(|key| match kind {
+            DefinitionKind::Process => Some(state.processes.get(&key)?.resource),
+            DefinitionKind::Form => Some(state.forms.get(&key)?.resource),
+            DefinitionKind::Resource => Some(state.resources.get(&key)?.resource),
+        });
+        content.as_ref() == Some(&file.content)
+    };
+    let has_graph = |graph: &Graph<'_>| {
+        graph.model.decisions().first().is_none_or(|first| {
+            let decision = state
+                .decisions_by_deployment
+                .get(&(deployment, first.id.to_string()))
+                .and_then(|key| state.decisions.get(&key));
+            let bound = decision
+                .and_then(|it| state.decision_requirements.get(&it.decision_requirements_key));
+            bound.is_some_and(|it| {
+                it.resource == graph.resource.content
+                    && it.imports.iter().eq(graph.imports.iter().copied())
+            })
+        })
+    };
+    resources.processes.iter().all(|(file, it)| has(DefinitionKind::Process, &it.id, file))
+        && resources.forms.iter().all(|it| has(DefinitionKind::Form, &it.id, it.resource))
+        && resources.others.iter().all(|it| has(DefinitionKind::Resource, &it.id, it.resource))
+        && resources.graphs.iter().all(has_graph)
 }
 
 /// The latest version of a form, if it is from this file.
