@@ -172,7 +172,7 @@ impl Check<'_, '_> {
         match &command.payload {
             Payload::ProcessInstance(ProcessInstanceIntent::Cancel, _) => {
                 self.on_target(permission!(ProcessDefinition: CancelProcessInstance), || {
-                    format!("Expected to cancel a process instance with key '{key}', but no such process was found")
+                    format!("Expected to cancel a process instance with key '{key}', but no such process was found. It may have ended already.")
                 })
             }
             Payload::ProcessInstance(intent @ (ProcessInstanceIntent::Suspend | ProcessInstanceIntent::Resume), _) => {

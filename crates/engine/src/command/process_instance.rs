@@ -23,7 +23,7 @@ pub(super) fn cancel(context: &mut Context<'_>, command: &Command) {
             return context.respond_accepted(key, payload);
         }
         let reason = format!(
-            "Expected to cancel a process instance with key '{key}', but no such process was found"
+            "Expected to cancel a process instance with key '{key}', but no such process was found. It may have ended already."
         );
         return context.reject(command, RejectionType::NotFound, reason);
     };
