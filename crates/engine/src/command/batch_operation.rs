@@ -42,7 +42,7 @@ pub(super) fn create(context: &mut Context<'_>, command: &Command, value: &Batch
     let create = Payload::BatchOperationCreation(BatchOperationCreationIntent::Create, value);
     distribute::start(context, key, &create, &others);
     complete_if_done(context, key);
-    distribute::respond(context, key, answer, false);
+    distribute::respond(context, key, (key, answer), false);
 }
 
 fn refusal(value: &BatchOperationRecord) -> Option<String> {
@@ -340,13 +340,16 @@ pub(super) fn change(
     let record =
         BatchOperationRecord { batch_operation_key: key, ..BatchOperationRecord::default() };
     let answer = Payload::BatchOperationLifecycle(done, record.clone());
-    context.respond_accepted(key, answer);
-    let others = context.others();
-    if !others.is_empty() {
-        let distribution_key = context.next_key();
-        let told = Payload::BatchOperationLifecycle(intent, record);
-        distribute::start(context, distribution_key, &told, &others);
+    if context.others().is_empty() {
+        return context.respond_accepted(key, answer);
     }
+    let distribution = context.next_key();
+    distribute::to_all(
+        context,
+        distribution,
+        &Payload::BatchOperationLifecycle(intent, record),
+        (key, answer),
+    );
 }
 
 /// The event that a change leads to here, unless the operation is in no state for it.

@@ -46,9 +46,7 @@ pub(super) fn change(
     let key = context.next_key();
     let event = Payload::ClusterVariable(done, record.clone());
     context.event(key, event.clone());
-    let others = context.others();
-    distribute::start(context, key, &Payload::ClusterVariable(intent, record), &others);
-    distribute::respond(context, key, event, false);
+    distribute::to_all(context, key, &Payload::ClusterVariable(intent, record), (key, event));
 }
 
 /// The record of the event, or the cause of the rejection.

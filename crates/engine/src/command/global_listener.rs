@@ -59,9 +59,12 @@ pub(super) fn change(
     let key = context.next_key();
     let payload = Payload::GlobalListener(done, value.clone());
     context.event(key, payload.clone());
-    let others = context.others();
-    distribute::start(context, key, &Payload::GlobalListener(intent, value.clone()), &others);
-    distribute::respond(context, key, payload, false);
+    distribute::to_all(
+        context,
+        key,
+        &Payload::GlobalListener(intent, value.clone()),
+        (key, payload),
+    );
 }
 
 fn refusal(value: &GlobalListenerRecord) -> Option<String> {

@@ -37,9 +37,8 @@ pub(super) fn delete(context: &mut Context<'_>, command: &Command, value: &Resou
     context.event(deletion_key, event(ResourceDeletionIntent::Deleting));
     delete_resource(context, key);
     context.event(deletion_key, event(ResourceDeletionIntent::Deleted));
-    context.respond_accepted(deletion_key, event(ResourceDeletionIntent::Deleted));
-    let others = context.others();
-    distribute::start(context, deletion_key, &event(ResourceDeletionIntent::Delete), &others);
+    let response = (deletion_key, event(ResourceDeletionIntent::Deleted));
+    distribute::to_all(context, deletion_key, &event(ResourceDeletionIntent::Delete), response);
 }
 
 fn delete_resource(context: &mut Context<'_>, key: Key) {

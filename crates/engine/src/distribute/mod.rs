@@ -14,7 +14,7 @@ mod receive;
 mod receivers;
 mod report;
 
-pub(crate) use origin::{acknowledge, respond, start};
+pub(crate) use origin::{acknowledge, respond, start, to_all};
 pub(crate) use receive::receive;
 pub(crate) use receivers::Receivers;
 pub use report::PendingDistributions;

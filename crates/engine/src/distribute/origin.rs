@@ -50,12 +50,31 @@ pub(crate) fn start(
     }
 }
 
+/// Distributes a client's command to all other partitions, and responds with a key and an event as [`respond`] does.
+pub(crate) fn to_all(
+    context: &mut Context<'_>,
+    key: Key,
+    command: &Payload,
+    response: (Key, Payload),
+) {
+    let others = context.others();
+    start(context, key, command, &others);
+    respond(context, key, response, false);
+}
+
 /// Responds once the other partitions have the distribution, so that the client's next command sees it on each. One that
 /// is unreachable is not waited for, and one that becomes so only briefly, unless the client asked to wait for all.
-pub(crate) fn respond(context: &mut Context<'_>, key: Key, payload: Payload, awaits_all: bool) {
+pub(crate) fn respond(
+    context: &mut Context<'_>,
+    distribution: Key,
+    (key, payload): (Key, Payload),
+    awaits_all: bool,
+) {
     let mut on = context.pending_of_others();
     if !awaits_all {
-        on.retain(|(partition, last)| *last == key && !context.receivers.is_away(*partition));
+        on.retain(|(partition, last)| {
+            *last == distribution && !context.receivers.is_away(*partition)
+        });
     }
     if on.is_empty() {
         return context.respond_accepted(key, payload);

@@ -65,7 +65,12 @@ pub(super) fn create(context: &mut Context<'_>, command: &Command, value: &Deplo
             &others,
         );
     }
-    distribute::respond(context, deployment_key, payload, value.awaits_all_partitions);
+    distribute::respond(
+        context,
+        deployment_key,
+        (deployment_key, payload),
+        value.awaits_all_partitions,
+    );
 }
 
 /// What was read to check it is what runs: nobody has to read it again.
