@@ -22,6 +22,9 @@ use crate::{access, exporters, protection, redact, spring, tls};
 /// `SKEP_` variables that name the file or belong to other commands.
 const OTHER_VARIABLES: &[&str] = &[
     "SKEP_ADDRESS",
+    // Brokers and standalone gateways may share an environment.
+    "SKEP_ADMIN_PASSWORD",
+    "SKEP_ADMIN_PASSWORD_FILE",
     "SKEP_CONFIG",
     "SKEP_CLUSTER_DIR",
     // The container image sets it, and also runs standalone gateways.

@@ -61,6 +61,15 @@ fn the_policy_follows_from_either_set_of_names() {
 }
 
 #[test]
+fn a_standalone_gateway_ignores_the_password_of_the_administrator() {
+    for name in ["SKEP_ADMIN_PASSWORD", "SKEP_ADMIN_PASSWORD_FILE"] {
+        let pairs = [("SKEP_BROKERS", "a:1"), ("SKEP_AUTH", "basic"), (name, "hush")];
+        let environment = pairs.map(|(name, value)| (name.to_owned(), value.to_owned())).into();
+        GatewaySettings::resolve(&Default::default(), &environment, None).unwrap();
+    }
+}
+
+#[test]
 fn a_standalone_gateway_has_the_same_settings() {
     let pairs = [("SKEP_BROKERS", "a:1"), ("SKEP_AUTH", "basic"), ("SKEP_OPEN_METRICS", "true")];
     let environment = pairs.map(|(name, value)| (name.to_owned(), value.to_owned())).into();
