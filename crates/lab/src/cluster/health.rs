@@ -144,7 +144,15 @@ impl Readiness {
         let seen: Vec<_> = cluster
             .entrances()
             .into_iter()
-            .map(|node| Topology::of(node).unwrap_or_default())
+            // A protected node hides its topology, so its readiness probe has to suffice.
+            .filter_map(|node| match http::get(node.addresses.rest, "/v2/topology") {
+                Some((401, _)) => None,
+                Some((200, body)) => {
+                    let json: Value = serde_json::from_str(&body).unwrap_or_default();
+                    Some(Topology::parse(&json).unwrap_or_default())
+                }
+                _ => Some(Topology::default()),
+            })
             .collect();
         let known = seen.iter().map(Topology::partitions).max();
         let partitions = known.unwrap_or(0).max(u64::from(cluster.partitions));

@@ -69,8 +69,28 @@ pub(super) fn arguments(cluster: &ClusterState, node: &Node) -> Vec<String> {
     }
     if node.kind == NodeKind::Broker {
         arguments.extend(cluster.broker_options.iter().cloned());
+    } else {
+        arguments.extend(access_options(&cluster.broker_options));
     }
     arguments
+}
+
+/// Prefixes of the flags of access control, which gateways share with the brokers.
+const ACCESS_FLAGS: [&str; 6] =
+    ["--auth", "--multi-tenancy", "--open-metrics", "--identity-", "--session-", "--oidc-"];
+
+/// The flags of access control among `options`, with their values.
+fn access_options(options: &[String]) -> Vec<String> {
+    let (mut shared, mut is_shared) = (Vec::new(), false);
+    for option in options {
+        if option.starts_with('-') {
+            is_shared = ACCESS_FLAGS.iter().any(|prefix| option.starts_with(*prefix));
+        }
+        if is_shared {
+            shared.push(option.clone());
+        }
+    }
+    shared
 }
 
 fn joined(parts: impl Iterator<Item = String>) -> String {
@@ -202,6 +222,16 @@ fn is_skep(program: &[u8]) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn gateways_get_the_options_of_access_control() {
+        let options = "--memory 1GB --auth basic --multi-tenancy --admin-password-file a --authorizations=false";
+        let options: Vec<String> = options.split(' ').map(str::to_owned).collect();
+        assert_eq!(
+            access_options(&options).join(" "),
+            "--auth basic --multi-tenancy --authorizations=false"
+        );
+    }
 
     #[test]
     fn a_process_is_known_by_its_whole_command_line() {

@@ -50,7 +50,7 @@ pub(crate) struct StartArgs {
     #[arg(long, value_name = "SECONDS", default_value_t = 60)]
     wait: u64,
 
-    /// Options of `skep serve` for every broker
+    /// Options of `skep serve` for every broker; gateways get those of access control
     #[arg(last = true, value_name = "OPTION", allow_hyphen_values = true)]
     broker_options: Vec<String>,
 }
