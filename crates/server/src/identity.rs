@@ -27,6 +27,7 @@ pub(crate) type Initialized = watch::Receiver<Option<Option<PathBuf>>>;
 pub(crate) struct Identity {
     config: IdentityConfig,
     has_identity_provider: bool,
+    excludes_stored_users: bool,
     /// Only a broker creates the first administrator.
     administrator: Option<Administrator>,
 }
@@ -41,8 +42,14 @@ struct Administrator {
 
 impl Identity {
     pub(crate) fn of_gateway(config: &CommonConfig) -> Self {
-        let has_identity_provider = !config.access.authentication.providers.is_empty();
-        Self { config: config.identity.clone(), has_identity_provider, administrator: None }
+        let providers = &config.access.authentication.providers;
+        let has_identity_provider = !providers.is_empty();
+        Self {
+            config: config.identity.clone(),
+            has_identity_provider,
+            excludes_stored_users: providers.iter().any(|it| !it.claims.links_stored_users),
+            administrator: None,
+        }
     }
 
     pub(crate) fn of_broker(config: &ServerConfig) -> Self {
@@ -83,6 +90,7 @@ impl Identity {
         let options = IdentityOptions {
             max_age: self.config.max_age,
             has_identity_provider: self.has_identity_provider,
+            excludes_stored_users: self.excludes_stored_users,
         };
         let (following, gateway) = (gateway.follow_identity(options), gateway.clone());
         let initializing = async move {

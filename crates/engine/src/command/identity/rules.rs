@@ -82,6 +82,13 @@ impl Change<'_> {
         let (old, new) = (self.stored()?, self.row.clone());
         new.validate().map_err(invalid)?;
         self.check_member()?;
+        // With another claim, a mapping rule matches other people.
+        if new.allows_external
+            && (old.claim_name != new.claim_name || old.claim_value != new.claim_value)
+        {
+            let keys = self.state.identity_dependents(&old, IDENTITY_CASCADE_ROWS_MAX);
+            self.keep_administrator(&keys.unwrap_or_default())?;
+        }
         let keeps_password = new.password_hash.phc.is_empty();
         let updated = IdentityRecord {
             key: old.key,
@@ -111,15 +118,7 @@ impl Change<'_> {
             })?;
         }
         keys.push(stored.row_key());
-        let removed: BTreeSet<&IdentityKey> = keys.iter().collect();
-        if !state.has_administrator(&|key| removed.contains(key))
-            && state.has_administrator(&|_| false)
-        {
-            let but = format!(
-                "that would remove the last administrator; first assign the role '{ADMIN_ROLE}' to somebody else"
-            );
-            return Err(self.rejection(RejectionType::InvalidState, &but));
-        }
+        self.keep_administrator(&keys)?;
         let event = |key: &IdentityKey| {
             let row = state.identities.expect(key);
             let intent = if row.is_membership() {
@@ -130,6 +129,49 @@ impl Change<'_> {
             (intent, IdentityRecord { password_hash: PasswordHash::default(), ..row })
         };
         Ok(keys.iter().map(event).collect())
+    }
+
+    /// Rejects the loss of these rows if no administrator would remain, or none who can log in.
+    fn keep_administrator(&self, keys: &[IdentityKey]) -> Result<(), Rejection> {
+        let (state, has_provider) = (self.state, self.row.allows_external);
+        let removed: BTreeSet<&IdentityKey> = keys.iter().collect();
+        let has_no_login = |key: &IdentityKey| {
+            let row = IdentityRecord::of_row_key(key.clone());
+            let member = IdentityRecord::entity(row.member_type(), &row.member_id);
+            match (row.member_type(), has_provider) {
+                (EntityType::User, true) => {
+                    state.identities.read(&member.row_key(), |it| it.is_local) == Some(true)
+                }
+                (EntityType::Group, false) => !state.has_identity(&member),
+                (EntityType::MappingRule, false) => true,
+                _ => false,
+            }
+        };
+        let is_last = |is_ignored: &dyn Fn(&IdentityKey) -> bool| {
+            !state.has_administrator(&|key| removed.contains(key) || is_ignored(key))
+                && state.has_administrator(is_ignored)
+        };
+        // A stored group without members may have some through tokens.
+        let empties_role = || {
+            let is_member =
+                |key: &IdentityKey| key.0 == EntityType::Role as u8 && key.1 == ADMIN_ROLE;
+            let role = IdentityRecord::entity(EntityType::Role, ADMIN_ROLE);
+            keys.iter().any(is_member)
+                && state.identity_dependents(&role, IDENTITY_CASCADE_ROWS_MAX).is_some_and(|all| {
+                    all.iter()
+                        .all(|key| !is_member(key) || removed.contains(key) || has_no_login(key))
+                })
+        };
+        if is_last(&|_: &IdentityKey| false)
+            || is_last(&has_no_login)
+            || (has_provider && empties_role())
+        {
+            let but = format!(
+                "that would remove the last administrator; first assign the role '{ADMIN_ROLE}' to somebody else"
+            );
+            return Err(self.rejection(RejectionType::InvalidState, &but));
+        }
+        Ok(())
     }
 
     /// The row that is updated or deleted.

@@ -5,7 +5,7 @@ use skep_protocol::{EntityType, IdentityIntent, IdentityRecord, Payload};
 
 use super::Password;
 use super::directory::claim_path;
-use crate::error::GatewayError;
+use crate::error::{ErrorKind, GatewayError};
 use crate::limits::REQUEST_TIMEOUT_DEFAULT;
 use crate::service::command::FIRST_PARTITION;
 use crate::service::{Gateway, Operation, Scope};
@@ -84,8 +84,17 @@ impl Scope {
         self.require(access_of(row.entity_type()).permission(intent), &row.id)?;
         if !matches!(intent, IdentityIntent::Delete | IdentityIntent::RemoveEntity) {
             normalize(&mut row).map_err(GatewayError::invalid)?;
-            let has_token = self.principal().is_some_and(|it| it.claims.is_some());
-            row.allows_external = has_token || self.gateway().has_identity_provider();
+        }
+        let has_token = self.principal().is_some_and(|it| it.claims.is_some());
+        row.allows_external = has_token || self.gateway().has_identity_provider();
+        let options = self.gateway().identity_replica().options.get();
+        if intent == IdentityIntent::Create
+            && row.entity_type() == EntityType::User
+            && options.is_some_and(|it| it.excludes_stored_users)
+        {
+            let reason = "Expected to create a user, but with OIDC a stored user locks out the person of that name. \
+                          Create the user at the identity provider, and assign roles to the username";
+            return Err(GatewayError::new(ErrorKind::Forbidden, reason));
         }
         if let Some(password) = password {
             row.password_hash = password.hash().await?;

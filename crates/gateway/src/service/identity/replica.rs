@@ -29,6 +29,8 @@ pub struct IdentityOptions {
     pub max_age: Duration,
     /// Users and groups come from an identity provider, so members and owners need not be stored.
     pub has_identity_provider: bool,
+    /// A token with the name of a stored user is rejected.
+    pub excludes_stored_users: bool,
 }
 
 /// A time before all others, in microseconds of the monotonic clock.

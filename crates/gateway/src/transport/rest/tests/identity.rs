@@ -71,7 +71,11 @@ impl Protected {
         let address = Address { host: "127.0.0.1".to_owned(), port: 26_500 };
         let clock = Arc::new(SkippingClock::default());
         let gateway = Gateway::with_policy(Arc::new(backend), clock.clone(), address, policy);
-        let options = IdentityOptions { max_age: MAX_AGE, has_identity_provider: false };
+        let options = IdentityOptions {
+            max_age: MAX_AGE,
+            has_identity_provider: false,
+            excludes_stored_users: false,
+        };
         tokio::spawn(gateway.follow_identity(options));
         assert!(gateway.initialize_identity(&configured([administrator("root")])).await.unwrap());
         gateway.finish_initialization();
@@ -323,6 +327,43 @@ async fn bad_changes_are_rejected() {
         ("POST /authorizations/check", json!({"username": "u", "permission": "READ"}), 400),
     ] {
         assert_eq!(api.status(endpoint, body.clone()).await, expected, "{endpoint} {body}");
+    }
+}
+
+#[tokio::test]
+async fn no_change_locks_out_the_last_administrator() {
+    let node = broker().await;
+    let basic = Protected::start(node.clone()).await;
+    let rule = |value: &str| json!({"name": "n", "claimName": "team", "claimValue": value});
+    let mut new = rule("ops");
+    new["mappingRuleId"] = json!("ops");
+    basic.ok("POST /mapping-rules", new).await;
+    basic.put("/roles/admin/mapping-rules/ops").await;
+    assert_eq!(basic.status("DELETE /roles/admin/users/root", Value::Null).await, 409);
+    let password = crate::service::identity::Password::generate().unwrap();
+    basic.gateway.create_administrator(&password, true).await.unwrap();
+
+    let address = Address { host: "127.0.0.1".to_owned(), port: 26_500 };
+    let policy = AccessPolicy { authenticates: true, ..AccessPolicy::default() };
+    let clock = basic.clock.clone();
+    let gateway = Gateway::with_policy(Arc::new(node), clock.clone(), address, policy);
+    let options = IdentityOptions {
+        max_age: MAX_AGE,
+        has_identity_provider: true,
+        excludes_stored_users: true,
+    };
+    tokio::spawn(gateway.follow_identity(options));
+    gateway.initialize_identity(&Initialization::default()).await.unwrap();
+    gateway.finish_initialization();
+    let oidc = Protected { router: router(gateway.clone()), gateway, clock };
+    for (endpoint, body, expected) in [
+        ("POST /users", json!({"username": "root", "password": "secret"}), 403),
+        ("DELETE /roles/admin/users/root", Value::Null, 204),
+        ("PUT /mapping-rules/ops", rule("ops"), 200),
+        ("PUT /mapping-rules/ops", rule("sales"), 409),
+        ("DELETE /mapping-rules/ops", Value::Null, 409),
+    ] {
+        assert_eq!(oidc.status(endpoint, body).await, expected, "{endpoint}");
     }
 }
 
