@@ -36,6 +36,12 @@ impl Query<'_> {
                 format!("p.definition IN (SELECT value FROM json_each({keys}))")
             }
             Access::ProcessInstance => self.permitted(READ_INSTANCE, "p.definition"),
+            // The variables of the instance may have been written after the task ended.
+            Access::UserTask if tests_instance_variables(entity, search) => {
+                let readable = self.readable_task(caller);
+                let by_process = self.permitted(READ_INSTANCE, "u.definition");
+                format!("({readable}) AND (u.ended IS NULL OR {by_process})")
+            }
             Access::UserTask => self.readable_task(caller),
             Access::TaskVariable(definition) => {
                 self.task_variable(caller, entity, search, definition)
@@ -142,8 +148,10 @@ impl Query<'_> {
         let task = relation.operands.first().and_then(|it| it.kind.as_ref());
         let task = self.parameter(task.map_or(Parameter::Null, plain));
         let readable = self.readable_task(caller);
+        // Only the task's own scope ends with it.
         format!(
-            "EXISTS (SELECT 1 FROM user_task u WHERE u.key = {task} AND ({readable})) OR {by_process}"
+            "EXISTS (SELECT 1 FROM user_task u WHERE u.key = {task} AND ({readable}) \
+             AND (u.ended IS NULL OR u.element = v.scope)) OR {by_process}"
         )
     }
 
@@ -176,6 +184,13 @@ impl Query<'_> {
              OR EXISTS (SELECT 1 FROM batch_item WHERE operation = b.key AND {of_tenant})"
         )
     }
+}
+
+fn tests_instance_variables(entity: &Entity, search: &Search) -> bool {
+    search
+        .fields()
+        .filter_map(|field| entity.column(field))
+        .any(|it| it.name == "processInstanceVariables")
 }
 
 /// Whether a filter has a lookup, a range or a process, which is more selective than the list of permitted definitions.

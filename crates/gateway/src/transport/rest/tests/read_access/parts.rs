@@ -107,6 +107,23 @@ async fn a_task_worker_reads_its_task_with_form_and_variables_and_nothing_else()
         client.search(&format!("user-tasks/{other}/variables"), json!({})).await["items"],
         json!([])
     );
+
+    // An ended task reveals nothing that can still change.
+    assert_eq!(all.post(&format!("/v2/user-tasks/{own}/completion"), json!({})).await.0, 204);
+    let later = json!({"variables": {"verdict": 1}});
+    let path = format!("/v2/element-instances/{}/variables", text(instance));
+    assert_eq!(all.send("PUT", &path, &later).await.0, 204);
+    assert_eq!(all.search("variables", json!({"name": "verdict"})).await["page"]["totalItems"], 1);
+    for (process, expected) in [("p", 1), ("other", 0)] {
+        client.grant(rights(&[(TASK_READ, &["assignee"]), (READ, &[process])]));
+        for list in ["variables", "effective-variables"] {
+            let found = client
+                .search(&format!("user-tasks/{own}/{list}"), json!({"name": "verdict"}))
+                .await;
+            assert_eq!(found["page"]["totalItems"], expected, "{list}");
+        }
+        assert_eq!(matches("verdict", json!("1")).await, expected);
+    }
     engine.broker.shutdown().await;
 }
 
