@@ -4,8 +4,9 @@
 
 use std::fmt;
 
+use crate::access::is_revocable;
 use crate::{
-    BatchOperationType, Command, DEFAULT_TENANT, MessageIntent,
+    BatchOperationType, Command, DEFAULT_TENANT, IdentityIntent, MessageIntent,
     MessageStartEventSubscriptionIntent, MessageSubscriptionIntent, Payload,
     ProcessInstanceBatchIntent, ProcessMessageSubscriptionIntent, Rejection, RejectionType,
     identity_payload, tenant_or_default,
@@ -81,6 +82,8 @@ impl Feature {
     pub const DECISION_DELETION: Self = Self::v2("deleting decision instances");
     /// An earlier release would not fence the brokers that were removed.
     pub const FORCED_RECONFIGURATION: Self = Self::v3("a forced reconfiguration");
+    /// An earlier release has no row to remove, and its gateways would keep granting the tenant.
+    pub const ROLE_REVOCATION: Self = Self::v3("removing a default role from the default tenant");
     /// Below it, a subscription takes all its messages at once.
     pub const MESSAGE_BACKLOG: Self = Self::v3("a message backlog");
     /// Below it, one event releases all steps that a suspension has held.
@@ -126,6 +129,11 @@ impl Payload {
     pub fn feature(&self) -> Option<Feature> {
         use ProcessMessageSubscriptionIntent::{ConfirmMigration, MigrationConfirmed};
         match self {
+            Self::Tenant(IdentityIntent::RemoveEntity | IdentityIntent::EntityRemoved, it)
+                if is_revocable(&it.record) =>
+            {
+                Some(Feature::ROLE_REVOCATION)
+            }
             identity_payload!() | Self::IdentitySetup(..) => Some(Feature::ACCESS_CONTROL),
             Self::Audit(..) => Some(Feature::AUDIT_LOG),
             Self::ClusterVariable(..) => Some(Feature::CLUSTER_VARIABLES),

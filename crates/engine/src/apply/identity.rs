@@ -1,6 +1,6 @@
 //! USER, GROUP, ROLE, MAPPING_RULE, TENANT, AUTHORIZATION and IDENTITY_SETUP.
 
-use skep_protocol::access::ADMIN_ROLE;
+use skep_protocol::access::{ADMIN_ROLE, is_revocable};
 use skep_protocol::{
     EntityType, IdentityIntent, IdentityKey, IdentityRecord, IdentitySetupRecord, Record, fnv,
 };
@@ -13,6 +13,9 @@ pub(crate) fn apply(state: &mut State, record: &Record) {
     let Some((intent, row)) = record.payload.identity() else { return };
     let (key, mut summary) = (row.row_key(), state.identity_summary());
     let (was_there, is_there) = match intent {
+        // The row of a built-in membership is a tombstone.
+        EntityRemoved if is_revocable(row) => (false, true),
+        EntityAdded if is_revocable(row) => (true, false),
         Created | EntityAdded => (false, true),
         Updated => (true, true),
         Deleted | EntityRemoved => (true, false),

@@ -77,7 +77,8 @@ impl State {
 
     /// Whether this entity or membership is stored or built in.
     pub(crate) fn has_identity(&self, row: &IdentityRecord) -> bool {
-        is_built_in(row) || self.identities.contains(&row.row_key())
+        // The row of a built-in membership is a tombstone.
+        is_built_in(row) != self.identities.contains(&row.row_key())
     }
 
     /// The keys of an entity's members, memberships and authorizations; `None` if there are more than `rows_max`.

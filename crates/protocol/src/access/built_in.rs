@@ -58,6 +58,12 @@ pub fn is_built_in(record: &IdentityRecord) -> bool {
     }
 }
 
+/// Whether this is a built-in membership that can be removed. A stored row with its key means that it is removed.
+#[must_use]
+pub fn is_revocable(record: &IdentityRecord) -> bool {
+    record.is_membership() && record.member_id != ADMIN_ROLE && is_built_in(record)
+}
+
 /// All built-in entities, memberships and authorizations.
 #[must_use]
 pub fn built_in_rows() -> Vec<IdentityRecord> {

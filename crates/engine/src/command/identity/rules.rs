@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use skep_protocol::access::{ADMIN_ROLE, is_built_in};
+use skep_protocol::access::{ADMIN_ROLE, is_built_in, is_revocable};
 use skep_protocol::{
     EntityType, IdentityIntent, IdentityKey, IdentityRecord, PasswordHash, Rejection, RejectionType,
 };
@@ -32,6 +32,7 @@ pub(super) fn events(
         Create => change.insert(Created),
         AddEntity => change.insert(EntityAdded),
         Update => change.update(),
+        RemoveEntity if is_revocable(row) => change.revoke(),
         _ => change.delete(),
     }
 }
@@ -102,6 +103,14 @@ impl Change<'_> {
             ..new
         };
         Ok(vec![(IdentityIntent::Updated, updated)])
+    }
+
+    /// Removes a built-in membership.
+    fn revoke(&self) -> Result<Events, Rejection> {
+        if !self.state.has_identity(self.row) {
+            return Err(self.rejection(RejectionType::NotFound, "it does not exist"));
+        }
+        Ok(vec![(IdentityIntent::EntityRemoved, IdentityRecord::of_row_key(self.row.row_key()))])
     }
 
     /// Removes a membership, or an entity after its members, memberships and authorizations.

@@ -7,7 +7,7 @@ use serde_json::Value;
 use serde_json_path::JsonPath;
 use skep_broker::read::IdentityPage;
 use skep_protocol::access::{
-    Ids, Permission, PermissionType, ResourceType, WILDCARD, built_in_rows,
+    Ids, Permission, PermissionType, ResourceType, WILDCARD, built_in_rows, is_revocable,
 };
 use skep_protocol::{EntityType, IdentityRecord, Key};
 
@@ -92,8 +92,13 @@ impl Directory {
     }
 
     pub(super) fn apply(&mut self, page: IdentityPage) {
-        page.removed.iter().for_each(|row| self.remove(row));
-        page.rows.into_iter().for_each(|row| self.insert(row));
+        // The row of a built-in membership is a tombstone.
+        for row in page.removed {
+            if is_revocable(&row) { self.insert(row) } else { self.remove(&row) }
+        }
+        for row in page.rows {
+            if is_revocable(&row) { self.remove(&row) } else { self.insert(row) }
+        }
         self.is_set_up = page.is_set_up;
     }
 

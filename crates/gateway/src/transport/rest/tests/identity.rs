@@ -214,6 +214,24 @@ async fn default_roles_have_their_documented_rights() {
 }
 
 #[tokio::test]
+async fn a_default_role_can_leave_the_default_tenant() {
+    let node = broker().await;
+    let api = Protected::start(node.clone()).await;
+    api.create("user", "ada").await;
+    api.put("/roles/task-worker/users/ada").await;
+    for (method, status, is_member) in
+        [("PUT", 409, true), ("DELETE", 204, false), ("DELETE", 404, false), ("PUT", 204, true)]
+    {
+        let endpoint = format!("{method} /tenants/%3Cdefault%3E/roles/task-worker");
+        assert_eq!(api.status(&endpoint, Value::Null).await, status);
+        let restarted = Protected::start(node.clone()).await;
+        for it in [&api, &restarted] {
+            assert_eq!(it.rights(&user("ada")).has_tenant(""), is_member, "{endpoint}");
+        }
+    }
+}
+
+#[tokio::test]
 async fn tokens_get_rights_through_mapping_rules_and_their_groups() {
     let api = Protected::start(broker().await).await;
     for (id, claim, value, role) in
