@@ -26,7 +26,8 @@ const DEFAULT_ROLES: [DefaultRole; 6] = {
         (TASK_WORKER, "Task Worker", |_| false),
         ("rpa", "RPA", |it| matches!((it.0, it.1), (Resource, Read) | (ProcessDefinition, UpdateProcessInstance))),
         ("connectors", "Connectors", |it| matches!((it.0, it.1),
-            (ProcessDefinition, ReadProcessDefinition | UpdateProcessInstance) | (Message, Create) | (Document, _))),
+            (ProcessDefinition, ReadProcessDefinition | CreateProcessInstance | ReadProcessInstance | UpdateProcessInstance)
+            | (Message, Create) | (Document, _))),
         ("app-integrations", "App Integrations", |it| matches!((it.0, it.1), (Document, Create) | (ProcessDefinition,
             ReadProcessDefinition | CreateProcessInstance | ReadProcessInstance | UpdateProcessInstance | ReadUserTask
             | UpdateUserTask | ClaimUserTask | CompleteUserTask))),

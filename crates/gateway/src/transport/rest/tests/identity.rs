@@ -261,6 +261,12 @@ async fn tokens_get_rights_through_mapping_rules_and_their_groups() {
 
     let staff = token("a", json!({"is.staff": true}));
     assert!(api.rights(&staff).allows(permission!(Message: Create), "paid"));
+    for needed in [
+        permission!(ProcessDefinition: CreateProcessInstance),
+        permission!(ProcessDefinition: ReadProcessInstance),
+    ] {
+        assert!(api.rights(&staff).allows(needed, "order"));
+    }
     api.ok("DELETE /mapping-rules/plain", Value::Null).await;
     assert!(api.rights(&staff).permissions.is_empty());
 
