@@ -1,10 +1,12 @@
 //! Decides which events a change of identity data has, or why it is rejected.
 
 use std::collections::BTreeSet;
+use std::ops::ControlFlow;
 
 use skep_protocol::access::{ADMIN_ROLE, is_built_in, is_revocable};
 use skep_protocol::{
-    EntityType, IdentityIntent, IdentityKey, IdentityRecord, PasswordHash, Rejection, RejectionType,
+    EntityType, IdentityIntent, IdentityKey, IdentityRecord, NO_KEY, PasswordHash, Rejection,
+    RejectionType,
 };
 
 use super::invalid;
@@ -118,6 +120,9 @@ impl Change<'_> {
         let (state, stored) = (self.state, self.stored()?);
         let mut keys = Vec::new();
         if !stored.is_membership() {
+            if stored.entity_type() == EntityType::Tenant {
+                self.check_start_timers()?;
+            }
             keys = state.identity_dependents(&stored, IDENTITY_CASCADE_ROWS_MAX).ok_or_else(|| {
                 let but = format!(
                     "it has more than {IDENTITY_CASCADE_ROWS_MAX} members, memberships and authorizations; \
@@ -191,6 +196,24 @@ impl Change<'_> {
         }
         let stored = self.state.identities.get(&self.row.row_key());
         stored.ok_or_else(|| self.rejection(RejectionType::NotFound, "it does not exist"))
+    }
+
+    /// The timer start events of a deleted tenant would create instances that nobody can see.
+    fn check_start_timers(&self) -> Result<(), Rejection> {
+        let mut definition = None;
+        self.state.timers.scan(&(NO_KEY, NO_KEY), Some(&(NO_KEY + 1, NO_KEY)), &mut |_, timer| {
+            if timer.tenant_id != self.row.id {
+                return ControlFlow::Continue(());
+            }
+            definition = Some(timer.process_definition_key);
+            ControlFlow::Break(())
+        });
+        let Some(key) = definition else { return Ok(()) };
+        let but = format!(
+            "its process definition '{key}' has an active timer start event; first delete that definition, or \
+             deploy a version without the timer"
+        );
+        Err(self.rejection(RejectionType::InvalidState, &but))
     }
 
     /// Checks the member of a membership, or the owner of an authorization.

@@ -428,6 +428,32 @@ async fn without_multi_tenancy_other_tenants_stay_out_of_reach() {
 }
 
 #[tokio::test]
+async fn a_tenant_with_a_start_timer_is_not_deleted() {
+    let api = Protected::start(broker().await).await;
+    api.create("tenant", "red").await;
+    api.put("/tenants/red/roles/admin").await;
+    let timer = "<timerEventDefinition><timeCycle>R/PT1H</timeCycle></timerEventDefinition>";
+    for (event, expected) in [(timer, 409), ("", 204)] {
+        let xml = format!(
+            r#"<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL"><process id="tick" isExecutable="true">
+                <startEvent id="start">{event}</startEvent></process></definitions>"#
+        );
+        let part = "--b\r\nContent-Disposition: form-data; name";
+        let body = format!(
+            "{part}=resources; filename=\"tick.bpmn\"\r\n\r\n{xml}\r\n{part}=tenantId\r\n\r\nred\r\n--b--\r\n"
+        );
+        let request =
+            Request::builder().method("POST").uri("/v2/deployments").extension(user("root"));
+        let request = request.header("content-type", "multipart/form-data; boundary=b");
+        let (status, deployed) = send(&api.router, request.body(body.into()).unwrap()).await;
+        assert_eq!(status.as_u16(), 200, "{deployed}");
+        api.create("tenant", "blue").await;
+        api.ok("DELETE /tenants/blue", Value::Null).await;
+        assert_eq!(api.status("DELETE /tenants/red", Value::Null).await, expected);
+    }
+}
+
+#[tokio::test]
 async fn a_user_keeps_what_an_update_leaves_out() {
     let api = Protected::start(broker().await).await;
     let ada =
