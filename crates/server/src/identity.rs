@@ -112,7 +112,9 @@ impl Identity {
     }
 
     async fn initialize(&mut self, gateway: &Gateway) -> Result<Option<PathBuf>, String> {
-        let initialized = gateway.initialize_identity(&self.config.initialization).await;
+        let data =
+            gateway.without_unknown_members(&self.config.initialization).await.map_err(message)?;
+        let initialized = gateway.initialize_identity(&data).await;
         let has_administrator = initialized.map_err(message)?;
         match &mut self.administrator {
             // A stored user could not log in.

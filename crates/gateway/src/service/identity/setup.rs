@@ -1,5 +1,6 @@
 //! Identity data from the configuration, and the first administrator.
 
+use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::atomic::Ordering;
 
@@ -7,6 +8,7 @@ use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use ring::rand::{SecureRandom, SystemRandom};
 use skep_broker::Response;
+use skep_protocol::access::ADMIN_ROLE;
 use skep_protocol::{
     EntityType, Feature, FeatureLevel, IdentityRecord, IdentitySetupIntent, IdentitySetupRecord,
     PasswordHash, Payload,
@@ -147,6 +149,47 @@ impl Gateway {
             }
             Response::Jobs { .. } => Err(GatewayError::unexpected_response(intent.name())),
         }
+    }
+
+    /// Leaves out, and logs, the rows whose user or group is neither configured nor stored. With an identity provider
+    /// they need not exist.
+    ///
+    /// # Errors
+    /// If the identity data cannot be read.
+    pub async fn without_unknown_members(
+        &self,
+        data: &Initialization,
+    ) -> Result<Initialization, GatewayError> {
+        let entities = data.rows().filter(|row| !row.is_membership());
+        let configured: BTreeSet<(EntityType, String)> =
+            entities.map(|row| (row.entity_type(), row.id.clone())).collect();
+        let needs_lookup = |row: &IdentityRecord| {
+            // A broker creates this user afterwards, unless the role has a member.
+            let is_created = row.member_type() == EntityType::User
+                && row.member_id == ADMIN_USERNAME
+                && (row.entity_type(), row.id.as_str()) != (EntityType::Role, ADMIN_ROLE);
+            matches!(row.member_type(), EntityType::User | EntityType::Group)
+                && !is_created
+                && !configured.contains(&(row.member_type(), row.member_id.clone()))
+        };
+        let mut known = data.clone();
+        if self.has_identity_provider() || !data.rows().any(needs_lookup) {
+            return Ok(known);
+        }
+        let refresh = |_: &Directory| ();
+        self.retry(|| self.with_directory(refresh)).await?;
+        let directory = self.identity_replica().directory();
+        known.rows.retain(|(row, _)| {
+            let is_known =
+                !needs_lookup(row) || directory.get(row.member_type(), &row.member_id).is_some();
+            if !is_known {
+                let (noun, id) = (row.member_type().noun(), &row.member_id);
+                let reason = format!("{noun} '{id}' does not exist; create it, or correct the id");
+                tracing::error!(%reason, "skipped an entry of camunda.security.initialization");
+            }
+            is_known
+        });
+        Ok(known)
     }
 
     /// Applies the configured rows that were not applied before, and returns whether there is an administrator. It waits

@@ -471,6 +471,21 @@ async fn a_user_keeps_what_an_update_leaves_out() {
 }
 
 #[tokio::test]
+async fn configured_members_have_to_exist() {
+    let api = Protected::start(broker().await).await;
+    api.create("user", "stored").await;
+    let group =
+        IdentityRecord::entity(EntityType::Role, "rpa").with_member(EntityType::Group, "nothing");
+    let members = ["stored", "nobody", "new"].map(administrator);
+    let data = configured(
+        members.into_iter().chain([group, IdentityRecord::entity(EntityType::User, "new")]),
+    );
+    let known = api.gateway.without_unknown_members(&data).await.unwrap();
+    let members: Vec<&str> = known.rows().map(|it| it.member_id.as_str()).collect();
+    assert_eq!(members, ["stored", "new", ""]);
+}
+
+#[tokio::test]
 async fn configured_rows_are_applied_once_and_survive_a_purge() {
     let node = broker().await;
     let api = Protected::start(node.clone()).await;
