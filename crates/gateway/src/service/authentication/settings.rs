@@ -293,7 +293,8 @@ impl FromStr for Claim {
             return Err("expected the name of a claim, or a JSONPath".to_owned());
         }
         let path = name.starts_with('$').then(|| JsonPath::parse(name)).transpose();
-        let path = path.map_err(|error| format!("'{name}' is not a JSONPath: {error}"))?;
+        let hint = crate::service::identity::CLAIM_PATH_HINT;
+        let path = path.map_err(|error| format!("'{name}' is not a JSONPath: {error}. {hint}"))?;
         Ok(Self { name: name.to_owned(), path })
     }
 }

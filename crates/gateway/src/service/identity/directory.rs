@@ -38,6 +38,9 @@ struct Owner {
     permissions: OnceLock<Permissions>,
 }
 
+/// The remedy for the most common invalid JSONPath.
+pub(crate) const CLAIM_PATH_HINT: &str = "Put a name with a hyphen or another symbol in brackets, as in $.resource_access['order-app'].roles";
+
 /// The JSONPath of a claim name; `None` for a plain name.
 pub(super) fn claim_path(claim_name: &str) -> Option<Result<JsonPath, String>> {
     let parse = || {
@@ -46,7 +49,7 @@ pub(super) fn claim_path(claim_name: &str) -> Option<Result<JsonPath, String>> {
                 "it has more than {CLAIM_PATH_FILTERS_MAX} filters and parentheses"
             ));
         }
-        JsonPath::parse(claim_name).map_err(|error| error.to_string())
+        JsonPath::parse(claim_name).map_err(|error| format!("{error}. {CLAIM_PATH_HINT}"))
     };
     claim_name.starts_with('$').then(parse)
 }

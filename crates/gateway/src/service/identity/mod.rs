@@ -25,7 +25,7 @@ mod unprotected;
 pub use skep_protocol::access::{ADMIN_ROLE, default_roles};
 pub use skep_protocol::{EntityType, IdentityRecord};
 
-pub(crate) use self::directory::{Directory, Ref};
+pub(crate) use self::directory::{CLAIM_PATH_HINT, Directory, Ref};
 pub(crate) use self::explain::PermissionQuery;
 pub(crate) use self::manage::access_of;
 pub use self::replica::IdentityOptions;

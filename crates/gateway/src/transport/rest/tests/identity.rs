@@ -321,6 +321,17 @@ async fn every_operation_needs_its_permission() {
 }
 
 #[tokio::test]
+async fn a_claim_path_with_a_hyphen_is_rejected_with_the_form_that_works() {
+    let api = Protected::start(broker().await).await;
+    let rule = |path: &str| json!({"mappingRuleId": "r", "name": "r", "claimName": path, "claimValue": "v"});
+    let (dotted, bracketed) =
+        ("$.resource_access.order-app.roles", "$.resource_access['order-app'].roles");
+    let (_, problem) = api.by(&user("root"), "POST /mapping-rules", rule(dotted)).await;
+    assert!(problem.to_string().contains(bracketed), "{problem}");
+    api.ok("POST /mapping-rules", rule(bracketed)).await;
+}
+
+#[tokio::test]
 async fn bad_changes_are_rejected() {
     let api = Protected::start(broker().await).await;
     api.create("role", "clerk").await;
