@@ -15,7 +15,7 @@
 //! To add an outbound connector, implement `outbound::Connector` in a file of its own, and list it in `outbound::all` and
 //! in `skep_bpmn::connectors::BUILT_IN`.
 //!
-//! *Never:* a request that bypasses `egress`; a secret in a variable, an incident or a log; durable state.
+//! *Never:* a request that bypasses `egress`; a secret in an error or a log; a masked result; durable state.
 #![forbid(unsafe_code)]
 
 mod api;

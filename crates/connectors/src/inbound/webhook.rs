@@ -213,7 +213,9 @@ impl Attempt<'_> {
         mut event: Event,
     ) -> Result<Response, Rejection> {
         let (api, definition) = (&self.server.shared.api, &listener.definition);
-        event.mask(&self.mask);
+        for webhook in activated {
+            webhook.authentication.redact(&mut event.json["request"], &self.mask);
+        }
         let execute = async {
             event.store_files(api, &definition.process_definition_id).await?;
             let commands =

@@ -32,8 +32,7 @@ pub(crate) trait Connector: Send + Sync {
         None
     }
 
-    /// Runs at least once for each job. It masks what others have sent with [`Call::mask`] before that becomes its
-    /// result; failures are masked for it.
+    /// Runs at least once for each job. The caller masks a failure.
     async fn execute(&self, call: &mut Call<'_>, input: Input) -> Result<Value, Failure>;
 }
 

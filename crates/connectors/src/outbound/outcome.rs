@@ -50,6 +50,17 @@ impl Outcome {
         Self::Fail { retries, backoff, message: failure.message + &code, variables }
     }
 
+    /// An error expression may quote a successful response, which is not masked.
+    fn masked(mut self, mask: &Mask) -> Self {
+        if let Self::Throw { message, .. } | Self::Fail { message, .. } = &mut self {
+            *message = mask.text(message);
+        }
+        if let Self::Fail { variables, .. } = &mut self {
+            variables.values_mut().for_each(|it| *it = mask.value(it.take()));
+        }
+        self
+    }
+
     /// Its label in metrics, the last segment of its route, and the body.
     pub(super) fn into_command(self, retries: i64) -> (&'static str, &'static str, Value) {
         let failure = |retries: i64, backoff: Duration, message: String, variables| json!({"retries": retries, "retryBackOff": backoff.as_millis(), "errorMessage": message, "variables": Value::Object(variables)});
@@ -152,8 +163,8 @@ impl Expressions {
                 )
             }
         };
-        self.evaluate_error(&response, retries)
-            .map_or_else(Outcome::incident, |chosen| chosen.unwrap_or(usual))
+        let chosen = self.evaluate_error(&response, retries);
+        chosen.unwrap_or_else(|it| Some(Outcome::incident(it))).map_or(usual, |it| it.masked(mask))
     }
 
     fn evaluate_error(&self, response: &Value, retries: i64) -> Result<Option<Outcome>, String> {

@@ -140,31 +140,16 @@ async fn result(
             ..Failure::retryable(status.as_str(), reason)
         });
     }
-    let hits = call.mask.hits();
     let mut result = json!({
-        "status": status.as_u16(), "reason": reason, "headers": call.mask.value(headers_json(&headers)),
+        "status": status.as_u16(), "reason": reason, "headers": headers_json(&headers),
         "body": null, "document": null,
     });
     if stores_response {
-        let content =
-            str::from_utf8(&body).map_or_else(|_| body.clone(), |text| call.mask.text(text).into());
-        let file = File::new(
-            &call.mask.text(file_name(&headers)),
-            &call.mask.text(media::content_type(&headers)),
-            content,
-        );
+        let file = File::new(file_name(&headers), media::content_type(&headers), body.clone());
         let origin = json!({"processDefinitionId": call.job.process_definition_id, "processInstanceKey": call.job.process_instance_key});
         result["document"] = file.store(&call.shared.api.retrying(Retry::Always), origin).await?;
     } else {
-        result["body"] = call.mask.value(parsed());
-    }
-    if call.mask.hits() > hits {
-        let (process, job) = (&call.job.process_definition_id, &call.job.job_key);
-        tracing::warn!(
-            process,
-            job,
-            "a response contains the value of a secret, which its result has as ***"
-        );
+        result["body"] = parsed();
     }
     Ok(result)
 }

@@ -1,7 +1,6 @@
-//! Removes secrets from what goes back to the cluster or into a log. Endpoints echo their requests, above all in errors.
+//! Removes secrets from errors and logs, where endpoints echo their requests. A result is never masked.
 
 use std::collections::BTreeSet;
-use std::sync::atomic::{AtomicUsize, Ordering};
 
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
@@ -16,8 +15,6 @@ const MASK: &str = "***";
 pub(crate) struct Mask {
     /// Also in base64, and in lower case, as a host name or header name has them.
     values: BTreeSet<String>,
-    /// How many occurrences it has replaced.
-    hits: AtomicUsize,
 }
 
 /// The bytes at the start of `text` that spell a character: percent-encoded, escaped for JSON or HTML, or plain.
@@ -80,15 +77,6 @@ impl Mask {
         self.values.is_empty()
     }
 
-    fn hit(&self) -> &'static str {
-        self.hits.fetch_add(1, Ordering::Relaxed);
-        MASK
-    }
-
-    pub(crate) fn hits(&self) -> usize {
-        self.hits.load(Ordering::Relaxed)
-    }
-
     pub(crate) fn text(&self, text: &str) -> String {
         let bytes = text.as_bytes();
         let is_word = |at: Option<usize>| {
@@ -108,7 +96,7 @@ impl Mask {
             });
             if let Some(length) = found.max() {
                 if at >= end {
-                    masked.extend([&text[end..at], self.hit()]);
+                    masked.extend([&text[end..at], MASK]);
                 }
                 end = end.max(at + length);
             }
@@ -122,7 +110,7 @@ impl Mask {
         match value {
             _ if self.is_empty() => value,
             Value::String(text) => self.text(&text).into(),
-            Value::Number(number) if is_secret(number.to_string()) => self.hit().into(),
+            Value::Number(number) if is_secret(number.to_string()) => MASK.into(),
             Value::Array(items) => items.into_iter().map(|it| self.value(it)).collect(),
             Value::Object(entries) => {
                 entries.into_iter().map(|(name, it)| (self.text(&name), self.value(it))).collect()

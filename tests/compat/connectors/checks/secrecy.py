@@ -12,15 +12,15 @@ from support.world import TOKEN
 SECRET = "{{secrets.TOKEN}}"
 
 
-def check_spellings_and_masked_echo(world):
+def check_spellings_and_unchanged_result(world):
     route = world.httpbin.route()
     body = {"a": ["<{{ secrets.TOKEN }}>"], "old": "secrets.TOKEN"}
     echo = world.skep.call(route.url, "POST", body=body, queryParameters={"q": SECRET}).result()[
         "body"
     ]
     equal(route.requests[0].json, {"a": [f"<{TOKEN}>"], "old": TOKEN})
-    equal(echo["json"], {"a": ["<***>"], "old": "***"})
-    assert TOKEN[:5] not in str(echo), echo
+    equal(echo["json"], route.requests[0].json)
+    equal(echo["args"], {"q": TOKEN})
 
 
 def check_placeholder_in_process_data_is_not_replaced(world):
@@ -129,14 +129,19 @@ def check_secret_is_in_no_variable_incident_log_or_file(world):
         durable=True,
     ) as skep:
         skep.call(world.httpbin.route(reply(control)).url).completed()
-        skep.call(echo, **bpmn.authentication("basic", username="a", password=SECRET)).completed()
-        skep.call(echo, storeResponse=True, **oauth(issuer)).completed()
+        basic = bpmn.authentication("basic", username="a", password=SECRET)
+        for login in [basic, oauth(issuer)]:
+            skep.call(echo, resultVariable=None, **login).completed()
+            skep.call(echo, errorExpression='=jobError("no", body.headers)', **login).incident()
         skep.call(echo, **oauth(rejecting)).incident()
         skep.call(echo, errorExpression="=jobError(body.url)").incident()
         for url in [f"{rejecting}?key={SECRET}", f"http://{world.refusing}/{SECRET}", SECRET]:
             skep.call(url).incident()
         path, _ = skep.listen(bpmn.prefixed("auth", type="BASIC", username="a", password=SECRET))
-        skep.trigger(path, auth=("a", secret), params={"key": secret}).completed()
+        skep.trigger(path, auth=("a", secret)).completed()
+        key = {"type": "APIKEY", "apiKey": SECRET, "apiKeyLocator": "=request.params.key"}
+        path, _ = skep.listen(bpmn.prefixed("auth", **key))
+        skep.trigger(path, params={"key": secret}).completed()
 
         forbidden = [secret.encode(), access_token.encode(), b64encode(f"a:{secret}".encode())]
         for entity in ["variables", "incidents", "jobs"]:

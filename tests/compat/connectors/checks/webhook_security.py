@@ -129,13 +129,15 @@ def check_misconfigured_webhook_accepts_nothing(world):
     world.skep.process.logged("SECRET_ABSENT")
 
 
-def check_username_from_a_secret_is_not_masked(world):
+def check_only_the_credentials_of_an_event_are_masked(world):
     (world.secrets / "USER").write_text("webshop")
     path, _ = world.skep.listen(
         prefixed("auth", type="BASIC", username="{{secrets.USER}}", password=SECRET)
     )
     instance = world.skep.trigger(path, auth=("webshop", TOKEN), json=["webshop", TOKEN])
-    equal(instance.completed()["event"]["request"]["body"], ["webshop", "***"])
+    request = instance.completed()["event"]["request"]
+    equal(request["body"], ["webshop", TOKEN])
+    equal(request["headers"]["authorization"], "Basic ***")
 
 
 def check_old_version_without_a_signature_reaches_only_its_own_instances(world):

@@ -1,6 +1,7 @@
 //! The credentials of a webhook: `inbound.auth.type`.
 
 use http::{HeaderMap, header};
+use serde_json::Value;
 use subtle::ConstantTimeEq;
 
 use super::jwt::Jwt;
@@ -73,6 +74,27 @@ impl Authentication {
                 .verify(server, credentials("Bearer"))
                 .await
                 .map(|()| mask.add(credentials("Bearer"))),
+        }
+    }
+
+    /// Masks the credentials that the sender has presented. The rest of a request is data.
+    pub(super) fn redact(&self, request: &mut Value, mask: &Mask) {
+        let key = if let Self::ApiKey { key, .. } = self { Some(key.as_str()) } else { None };
+        for (name, value) in request["headers"].as_object_mut().into_iter().flatten() {
+            let has_key = value.as_str().zip(key).is_some_and(|(text, key)| text.contains(key));
+            if has_key || name == "authorization" {
+                *value = mask.value(value.take());
+            }
+        }
+        let Some(key) = key else { return };
+        let mut open = vec![request];
+        while let Some(value) = open.pop() {
+            match value {
+                Value::String(text) if text.as_str() == key => *text = mask.text(key),
+                Value::Array(items) => open.extend(items),
+                Value::Object(entries) => open.extend(entries.values_mut()),
+                _ => {}
+            }
         }
     }
 

@@ -12,7 +12,6 @@ use crate::documents::{self, File};
 use crate::inbound::rejection::Rejection;
 use crate::limits::{WEBHOOK_PARTS_MAX, WEBHOOK_VALUES_MAX};
 use crate::media::{self, FORM, MULTIPART};
-use crate::secrets::Mask;
 
 /// A request with its whole body.
 pub(crate) struct Delivery {
@@ -117,13 +116,6 @@ impl Event {
         });
         json["request"]["body"] = body;
         Ok(Self { json, files })
-    }
-
-    pub(super) fn mask(&mut self, mask: &Mask) {
-        for part in ["body", "headers", "params"] {
-            let part = &mut self.json["request"][part];
-            *part = mask.value(part.take());
-        }
     }
 
     pub(super) async fn store_files(
