@@ -69,7 +69,9 @@ impl CommonConfig {
     pub(crate) fn read(resolver: &mut Resolver) -> Self {
         // First, because any `camunda.security.initialization` property turns authentication on.
         let access = AccessConfig::read(resolver);
-        let public_host = access.authentication.public_url.iter().map(|url| url.host());
+        let webhook_url = resolver.get(&CONNECTORS_PUBLIC_URL);
+        let public_host =
+            access.authentication.public_url.iter().chain(&webhook_url).map(|url| url.host());
         let public_host = TrustedHosts::new(public_host).unwrap_or_default();
         let tls = TlsConfig::read(resolver);
         access.check_client_ca(resolver, &tls);

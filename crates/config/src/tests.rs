@@ -79,6 +79,16 @@ fn the_base_path_is_set_or_follows_the_public_url() {
 }
 
 #[test]
+fn the_host_of_each_public_url_is_trusted() {
+    let expected = skep_gateway::server::TrustedHosts::new(["x.example"]).unwrap();
+    for name in ["SKEP_PUBLIC_URL", "SKEP_CONNECTORS_PUBLIC_URL"] {
+        let variables = environment(&[("SKEP_CONNECTORS", "true"), (name, "https://x.example")]);
+        let config = ServerConfig::resolve(&Default::default(), &variables, None).unwrap();
+        assert_eq!(config.common.trusted_hosts, expected, "{name}");
+    }
+}
+
+#[test]
 fn a_purge_is_allowed_by_its_setting_or_else_by_virtual_time() {
     let allows = |variables: &[(&str, &str)], text: &str| {
         let (flags, file) = (ServerOptions::default(), file(text));
