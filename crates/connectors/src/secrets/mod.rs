@@ -145,6 +145,12 @@ impl Substitution<'_> {
             DEFAULT_TENANT => name.to_owned(),
             tenant => format!("{tenant}{separator}{name}"),
         });
+        if variable.rsplit_once("__").is_some_and(|(_, last)| last != name) {
+            return format!(
+                "the secret '{name}' is not available, and in SECRET_{variable} the last two underscores end a \
+                 tenant id; rename the secret, or add the file {file} to --connectors-secrets-dir"
+            );
+        }
         format!(
             "the secret '{name}' is not available; set SECRET_{variable} for the connectors, or add the file \
              {file} to --connectors-secrets-dir"

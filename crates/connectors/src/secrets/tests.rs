@@ -83,7 +83,8 @@ fn placeholders_have_two_forms_and_are_replaced_once() {
     assert_eq!(one("rotate secrets.yaml"), Ok(json!("rotate secrets.yaml")));
     let migrated = substituted(&[("x", A)], json!({"x": "{{secrets.OLD}}"}));
     assert!(migrated.unwrap_err().contains("after a migration"));
-    for missing in ["secrets.C", "{{secrets.HOME}}", "{{secrets.red__A}}", "{{secrets.E}}"] {
+    assert!(one("{{secrets.red__A}}").unwrap_err().contains("rename the secret, or add the file"));
+    for missing in ["secrets.C", "{{secrets.HOME}}", "{{secrets.E}}"] {
         assert!(one(missing).unwrap_err().contains("is not available; set SECRET_"), "{missing}");
     }
 }
