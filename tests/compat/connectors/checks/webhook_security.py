@@ -63,6 +63,21 @@ def check_hmac_timestamp(world):
         )
 
 
+def check_stripe_and_slack_signatures(world):
+    def stripe(stamp):
+        old, new = (hmac(key, f"{stamp}.{BODY}").hex() for key in ["old", TOKEN])
+        return {"Stripe-Signature": f"t={stamp},v1={old},v1={new},v0={old}"}
+
+    def slack(stamp):
+        signature = hmac(TOKEN, f"v0:{stamp}:{BODY}").hex()
+        return {"X-Slack-Signature": f"v0={signature}", "X-Slack-Request-Timestamp": str(stamp)}
+
+    for header, sign in [("Stripe-Signature", stripe), ("X-Slack-Signature", slack)]:
+        path, _ = world.skep.listen(HMAC | {"hmacHeader": header})
+        for age, body, code in [(0, BODY, 200), (0, "{}", 401), (3600, BODY, 401)]:
+            world.skep.deliver(path, code, data=body, headers=sign(int(time.time()) - age))
+
+
 def check_basic(world):
     path, definition = world.skep.listen(
         prefixed("auth", type="BASIC", username="ann", password=SECRET)

@@ -14,6 +14,10 @@ use crate::inbound::properties::Properties;
 use crate::inbound::rejection::Rejection;
 use crate::{feel, media};
 
+// These signature headers select the scheme of their sender.
+const STRIPE: &str = "stripe-signature";
+const SLACK: &str = "x-slack-signature";
+
 /// What a signature covers.
 #[derive(Clone, Copy)]
 enum Scopes {
@@ -28,8 +32,9 @@ pub(super) struct Hmac {
     key: hmac::Key,
     header: String,
     scopes: Scopes,
-    /// The header with the signed time, and the tolerance.
-    timestamp: Option<(String, Duration)>,
+    /// The header with the signed time.
+    timestamp: Option<String>,
+    tolerance: Duration,
 }
 
 impl Hmac {
@@ -47,13 +52,18 @@ impl Hmac {
         let mut names: Vec<_> =
             properties.list("inbound.hmacScopes")?.iter().map(|it| it.to_uppercase()).collect();
         names.sort();
-        let mut timestamp = None;
-        if names.extract_if(.., |it| it == "TIMESTAMP").count() > 0 {
-            let tolerance = properties.text("inbound.hmacTolerance")?;
-            let tolerance =
-                feel::duration("inbound.hmacTolerance", tolerance.as_deref().unwrap_or("PT5M"))?;
-            timestamp = Some((properties.required("inbound.hmacTimestampHeader")?, tolerance));
-        }
+        let header = properties.required("inbound.hmacHeader")?.to_ascii_lowercase();
+        let has_timestamp = names.extract_if(.., |it| it == "TIMESTAMP").count() > 0;
+        let timestamp = match header.as_str() {
+            STRIPE => Some(STRIPE.to_owned()),
+            SLACK => Some("x-slack-request-timestamp".to_owned()),
+            _ if has_timestamp => Some(properties.required("inbound.hmacTimestampHeader")?),
+            _ => None,
+        };
+        let tolerance =
+            if timestamp.is_some() { properties.text("inbound.hmacTolerance")? } else { None };
+        let tolerance =
+            feel::duration("inbound.hmacTolerance", tolerance.as_deref().unwrap_or("PT5M"))?;
         let scopes = match names.join(" ").as_str() {
             "" | "BODY" => Scopes::Body,
             "PARAMETERS URL" => Scopes::UrlAndParameters,
@@ -66,29 +76,32 @@ impl Hmac {
             }
         };
         let key = hmac::Key::new(algorithm, properties.required("inbound.hmacSecret")?.as_bytes());
-        Ok(Some(Self {
-            key,
-            header: properties.required("inbound.hmacHeader")?,
-            scopes,
-            timestamp,
-        }))
+        Ok(Some(Self { key, header, tolerance, scopes, timestamp }))
     }
 
     pub(super) fn verify(&self, delivery: &Delivery, url: &str) -> Result<(), Rejection> {
         let wrong = || Rejection::unauthorized("The signature is missing or wrong");
         let signature = delivery.header(&self.header).ok_or_else(wrong)?;
         let mut signed = hmac::Context::with_key(&self.key);
-        if let Some((header, tolerance)) = &self.timestamp {
-            let time = delivery.header(header).unwrap_or_default();
-            if !time
-                .parse::<i64>()
-                .is_ok_and(|it| it.abs_diff(SystemClock.now_ms() / 1000) <= tolerance.as_secs())
-            {
+        if let Some(header) = &self.timestamp {
+            let time = match self.header.as_str() {
+                STRIPE => elements(signature, "t=").next(),
+                _ => delivery.header(header),
+            };
+            let time = time.unwrap_or_default();
+            if !time.parse::<i64>().is_ok_and(|it| {
+                it.abs_diff(SystemClock.now_ms() / 1000) <= self.tolerance.as_secs()
+            }) {
                 return Err(Rejection::unauthorized(
                     "The timestamp is missing or outside the tolerance",
                 ));
             }
-            signed.update(format!("{time}:").as_bytes());
+            let prefix = match self.header.as_str() {
+                STRIPE => format!("{time}."),
+                SLACK => format!("v0:{time}:"),
+                _ => format!("{time}:"),
+            };
+            signed.update(prefix.as_bytes());
         }
         match (self.scopes, delivery.head.method == "GET") {
             (Scopes::Body, _) => signed.update(&delivery.body),
@@ -105,12 +118,26 @@ impl Hmac {
             .iter()
             .find_map(|it| signature.strip_prefix(it))
             .unwrap_or(signature);
-        let given = HEXLOWER_PERMISSIVE
-            .decode(bare.as_bytes())
-            .or_else(|_| BASE64_STANDARD.decode(bare))
-            .unwrap_or_default();
-        bool::from(given.ct_eq(expected.as_ref())).then_some(()).ok_or_else(wrong)
+        let is_expected = |text: &str| {
+            let given = HEXLOWER_PERMISSIVE
+                .decode(text.as_bytes())
+                .or_else(|_| BASE64_STANDARD.decode(text))
+                .unwrap_or_default();
+            bool::from(given.ct_eq(expected.as_ref()))
+        };
+        let is_valid = match self.header.as_str() {
+            // While a secret is rotated, Stripe signs with both.
+            STRIPE => elements(signature, "v1=").any(is_expected),
+            SLACK => signature.strip_prefix("v0=").is_some_and(is_expected),
+            _ => is_expected(bare),
+        };
+        is_valid.then_some(()).ok_or_else(wrong)
     }
+}
+
+/// The values with this prefix in a header such as `t=1,v1=ab,v1=cd`.
+fn elements<'a>(header: &'a str, prefix: &'a str) -> impl Iterator<Item = &'a str> {
+    header.split(',').filter_map(move |it| it.trim().strip_prefix(prefix))
 }
 
 fn with_parameters(url: &str, delivery: &Delivery) -> String {
