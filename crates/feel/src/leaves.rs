@@ -15,6 +15,8 @@ pub struct Leaf {
     pub variables: Vec<Vec<String>>,
     /// Paths into names that the expression binds, such as earlier context entries.
     pub locals: Vec<Vec<String>>,
+    /// The string literals that a `for` returns as whole values, by their path below this field. `None` is any index.
+    pub repeated: Vec<(Vec<Option<String>>, String)>,
 }
 
 /// The parser folds constant parts into values.
@@ -60,7 +62,7 @@ pub(crate) fn of(program: &Program) -> Vec<Leaf> {
     while let Some((path, part)) = open.pop() {
         let members = part.members();
         if members.is_empty() {
-            leaves.push(Leaf { path, ..sources(program, part) });
+            leaves.push(Leaf { path, repeated: repeated(part), ..sources(program, part) });
         } else {
             open.extend(
                 members
@@ -71,6 +73,27 @@ pub(crate) fn of(program: &Program) -> Vec<Leaf> {
         }
     }
     leaves
+}
+
+fn repeated(part: Part<'_>) -> Vec<(Vec<Option<String>>, String)> {
+    let (mut found, mut open) = (Vec::new(), vec![(Vec::<Option<String>>::new(), part)]);
+    while let Some((mut path, part)) = open.pop() {
+        match part {
+            Part::Value(Value::String(text)) if !path.is_empty() => {
+                found.push((path, text.to_string()))
+            }
+            Part::Node(Node { kind: Kind::For(it), .. }) => {
+                path.push(None);
+                open.push((path, Part::of(&it.body)));
+            }
+            _ => {
+                for (key, member) in part.members() {
+                    open.push((path.iter().cloned().chain(key.map(Some)).collect(), member));
+                }
+            }
+        }
+    }
+    found
 }
 
 fn sources(program: &Program, part: Part<'_>) -> Leaf {

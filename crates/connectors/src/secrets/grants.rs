@@ -14,9 +14,33 @@ use crate::outbound::FUNCTION_KEY;
 /// The name under which function calls are counted. No secret has it.
 const CALL: &str = "()";
 
-/// By the path of a field: how often it may have each name. The longest matching path decides.
+/// The secrets and calls that the input of an element may have.
 #[derive(Clone, Default)]
-pub(crate) struct Grants(BTreeMap<Vec<String>, Counts>);
+pub(crate) struct Grants {
+    /// By the path of a field: how often it may have each name. The longest matching path decides.
+    counts: BTreeMap<Vec<String>, Counts>,
+    repeated: Vec<Repeated>,
+}
+
+/// A string literal that a `for` returns in each item. It counts once, however many items there are.
+#[derive(Clone)]
+struct Repeated {
+    /// `None` is any index.
+    path: Vec<Option<String>>,
+    text: String,
+    is_counted: bool,
+}
+
+impl Repeated {
+    fn is_within(&self, path: &[String]) -> bool {
+        self.path.len() >= path.len()
+            && self.path.iter().zip(path).all(|(own, key)| own.as_ref().is_none_or(|it| it == key))
+    }
+
+    fn matches(&self, path: &[String], text: &str) -> bool {
+        self.text == text && self.path.len() == path.len() && self.is_within(path)
+    }
+}
 
 type Counts = BTreeMap<String, usize>;
 
@@ -41,25 +65,30 @@ impl Grants {
         let mut grants = Self::default();
         for (target, source) in mappings {
             let target = path_of(target);
+            grants.repeated.retain(|it| !it.is_within(&target));
             let mut fields = match source.trim_start().strip_prefix('=').map(Expression::parse) {
-                Some(Ok(expression)) => grants.fields(&target, &expression).0,
+                Some(Ok(expression)) => {
+                    let Self { counts, repeated } = grants.fields(&target, &expression);
+                    grants.repeated.extend(repeated);
+                    counts
+                }
                 _ => [(target.clone(), named(&target, std::slice::from_ref(source)))].into(),
             };
             fields.entry(target.clone()).or_default();
             let stale: Vec<_> = grants.within(&target).map(|(path, _)| path.clone()).collect();
-            stale.iter().for_each(|path| drop(grants.0.remove(path)));
-            grants.0.extend(fields);
+            stale.iter().for_each(|path| drop(grants.counts.remove(path)));
+            grants.counts.extend(fields);
         }
         grants
     }
 
     fn within(&self, path: &[String]) -> impl Iterator<Item = (&Vec<String>, &Counts)> {
-        self.0.range(path.to_vec()..).take_while(move |(it, _)| it.starts_with(path))
+        self.counts.range(path.to_vec()..).take_while(move |(it, _)| it.starts_with(path))
     }
 
     /// The length of the longest prefix of a path that is a field.
     fn field_of(&self, path: &[String]) -> Option<usize> {
-        (1..=path.len()).rev().find(|end| self.0.contains_key(&path[..*end]))
+        (1..=path.len()).rev().find(|end| self.counts.contains_key(&path[..*end]))
     }
 
     /// A field also gets the names of the earlier fields that it reads, as templates build a URL from other inputs.
@@ -77,8 +106,12 @@ impl Grants {
                 };
                 reads.iter().for_each(|read| earlier.count(&path[..depth], read, &mut counts));
             }
+            for (below, text) in leaf.repeated {
+                let path = path.iter().cloned().map(Some).chain(below).collect();
+                fields.repeated.push(Repeated { path, text, is_counted: false });
+            }
             // Only one branch of an `if` is taken.
-            let field = fields.0.entry(path).or_default();
+            let field = fields.counts.entry(path).or_default();
             for (name, count) in counts {
                 let most = field.entry(name).or_default();
                 *most = count.max(*most);
@@ -92,7 +125,7 @@ impl Grants {
         let read = [scope, read].concat();
         let is_field = self.within(&read).next().is_some();
         let enclosing = self.field_of(&read).filter(|end| !is_field && *end > scope.len());
-        let enclosing = enclosing.map(|end| &self.0[&read[..end]]);
+        let enclosing = enclosing.map(|end| &self.counts[&read[..end]]);
         for (name, count) in self.within(&read).map(|(_, it)| it).chain(enclosing).flatten() {
             let total = counts.entry(name.clone()).or_default();
             *total = total.saturating_add(*count);
@@ -100,7 +133,7 @@ impl Grants {
     }
 
     pub(crate) fn has_secrets(&self) -> bool {
-        self.0.values().flat_map(BTreeMap::keys).any(|name| name != CALL)
+        self.counts.values().flat_map(BTreeMap::keys).any(|name| name != CALL)
     }
 
     /// Whether the model sets this input, or a part of it.
@@ -108,13 +141,17 @@ impl Grants {
         self.within(&path_of(input)).next().is_some()
     }
 
-    /// Uses up one occurrence; false if the field does not name it at all.
-    fn take(&mut self, path: &[String], name: &str) -> Result<bool, String> {
+    fn is_repeat(&self, path: &[String], text: &str) -> bool {
+        self.repeated.iter().any(|it| it.is_counted && it.matches(path, text))
+    }
+
+    /// Uses up one occurrence, unless it is a repeat; false if the field does not name it at all.
+    fn take(&mut self, path: &[String], name: &str, is_repeat: bool) -> Result<bool, String> {
         let field = &path[..self.field_of(path).unwrap_or(0)];
-        let Some(left) = self.0.get_mut(field).and_then(|counts| counts.get_mut(name)) else {
+        let Some(left) = self.counts.get_mut(field).and_then(|counts| counts.get_mut(name)) else {
             return Ok(false);
         };
-        *left = left.checked_sub(1).ok_or_else(|| {
+        *left = left.checked_sub(usize::from(!is_repeat)).ok_or_else(|| {
             format!(
                 "the input '{}' has more secret placeholders or function calls than the model spells out; \
                  remove them from the variables that it reads",
@@ -126,7 +163,8 @@ impl Grants {
 
     /// A migration keeps the inputs of the old version. Their placeholders must not be sent as credentials.
     fn check_current(&self, path: &[String], text: &str) -> Result<(), String> {
-        let Some(granted) = self.0.get(path).filter(|it| it.keys().any(|name| name != CALL)) else {
+        let Some(granted) = self.counts.get(path).filter(|it| it.keys().any(|name| name != CALL))
+        else {
             return Ok(());
         };
         if placeholders(text).any(|it| it.has_braces)
@@ -159,7 +197,12 @@ impl Grants {
         match value {
             Value::String(text) => {
                 self.check_current(path, text)?;
-                *text = substitution.apply(text, str::to_owned, |name| self.take(path, name))?;
+                let is_repeat = self.is_repeat(path, text);
+                for literal in &mut self.repeated {
+                    literal.is_counted |= literal.matches(path, text);
+                }
+                *text = substitution
+                    .apply(text, str::to_owned, |name| self.take(path, name, is_repeat))?;
             }
             Value::Array(items) => {
                 for (index, item) in items.iter_mut().enumerate() {
@@ -171,7 +214,8 @@ impl Grants {
             Value::Object(entries) => {
                 for (key, entry) in entries {
                     path.push(key.clone());
-                    if key == FUNCTION_KEY && !self.take(path, CALL)? {
+                    let is_repeat = entry.as_str().is_some_and(|it| self.is_repeat(path, it));
+                    if key == FUNCTION_KEY && !self.take(path, CALL, is_repeat)? {
                         path.pop();
                         return Err(format!(
                             "the input '{}' has a {FUNCTION_KEY} that the model does not spell out; remove it \

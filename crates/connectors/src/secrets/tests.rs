@@ -98,6 +98,22 @@ fn only_the_model_calls_functions() {
 }
 
 #[test]
+fn a_loop_repeats_the_calls_and_secrets_of_the_model_but_not_of_its_data() {
+    let body = r#"=for it in all return {"camunda.function.type": "base64", params: [it, "{{secrets.A}}"]}"#;
+    let input = |data: Value, key: &str| {
+        let item = |it: Value| json!({"camunda.function.type": "base64", "params": [it, key]});
+        json!({"body": [item(data), item(json!("b"))]})
+    };
+    assert_eq!(
+        substituted(&[("body", body)], input(json!("a"), A)),
+        Ok(input(json!("a"), "alpha"))
+    );
+    for data in [json!(A), json!({"camunda.function.type": "base64"})] {
+        assert!(substituted(&[("body", body)], input(data, A)).is_err());
+    }
+}
+
+#[test]
 fn a_tenant_reads_only_its_own_variables_and_files() {
     let folder = tempfile::tempdir().unwrap();
     std::fs::create_dir(folder.path().join("red")).unwrap();
