@@ -44,7 +44,7 @@ impl Connector for Rest {
     fn inputs(&self) -> &'static [&'static str] {
         &[
             "method", "url", "headers", "queryParameters", "body", "authentication", "clientTls", "followRedirects",
-            "connectionTimeoutInSeconds", "readTimeoutInSeconds", "storeResponse", "ignoreNullValues",
+            "connectionTimeoutInSeconds", "readTimeoutInSeconds", "storeResponse", "ignoreNullValues", "skipEncoding",
         ]
     }
 
@@ -92,13 +92,36 @@ fn request(input: &Input) -> Result<Request, String> {
     let method = METHODS.into_iter().find(|it| it.as_str().eq_ignore_ascii_case(method.trim()));
     let method = method
         .ok_or_else(|| invalid("method", "GET, POST, PUT, PATCH, DELETE, HEAD or OPTIONS"))?;
-    let mut request =
-        Request::new(method, egress::endpoint("the input 'url'", &input.required("url")?)?);
+    let url = input.required("url")?;
+    let url = if input.flag("skipEncoding")? { url } else { encoded(url.trim()) };
+    let mut request = Request::new(method, egress::endpoint("the input 'url'", &url)?);
     request.endpoint.append_query(&media::form(&input.context("queryParameters")?));
     request.headers = media::headers(&input.context("headers")?)?;
     // A model may name a coding that the client cannot decode.
     request.headers.insert(header::ACCEPT_ENCODING, http::HeaderValue::from_static("gzip"));
     Ok(request)
+}
+
+/// Percent-encodes what RFC 3986 forbids and the URL parser lets pass, and a plus in the path. Escapes stay as they are.
+fn encoded(url: &str) -> String {
+    let authority = url.find("://").map_or(0, |at| at + "://".len());
+    let path = url[authority..].find(['/', '?', '#']).map_or(url.len(), |at| authority + at);
+    let query = url.find('?').unwrap_or(url.len());
+    let mut encoded = String::new();
+    for (at, character) in url.char_indices() {
+        let digits = url.as_bytes().get(at + 1..at + 3);
+        let is_allowed = match character {
+            '%' => digits.is_some_and(|it| it.iter().all(u8::is_ascii_hexdigit)),
+            '+' => at > query,
+            other => !"[\\]^`{|}".contains(other),
+        };
+        if at < path || is_allowed {
+            encoded.push(character);
+        } else {
+            encoded.push_str(&media::percent_encoded(&url[at..=at]));
+        }
+    }
+    encoded
 }
 
 fn connection(input: &Input) -> Result<Connection, String> {
@@ -181,4 +204,22 @@ fn headers_json(headers: &HeaderMap) -> Value {
         json.insert(name.to_string(), value);
     }
     json.into()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_url_is_encoded_once_unless_that_is_skipped() {
+        let sent = |url: &str, skips: bool| {
+            let input = Input(json!({"method": "GET", "url": url, "skipEncoding": skips}));
+            request(&input).unwrap().endpoint.url().to_string()
+        };
+        assert_eq!(
+            sent("http://[::1]/a +|%2Fü5%?b[]=c+d", false),
+            "http://[::1]/a%20%2B%7C%2F%C3%BC5%25?b%5B%5D=c+d"
+        );
+        assert_eq!(sent("http://a/b+c?d[]", true), "http://a/b+c?d[]");
+    }
 }
