@@ -3,12 +3,14 @@
 use std::sync::LazyLock;
 
 use http::{HeaderMap, header};
-use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_encode, utf8_percent_encode};
 use regex::Regex;
 use serde_json::Value;
 
 pub(crate) const FORM: &str = "application/x-www-form-urlencoded";
 pub(crate) const MULTIPART: &str = "multipart/form-data";
+
+const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
 
 pub(crate) fn content_type(headers: &HeaderMap) -> &str {
     headers.get(header::CONTENT_TYPE).and_then(|it| it.to_str().ok()).unwrap_or_default()
@@ -25,13 +27,55 @@ pub(crate) fn decode(bytes: &[u8], charset: &str) -> String {
     encoding.unwrap_or(encoding_rs::UTF_8).decode(bytes).0.into_owned()
 }
 
-fn text(headers: &HeaderMap, body: &[u8]) -> String {
+/// The charset parameter; empty without one.
+fn charset(headers: &HeaderMap) -> &str {
     let mut parameters = content_type(headers).split(';').filter_map(|it| it.split_once('='));
-    let charset = parameters
-        .find(|(name, _)| name.trim().eq_ignore_ascii_case("charset"))
-        .unwrap_or_default()
-        .1;
-    decode(body, charset)
+    let found = parameters.find(|(name, _)| name.trim().eq_ignore_ascii_case("charset"));
+    found.unwrap_or_default().1.trim().trim_matches('"')
+}
+
+fn text(headers: &HeaderMap, body: &[u8]) -> String {
+    decode(body, charset(headers))
+}
+
+/// Encodes text in the charset that `Content-Type` names, by default UTF-8.
+pub(crate) fn encode(headers: &HeaderMap, text: &str) -> Result<Vec<u8>, String> {
+    let label = charset(headers).to_ascii_lowercase();
+    let units = text.encode_utf16();
+    // `encoding_rs` follows browsers: it writes no UTF-16, and takes ASCII and Latin-1 for windows-1252.
+    let bytes: Option<Vec<u8>> =
+        match (label.as_str(), encoding_rs::Encoding::for_label(label.as_bytes())) {
+            ("", _) => Some(text.into()),
+            ("utf-16", _) => {
+                Some(std::iter::once(0xfeff).chain(units).flat_map(u16::to_be_bytes).collect())
+            }
+            ("utf-16be", _) => Some(units.flat_map(u16::to_be_bytes).collect()),
+            ("utf-16le", _) => Some(units.flat_map(u16::to_le_bytes).collect()),
+            ("us-ascii" | "ascii", _) | (_, None) => text.is_ascii().then(|| text.into()),
+            (_, Some(encoding))
+                if encoding == encoding_rs::WINDOWS_1252 && !label.contains("1252") =>
+            {
+                text.chars().map(|it| u8::try_from(it).ok()).collect()
+            }
+            (_, Some(encoding)) => {
+                let (bytes, used, is_lossy) = encoding.encode(text);
+                (used == encoding && !is_lossy).then(|| bytes.into_owned())
+            }
+        };
+    bytes.ok_or_else(|| {
+        format!("the body cannot be encoded as '{label}'; set charset=UTF-8 in Content-Type")
+    })
+}
+
+/// Like [`form`], in the charset that `Content-Type` names.
+pub(crate) fn encode_form(headers: &HeaderMap, object: &Value) -> Result<String, String> {
+    let escaped =
+        |text: &str| encode(headers, text).map(|it| percent_encode(&it, RESERVED).to_string());
+    let mut fields = Vec::new();
+    for (name, value) in pairs(object) {
+        fields.push(format!("{}={}", escaped(name)?, escaped(&plain(value))?));
+    }
+    Ok(fields.join("&"))
 }
 
 /// An upper bound of the JSON values or form fields in a body, without building them.
@@ -85,8 +129,6 @@ pub(crate) fn form(object: &Value) -> String {
 
 /// Percent-encodes all but unreserved characters.
 pub(crate) fn percent_encoded(text: &str) -> String {
-    const RESERVED: &AsciiSet =
-        &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
     utf8_percent_encode(text, RESERVED).to_string()
 }
 
@@ -124,6 +166,21 @@ pub(crate) fn objects_with<'a>(key: &str, value: &'a mut Value) -> Vec<&'a mut V
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_body_has_the_declared_charset_or_is_rejected() {
+        let of = |charset: &str| {
+            let media_type = format!("text/plain; charset={charset}");
+            headers(&serde_json::json!({"content-type": media_type})).unwrap()
+        };
+        assert_eq!(encode(&of("ISO-8859-1"), "ü").unwrap(), [0xfc]);
+        assert_eq!(encode(&of("windows-1252"), "€").unwrap(), [0x80]);
+        assert_eq!(encode(&of("UTF-16"), "ü").unwrap(), [0xfe, 0xff, 0, 0xfc]);
+        assert_eq!(encode_form(&of("latin1"), &serde_json::json!({"a": "ü"})).unwrap(), "a=%FC");
+        for charset in ["ISO-8859-1", "ISO-8859-2", "US-ASCII", "unknown"] {
+            assert!(encode(&of(charset), "€").is_err(), "{charset}");
+        }
+    }
 
     #[test]
     fn text_does_not_count_as_values() {

@@ -81,7 +81,8 @@ fn response(description: &Value) -> Result<Response, String> {
     let media_type =
         if body.is_string() { "text/plain; charset=utf-8" } else { "application/json" };
     headers.entry(header::CONTENT_TYPE).or_insert(HeaderValue::from_static(media_type));
-    let body = if body.is_null() { String::new() } else { media::plain(body) };
+    let body =
+        if body.is_null() { Vec::new() } else { media::encode(&headers, &media::plain(body))? };
     Ok((status.ok_or("statusCode has to be an HTTP status from 200")?, headers, body)
         .into_response())
 }

@@ -27,7 +27,7 @@ pub(super) async fn write(
     let (essence, mut default_type) =
         (media::essence(&request.headers), "application/json".to_owned());
     request.body = match body {
-        Value::String(text) => text.into(),
+        Value::String(text) => media::encode(&request.headers, &text)?.into(),
         _ if body.get(DOCUMENT_KEY).is_some() => {
             let file = call.document(&body).await?;
             default_type = file.media_type;
@@ -49,8 +49,11 @@ pub(super) async fn write(
             for reference in media::objects_with(DOCUMENT_KEY, &mut body) {
                 *reference = BASE64_STANDARD.encode(call.document(reference).await?.content).into();
             }
-            if essence == FORM && body.is_object() { media::form(&body) } else { body.to_string() }
-                .into()
+            if essence == FORM && body.is_object() {
+                media::encode_form(&request.headers, &body)?.into()
+            } else {
+                media::encode(&request.headers, &body.to_string())?.into()
+            }
         }
     };
     if essence.is_empty() {
