@@ -1,5 +1,6 @@
 //! Message bodies as values.
 
+use std::borrow::Cow;
 use std::sync::LazyLock;
 
 use http::{HeaderMap, header};
@@ -88,6 +89,21 @@ pub(crate) fn count_values(headers: &HeaderMap, body: &[u8]) -> usize {
     values.max(if essence(headers) == FORM { body.split(|it| *it == b'&').count() } else { 0 })
 }
 
+/// Replaces each unpaired surrogate with U+FFFD. JSON allows them (RFC 8259, 8.2), but UTF-8 cannot hold them.
+pub(crate) fn well_formed(json: &str) -> Cow<'_, str> {
+    static ESCAPE: LazyLock<Regex> = LazyLock::new(|| {
+        let pair = r"\\u[dD][89abAB][0-9a-fA-F]{2}\\u[dD][c-fC-F][0-9a-fA-F]{2}";
+        let single = r"\\u[dD][89a-fA-F][0-9a-fA-F]{2}";
+        Regex::new(&[r"\\\\", pair, single].join("|")).expect("a valid pattern")
+    });
+    const REPLACEMENT: &str = r"\ufffd";
+    let mut result = Cow::Borrowed(json);
+    for unpaired in ESCAPE.find_iter(json).filter(|it| it.len() == REPLACEMENT.len()) {
+        result.to_mut().replace_range(unpaired.range(), REPLACEMENT);
+    }
+    result
+}
+
 /// JSON if the body is declared as such or is an object or array, and text otherwise.
 ///
 /// # Errors
@@ -95,7 +111,8 @@ pub(crate) fn count_values(headers: &HeaderMap, body: &[u8]) -> usize {
 pub(crate) fn parse(headers: &HeaderMap, body: &[u8]) -> Result<Value, String> {
     let (text, essence) = (text(headers, body), essence(headers));
     let is_declared = essence.ends_with("/json") || essence.ends_with("+json");
-    match serde_json::from_str::<Value>(&text) {
+    let parsed = serde_json::from_str::<Value>(&well_formed(&text));
+    match parsed {
         Ok(json) if is_declared || json.is_object() || json.is_array() => Ok(json),
         Err(_) if is_declared => Err(text),
         _ => Ok(text.into()),
@@ -180,6 +197,12 @@ mod tests {
         for charset in ["ISO-8859-1", "ISO-8859-2", "US-ASCII", "unknown"] {
             assert!(encode(&of(charset), "€").is_err(), "{charset}");
         }
+    }
+
+    #[test]
+    fn only_an_unpaired_surrogate_is_replaced() {
+        let parsed = parse(&HeaderMap::new(), br#"["\ud83d\ud83d\ude00\uDE00", "\\ud83d"]"#);
+        assert_eq!(parsed.unwrap(), serde_json::json!(["\u{fffd}😀\u{fffd}", r"\ud83d"]));
     }
 
     #[test]

@@ -40,7 +40,7 @@ async fn evaluate(call: &mut Call<'_>, function: &Value) -> Result<Value, Failur
         }
         ("getJson", _) => {
             let text = media::decode(&call.document(subject).await?.content, "");
-            let json = serde_json::from_str(&text)
+            let json = serde_json::from_str(&media::well_formed(&text))
                 .map_err(|error| format!("getJson needs a JSON document: {error}"))?;
             match Feel::parse("the expression of getJson", option.unwrap_or_default())? {
                 Some(expression) => expression.evaluate(&Scope::of(&json))?,
