@@ -35,7 +35,7 @@ pub(super) struct Job {
     pub(super) process_instance_key: String,
     element_id: String,
     pub(super) retries: i64,
-    custom_headers: BTreeMap<String, String>,
+    pub(super) custom_headers: BTreeMap<String, String>,
     /// Raw, so that one job's invalid input does not fail the whole activation.
     variables: Box<RawValue>,
     /// A large response counts against its endpoint's limit until the outcome is reported.

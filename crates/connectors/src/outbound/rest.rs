@@ -157,14 +157,15 @@ async fn result(
         }
     };
     if status.as_u16() >= 400 {
-        let variables = json!({"response": {"headers": headers_json(&headers), "body": parsed()}});
+        let variables =
+            json!({"response": {"headers": headers_json(call, &headers), "body": parsed()}});
         return Err(Failure {
             variables: Some(variables.into()),
             ..Failure::retryable(status.as_str(), reason)
         });
     }
     let mut result = json!({
-        "status": status.as_u16(), "reason": reason, "headers": headers_json(&headers),
+        "status": status.as_u16(), "reason": reason, "headers": headers_json(call, &headers),
         "body": null, "document": null,
     });
     if stores_response {
@@ -187,8 +188,9 @@ fn file_name(headers: &HeaderMap) -> &str {
     name.unwrap_or_default().trim_matches('"')
 }
 
-/// Each header as `content-type` and as `Content-Type`: models use both, and the HTTP library drops the server's spelling.
-fn headers_json(headers: &HeaderMap) -> Value {
+/// Each header as `content-type`, as `Content-Type`, and as the task's expressions spell it: the HTTP library drops the
+/// server's spelling.
+fn headers_json(call: &Call<'_>, headers: &HeaderMap) -> Value {
     let mut json = Map::new();
     for name in headers.keys() {
         let values: Vec<_> =
@@ -202,6 +204,12 @@ fn headers_json(headers: &HeaderMap) -> Value {
             value.clone(),
         );
         json.insert(name.to_string(), value);
+    }
+    let is_separator = |it: char| !it.is_ascii_alphanumeric() && it != '-' && it != '_';
+    for word in call.job.custom_headers.values().flat_map(|it| it.split(is_separator)) {
+        if let Some(value) = json.get(&word.to_ascii_lowercase()).cloned() {
+            json.insert(word.to_owned(), value);
+        }
     }
     json.into()
 }

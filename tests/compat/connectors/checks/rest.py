@@ -36,6 +36,12 @@ def check_headers_and_query(world):
         equal(result["headers"][name], "application/json")
 
 
+def check_response_header_in_the_spelling_of_the_model(world):
+    route = world.httpbin.route(Response(status=204, headers={"OData-EntityId": "a"}))
+    instance = world.skep.call(route.url, resultExpression="={id: headers.`OData-EntityId`}")
+    equal(instance.completed()["id"], "a")
+
+
 def check_json_keeps_its_values(world):
     data = {"text": 'ü😀"\n', "id": 2**53 + 1, "price": 0.1, "list": [None, True, {}], "empty": ""}
     task = bpmn.rest(
