@@ -7,6 +7,8 @@ use serde_json::{Map, Value};
 use skep_env::{Clock, OsRandom, Random, SystemClock};
 use skep_feel::{Environment, Expression, Value as FeelValue, WarningKind};
 
+use crate::limits::RESULT_BYTES_MAX;
+
 /// The variables of an expression.
 #[derive(Clone, Default)]
 pub(crate) struct Scope(BTreeMap<String, FeelValue>);
@@ -19,7 +21,10 @@ impl Scope {
 
     /// The entries of a result, and the whole as `response`.
     pub(crate) fn of_response(result: &Value) -> Self {
-        let result = from_json(result);
+        Self::of_result(from_json(result))
+    }
+
+    pub(crate) fn of_result(result: FeelValue) -> Self {
         Self::of_context(&result).with("response", result)
     }
 
@@ -45,6 +50,13 @@ pub(crate) fn from_json(json: &Value) -> FeelValue {
             entries.iter().map(|(name, it)| (name.as_str().into(), from_json(it))).collect(),
         ),
     }
+}
+
+fn to_json(name: &str, msgpack: &[u8]) -> Result<Value, String> {
+    let mut json = String::new();
+    skep_feel::msgpack::append_json(msgpack, &mut json)
+        .map_err(|it| format!("{name} failed: {it}"))?;
+    serde_json::from_str(&json).map_err(|it| format!("{name} failed: {it}"))
 }
 
 /// An expression, with the name of its setting.
@@ -75,6 +87,10 @@ impl Feel {
 
     /// The result, as a variable would store it.
     pub(crate) fn evaluate(&self, scope: &Scope) -> Result<Value, String> {
+        to_json(self.name, &self.value(scope)?.to_msgpack())
+    }
+
+    fn value(&self, scope: &Scope) -> Result<FeelValue, String> {
         let failed = |error: &dyn std::fmt::Display| format!("{} failed: {error}", self.name);
         let environment = Environment {
             random_seed: OsRandom.next_u64(),
@@ -87,15 +103,16 @@ impl Feel {
         {
             return Err(failed(&warning.message));
         }
-        let mut json = String::new();
-        skep_feel::msgpack::append_json(&result.value.to_msgpack(), &mut json)
-            .map_err(|it| failed(&it))?;
-        serde_json::from_str(&json).map_err(|it| failed(&it))
+        Ok(result.value)
     }
 
     /// The entries of the result; none if it is null.
     pub(crate) fn evaluate_context(&self, scope: &Scope) -> Result<Map<String, Value>, String> {
-        match self.evaluate(scope)? {
+        self.entries(self.evaluate(scope)?)
+    }
+
+    fn entries(&self, result: Value) -> Result<Map<String, Value>, String> {
+        match result {
             Value::Object(entries) => Ok(entries),
             Value::Null => Ok(Map::new()),
             _ => Err(format!(
@@ -119,6 +136,29 @@ impl ResultMapping {
             Map::from_iter(self.variable.clone().map(|name| (name, result.clone())));
         if let Some(expression) = &self.expression {
             variables.extend(expression.evaluate_context(&Scope::of_response(result))?);
+        }
+        Ok(variables)
+    }
+
+    /// Like [`Self::apply`], but it builds a tree only of the selected parts, and only if they can be stored.
+    pub(crate) fn select(&self, result: &FeelValue) -> Result<Map<String, Value>, String> {
+        let storable = |name: &str, value: &FeelValue| {
+            let bytes = value.to_msgpack();
+            if bytes.len() > RESULT_BYTES_MAX {
+                return Err(format!(
+                    "the value of {name} exceeds {RESULT_BYTES_MAX} bytes; select a part of the response with \
+                     resultExpression, or set storeResponse"
+                ));
+            }
+            to_json(name, &bytes)
+        };
+        let mut variables = Map::new();
+        if let Some(name) = &self.variable {
+            variables.insert(name.clone(), storable("resultVariable", result)?);
+        }
+        if let Some(expression) = &self.expression {
+            let value = expression.value(&Scope::of_result(result.clone()))?;
+            variables.extend(expression.entries(storable(expression.name, &value)?)?);
         }
         Ok(variables)
     }

@@ -8,7 +8,7 @@
 //! | `inbound` | finds the deployed listeners, correlates events, and has the webhook |
 //! | `secrets` | where secrets come from, where a model may use them, and their masking |
 //! | `egress` | the only way to other hosts: the allowlist and the HTTP clients |
-//! | `documents`, `multipart`, `media` | document references and message bodies |
+//! | `documents`, `multipart`, `media`, `packed` | document references and message bodies |
 //! | `feel` | FEEL over JSON |
 //! | `listen` | the webhook port of `skep connectors` |
 //!
@@ -29,6 +29,7 @@ mod listen;
 mod media;
 mod multipart;
 mod outbound;
+mod packed;
 mod remote;
 mod runtime;
 mod secrets;

@@ -24,6 +24,9 @@ pub(crate) const TIMEOUT_DEFAULT: Duration = Duration::from_secs(20);
 /// Bytes of a response body, and of all documents of a job. They are held in memory.
 pub(crate) const BODY_BYTES_MAX: usize = 16 * 1024 * 1024;
 
+/// Bytes of a mapped result, as MessagePack. The cluster stores no more, so no tree is built of a larger one.
+pub(crate) const RESULT_BYTES_MAX: usize = 4 * 1024 * 1024;
+
 /// Large responses of one endpoint that are read or processed at once, which bounds their memory.
 pub(crate) const LARGE_BODIES_MAX: usize = 8;
 

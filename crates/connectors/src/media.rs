@@ -35,7 +35,7 @@ fn charset(headers: &HeaderMap) -> &str {
     found.unwrap_or_default().1.trim().trim_matches('"')
 }
 
-fn text(headers: &HeaderMap, body: &[u8]) -> String {
+pub(crate) fn text(headers: &HeaderMap, body: &[u8]) -> String {
     decode(body, charset(headers))
 }
 

@@ -10,7 +10,7 @@ mod slots;
 mod worker;
 
 use async_trait::async_trait;
-use serde_json::Value;
+use skep_feel::Value;
 
 pub(crate) use self::functions::FUNCTION_KEY;
 use self::input::Input;

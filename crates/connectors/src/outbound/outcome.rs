@@ -140,16 +140,19 @@ impl Expressions {
     /// A failure is masked before the expression sees it, which could otherwise re-encode a secret.
     pub(super) fn decide(
         &self,
-        result: Result<Value, Failure>,
+        result: Result<FeelValue, Failure>,
         retries: i64,
         mask: &Mask,
     ) -> Outcome {
-        let (response, usual) = match result.and_then(|it| Ok((self.result.apply(&it)?, it))) {
+        let (response, usual) = match result.and_then(|it| Ok((self.result.select(&it)?, it))) {
             Ok((variables, _)) if self.error.is_none() => return Outcome::Complete(variables),
             Ok((variables, mut response)) => {
                 // Camunda's documentation reads both the result and the mapped variables from `response`.
-                if let Value::Object(entries) = &mut response {
-                    entries.extend(variables.clone());
+                if let FeelValue::Context(entries) = &mut response {
+                    let mapped = variables
+                        .iter()
+                        .map(|(name, it)| (Arc::<str>::from(name.as_str()), from_json(it)));
+                    *entries = entries.entries().iter().cloned().chain(mapped).collect();
                 }
                 (response, Outcome::Complete(variables))
             }
@@ -158,7 +161,7 @@ impl Expressions {
                 let failure =
                     Failure { message: mask.text(&failure.message), variables, ..failure };
                 (
-                    json!({"error": failure.json()}),
+                    from_json(&json!({"error": failure.json()})),
                     Outcome::failed(failure, retries - 1, self.backoff),
                 )
             }
@@ -167,17 +170,20 @@ impl Expressions {
         chosen.unwrap_or_else(|it| Some(Outcome::incident(it))).map_or(usual, |it| it.masked(mask))
     }
 
-    fn evaluate_error(&self, response: &Value, retries: i64) -> Result<Option<Outcome>, String> {
+    fn evaluate_error(
+        &self,
+        response: &FeelValue,
+        retries: i64,
+    ) -> Result<Option<Outcome>, String> {
         let Some(expression) = &self.error else { return Ok(None) };
         let mut scope =
-            Scope::of_response(response).with("job", from_json(&json!({"retries": retries})));
+            Scope::of_result(response.clone()).with("job", from_json(&json!({"retries": retries})));
         // A mapped variable of this name wins.
-        if let Some(own) = response.get("response").and_then(Value::as_object) {
-            let all = response.as_object().into_iter().flatten().chain(own);
-            scope = scope.with(
-                "response",
-                from_json(&all.map(|(name, it)| (name.clone(), it.clone())).collect()),
-            );
+        if let Some(outer) = response.as_context()
+            && let Some(FeelValue::Context(own)) = &outer.get("response")
+        {
+            let all = outer.entries().iter().chain(own.entries());
+            scope = scope.with("response", FeelValue::Context(all.cloned().collect()));
         }
         for (name, required, parameters) in FUNCTIONS {
             let parameters = parameters.iter().map(|it| Arc::from(*it)).collect();
@@ -241,7 +247,7 @@ mod tests {
                 Expressions::read(&headers.map(|(a, b)| (a.to_owned(), b.to_owned())).into())
                     .unwrap();
             let result = succeeds
-                .then(|| json!({"body": {"n": 1}}))
+                .then(|| from_json(&json!({"body": {"n": 1}})))
                 .ok_or(Failure::retryable("404", "Not Found"));
             let (_, route, body) = expressions.decide(result, 3, &Mask::default()).into_command(3);
             format!("{route} {body}")

@@ -7,6 +7,7 @@ mod oauth;
 use async_trait::async_trait;
 use http::{HeaderMap, Method, StatusCode, header};
 use serde_json::{Map, Value, json};
+use skep_feel::Value as FeelValue;
 use skep_http::{Request, Response};
 
 use self::oauth::Tokens;
@@ -17,7 +18,7 @@ use crate::documents::File;
 use crate::egress::{self, Connection};
 use crate::failure::Failure;
 use crate::limits::{CALL_TIMEOUT, TIMEOUT_DEFAULT};
-use crate::media;
+use crate::{feel, media, packed};
 
 const METHODS: [Method; 7] = [
     Method::GET,
@@ -53,7 +54,7 @@ impl Connector for Rest {
         Some(endpoint.map(|it| it.to_string()).unwrap_or_default())
     }
 
-    async fn execute(&self, call: &mut Call<'_>, input: Input) -> Result<Value, Failure> {
+    async fn execute(&self, call: &mut Call<'_>, input: Input) -> Result<FeelValue, Failure> {
         let (connection, stores_response) = (connection(&input)?, input.flag("storeResponse")?);
         let mut request = request(&input)?;
         let grant = authentication::apply(&input, &mut request, &mut call.mask)?;
@@ -145,7 +146,7 @@ async fn result(
     call: &Call<'_>,
     response: Response,
     stores_response: bool,
-) -> Result<Value, Failure> {
+) -> Result<FeelValue, Failure> {
     let Response { status, headers, body } = response;
     call.job.response.get_or_init(|| body.clone());
     let reason = status.canonical_reason().unwrap_or_default();
@@ -172,8 +173,13 @@ async fn result(
         let file = File::new(file_name(&headers), media::content_type(&headers), body.clone());
         let origin = json!({"processDefinitionId": call.job.process_definition_id, "processInstanceKey": call.job.process_instance_key});
         result["document"] = file.store(&call.shared.api.retrying(Retry::Always), origin).await?;
-    } else {
-        result["body"] = parsed();
+    }
+    let mut result = feel::from_json(&result);
+    if let FeelValue::Context(entries) = &mut result
+        && !stores_response
+        && !body.is_empty()
+    {
+        *entries = entries.with("body", packed::parse(&headers, &body));
     }
     Ok(result)
 }

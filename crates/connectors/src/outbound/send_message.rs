@@ -1,7 +1,8 @@
 //! `io.camunda:sendMessage:1`: publishes or correlates a message in the tenant of its job.
 
 use async_trait::async_trait;
-use serde_json::{Value, json};
+use serde_json::json;
+use skep_feel::Value;
 
 use super::input::invalid;
 use super::{Call, Connector, Input};
@@ -52,11 +53,11 @@ impl Connector for SendMessage {
         };
         match call.shared.api.retrying(Retry::IfNotApplied).post(path, &message).await {
             Err(error) if error.is_duplicate => {
-                Ok(json!({"messageKey": null, "tenantId": tenant_id}))
+                Ok(feel::from_json(&json!({"messageKey": null, "tenantId": tenant_id})))
             }
             // The receiver may not wait yet.
             Err(error) if error.status == 404 => Err(Failure::retryable("404", error.detail)),
-            other => Ok(other?),
+            other => Ok(feel::from_json(&other?)),
         }
     }
 }
