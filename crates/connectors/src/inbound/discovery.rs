@@ -11,7 +11,7 @@ use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::properties::Properties;
-use super::routes::{self, Definition, Listener, Routes, Version};
+use super::routes::{self, Definition, Listener, Owners, Routes, Version};
 use super::webhook::{self, Webhook};
 use crate::api::{Api, ApiError};
 use crate::limits::{
@@ -81,6 +81,7 @@ struct Known {
     resolved: Option<Instant>,
     listeners: HashMap<Definition, Vec<Arc<Listener>>>,
     routes: Arc<Routes>,
+    owners: Owners,
 }
 
 impl Known {
@@ -137,7 +138,8 @@ impl Known {
             is_latest: latest.contains(definition),
             listeners: &self.listeners[definition],
         };
-        self.routes = Arc::new(routes::build(all.iter().map(version)));
+        let routes = routes::build(all.iter().map(version));
+        self.routes = Arc::new(self.owners.enforce(routes));
         (self.fingerprint, self.listed) = (fingerprint, Some(Instant::now()));
         Ok(())
     }

@@ -44,6 +44,7 @@ struct Claim {
 }
 
 pub(super) struct Route {
+    tenant: String,
     /// Oldest first.
     claims: Vec<Claim>,
     pub(super) requests: Semaphore,
@@ -51,6 +52,28 @@ pub(super) struct Route {
 
 /// By path: `CONTEXT`, and `@TENANT/CONTEXT` for the processes of one tenant.
 pub(super) type Routes = HashMap<String, Route>;
+
+/// The tenant that each path was first seen with. The definitions of a deleted tenant are invisible, but its senders remain.
+#[derive(Default)]
+pub(super) struct Owners(HashMap<String, String>);
+
+impl Owners {
+    /// Removes the paths that have passed to another tenant.
+    pub(super) fn enforce(&mut self, mut routes: Routes) -> Routes {
+        routes.retain(|path, route| {
+            let owner = self.0.entry(path.clone()).or_insert_with(|| route.tenant.clone());
+            if *owner != route.tenant {
+                tracing::warn!(
+                    tenant = route.tenant.as_str(),
+                    owner_tenant = owner.as_str(),
+                    "the path of a webhook belonged to another tenant; call /inbound/@TENANT/CONTEXT"
+                );
+            }
+            *owner == route.tenant
+        });
+        routes
+    }
+}
 
 /// A version of a process, and its listeners.
 pub(super) struct Version<'a> {
@@ -100,9 +123,13 @@ pub(super) fn build<'a>(versions: impl Iterator<Item = Version<'a>>) -> Routes {
                 "the path of a webhook belongs to another process; change inbound.context, or call /inbound/@TENANT/CONTEXT"
             );
         }
-        for path in [path.clone(), format!("@{tenant}/{path}")] {
-            let new =
-                || Route { claims: Vec::new(), requests: Semaphore::new(WEBHOOK_REQUESTS_MAX) };
+        let shared = (first_tenants.get(path) == Some(&tenant)).then(|| path.clone());
+        for path in shared.into_iter().chain([format!("@{tenant}/{path}")]) {
+            let new = || Route {
+                tenant: tenant.clone(),
+                claims: Vec::new(),
+                requests: Semaphore::new(WEBHOOK_REQUESTS_MAX),
+            };
             routes.entry(path).or_insert_with(new).claims.push(claim.clone());
         }
     }
@@ -221,6 +248,20 @@ mod tests {
         }));
         assert!(routes.contains_key("@red/x") && routes.contains_key("@blue/x"));
         Some(routes.get("x")?.claims[0].latest[0].definition.tenant_id.clone())
+    }
+
+    #[test]
+    fn the_path_of_a_vanished_tenant_goes_to_no_other() {
+        let mut owners = Owners::default();
+        let is_served = ["red", "blue", "red"].map(|tenant| {
+            let route = Route {
+                tenant: tenant.to_owned(),
+                claims: Vec::new(),
+                requests: Semaphore::new(1),
+            };
+            owners.enforce([("x".to_owned(), route)].into()).contains_key("x")
+        });
+        assert_eq!(is_served, [true, false, true]);
     }
 
     #[test]
