@@ -1,10 +1,15 @@
 //! Documents in a bucket.
+//!
+//! Not every provider can complete a multipart upload conditionally, so a small object reserves the key first. It has the
+//! document's header line, which is unique to an upload: a retry, or another restore of the same document, shares it.
 
-use std::io::{self, ErrorKind, Read};
+use std::io::{self, BufRead, BufReader, Cursor, ErrorKind, Read};
+use std::time::{SystemTime, UNIX_EPOCH};
 
+use bytes::Bytes;
 use futures::StreamExt;
 use object_store::path::Path;
-use object_store::{ObjectStoreExt, PutMode};
+use object_store::{ObjectMeta, ObjectStoreExt, PutMode, UpdateVersion};
 use skep_broker::backup::NewFile;
 use skep_documents::limits::CHUNK_BYTES;
 use skep_documents::{Objects, VersionVisitor, Visitor};
@@ -13,7 +18,27 @@ use super::download::Download;
 use super::listing::version_of;
 use super::upload::Upload;
 use super::{Bucket, unless_missing};
-use crate::limits::{PART_BYTES, UNBUFFERED_BYTES_MAX};
+use crate::limits::{PART_BYTES, RESERVATION_BYTES_MAX, RESERVATION_TIMEOUT, UNBUFFERED_BYTES_MAX};
+
+/// The start of a reservation.
+const RESERVED: &[u8] = b"reserved\n";
+
+/// Earlier releases reserve a key with an empty object.
+fn is_reservation(start: &[u8]) -> bool {
+    start.is_empty() || start.starts_with(RESERVED)
+}
+
+#[allow(clippy::disallowed_methods, reason = "a bucket stamps its objects with real time")]
+fn is_abandoned(reservation: &ObjectMeta) -> bool {
+    let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+    reservation.last_modified.timestamp() < now.saturating_sub(RESERVATION_TIMEOUT).as_secs() as i64
+}
+
+/// The object under a key.
+enum Occupant {
+    Document,
+    Reservation(ObjectMeta, Bytes),
+}
 
 impl Bucket {
     fn object_key(&self, key: &str) -> Path {
@@ -42,15 +67,48 @@ impl Bucket {
         }
     }
 
+    fn occupant(&self, key: &str) -> io::Result<Option<Occupant>> {
+        let (client, key) = (self.metadata.clone(), self.object_key(key));
+        self.executor.run(async move {
+            let Some(response) = unless_missing(client.get(&key).await)? else { return Ok(None) };
+            if response.meta.size > RESERVATION_BYTES_MAX {
+                return Ok(Some(Occupant::Document));
+            }
+            let (object, bytes) = (response.meta.clone(), response.bytes().await?);
+            Ok(Some(if is_reservation(&bytes) {
+                Occupant::Reservation(object, bytes)
+            } else {
+                Occupant::Document
+            }))
+        })
+    }
+
+    /// Writes a small document or a reservation, unless a document or a running upload has the key.
     fn put_new_object(&self, key: &str, bytes: Vec<u8>) -> io::Result<()> {
+        let bytes = Bytes::from(bytes);
+        match self.put_if(key, bytes.clone(), PutMode::Create) {
+            Err(error) if error.kind() == ErrorKind::AlreadyExists => match self.occupant(key)? {
+                Some(Occupant::Reservation(_, found)) if found == bytes => Ok(()),
+                Some(Occupant::Reservation(object, _)) if is_abandoned(&object) => {
+                    let version = UpdateVersion { e_tag: object.e_tag, version: object.version };
+                    self.put_if(key, bytes, PutMode::Update(version))
+                }
+                _ => Err(error),
+            },
+            other => other,
+        }
+    }
+
+    fn put_if(&self, key: &str, bytes: Bytes, mode: PutMode) -> io::Result<()> {
         let client =
             if bytes.len() > UNBUFFERED_BYTES_MAX { &self.transfer } else { &self.metadata };
         let (client, key) = (client.clone(), self.object_key(key));
         self.executor.run(async move {
-            match client.put_opts(&key, bytes.into(), PutMode::Create.into()).await {
-                Err(object_store::Error::AlreadyExists { .. }) => {
-                    Ok(Err(ErrorKind::AlreadyExists.into()))
-                }
+            match client.put_opts(&key, bytes.into(), mode.into()).await {
+                Err(
+                    object_store::Error::AlreadyExists { .. }
+                    | object_store::Error::Precondition { .. },
+                ) => Ok(Err(ErrorKind::AlreadyExists.into())),
                 other => other.map(|_| Ok(())),
             }
         })?
@@ -70,21 +128,35 @@ impl Objects for Bucket {
         }
         let (mut upload, mut chunk) =
             (Box::new(Upload::new(self, self.object_key(key))), vec![0; CHUNK_BYTES]);
+        let (mut content, mut reservation) = (BufReader::new(content), RESERVED.to_vec());
+        let line_bytes_max = RESERVATION_BYTES_MAX - RESERVED.len() as u64;
+        content.by_ref().take(line_bytes_max).read_until(b'\n', &mut reservation)?;
+        upload.append(&reservation[RESERVED.len()..])?;
         while let length @ 1.. = content.read(&mut chunk)? {
             upload.append(&chunk[..length])?;
         }
         upload.flush()?;
-        // The completion of a multipart upload cannot be conditional, so an empty object reserves the key.
-        self.put_new_object(key, Vec::new())?;
-        upload.finish().inspect_err(|_| drop(Objects::delete(self, key)))
+        let completed =
+            self.put_new_object(key, reservation.clone()).and_then(|()| upload.finish());
+        let Err(error) = completed else { return Ok(()) };
+        match self.occupant(key) {
+            // The completion may have been applied. The caller checks whose document this is.
+            Ok(Some(Occupant::Document)) => return Err(ErrorKind::AlreadyExists.into()),
+            Ok(Some(Occupant::Reservation(_, found))) if found == reservation => {
+                drop(Objects::delete(self, key))
+            }
+            _ => {}
+        }
+        Err(error)
     }
 
     fn open(&self, key: &str) -> io::Result<Box<dyn Read + Send>> {
-        let download = Download::start(self, self.object_key(key))?;
-        if download.is_empty() {
+        let (mut download, mut start) = (Download::start(self, self.object_key(key))?, Vec::new());
+        Read::take(&mut download, RESERVED.len() as u64).read_to_end(&mut start)?;
+        if is_reservation(&start) {
             return Err(ErrorKind::NotFound.into());
         }
-        Ok(Box::new(download))
+        Ok(Box::new(Cursor::new(start).chain(download)))
     }
 
     fn delete(&self, key: &str) -> io::Result<()> {

@@ -205,3 +205,34 @@ fn closing_ends_a_request_that_hangs() {
         assert!(listing.join().unwrap().unwrap_err().to_string().contains("cancelled"));
     });
 }
+
+#[test]
+fn a_reservation_admits_only_its_own_document() {
+    let bucket = in_memory();
+    let create = |line: &[u8]| {
+        let bytes = [line, vec![7; limits::PART_BYTES].as_slice()].concat();
+        skep_documents::Objects::create(&bucket, "1/a", bytes.len() as u64, &mut bytes.as_slice())
+            .map(|()| bytes)
+    };
+    let open = || skep_documents::Objects::open(&bucket, "1/a");
+    bucket.put(1, "a", b"reserved\nown\n").unwrap();
+    assert_eq!(create(b"other\n").unwrap_err().kind(), ErrorKind::AlreadyExists);
+    assert_eq!(open().err().unwrap().kind(), ErrorKind::NotFound);
+    let (written, mut read) = (create(b"own\n").unwrap(), Vec::new());
+    assert_eq!(create(b"other\n").unwrap_err().kind(), ErrorKind::AlreadyExists);
+    open().unwrap().read_to_end(&mut read).unwrap();
+    assert!(read == written);
+}
+
+#[test]
+fn an_abandoned_reservation_is_replaced() {
+    let server = Scripted::start(|_, request| {
+        let is_create = request.headers().contains_key("if-none-match");
+        response(if is_create { 412 } else { 200 }, "reserved\nold\n")
+    });
+    skep_documents::Objects::create(&server.bucket, "a", 1, &mut b"x".as_slice()).unwrap();
+    assert_eq!(
+        server.requests.try_iter().collect::<Vec<_>>(),
+        ["PUT /b/a", "GET /b/a", "PUT /b/a"]
+    );
+}
