@@ -103,12 +103,18 @@ impl Bucket {
         let client =
             if bytes.len() > UNBUFFERED_BYTES_MAX { &self.transfer } else { &self.metadata };
         let (client, key) = (client.clone(), self.object_key(key));
+        let explainer = self.executor.explainer.clone();
         self.executor.run(async move {
             match client.put_opts(&key, bytes.into(), mode.into()).await {
                 Err(
                     object_store::Error::AlreadyExists { .. }
                     | object_store::Error::Precondition { .. },
                 ) => Ok(Err(ErrorKind::AlreadyExists.into())),
+                Err(error) if error.to_string().contains("status code: 501") => {
+                    let message = "HTTP 501: the server lacks conditional writes, which documents need; \
+                                   upgrade it, or use --documents-dir";
+                    Ok(Err(explainer.error(ErrorKind::Other, message)))
+                }
                 other => other.map(|_| Ok(())),
             }
         })?

@@ -236,3 +236,10 @@ fn an_abandoned_reservation_is_replaced() {
         ["PUT /b/a", "GET /b/a", "PUT /b/a"]
     );
 }
+
+#[test]
+fn missing_conditional_writes_are_named() {
+    let server = Scripted::start(|_, _| response(501, ""));
+    let created = skep_documents::Objects::create(&server.bucket, "a", 1, &mut b"x".as_slice());
+    assert!(created.unwrap_err().to_string().contains("lacks conditional writes"));
+}
