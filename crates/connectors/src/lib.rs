@@ -36,6 +36,7 @@ mod secrets;
 
 pub use api::Transport;
 pub use egress::Allowlist;
+pub use inbound::WebhookProblems;
 pub use listen::{listen, metrics_routes};
 pub use remote::Remote;
 pub use runtime::{Connectors, Settings};

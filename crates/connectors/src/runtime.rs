@@ -44,6 +44,7 @@ pub struct Connectors {
     /// Discovery outlives the workers, because webhooks in flight need it.
     _discovery: JoinSet<()>,
     webhooks: Router,
+    problems: inbound::WebhookProblems,
 }
 
 impl Connectors {
@@ -67,14 +68,20 @@ impl Connectors {
         for connector in outbound::all() {
             workers.spawn(outbound::work(shared.clone(), connector, stop.clone()));
         }
-        let (webhooks, discover) = inbound::start(shared);
+        let (webhooks, problems, discover) = inbound::start(shared);
         discovery.spawn(discover);
-        Self { stop, workers, _discovery: discovery, webhooks }
+        Self { stop, workers, _discovery: discovery, webhooks, problems }
     }
 
     /// The routes under `/inbound/`. They need no login, and run on the runtime of [`Connectors::start`].
     pub fn webhooks(&self) -> Router {
         self.webhooks.clone()
+    }
+
+    /// Finds the webhooks with a taken path, a missing secret or invalid settings.
+    #[must_use]
+    pub fn webhook_problems(&self) -> inbound::WebhookProblems {
+        self.problems.clone()
     }
 
     /// Activates no more jobs, and gives those in flight a few seconds to finish.

@@ -71,6 +71,7 @@ impl Embedded {
             Arc::new(InProcess { router: api_for_connectors(gateway), base }),
         );
         drop(entered);
+        gateway.report_webhooks(connectors.webhook_problems());
         Ok(Self { connectors, runtime: Some(runtime) })
     }
 }

@@ -48,15 +48,26 @@ pub(crate) async fn warn_unserved(client: &Client, files: &mut [ModelFile], reso
         .collect();
     let mut served = BTreeSet::new();
     for (name, key) in samples {
-        if of_definition(client, key)
-            .await
-            .iter()
-            .any(|it| it["type"] == name && it["isServed"] == true)
-        {
+        if of_definition(client, key).await.iter().any(|it| {
+            it["type"] == name && (it["isServed"] == true || it["isMisconfigured"] == true)
+        }) {
             served.insert(name);
         }
     }
     warn(files, &served);
+    for file in files {
+        for usage in &file.connectors {
+            // Only the server knows of a taken path or a missing secret.
+            let is_valid = usage.inbound.is_some() && skep_connectors::check(usage).is_ok();
+            let Some(key) = keys.get(&*usage.process_id).filter(|_| is_valid) else { continue };
+            for item in of_definition(client, key).await {
+                if item["elementId"] == usage.place.element_id && item["isMisconfigured"] == true {
+                    let reason = item["advice"].as_str().unwrap_or_default().to_owned();
+                    file.trial.warnings.push(Violation { reason, ..usage.place.clone() });
+                }
+            }
+        }
+    }
 }
 
 pub(super) fn read(content: &[u8]) -> Vec<skep_bpmn::connectors::Usage> {

@@ -1,7 +1,7 @@
 //! Follows the deployed processes. A request waits for a check that began after it arrived, so it never meets the settings
 //! of a replaced version. Concurrent requests share one check.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 
 use futures::{StreamExt, stream};
@@ -29,6 +29,8 @@ pub(super) struct Discovery {
     wanted: Notify,
     /// When the last successful check began, and its result.
     checked: watch::Sender<(Option<Instant>, Arc<Routes>)>,
+    /// The listeners of the latest versions, also those without a route.
+    latest: parking_lot::Mutex<Arc<Vec<Arc<Listener>>>>,
 }
 
 impl Discovery {
@@ -39,6 +41,32 @@ impl Discovery {
         let current =
             timeout(DISCOVERY_TIMEOUT, checked.wait_for(|(began, _)| *began >= arrival)).await;
         Some(current.ok()?.ok()?.1.clone())
+    }
+
+    /// Why webhooks of a process's latest version get no events, by element id. No text has the path, which may be a secret.
+    pub(super) async fn problems(&self, shared: &Shared, key: &str) -> BTreeMap<String, String> {
+        let Some(routes) = self.routes().await else { return BTreeMap::new() };
+        let (latest, mut problems) = (self.latest.lock().clone(), BTreeMap::new());
+        for listener in latest.iter().filter(|it| it.definition.process_definition_key == key) {
+            let (tenant, mut mask) = (&*listener.definition.tenant_id, Mask::default());
+            let secrets =
+                Substitution { secrets: &shared.settings.secrets, tenant, mask: &mut mask };
+            let mut properties = Properties::new(&listener.inbound, Some(secrets));
+            let path = Webhook::read(&mut properties).and_then(|_| webhook::path(&mut properties));
+            let cause = match path.map(|path| routes.get(&format!("@{tenant}/{path}"))) {
+                Err(cause) => mask.text(&cause),
+                Ok(Some(route)) if route.is_taken_from(&listener.definition) => {
+                    "another process has its path; change inbound.context, or delete that process"
+                        .to_owned()
+                }
+                Ok(_) => continue,
+            };
+            problems.insert(
+                listener.element_id.clone(),
+                format!("The webhook cannot listen: {cause}."),
+            );
+        }
+        problems
     }
 
     pub(super) async fn run(&self, shared: &Shared) {
@@ -53,6 +81,7 @@ impl Discovery {
                 continue;
             }
             last_error = None;
+            *self.latest.lock() = known.latest.clone();
             self.checked.send_replace((Some(began), known.routes.clone()));
             sleep(DISCOVERY_PAUSE).await;
             let _ = timeout(DISCOVERY_INTERVAL, self.wanted.notified()).await;
@@ -77,6 +106,7 @@ struct Known {
     /// The newest definition and the number of all. Every deployment and deletion changes it.
     fingerprint: Value,
     listed: Option<Instant>,
+    latest: Arc<Vec<Arc<Listener>>>,
     /// When the secrets in paths were last read.
     resolved: Option<Instant>,
     listeners: HashMap<Definition, Vec<Arc<Listener>>>,
@@ -133,6 +163,8 @@ impl Known {
         }
         let existing: HashSet<_> = all.iter().collect();
         self.listeners.retain(|definition, _| existing.contains(definition));
+        self.latest =
+            Arc::new(latest.iter().flat_map(|it| &self.listeners[*it]).cloned().collect());
         let version = |definition| Version {
             definition,
             is_latest: latest.contains(definition),

@@ -10,6 +10,7 @@ mod webhook;
 
 use skep_bpmn::connectors::{Usage, WEBHOOK};
 
+pub use self::server::WebhookProblems;
 pub(crate) use self::server::start;
 
 /// Validates a built-in inbound connector, without its secrets.

@@ -152,6 +152,14 @@ impl Claim {
 }
 
 impl Route {
+    /// Whether the latest version of another process comes first.
+    pub(super) fn is_taken_from(&self, definition: &Definition) -> bool {
+        let owner = self.claims.iter().find_map(|it| it.latest.first());
+        owner.is_some_and(|it| {
+            it.definition.process_definition_id != definition.process_definition_id
+        })
+    }
+
     /// The active listeners of the path's owner, oldest version first.
     pub(super) async fn listeners(&self, api: &Api) -> Result<Vec<Active<'_>>, ApiError> {
         let mut active = Vec::new();

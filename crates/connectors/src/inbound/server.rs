@@ -1,5 +1,6 @@
 //! The routes under `/inbound/`: limits, routing, and the headers of every response.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use axum::Router;
@@ -8,7 +9,8 @@ use axum::extract::{Path, Request, State};
 use axum::response::{IntoResponse, Response};
 use axum::routing::any;
 use bytes::Bytes;
-use futures::StreamExt;
+use futures::future::BoxFuture;
+use futures::{FutureExt, StreamExt};
 use http::{HeaderValue, StatusCode, header};
 use tokio::runtime::Handle;
 use tokio::sync::{Semaphore, SemaphorePermit};
@@ -29,14 +31,28 @@ pub(super) struct Server {
     runtime: Handle,
 }
 
-/// The routes, and the task that they need.
-pub(crate) fn start(shared: Arc<Shared>) -> (Router, impl Future<Output = ()>) {
+/// Given the key of a process definition: why its webhooks get no events, by element id.
+pub type WebhookProblems =
+    Arc<dyn Fn(i64) -> BoxFuture<'static, BTreeMap<String, String>> + Send + Sync>;
+
+/// The routes, their status, and the task that they need.
+pub(crate) fn start(shared: Arc<Shared>) -> (Router, WebhookProblems, impl Future<Output = ()>) {
     let (key_sets, discovery) = Default::default();
     let buffer = Semaphore::new(WEBHOOK_BUFFER_BYTES);
     let server =
         Arc::new(Server { shared, key_sets, discovery, buffer, runtime: Handle::current() });
     let router = Router::new().route("/inbound/{*path}", any(respond)).with_state(server.clone());
-    (router, async move {
+    // Weak, because the gateway keeps it, and the server has the gateway's router.
+    let weak = Arc::downgrade(&server);
+    let problems: WebhookProblems = Arc::new(move |key: i64| {
+        let server = weak.upgrade();
+        async move {
+            let Some(server) = server else { return BTreeMap::new() };
+            server.discovery.problems(&server.shared, &key.to_string()).await
+        }
+        .boxed()
+    });
+    (router, problems, async move {
         tokio::join!(server.discovery.run(&server.shared), discovery::announce(&server.shared.api));
     })
 }

@@ -14,10 +14,12 @@ pub(crate) mod query;
 mod seen_positions;
 pub(crate) mod validate;
 
+use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::sync::{Arc, OnceLock};
 
+use futures::future::BoxFuture;
 use parking_lot::{Mutex, MutexGuard};
 use skep_broker::BrokerStatus;
 use skep_env::Clock;
@@ -36,6 +38,10 @@ use self::seen_positions::SeenPositions;
 use crate::backend::Backend;
 use crate::error::{ErrorKind, GatewayError};
 
+/// Given the key of a process definition: why its webhooks get no events, by element id.
+type WebhookProblems =
+    Arc<dyn Fn(i64) -> BoxFuture<'static, BTreeMap<String, String>> + Send + Sync>;
+
 /// The state that all transports of a node share; cheap to clone.
 #[derive(Clone)]
 pub struct Gateway {
@@ -48,6 +54,7 @@ struct Inner {
     metrics: Metrics,
     rate_limiter: OnceLock<access::RateLimiter>,
     documents: OnceLock<Arc<documents::Store>>,
+    webhook_problems: OnceLock<WebhookProblems>,
     next_partition: AtomicU32,
     acknowledged: Mutex<SeenPositions>,
     stop: CancellationToken,
@@ -101,6 +108,7 @@ impl Gateway {
             metrics: Metrics::new(),
             rate_limiter: OnceLock::new(),
             documents: OnceLock::new(),
+            webhook_problems: OnceLock::new(),
             next_partition: AtomicU32::new(0),
             acknowledged: Mutex::default(),
             stop: CancellationToken::new(),
@@ -111,6 +119,11 @@ impl Gateway {
             identity: OnceLock::new(),
         };
         Self { inner: Arc::new(inner) }
+    }
+
+    /// Sets, once, how the connectors in this process report the webhooks that cannot listen.
+    pub fn report_webhooks(&self, problems: WebhookProblems) {
+        let _ = self.inner.webhook_problems.set(problems);
     }
 
     /// Begins the shutdown: ends long polls and open streams.

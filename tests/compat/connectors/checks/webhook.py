@@ -6,6 +6,19 @@ from support import bpmn
 from support.expect import equal, until
 
 
+def check_taken_path_or_missing_secret_is_not_served(world):
+    skep = world.skep
+    path, owner = skep.listen()
+
+    def status(definition):
+        return skep.api("GET", f"process-definitions/{definition}/connectors")["items"][0]
+
+    for context, cause in [(path, "another process"), ("{{secrets.UNSET}}", "SECRET_UNSET")]:
+        item = status(skep.deploy(bpmn.webhook(context)))
+        assert not item["isServed"] and cause in item["advice"], item
+    assert "isMisconfigured" not in status(owner)
+
+
 def check_start_right_after_the_deployment(world):
     skep, path = world.skep, f"shop/{bpmn.unique()}"
     skep.deliver(path, 404)

@@ -28,14 +28,26 @@ impl Scope {
         } else {
             self.gateway().node().portraits(CONSOLE_QUERY_TIMEOUT).await
         };
+        let has_inbound = usages.iter().any(|it| it.inbound.is_some());
+        let problems = match self.gateway().inner.webhook_problems.get() {
+            Some(find) if has_inbound => find(definition_key).await,
+            _ => Default::default(),
+        };
         let workers = connected(brokers.values().flatten());
         let item = |usage: &Usage| {
             let mut json = Json::object();
             json.string("elementId", &usage.place.element_id);
             json.string("type", &usage.connector_type);
             json.string("direction", if usage.inbound.is_some() { "INBOUND" } else { "OUTBOUND" });
-            json.boolean("isServed", workers.contains_key(&*usage.connector_type));
-            json.string("advice", &usage.advice());
+            let problem = problems.get(&usage.place.element_id);
+            json.boolean(
+                "isServed",
+                problem.is_none() && workers.contains_key(&*usage.connector_type),
+            );
+            json.string("advice", &problem.cloned().unwrap_or_else(|| usage.advice()));
+            if problem.is_some() {
+                json.boolean("isMisconfigured", true);
+            }
             json.end()
         };
         let mut json = Json::object();
