@@ -83,7 +83,6 @@ impl Bench {
             factory: Box::new(move || Ok(Counter::load(&of_engine).timed(time.clone()))),
             checkpoints: CheckpointSettings {
                 log_bytes: checkpoint_log_bytes,
-                dirty_bytes: usize::MAX,
                 interval_us: u64::MAX,
                 replaced: Box::new(|| 0),
                 write: Box::new(move |job: CheckpointJob| {
@@ -97,6 +96,7 @@ impl Bench {
             },
             checkpoint: None,
             backup: None,
+            memory: crate::partition::MemoryShare::new(usize::MAX),
             round_bytes_max,
             feeds: Feeds::none(),
             feature_level: Box::new(|| crate::FeatureLevel::LATEST),

@@ -64,7 +64,7 @@ pub(super) async fn render(State(management): State<Management>) -> Response {
     // Half a megabyte of text takes some ten milliseconds, for which no request on this thread should wait.
     let Ok(text) = tokio::task::spawn_blocking(move || management.inner.metrics.render()).await
     else {
-        return axum::http::StatusCode::INTERNAL_SERVER_ERROR.into_response();
+        return http::StatusCode::INTERNAL_SERVER_ERROR.into_response();
     };
     ([(header::CONTENT_TYPE, "text/plain; version=0.0.4; charset=utf-8")], text).into_response()
 }
