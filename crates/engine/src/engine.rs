@@ -449,11 +449,7 @@ fn instance_of(context: &Context<'_>, command: &Command) -> Key {
             .incidents
             .get(&command.key)
             .map_or(NO_KEY, |incident| incident.element_instance_key),
-        Payload::ProcessInstanceBatch(..) => context
-            .state
-            .batches
-            .get(&command.key)
-            .map_or(NO_KEY, |batch| batch.process_instance_key),
+        Payload::ProcessInstanceBatch(..) => command::batch::incident_holder(context, command.key),
         _ => NO_KEY,
     };
     if context.state.element_instances.contains(&key) { key } else { NO_KEY }

@@ -1,6 +1,8 @@
 //! PROCESS_INSTANCE_BATCH CONTINUE: takes up steps that did not fit an earlier slice.
 
-use skep_protocol::{Command, Key, Payload, ProcessInstanceBatchIntent, RejectionType};
+use skep_protocol::{
+    Command, ElementType, Key, NO_KEY, Payload, ProcessInstanceBatchIntent, RejectionType,
+};
 
 use crate::context::Context;
 use crate::problem::Problem;
@@ -31,6 +33,21 @@ pub(crate) fn queue_steps(context: &mut Context<'_>, key: Key, steps: Vec<bytes:
     }
 }
 
+/// The element instance that gets the incident of a failed batch: a multi-instance body that cannot complete, so that moving
+/// its token ends the incident, or else the process instance.
+pub(crate) fn incident_holder(context: &Context<'_>, key: Key) -> Key {
+    let Some(batch) = context.state.batches.get(&key) else { return NO_KEY };
+    let type_of = |key| context.state.element_instances.read(&key, |it| it.record.element_type());
+    match batch.steps.first().cloned().and_then(Step::decode) {
+        Some(Step::Complete { key, .. })
+            if type_of(key) == Some(ElementType::MultiInstanceBody) =>
+        {
+            key
+        }
+        _ => batch.process_instance_key,
+    }
+}
+
 /// The id of the element that the first step of a batch is about.
 pub(crate) fn first_element(context: &Context<'_>, key: Key) -> Option<String> {
     let first = context.state.batches.read(&key, |it| it.steps.first().cloned())??;
@@ -46,7 +63,7 @@ pub(crate) fn first_element(context: &Context<'_>, key: Key) -> Option<String> {
 pub(crate) fn park_failed_step(context: &mut Context<'_>, key: Key, problem: Problem) {
     let Some(mut record) = context.state.batches.get(&key) else { return };
     let mut steps = std::mem::take(&mut record.steps).into_iter().map(Queued::decode);
-    let failed = record.process_instance_key;
+    let (failed, holder) = (record.process_instance_key, incident_holder(context, key));
     context
         .event(key, Payload::ProcessInstanceBatch(ProcessInstanceBatchIntent::Continued, record));
     let first = steps.next().flatten();
@@ -58,8 +75,8 @@ pub(crate) fn park_failed_step(context: &mut Context<'_>, key: Key, problem: Pro
         |queued: &Queued| instances.read(&queued.step.key(), |it| it.record.process_instance_key);
     let (own, others): (Vec<_>, Vec<_>) =
         steps.flatten().partition(|it| instance_of(it) == Some(failed));
-    if context.state.incidents_by_element.contains(&failed) {
-        context.parked.entry(failed).or_default().extend(first.into_iter().chain(own));
+    if context.state.incidents_by_element.contains(&holder) {
+        context.parked.entry(holder).or_default().extend(first.into_iter().chain(own));
     }
     context.steps.extend(others);
     context.spill();

@@ -45,7 +45,6 @@ impl Outputs {
         if !self.all.is_empty() && self.values.is_empty() {
             return list.extend_from_slice(&self.all);
         }
-        list.reserve(count as usize + self.values.iter().map(Bytes::len).sum::<usize>());
         let mut at = 0;
         for loop_counter in first..first + count {
             let start = at;

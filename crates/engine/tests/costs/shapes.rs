@@ -45,7 +45,7 @@ fn a_large_output_collection_is_not_written_for_each_job() {
 fn an_oversized_output_collection_is_an_incident_that_a_modification_repairs() {
     let mut world = meter::world();
     run(&mut world, &collecting(500_000), 40);
-    let names_activity = |payload: &Payload| matches!(payload, Payload::Incident(_, it) if it.error_message.starts_with("Element 'w' cannot"));
+    let names_activity = |payload: &Payload| matches!(payload, Payload::Incident(_, it) if it.element_id == "w" && it.error_message.starts_with("Element 'w' cannot"));
     assert_eq!(world.logs().flatten().filter(|it| names_activity(&it.payload)).count(), 1);
     run(&mut world, "modify p move=w:done", 0);
     assert_eq!(completions(&world, "p"), 1);
