@@ -144,14 +144,16 @@ impl Context<'_> {
     fn publish_outputs(&mut self, body_key: Key, marker: &MultiInstance) {
         let Some(output) = &marker.output else { return };
         let row = self.state.multi_instances.get(&body_key).unwrap_or_default();
+        let published_bytes = || {
+            variables::get(&self.state, body_key, &output.collection).map_or(0, |it| it.value.len())
+        };
         // Parallel instances cannot rely on each other's results, so a large list may lag behind them.
         let lags = || {
             let results = row.completed + 1;
             !marker.sequential
                 && marker.completion_condition.is_none()
                 && !(results.is_power_of_two() || results == row.instances)
-                && variables::get(&self.state, body_key, &output.collection)
-                    .is_some_and(|it| it.value.len() >= MULTI_INSTANCE_LAGGING_BYTES)
+                && published_bytes() >= MULTI_INSTANCE_LAGGING_BYTES
         };
         if self.stale_outputs.contains(&body_key)
             || !marker.is_output_read
@@ -161,8 +163,8 @@ impl Context<'_> {
         {
             return;
         }
-        let outputs = self.outputs_of(body_key, row.instances);
-        if marker.is_output_read || outputs.len() < MULTI_INSTANCE_COALESCED_BYTES {
+        if marker.is_output_read || published_bytes() < MULTI_INSTANCE_COALESCED_BYTES {
+            let outputs = self.outputs_of(body_key, row.instances);
             self.set_local_all(body_key, vec![(output.collection.to_string(), outputs)]);
         } else {
             self.stale_outputs.insert(body_key);
