@@ -250,6 +250,10 @@ pub const ANSWER_WAIT_MS: i64 = 40;
 /// hardly notices.
 pub const ANSWER_WAIT_MAX_MS: i64 = 150;
 
+/// How long the response to another distributed command waits, in milliseconds. A partition that lacks it gives a wrong
+/// result instead of an error, so this outlasts a busy one.
+pub(crate) const DISTRIBUTED_ANSWER_WAIT_MS: i64 = 1_000;
+
 /// How long the response to a purge waits for the other partitions, in milliseconds. Then the caller asks which are
 /// missing, and can report them.
 pub(crate) const PURGE_ANSWER_WAIT_MS: i64 = 1_000;

@@ -10,7 +10,7 @@ use skep_protocol::{
 
 use crate::command::{batch_operation, scale};
 use crate::context::{Context, DistributionWaiter};
-use crate::limits::ACKNOWLEDGED_MAX;
+use crate::limits::{ACKNOWLEDGED_MAX, DISTRIBUTED_ANSWER_WAIT_MS};
 use crate::outcome::{Effect, Response};
 use crate::state::State;
 
@@ -80,10 +80,13 @@ pub(crate) fn respond(
         return context.respond_accepted(key, payload);
     }
     let Some(request) = context.request.take() else { return };
+    let is_deployment = matches!(payload, Payload::Deployment(..));
     let position = context.state.meta.last_position;
     let response = Response::Accepted { key, position, payload: Box::new(payload) };
     let until_ms = if awaits_all {
         i64::MAX
+    } else if !is_deployment {
+        context.now_ms.saturating_add(DISTRIBUTED_ANSWER_WAIT_MS)
     } else {
         let partitions: Vec<PartitionId> = on.iter().map(|(partition, _)| *partition).collect();
         context.now_ms.saturating_add(context.receivers.answer_wait_ms(&partitions))
