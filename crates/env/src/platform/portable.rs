@@ -7,7 +7,7 @@ use std::time::Duration;
 use socket2::SockRef;
 
 /// Does nothing: POSIX has a priority per process, not per thread.
-pub(crate) fn lower_priority() {}
+pub fn lower_priority() {}
 
 /// Always `None`: POSIX has no scheduler statistics.
 pub(crate) fn thread_wait_us() -> Option<u64> {

@@ -20,7 +20,7 @@ pub(crate) use process::kill_this;
 const NICE: i32 = 5;
 
 /// Lowers the scheduling priority of the calling thread.
-pub(crate) fn lower_priority() {
+pub fn lower_priority() {
     // SAFETY: no pointers; 0 is the calling thread.
     let _ = unsafe { libc::setpriority(libc::PRIO_PROCESS, 0, NICE) };
 }
