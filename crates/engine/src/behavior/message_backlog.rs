@@ -5,6 +5,7 @@
 
 use std::ops::ControlFlow;
 
+use skep_bpmn::model::ElementKind;
 use skep_protocol::{
     Feature, Key, MessageRecord, MessageSubscriptionIntent, MessageSubscriptionRecord, NO_KEY,
     Payload,
@@ -22,6 +23,24 @@ impl Context<'_> {
         count == 0
             || count < MESSAGE_WINDOW && bytes + message.variables.len() <= MESSAGE_WINDOW_BYTES
             || self.feature_level < Feature::MESSAGE_BACKLOG.level
+    }
+
+    /// Whether a subscription takes its messages one by one. The handlers of a local window run in one command, and a
+    /// mapping may copy a large variable. Deferring a handler instead would let a later message overtake it.
+    fn is_serial(&mut self, record: &MessageSubscriptionRecord) -> bool {
+        let id = (record.element_instance_key, record.message_name.clone());
+        let subscriptions = &self.state.process_message_subscriptions;
+        let Some(event_id) = subscriptions.read(&id, |it| it.record.element_id.clone()) else {
+            return false;
+        };
+        let Ok(current) = self.current(id.0) else { return false };
+        let process = &current.definition.process;
+        let has_mappings = process.find(&event_id).is_some_and(|(_, event)| {
+            let is_start = matches!(event.kind, ElementKind::StartEvent(_));
+            let around = event.scope.filter(|_| is_start).map(|it| process.element(it));
+            !event.outputs.is_empty() || around.is_some_and(|it| !it.inputs.is_empty())
+        });
+        has_mappings && !record.interrupting && self.feature_level >= Feature::MESSAGE_BACKLOG.level
     }
 
     fn backlog(&self, key: Key, record: &MessageSubscriptionRecord) -> Option<MessageBacklog> {
@@ -100,7 +119,7 @@ impl Context<'_> {
     ) -> (usize, Option<Key>) {
         let (mut count, mut bytes) = (0, 0);
         while let Some((message_key, message)) = self.next_message(record, after, alive_at_ms) {
-            if !self.fits_window(count, bytes, &message) {
+            if !self.fits_window(count, bytes, &message) || count == 1 && self.is_serial(record) {
                 return (count, Some(after));
             }
             self.correlate_to_subscription(key, record, message_key, &message);
@@ -120,10 +139,14 @@ impl Context<'_> {
         {
             return;
         }
+        let step = Step::DrainBacklog { id: subscription_id(key, record) };
+        if !self.is_slice_spent() && self.is_serial(record) {
+            return self.step(step);
+        }
         let lane = self.state.lane_of(record.element_instance_key);
         let lane =
             lane.unwrap_or_else(|| TenantName::new(&record.tenant_id, &record.bpmn_process_id));
-        self.defer(Step::DrainBacklog { id: subscription_id(key, record) }, &lane);
+        self.defer(step, &lane);
     }
 
     /// Sends the next window of a backlog.

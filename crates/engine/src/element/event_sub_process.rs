@@ -10,7 +10,6 @@ use super::Current;
 use crate::context::Context;
 use crate::definitions::Definition;
 use crate::state::Lifecycle;
-use crate::step::Step;
 
 impl Context<'_> {
     /// Begins an event sub-process in the scope that waited for its event.
@@ -27,10 +26,6 @@ impl Context<'_> {
         let key = self.write_activating(definition, index, around, 0, 0);
         if !variables.is_empty() {
             self.keep_start(key, definition, start, variables);
-        }
-        // A window of messages starts many handlers in one command, and each mapping may copy a large variable.
-        if self.is_slice_spent() && !definition.process.element(index).inputs.is_empty() {
-            return self.step(Step::Activate { key, again: false });
         }
         self.attempt(key, |context| context.activate(key, false));
     }

@@ -316,14 +316,6 @@ impl Context<'_> {
     ) {
         let Some(scope) = self.state.element_instances.get(&scope_key) else { return };
         let key = self.write_activating(definition, index, (scope_key, &scope.record), 0, 0);
-        // A window of messages triggers many events in one command, and each mapping may copy a large variable.
-        if self.is_slice_spent()
-            && !definition.process.element(index).outputs.is_empty()
-            && let Ok(current) = self.current(key)
-        {
-            self.write(&current, ProcessInstanceIntent::ElementActivated);
-            return self.step(Step::Complete { key, variables });
-        }
         self.activated_and_completed(key, variables);
     }
 

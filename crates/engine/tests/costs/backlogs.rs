@@ -102,6 +102,29 @@ fn the_mappings_of_a_window_need_not_fit_one_entry_together() {
 }
 
 #[test]
+fn a_small_message_does_not_overtake_a_large_one() {
+    let text = "x".repeat(1_200_000);
+    for (model, partition) in
+        mapping_handlers("n").iter().flat_map(|it| partitions().map(|p| (it, p)))
+    {
+        let script = format!(
+            r#"{model}
+create p partition=$P {{"n":0}}
+hold-due
+publish go key=k {{"n":1,"text":"{text}"}}
+publish go key=k {{"n":2}}
+run-due"#
+        );
+        let world = play(partition, 0, &script);
+        let values = world.logs().flatten().filter_map(|record| match &record.payload {
+            Payload::Variable(_, it) if it.name == "n" => Some(it.value[0]),
+            _ => None,
+        });
+        assert_eq!(Vec::from_iter(values), [0, 1, 2]);
+    }
+}
+
+#[test]
 fn a_backlog_waits_behind_the_incident_of_an_undeliverable_message() {
     let text = "x".repeat(3_000_000);
     for model in mapping_handlers("[t, t, t, t, t]") {
@@ -117,7 +140,7 @@ restart
 resolve incident
 resolve incident#2 {{"t":""}}"#
         );
-        assert_once_in_order(&play(partitions()[0], 100, &script), 100);
+        assert_once_in_order(&play(partitions()[0], 400, &script), 400);
     }
 }
 
