@@ -341,6 +341,9 @@ impl Context<'_> {
             self.write(&current, ProcessInstanceIntent::Resumed);
         }
         self.close_waits(key);
+        if current.is_body() {
+            self.publish_last_outputs(&current);
+        }
         self.cancel_job(current.instance.job_key);
         // First, because a canceling listener may raise an incident of its own.
         self.resolve_incident_of(key);

@@ -184,6 +184,18 @@ impl Context<'_> {
         }
     }
 
+    /// Brings a lagging output collection up to date before its body is terminated, so that the history has all results.
+    pub(super) fn publish_last_outputs(&mut self, body: &Current) {
+        if let Ok(MultiInstance { output: Some(output), .. }) = marker(body)
+            && !self.budget.omits_copies
+            && self.state.multi_instances.read(&body.key, |it| it.completed > 0) == Some(true)
+            && variables::get(&self.state, body.key, &output.collection).is_some()
+        {
+            self.stale_outputs.insert(body.key);
+            self.flush_outputs();
+        }
+    }
+
     fn item_of(&self, body_key: Key, loop_counter: u32) -> Option<Bytes> {
         let chunk = self.state.multi_instance_items.get(&(body_key, chunk_of(loop_counter)))?;
         let mut at = 0;

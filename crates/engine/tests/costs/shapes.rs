@@ -106,3 +106,22 @@ complete first",
     assert!(world.take_output().concat().contains("read at most 5000000 rows"));
     assert_eq!(world.rows(), before);
 }
+
+#[test]
+fn a_cancelled_activity_ends_with_all_results_in_its_output_collection() {
+    let mut world = meter::world();
+    let script = format!(
+        r#"deploy p
+  start -> service w each(for i in 1..10 return i) collect=all element(r)
+create p
+each complete w#$I {{"r":"{}"}}
+cancel p"#,
+        "x".repeat(40_000)
+    );
+    run(&mut world, &script, 7);
+    let size = |record: &skep_protocol::Record| match &record.payload {
+        Payload::Variable(_, it) if it.name == "all" => Some(it.value.len()),
+        _ => None,
+    };
+    assert_eq!(world.logs().flatten().filter_map(size).last().unwrap() / 40_000, 7);
+}
