@@ -129,8 +129,8 @@ impl Replicas {
         config.map_or(self.parts.partitions, |config| config.message_partitions)
     }
 
-    /// Divides the memory again for a replica that starts. A broker that has joined has more replicas than at its start.
-    fn memory_share(&self) -> MemoryShare {
+    /// Divides the memory again among the replicas that this broker has or is about to get.
+    pub(super) fn divide_memory(&self) -> MemoryShare {
         let (node, cluster) =
             (self.parts.config.node_id, self.parts.cluster.as_ref().and_then(Weak::upgrade));
         let Some(config) = cluster.and_then(|it| it.config()) else {
@@ -181,7 +181,7 @@ impl Replicas {
             dir: self.parts.data.dir.clone(),
             features: self.parts.data.features.clone(),
             writer: self.writer.clone(),
-            memory: self.memory_share(),
+            memory: self.divide_memory(),
             partitions: self.message_partitions(),
         };
         let name = format!("skep-part-{}", member.id);

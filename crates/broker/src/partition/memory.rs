@@ -1,4 +1,4 @@
-//! The memory budget of each replica of a node. It shrinks for all when the node gets more replicas.
+//! The memory budget of each replica of a node. It follows the number of replicas.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};

@@ -71,6 +71,7 @@ impl LocalReplicas for Hosted<'_> {
         self.inner.members.remove(partition);
         let replicas = self.inner.replicas.lock();
         let Some(replicas) = replicas.as_ref() else { return Ok(()) };
+        replicas.divide_memory();
         let node = replicas.parts.config.node_id;
         let kept = history::keep_given_up(self.inner.view.as_ref(), self.config, partition, node);
         let forgotten = replicas.parts.data.forget(partition).map_err(failed);
