@@ -37,6 +37,11 @@ impl Batching {
         }
     }
 
+    /// Whether due work waits.
+    pub(super) fn pauses_due_work(self) -> bool {
+        matches!(self, Self::Paced(_) | Self::Throttled(_))
+    }
+
     /// The last round in flight is committed after this time. The linger scales with it, so a fast machine does not idle.
     pub(super) fn committed(&mut self, latency: Duration) {
         *self = match *self {
@@ -98,8 +103,9 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         }
         let waiting = match self.batching {
             // Commands of other partitions mostly follow from the same burst. A full round of them ends the pause.
-            Batching::Paced(_) | Batching::Throttled(_)
-                if self.parts.inbox.len() < limits::ROUND_COMMANDS_MAX =>
+            batching
+                if batching.pauses_due_work()
+                    && self.parts.inbox.len() < limits::ROUND_COMMANDS_MAX =>
             {
                 self.parts.inbox.requests()
             }

@@ -564,8 +564,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         let mut wait_ms = skep_env::knob!(limits::DUE_SLEEP_MAX_MS);
         if self.leading.is_some()
             && !self.parts.status.is_paused()
-            && !(batching_delay.is_some()
-                && matches!(self.batching, Batching::Paced(_) | Batching::Throttled(_)))
+            && !(batching_delay.is_some() && self.batching.pauses_due_work())
             && let Some(due_ms) = self.engine.next_due_ms()
         {
             let until_due = due_ms.saturating_sub(self.parts.clock.now_ms());
