@@ -13,7 +13,7 @@ use crate::apply;
 use crate::budget::Budget;
 use crate::command::{batch, batch_operation};
 use crate::definitions::{Definition, Definitions};
-use crate::distribute::Receivers;
+use crate::distribute::{self, DistributionWaiter, Receivers};
 use crate::engine::Settings;
 use crate::limits::{RunawayLimits, SLICE_BYTES_MAX, SLICE_STEPS_MAX};
 use crate::outcome::{Effect, Outcome, RequestId, Response};
@@ -44,16 +44,6 @@ pub(crate) struct AwaitedResult {
     pub(crate) fetch_variables: Vec<String>,
     /// The caller's number of the request, 0 when it has none.
     pub(crate) awaited_as: u64,
-}
-
-/// A request that is answered when other partitions have acknowledged a distribution.
-pub(crate) struct DistributionWaiter {
-    pub(crate) request: RequestId,
-    pub(crate) response: Response,
-    /// Partitions that have not, and what each has to acknowledge.
-    pub(crate) on: Vec<(PartitionId, Key)>,
-    /// When it is answered at the latest, epoch milliseconds.
-    pub(crate) until_ms: i64,
 }
 
 impl Waiting {
@@ -123,6 +113,8 @@ pub(crate) struct Context<'a> {
     pub(crate) entered_scopes: BTreeMap<(Key, Arc<str>), Key>,
     /// Commands for this partition itself that follow from this one.
     pub(crate) local_commands: VecDeque<Command>,
+    /// The last distribution that this command has started.
+    pub(crate) distribution: Option<Key>,
     /// The path of the step that runs.
     pub(crate) path: Path,
     pub(crate) outcome: &'a mut Outcome,
@@ -177,6 +169,7 @@ impl<'a> Context<'a> {
             limits,
             feature_level,
             local_commands: VecDeque::new(),
+            distribution: None,
             path: Path::default(),
             outcome,
             source_position: 0,
@@ -445,6 +438,7 @@ impl<'a> Context<'a> {
                     }
                 }
             }
+            _ if distribute::is_received(self, command) => distribute::skip_failed(self, command),
             _ => {}
         }
     }

@@ -250,6 +250,9 @@ impl Engine {
             command::process(&mut context, command);
         }
         context.state.rows_read.allow(None);
+        if let Some(request) = request {
+            crate::distribute::hold_response(&mut context, command, request);
+        }
         loop {
             if steps.start == steps.end || context.is_slice_spent() {
                 context.spill();
@@ -402,7 +405,7 @@ impl Failure {
     fn retry_steps(&self, command: &Command) -> Option<usize> {
         let completed = self.steps.checked_sub(1)?;
         match (&command.payload, &self.cause) {
-            // A distribution that is not acknowledged blocks all later ones.
+            // A failed distribution would block later signals of its name.
             (Payload::Signal(..), _) if command.key != NO_KEY => Some(0),
             (Payload::ProcessInstanceBatch(..), _) => Some((completed / 2).max(1)),
             (_, Cause::Exceeded(_)) => Some(1),

@@ -272,6 +272,12 @@ pub const DISTRIBUTION_LARGE_BYTES: usize = 256 * 1024;
 /// Longest pause between two sends of such a one, in milliseconds.
 pub const DISTRIBUTION_LARGE_PAUSE_MAX_MS: i64 = 2_000;
 
+/// Pause before a distribution that its receiver has skipped is sent again, in milliseconds: each failure is logged.
+pub(crate) const DISTRIBUTION_SKIPPED_PAUSE_MS: i64 = 5_000;
+
+/// Skipped distributions of one origin; a further one blocks its successors. Every acknowledgement lists them.
+pub(crate) const DISTRIBUTIONS_SKIPPED_MAX: usize = 1_000;
+
 /// Distributions on their way to one partition at a time: a full round of its processor.
 pub const DISTRIBUTIONS_IN_FLIGHT_MAX: usize = 128;
 

@@ -6,8 +6,8 @@ use std::fmt;
 
 use crate::access::is_revocable;
 use crate::{
-    BatchOperationType, Command, DEFAULT_TENANT, IdentityIntent, MessageIntent,
-    MessageStartEventSubscriptionIntent, MessageSubscriptionIntent, Payload,
+    BatchOperationType, Command, CommandDistributionIntent, DEFAULT_TENANT, IdentityIntent,
+    MessageIntent, MessageStartEventSubscriptionIntent, MessageSubscriptionIntent, Payload,
     ProcessInstanceBatchIntent, ProcessMessageSubscriptionIntent, Rejection, RejectionType,
     identity_payload, tenant_or_default,
 };
@@ -88,6 +88,8 @@ impl Feature {
     pub const MESSAGE_BACKLOG: Self = Self::v3("a message backlog");
     /// Below it, one event releases all steps that a suspension has held.
     pub const STEP_BACKLOG: Self = Self::v3("a backlog of held steps");
+    /// Below it, a distribution that fails blocks all later ones.
+    pub const SKIPPED_DISTRIBUTION: Self = Self::v3("skipping a failed distribution");
     /// Below it, event sub-processes subscribe before the start event of their scope.
     pub const LATE_SUBSCRIPTION: Self = Self::v3("subscribing after a start event");
 
@@ -158,6 +160,10 @@ impl Payload {
                 | ProcessInstanceBatchIntent::Drained,
                 _,
             ) => Some(Feature::STEP_BACKLOG),
+            Self::CommandDistribution(
+                CommandDistributionIntent::Skipped | CommandDistributionIntent::Discarded,
+                _,
+            ) => Some(Feature::SKIPPED_DISTRIBUTION),
             _ => None,
         }
     }

@@ -137,7 +137,7 @@ intents! {
     CommandDistributionIntent {
         Started = 0 "STARTED", Distributing = 1 "DISTRIBUTING", Acknowledge = 2 "ACKNOWLEDGE",
         Acknowledged = 3 "ACKNOWLEDGED", Finished = 4 "FINISHED", Enqueued = 5 "ENQUEUED",
-        Received = 20 "RECEIVED",
+        Received = 20 "RECEIVED", Skipped = 21 "SKIPPED", Discarded = 22 "DISCARDED",
     }
     /// Intents of USER_TASK.
     UserTaskIntent {

@@ -29,10 +29,21 @@ pub(crate) fn apply(
             state.distributions.remove(&key);
             state.adjust_count(Count::Distributions, 0, 1);
         }
+        CommandDistributionIntent::Received | CommandDistributionIntent::Discarded
+            if state.distributions_skipped.contains(&key) =>
+        {
+            state.distributions_skipped.remove(&key);
+        }
         // The receiver's side: everything up to this one is known here.
         CommandDistributionIntent::Received => {
             state.distributions_received.insert(partition_of(key), key);
         }
-        CommandDistributionIntent::Acknowledge | CommandDistributionIntent::Enqueued => {}
+        CommandDistributionIntent::Skipped => {
+            state.distributions_received.insert(partition_of(key), key);
+            state.distributions_skipped.insert(key, value.clone());
+        }
+        CommandDistributionIntent::Acknowledge
+        | CommandDistributionIntent::Discarded
+        | CommandDistributionIntent::Enqueued => {}
     }
 }

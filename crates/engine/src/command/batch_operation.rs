@@ -42,7 +42,7 @@ pub(super) fn create(context: &mut Context<'_>, command: &Command, value: &Batch
     let create = Payload::BatchOperationCreation(BatchOperationCreationIntent::Create, value);
     distribute::start(context, key, &create, &others);
     complete_if_done(context, key);
-    distribute::respond(context, key, (key, answer), false);
+    context.respond_accepted(key, answer);
 }
 
 fn refusal(value: &BatchOperationRecord) -> Option<String> {

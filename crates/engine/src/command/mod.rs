@@ -188,6 +188,8 @@ fn admit(context: &mut Context<'_>, command: &Command) -> Result<(), Rejection> 
         return Err(Rejection::new(RejectionType::InvalidState, reason));
     }
     authorization::authorize(context, command)?;
-    let refusal = document::refusal(command.payload.variables());
+    // The origin has accepted a distributed command, and a rejection here would block its successors.
+    let refusal = document::refusal(command.payload.variables())
+        .filter(|_| !distribute::is_received(context, command));
     refusal.map_or(Ok(()), |reason| Err(Rejection::new(RejectionType::InvalidArgument, reason)))
 }

@@ -9,8 +9,8 @@ use skep_protocol::{
     ScaleIntent, ScaleRecord,
 };
 
-use crate::context::{Context, DistributionWaiter, Waiting};
-use crate::distribute::{self, Receivers};
+use crate::context::{Context, Waiting};
+use crate::distribute::{self, DistributionWaiter, Receivers};
 use crate::limits::PURGE_ANSWER_WAIT_MS;
 use crate::outcome::{Effect, Response};
 
@@ -75,7 +75,8 @@ fn status(context: &Context<'_>) -> PurgeRecord {
 /// Responds when all partitions have purged, or after a timeout; STATUS tells which it was.
 fn respond_when_acknowledged(context: &mut Context<'_>, intent: PurgeIntent) {
     let last = context.state.last_purge();
-    let on: Vec<_> = status(context).pending_partitions.iter().map(|it| (*it, last.key)).collect();
+    let on: Vec<_> =
+        status(context).pending_partitions.iter().map(|it| (*it, last.key..=last.key)).collect();
     let (key, payload) = (last.key, Payload::Purge(intent, last.record));
     if on.is_empty() {
         return context.respond_accepted(key, payload);

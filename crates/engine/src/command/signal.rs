@@ -26,5 +26,5 @@ pub(super) fn broadcast(context: &mut Context<'_>, command: &Command, value: &Si
         return context.reject(command, RejectionType::InvalidArgument, reason);
     }
     let (key, payload) = context.broadcast_signal(value);
-    distribute::respond(context, key, (key, payload), false);
+    context.respond_accepted(key, payload);
 }

@@ -8,14 +8,20 @@
 //! - An acknowledgement names the last one that was taken, and stands for all before it.
 //! - What is not acknowledged in time is sent again: the oldest first, alone, and the others when
 //!   it is acknowledged. A receiver that is away costs one command a pause, and holds up nobody.
+//! - A receiver skips a distribution that fails, and later ones on the same topic (`topics.rs`). Its acknowledgements
+//!   exclude them, so they stay pending and are retried, while all others pass.
+//! - A client's response waits for the distribution that its command has started (`response.rs`).
 
 mod origin;
 mod receive;
 mod receivers;
 mod report;
+mod response;
+mod topics;
 
-pub(crate) use origin::{acknowledge, respond, start, to_all};
-pub(crate) use receive::receive;
+pub(crate) use origin::{acknowledge, start, to_all};
+pub(crate) use receive::{is_received, receive, skip_failed};
 pub(crate) use receivers::Receivers;
 pub use report::PendingDistributions;
 pub(crate) use report::{count, pending};
+pub(crate) use response::{DistributionWaiter, hold_response};

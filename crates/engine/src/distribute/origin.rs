@@ -8,10 +8,11 @@ use skep_protocol::{
     DeploymentRecord, Key, PartitionId, Payload, RejectionType, ValueType,
 };
 
+use super::receivers::head;
+use super::response::release_responses;
 use crate::command::{batch_operation, scale};
-use crate::context::{Context, DistributionWaiter};
-use crate::limits::{ACKNOWLEDGED_MAX, DISTRIBUTED_ANSWER_WAIT_MS};
-use crate::outcome::{Effect, Response};
+use crate::context::Context;
+use crate::limits::{ACKNOWLEDGED_MAX, DISTRIBUTION_SKIPPED_PAUSE_MS};
 use crate::state::State;
 
 /// Begins to distribute a command to other partitions under its own key, which has to be newer than
@@ -25,6 +26,7 @@ pub(crate) fn start(
     if receivers.is_empty() {
         return;
     }
+    context.distribution = Some(key);
     let mut command = Vec::with_capacity(payload.encoded_len());
     payload.encode_value(&mut command);
     let record = CommandDistributionRecord {
@@ -50,7 +52,7 @@ pub(crate) fn start(
     }
 }
 
-/// Distributes a client's command to all other partitions, and responds with a key and an event as [`respond`] does.
+/// Distributes a client's command to all other partitions, and responds with a key and an event.
 pub(crate) fn to_all(
     context: &mut Context<'_>,
     key: Key,
@@ -59,39 +61,7 @@ pub(crate) fn to_all(
 ) {
     let others = context.others();
     start(context, key, command, &others);
-    respond(context, key, response, false);
-}
-
-/// Responds once the other partitions have the distribution, so that the client's next command sees it on each. One that
-/// is unreachable is not waited for, and one that becomes so only briefly, unless the client asked to wait for all.
-pub(crate) fn respond(
-    context: &mut Context<'_>,
-    distribution: Key,
-    (key, payload): (Key, Payload),
-    awaits_all: bool,
-) {
-    let mut on = context.pending_of_others();
-    if !awaits_all {
-        on.retain(|(partition, last)| {
-            *last == distribution && !context.receivers.is_away(*partition)
-        });
-    }
-    if on.is_empty() {
-        return context.respond_accepted(key, payload);
-    }
-    let Some(request) = context.request.take() else { return };
-    let is_deployment = matches!(payload, Payload::Deployment(..));
-    let position = context.state.meta.last_position;
-    let response = Response::Accepted { key, position, payload: Box::new(payload) };
-    let until_ms = if awaits_all {
-        i64::MAX
-    } else if !is_deployment {
-        context.now_ms.saturating_add(DISTRIBUTED_ANSWER_WAIT_MS)
-    } else {
-        let partitions: Vec<PartitionId> = on.iter().map(|(partition, _)| *partition).collect();
-        context.now_ms.saturating_add(context.receivers.answer_wait_ms(&partitions))
-    };
-    context.waiting.distributions.push(DistributionWaiter { request, response, on, until_ms });
+    context.respond_accepted(response.0, response.1);
 }
 
 /// The command that a pending distribution sends.
@@ -116,7 +86,7 @@ pub(crate) fn acknowledge(
         &(partition_id, 0),
         Some(&(partition_id, command.key.saturating_add(1))),
         &mut |(_, key), _| {
-            keys.push(*key);
+            keys.extend(value.skipped.binary_search(key).is_err().then_some(*key));
             if keys.len() < ACKNOWLEDGED_MAX {
                 ControlFlow::Continue(())
             } else {
@@ -124,22 +94,37 @@ pub(crate) fn acknowledge(
             }
         },
     );
-    let Some(last) = keys.last().copied() else {
+    if keys.is_empty() {
         let reason = format!(
             "Expected a new acknowledgement from partition '{partition_id}', but it already acknowledged distribution '{}'",
             command.key
         );
-        return context.reject(command, RejectionType::NotFound, reason);
-    };
-    for key in keys {
-        let record = CommandDistributionRecord { partition_id, ..value.clone() };
-        let payload = Payload::CommandDistribution(CommandDistributionIntent::Acknowledged, record);
-        context.event(key, payload);
-        finish(context, key);
+        context.reject(command, RejectionType::NotFound, reason);
+        if value.skipped.is_empty() {
+            return;
+        }
     }
-    scale::acknowledged(context, partition_id, last);
-    context.receivers.acknowledged(partition_id, last, context.now_ms);
-    context.answer_who_waits_for(partition_id, last);
+    for key in &keys {
+        let record = CommandDistributionRecord { partition_id, ..Default::default() };
+        let payload = Payload::CommandDistribution(CommandDistributionIntent::Acknowledged, record);
+        context.event(*key, payload);
+        finish(context, *key);
+    }
+    let oldest = head(&context.state, partition_id);
+    let complete = oldest.map_or(command.key, |oldest| command.key.min(oldest - 1));
+    match oldest.filter(|oldest| value.skipped.contains(oldest)) {
+        Some(oldest) => {
+            // A retry has succeeded, so the next one may too.
+            let is_recovering = keys.first().is_some_and(|first| *first < oldest);
+            let pause_ms = if is_recovering { 0 } else { DISTRIBUTION_SKIPPED_PAUSE_MS };
+            context.receivers.skipped(partition_id, command.key, context.now_ms, pause_ms);
+        }
+        None => context.receivers.acknowledged(partition_id, complete, context.now_ms),
+    }
+    if !keys.is_empty() {
+        scale::acknowledged(context, partition_id, complete);
+    }
+    release_responses(context, partition_id);
     context.distribute_to(partition_id);
 }
 
@@ -171,26 +156,6 @@ impl Context<'_> {
     /// Sends what is pending for a partition and may be on its way to it.
     fn distribute_to(&mut self, partition: PartitionId) {
         self.receivers.fill(&self.state, partition, self.now_ms, &mut self.outcome.effects);
-    }
-
-    fn answer_who_waits_for(&mut self, partition: PartitionId, last: Key) {
-        for waiter in &mut self.waiting.distributions {
-            waiter.on.retain(|(receiver, key)| *receiver != partition || *key > last);
-        }
-        for waiter in self.waiting.distributions.extract_if(.., |waiter| waiter.on.is_empty()) {
-            let (request, response) = (waiter.request, waiter.response);
-            self.outcome.effects.push(Effect::Respond { request, response });
-        }
-    }
-
-    /// The last distribution that each of the other partitions has not acknowledged.
-    pub(crate) fn pending_of_others(&self) -> Vec<(PartitionId, Key)> {
-        let last = |partition| {
-            let key = self.state.distributions_last.get(&partition)?;
-            let pending = self.state.distributions_pending.contains(&(partition, key));
-            pending.then_some((partition, key))
-        };
-        self.others().into_iter().filter_map(last).collect()
     }
 
     /// The other partitions that new deployments are distributed to: all but those whose turn with

@@ -3,7 +3,7 @@
 //! and sends it again at once.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::ops::ControlFlow;
+use std::ops::{ControlFlow, RangeInclusive};
 
 use skep_protocol::{Key, NO_KEY, PartitionId};
 
@@ -33,6 +33,8 @@ struct Receiver {
     silent: bool,
     /// The broker says that it cannot be reached.
     said_away: bool,
+    /// It has skipped the pending ones up to this key; and when the oldest of them is retried.
+    skipped: Option<(Key, i64)>,
     resend_at_ms: i64,
     pause_ms: i64,
     attempts: u32,
@@ -49,6 +51,7 @@ impl Default for Receiver {
             bytes: 0,
             silent: false,
             said_away: false,
+            skipped: None,
             resend_at_ms: i64::MAX,
             pause_ms: DISTRIBUTION_PAUSE_MS,
             attempts: 0,
@@ -85,17 +88,17 @@ impl Receiver {
         effects: &mut Vec<Effect>,
     ) {
         let window = if self.silent { 1 } else { DISTRIBUTIONS_IN_FLIGHT_MAX };
-        let after = self.in_flight.back().map_or(NO_KEY, |(key, _)| *key + 1);
+        let passed = self.in_flight.back().map(|(key, _)| *key).or(self.skipped.map(|it| it.0));
+        let after = passed.map_or(NO_KEY, |key| key + 1);
         let mut found = Vec::new();
         let room = window.saturating_sub(self.in_flight.len());
-        let is_idle = self.in_flight.is_empty();
         if room > 0 {
             state.distributions_pending.scan(
                 &(partition, after),
                 Some(&(partition + 1, NO_KEY)),
                 &mut |(_, key), row| {
                     // One whose predecessor is unknown has to wait until all before it are there.
-                    let is_head = is_idle && found.is_empty();
+                    let is_head = passed.is_none() && found.is_empty();
                     if found.len() >= room || (row.predecessor == NO_KEY && !is_head) {
                         return ControlFlow::Break(());
                     }
@@ -191,6 +194,22 @@ impl Receivers {
         self.by_partition.entry(partition).or_default().acknowledged(last, now_ms);
     }
 
+    /// A partition has seen everything up to a distribution, but skipped some. The oldest is retried after a pause.
+    pub(super) fn skipped(
+        &mut self,
+        partition: PartitionId,
+        last: Key,
+        now_ms: i64,
+        pause_ms: i64,
+    ) {
+        let receiver = self.by_partition.entry(partition).or_default();
+        let (attempts, at_ms) = (receiver.attempts, now_ms.saturating_add(pause_ms));
+        receiver.acknowledged(last, now_ms);
+        receiver.attempts = attempts;
+        let before = receiver.skipped.unwrap_or((last, at_ms));
+        receiver.skipped = Some((last.max(before.0), at_ms.min(before.1)));
+    }
+
     /// Adds what has to be sent again now.
     pub(crate) fn due(
         &mut self,
@@ -211,7 +230,14 @@ impl Receivers {
             }
         }
         for (partition, receiver) in &mut self.by_partition {
-            if receiver.resend_at_ms <= now_ms {
+            if let Some((last, _)) = receiver.skipped.take_if(|(_, at_ms)| *at_ms <= now_ms)
+                && head(state, *partition).is_some_and(|oldest| oldest <= last)
+            {
+                receiver.forget_in_flight();
+                receiver.silent = true;
+                receiver.attempts = receiver.attempts.saturating_add(1);
+                receiver.fill(state, *partition, now_ms, effects);
+            } else if receiver.resend_at_ms <= now_ms {
                 receiver.retry(state, *partition, now_ms, effects);
             }
         }
@@ -222,7 +248,9 @@ impl Receivers {
         if !self.looked && state.distributions_pending.first().is_some() {
             return Some(i64::MIN);
         }
-        let next = self.by_partition.values().map(|receiver| receiver.resend_at_ms).min();
+        let next_of =
+            |it: &Receiver| it.skipped.map_or(i64::MAX, |(_, at_ms)| at_ms).min(it.resend_at_ms);
+        let next = self.by_partition.values().map(next_of).min();
         next.filter(|at_ms| *at_ms != i64::MAX)
     }
 
@@ -252,8 +280,8 @@ impl Receivers {
     }
 
     /// How long an answer may wait for these partitions: a little longer than they usually take.
-    pub(crate) fn answer_wait_ms(&self, partitions: &[PartitionId]) -> i64 {
-        let receivers = partitions.iter().filter_map(|partition| self.by_partition.get(partition));
+    pub(crate) fn answer_wait_ms(&self, partitions: impl Iterator<Item = PartitionId>) -> i64 {
+        let receivers = partitions.filter_map(|partition| self.by_partition.get(&partition));
         let slowest_ms = receivers.map(Receiver::round_trip_ms).max().unwrap_or_default();
         (ANSWER_WAIT_MS / 2 + 3 * slowest_ms).clamp(ANSWER_WAIT_MS, ANSWER_WAIT_MAX_MS)
     }
@@ -279,10 +307,19 @@ impl Receivers {
 
 /// The oldest distribution that a partition has not acknowledged.
 pub(super) fn head(state: &State, partition: PartitionId) -> Option<Key> {
+    first_pending(state, partition, &(NO_KEY..=Key::MAX - 1))
+}
+
+/// The same among these keys.
+pub(super) fn first_pending(
+    state: &State,
+    partition: PartitionId,
+    keys: &RangeInclusive<Key>,
+) -> Option<Key> {
     let mut first = None;
     state.distributions_pending.scan(
-        &(partition, NO_KEY),
-        Some(&(partition + 1, NO_KEY)),
+        &(partition, *keys.start()),
+        Some(&(partition, keys.end() + 1)),
         &mut |(_, key), _| {
             first = Some(*key);
             ControlFlow::Break(())

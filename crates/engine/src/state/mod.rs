@@ -313,6 +313,8 @@ tables! {
     34 distributions_pending: (PartitionId, Key) => PendingDistribution,
     /// Partition to the last distribution received from it.
     35 distributions_received: PartitionId => Key,
+    /// Distributions up to that one that were not applied here: they failed, or share a topic with an earlier one that did.
+    99 distributions_skipped: Key => CommandDistributionRecord,
     /// Work that goes on in the next slice.
     36 batches: Key => ProcessInstanceBatchRecord,
     /// (operation reference, process id) to the instance that it created.

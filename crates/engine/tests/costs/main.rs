@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 mod backlogs;
+mod distributions;
 mod every_command;
 #[allow(dead_code, reason = "shared with the golden scripts")]
 #[path = "../harness/mod.rs"]

@@ -146,6 +146,12 @@ pub struct CommandDistributionRecord {
     /// DISTRIBUTING: the distribution to the same receiver before this one, 0 when there was none.
     #[prost(uint64, tag = "6")]
     pub predecessor: Key,
+    /// SKIPPED: what the command is about. Later distributions with one of these topics wait for it.
+    #[prost(string, repeated, tag = "7")]
+    pub topics: Vec<String>,
+    /// ACKNOWLEDGE: the distributions that it does not stand for, ascending.
+    #[prost(uint64, repeated, tag = "8")]
+    pub skipped: Vec<Key>,
 }
 
 crate::fields::fields! {
@@ -203,5 +209,7 @@ crate::fields::fields! {
     } {
         command_key "commandKey",
         predecessor "predecessor",
+        topics "topics",
+        skipped "skipped",
     }
 }

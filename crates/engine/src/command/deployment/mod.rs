@@ -65,12 +65,7 @@ pub(super) fn create(context: &mut Context<'_>, command: &Command, value: &Deplo
             &others,
         );
     }
-    distribute::respond(
-        context,
-        deployment_key,
-        (deployment_key, payload),
-        value.awaits_all_partitions,
-    );
+    context.respond_accepted(deployment_key, payload);
 }
 
 /// What was read to check it is what runs: nobody has to read it again.

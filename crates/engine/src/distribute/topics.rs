@@ -1,0 +1,38 @@
+//! The topics of distributed commands. Two commands without a common topic can be applied in either order.
+
+use skep_protocol::{DeploymentIntent, DeploymentRecord, Payload, tenant_or_default};
+
+/// `None`: this type of command is not distributed, or must never be skipped.
+pub(super) fn of(payload: &Payload) -> Option<Vec<String>> {
+    Some(match payload {
+        Payload::Deployment(DeploymentIntent::Distribute, it) => of_deployment(it),
+        Payload::ResourceDeletion(_, it) => vec![it.resource_key.to_string()],
+        Payload::Signal(_, it) => vec![named("signal", &it.tenant_id, &it.signal_name)],
+        Payload::ClusterVariable(_, it) => vec![named("variable", &it.tenant_id, &it.name)],
+        Payload::GlobalListener(_, it) => vec![named("listener", "", &it.id)],
+        Payload::BatchOperationCreation(_, it) | Payload::BatchOperationLifecycle(_, it) => {
+            let target = it.migration.iter().map(|it| it.target_process_definition_key);
+            target.chain([it.batch_operation_key]).map(|key| key.to_string()).collect()
+        }
+        Payload::Scale(..) => vec!["partitions".to_owned()],
+        _ => return None,
+    })
+}
+
+/// The id of each resource orders its versions, and its key orders its deletion.
+fn of_deployment(it: &DeploymentRecord) -> Vec<String> {
+    let processes =
+        it.processes.iter().map(|it| ("process", &it.bpmn_process_id, it.process_definition_key));
+    let decisions = it.decisions.iter().map(|it| ("decision", &it.decision_id, it.decision_key));
+    let graphs = it.decision_requirements.iter();
+    let graphs =
+        graphs.map(|it| ("graph", &it.decision_requirements_id, it.decision_requirements_key));
+    let forms = it.forms.iter().map(|it| ("form", &it.form_id, it.form_key));
+    let others = it.other_resources.iter().map(|it| ("resource", &it.resource_id, it.resource_key));
+    let all = processes.chain(decisions).chain(graphs).chain(forms).chain(others);
+    all.flat_map(|(kind, id, key)| [named(kind, &it.tenant_id, id), key.to_string()]).collect()
+}
+
+fn named(kind: &str, tenant_id: &str, name: &str) -> String {
+    format!("{kind} {} {name}", tenant_or_default(tenant_id))
+}
