@@ -123,7 +123,7 @@ impl Batch {
     /// Writes everything.
     pub(crate) fn write(&self, transaction: &Transaction<'_>) -> rusqlite::Result<()> {
         rows(transaction, &self.process_definitions)?;
-        rows(transaction, &self.process_instances)?;
+        self.write_process_instances(transaction)?;
         rows(transaction, &self.element_instances)?;
         rows(transaction, &self.incidents)?;
         rows(transaction, &self.jobs)?;
@@ -150,6 +150,21 @@ impl Batch {
             erase::delete(transaction, *instance)?;
         }
         Ok(())
+    }
+
+    /// Only instances that are stored already can have flows to merge.
+    fn write_process_instances(&self, transaction: &Transaction<'_>) -> rusqlite::Result<()> {
+        if self.process_instances.is_empty() {
+            return Ok(());
+        }
+        let last = "SELECT coalesce(max(key), 0) FROM process_instance";
+        let last: Key = transaction.prepare_cached(last)?.query_row([], |row| row.get(0))?;
+        let (merged, plain): (Vec<_>, Vec<_>) = self
+            .process_instances
+            .iter()
+            .partition(|(key, it)| **key <= last && it.flows.is_some());
+        upsert(transaction, merged.into_iter(), true)?;
+        upsert(transaction, plain.into_iter(), false)
     }
 
     fn close_starts(&self, transaction: &Transaction<'_>) -> rusqlite::Result<()> {
@@ -201,14 +216,22 @@ fn rows<K: ToSql, R: Row>(
     transaction: &Transaction<'_>,
     rows: &BTreeMap<K, R>,
 ) -> rusqlite::Result<()> {
-    if rows.is_empty() {
+    upsert(transaction, rows.iter(), false)
+}
+
+fn upsert<'a, K: ToSql + 'a, R: Row + 'a>(
+    transaction: &Transaction<'_>,
+    rows: impl ExactSizeIterator<Item = (&'a K, &'a R)>,
+    merges_flows: bool,
+) -> rusqlite::Result<()> {
+    if rows.len() == 0 {
         return Ok(());
     }
     row::write(
         transaction,
-        &R::upsert(),
+        &R::upsert(merges_flows),
         1 + R::COLUMNS.len(),
-        rows.iter(),
+        rows,
         |parameters, (key, row)| {
             parameters.bind(key)?;
             row.bind(parameters)

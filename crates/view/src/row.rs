@@ -14,14 +14,17 @@ pub(crate) trait Row: Default {
     /// Binds the columns behind the key.
     fn bind(&self, parameters: &mut Parameters<'_>) -> rusqlite::Result<()>;
 
-    /// Makes rows, or adds to those that are there.
-    fn upsert() -> String {
+    /// Makes rows, or adds to those that are there. Merging flows calls a function, for which SQLite copies every page that
+    /// the statement changes to a statement journal.
+    fn upsert(merges_flows: bool) -> String {
         let columns = Self::COLUMNS;
         let added = columns.iter().map(|column| {
             let table = Self::TABLE;
             match *column {
                 // Each flow is told when it is taken.
-                "flows" => format!("{column} = words({table}.{column}, excluded.{column})"),
+                "flows" if merges_flows => {
+                    format!("{column} = words({table}.{column}, excluded.{column})")
+                }
                 _ => format!("{column} = coalesce(excluded.{column}, {table}.{column})"),
             }
         });
