@@ -24,8 +24,8 @@ use crate::fold::{fold, is_told};
 use crate::lag::Lag;
 use crate::limits::{
     ACKNOWLEDGE_PAUSE, BYTES_WAITING_MAX, LINGER, LINGER_BYTES_MAX, LINGER_DEFERRED,
-    RECORD_BYTES_MIN, ROWS_DEFERRED_MIN, ROWS_WAITING_MAX, SPACE_TIGHT_BYTES, WRITE_PAUSE,
-    WRITE_PAUSE_DEFERRED,
+    RECORD_BYTES_MIN, ROWS_DEFERRED_MAX, ROWS_DEFERRED_MIN, ROWS_WAITING_MAX, SPACE_TIGHT_BYTES,
+    WRITE_PAUSE, WRITE_PAUSE_DEFERRED,
 };
 use crate::partition::Partition;
 use crate::repair::{Donor, Repair};
@@ -45,13 +45,14 @@ pub(crate) struct Filling<'a> {
     entry_after: Option<u64>,
     /// When the first entry came that is not written.
     since: Option<Instant>,
-    /// The batch is older than [`WRITE_PAUSE`], and waits because nobody searches.
+    /// The batch is old or large enough to be written, and waits because nobody searches.
     is_deferred: bool,
     /// When the log heard last what it may forget, and of which place.
     acknowledged: (Instant, Place),
     chores: Chores,
     lag: Lag,
-    acknowledge_pause: Duration,
+    /// As of the last maintenance; see [`SPACE_TIGHT_BYTES`].
+    is_space_tight: bool,
     /// The log is not read before this time, unless a search waits.
     linger_until: Option<Instant>,
     /// Bytes and records that were read lately; their ratio estimates the size of the backlog.
@@ -96,7 +97,7 @@ impl<'a> Filling<'a> {
             acknowledged: (Instant::now(), Place::default()),
             chores,
             lag,
-            acknowledge_pause: knob!(ACKNOWLEDGE_PAUSE),
+            is_space_tight: false,
             linger_until: None,
             sample: (0, 0),
             view,
@@ -118,7 +119,8 @@ impl<'a> Filling<'a> {
             let write_at = self.since.map_or_else(far, |since| since + pause);
             let acknowledge_at = match self.acknowledged {
                 (_, place) if place == self.place => far(),
-                (last, _) => last + self.acknowledge_pause,
+                (last, _) if self.is_space_tight => last + knob!(WRITE_PAUSE),
+                (last, _) => last + knob!(ACKNOWLEDGE_PAUSE),
             };
             let position = self.entry_after.unwrap_or(self.place.position);
             let lingers = self.linger_until.filter(|_| !self.partition.is_awaited());
@@ -169,8 +171,7 @@ impl<'a> Filling<'a> {
     fn maintain(&mut self) -> Result<(), ViewError> {
         self.chores.run()?;
         let free = self.view.free_bytes();
-        self.acknowledge_pause =
-            if free < SPACE_TIGHT_BYTES { knob!(WRITE_PAUSE) } else { knob!(ACKNOWLEDGE_PAUSE) };
+        self.is_space_tight = free < SPACE_TIGHT_BYTES;
         let database = self.partition.database();
         if database.allows_rollback() && self.view.feature_level() > FeatureLevel::V1 {
             match database.end_rollback() {
@@ -239,15 +240,18 @@ impl<'a> Filling<'a> {
     fn is_due(&mut self) -> bool {
         let age = self.since.map(|since| since.elapsed());
         let is_late = age.is_some_and(|age| age >= knob!(WRITE_PAUSE));
-        self.is_deferred = is_late
+        let is_large = self.batch.len() > knob!(ROWS_WAITING_MAX);
+        self.is_deferred = (is_late || is_large)
             && age.is_some_and(|age| age < WRITE_PAUSE_DEFERRED)
-            && self.batch.len() >= knob!(ROWS_DEFERRED_MIN)
+            && (knob!(ROWS_DEFERRED_MIN)..=ROWS_DEFERRED_MAX).contains(&self.batch.len())
+            // The reserve of a full disk has room only for the WAL of a small batch.
+            && !(is_large && self.is_space_tight)
             // A search waits for deferred rows, and none is written while an index is built.
             && self.chores.is_indexed()
             && self.partition.defer(self.place.position);
-        let is_large =
-            self.batch.len() > knob!(ROWS_WAITING_MAX) || self.batch.bytes > BYTES_WAITING_MAX;
-        (is_late && !self.is_deferred) || is_large || self.partition.is_awaited()
+        ((is_late || is_large) && !self.is_deferred)
+            || self.batch.bytes > BYTES_WAITING_MAX
+            || self.partition.is_awaited()
     }
 
     fn take(&mut self, entry: &Entry) -> Result<(), ViewError> {

@@ -31,6 +31,10 @@ pub(crate) const RECORD_BYTES_MIN: u64 = 100;
 /// the disk at once, see [`LOG_PAGES`].
 pub(crate) const ROWS_WAITING_MAX: usize = 10_000;
 
+/// The same while writes are deferred: about 10 MB. Every transaction rewrites an index page for each active definition and
+/// message name, and a large history has thousands of those.
+pub(crate) const ROWS_DEFERRED_MAX: usize = 50_000;
+
 /// Rows that one statement writes, where there are as many. More make it longer, and hardly quicker.
 pub(crate) const ROWS_AT_ONCE: usize = 32;
 
