@@ -59,6 +59,7 @@
 //! | `divergence` | comparison of the replicas' state digests (ADR 22) |
 //! | `clock_skew` | the offsets of the brokers' clocks, with their uncertainty |
 //! | `features` | the feature level, which keeps new records off during a rolling upgrade (ADR 32) |
+//! | `protection` | the access control that the cluster has run with (ADR 29) |
 //! | [`backup`] | a consistent cut through all partitions, and its restore |
 //! | `node` | the process and its replicas, which follow the configuration |
 //!
@@ -81,6 +82,7 @@ pub mod metadata;
 pub mod metrics;
 mod node;
 mod partition;
+mod protection;
 pub mod replication;
 mod timeouts;
 mod topology;
@@ -99,6 +101,7 @@ pub use node::{
     DataLoss, DiskRoom, LossKind, NotReady, Portrait, Remembered, ReplicaControl, ReplicaReport,
     RunningNode, Steering, ViewState, keeps_history_by_default,
 };
+pub use protection::Protection;
 #[cfg(feature = "mutation")]
 pub use skep_engine::mutation;
 pub use skep_engine::{ActivatedJob, Response, read};

@@ -15,7 +15,7 @@ use crate::file::{SettingsFile, text};
 use crate::flags::Flags;
 use crate::properties::{Properties, canonical, closest};
 use crate::report::{EffectiveValue, Origin, Problem, Report, Source};
-use crate::settings::ALL;
+use crate::settings::{ALL, SHARED_CONFIG};
 use crate::values::{Kind, Value};
 use crate::{access, exporters, protection, redact, spring, tls};
 
@@ -114,6 +114,8 @@ impl Resolver {
                     spring = spring.over(spring::take_from(&mut file));
                     if is_own && role == Role::Broker {
                         spring = spring::take_section(&mut file, exporters::SECTION).over(spring);
+                    } else if is_own && this.get(&SHARED_CONFIG) {
+                        spring::take_section(&mut file, exporters::SECTION);
                     }
                     if is_own {
                         this.read_file(&file);
@@ -176,6 +178,9 @@ impl Resolver {
         for (key, value) in &file.values {
             let origin = Origin::new(file.source(&format!("/{key}")), key);
             let error = match ALL.iter().find(|setting| setting.key == key) {
+                Some(setting) if !setting.applies_to(self.role) && self.get(&SHARED_CONFIG) => {
+                    continue;
+                }
                 Some(setting) if setting.is_secret() => {
                     format!("a secret is not read from the file; set {}", setting.variable())
                 }
@@ -257,6 +262,13 @@ impl Resolver {
     /// Where the value was set, unless it is the declared default.
     pub(crate) fn origin(&self, setting: &Declaration) -> Option<&Origin> {
         self.values.get(setting.key).map(|(_, origin)| origin)
+    }
+
+    /// Whether a source has a value that is not blank.
+    pub(crate) fn is_set(&self, setting: &Declaration) -> bool {
+        self.values
+            .get(setting.key)
+            .is_some_and(|(text, _)| !text.to_string_lossy().trim().is_empty())
     }
 
     /// Whether the effective values of these settings could be read.

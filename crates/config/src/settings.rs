@@ -474,6 +474,9 @@ declare! {
             "ZEEBE_GATEWAY_CLUSTER_INITIALCONTACTPOINTS",
         ]);
 
+        /// The file of --config is a broker's: ignore the settings that a gateway does not have. A flag or variable only
+        SHARED_CONFIG: bool = gateway("shared-config", "BOOL").default("false");
+
         /// Cluster name; nodes with another name are rejected
         CLUSTER_ID: String = both("cluster-id", "NAME")
             .default(CLUSTER_ID_DEFAULT)

@@ -73,6 +73,7 @@ pub(crate) struct FakeBroker {
     pub(crate) fate: Arc<Fate>,
     pub(crate) health: Mutex<PartitionHealth>,
     pub(crate) fatal_error: Mutex<Option<String>>,
+    pub(crate) protection: Mutex<skep_broker::Protection>,
     pub(crate) divergence: Mutex<Option<skep_broker::Divergence>>,
     pub(crate) clock_offsets: Mutex<Vec<ClockOffset>>,
     pub(crate) not_ready: Mutex<Vec<skep_broker::NotReady>>,
@@ -110,6 +111,7 @@ impl FakeBroker {
             health: Mutex::new(PartitionHealth::Healthy),
             clock_offsets: Mutex::default(),
             fatal_error: Mutex::default(),
+            protection: Mutex::default(),
             divergence: Mutex::default(),
             not_ready: Mutex::default(),
             data_losses: Mutex::default(),
@@ -385,6 +387,10 @@ impl Backend for FakeBroker {
             requests_limit: 1_024,
         };
         self.topology().local().iter().map(report).collect()
+    }
+
+    fn protection(&self) -> skep_broker::Protection {
+        *self.protection.lock()
     }
 
     fn fatal_error(&self) -> Option<String> {

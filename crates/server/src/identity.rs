@@ -4,6 +4,7 @@ use std::fs::{self, OpenOptions};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
+use skep_broker::{Protection, RunningNode};
 use skep_config::{CommonConfig, IdentityConfig, ServerConfig};
 use skep_gateway::identity::{ADMIN_USERNAME, IdentityOptions, Password};
 use skep_gateway::{Gateway, GatewayError};
@@ -63,6 +64,7 @@ impl Identity {
     pub(crate) fn start(
         mut self,
         gateway: &Gateway,
+        node: &RunningNode,
     ) -> Result<(Vec<JoinHandle<()>>, Initialized), Failure> {
         let (report, initialized) = watch::channel(None);
         if !gateway.policy().authenticates {
@@ -77,9 +79,16 @@ impl Identity {
                 );
             }
             report.send_replace(Some(None));
-            let gateway = gateway.clone();
+            let (gateway, node) = (gateway.clone(), node.clone());
             let checking = tokio::spawn(async move {
-                gateway.warn_of_unused_identity().await;
+                if gateway.has_generated_administrator().await
+                    && let Err(error) = node.record_protection(Protection::Authentication)
+                {
+                    tracing::error!(%error, "retrying");
+                }
+                if gateway.policy().refusal(node.protection()).is_none() {
+                    gateway.warn_of_unused_identity().await;
+                }
             });
             return Ok((vec![checking], initialized));
         }
@@ -207,7 +216,7 @@ fn write_private(folder: &Path, file: &Path, password: &Password) -> io::Result<
 mod tests {
     use std::sync::Arc;
 
-    use skep_broker::{BrokerConfig, Environment, RunningNode};
+    use skep_broker::{BrokerConfig, Environment};
     use skep_gateway::{AccessPolicy, Address};
 
     use super::*;
@@ -229,7 +238,7 @@ mod tests {
         let address = Address { host: "127.0.0.1".to_owned(), port: 0 };
         let (backend, clock) = (Arc::new(node.clone()), Arc::new(skep_env::SystemClock));
         let gateway = Gateway::with_policy(backend, clock, address, policy);
-        let (_, mut initialized) = Identity::of_broker(&config).start(&gateway).unwrap();
+        let (_, mut initialized) = Identity::of_broker(&config).start(&gateway, node).unwrap();
         let file = initialized.wait_for(Option::is_some).await.unwrap().clone();
         (gateway, file.unwrap())
     }
@@ -268,8 +277,10 @@ mod tests {
         let (backend, clock) = (Arc::new(node.clone()), Arc::new(skep_env::SystemClock));
         let open = Gateway::with_policy(backend, clock, address, AccessPolicy::default());
         assert!(!open.warn_of_unused_identity().await);
+        assert!(!open.has_generated_administrator().await);
         start(&node, folder.path(), &[]).await;
         assert!(open.warn_of_unused_identity().await);
+        assert!(open.has_generated_administrator().await);
     }
 
     #[tokio::test]

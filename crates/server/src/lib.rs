@@ -32,6 +32,7 @@ mod limits;
 pub mod logging;
 mod node;
 mod process_metrics;
+mod protection;
 mod resources;
 mod tls;
 mod traces;

@@ -36,3 +36,7 @@ pub(crate) const DESCRIPTORS_FEW: u64 = 1_024;
 
 /// Threads of the embedded connectors. They mostly wait; the second keeps one large response from delaying all calls.
 pub(crate) const CONNECTOR_THREADS: usize = 2;
+
+/// Interval at which a node looks for a rise of its cluster's protection. Only the log waits for it: requests check it
+/// themselves.
+pub(crate) const PROTECTION_CHECK_INTERVAL: Duration = Duration::from_secs(1);

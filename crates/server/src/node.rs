@@ -27,7 +27,7 @@ use crate::identity::{Identity, Initialized};
 use crate::limits::{DESCRIPTORS_FEW, IDENTITY_START_WAIT};
 use crate::tls::Certificates;
 use crate::traces::Traces;
-use crate::{documents, process_metrics, resources};
+use crate::{documents, process_metrics, protection, resources};
 use skep_config::{CommonConfig, GatewaySettings, Secret, ServerConfig, TraceConfig, WhenFull};
 use skep_terminal::failure::Failure;
 
@@ -66,6 +66,10 @@ impl Server {
         {
             tracing::warn!("{warning}");
         }
+        let policy = config.common.access.policy;
+        if !config.in_memory {
+            protection::check_folder(policy, &config.data_dir)?;
+        }
         let exporters = Exporters::build(&config.exporters)?;
         let opened = Opened::open(&config.common, trusted_hosts(config)).await?;
         resources::fit(Some(config));
@@ -85,6 +89,7 @@ impl Server {
             .filter(|_| config.common.documents.is_backed_up)
             .map(|it| it.store.clone());
         let node = RunningNode::start(broker, environment).await.map_err(start_failure)?;
+        protection::admit(policy, &node).await?;
         let records = exporters.records();
         let steering = tokio::spawn(exporters.follow(node.clone()));
         let extras = Extras {
@@ -121,6 +126,7 @@ impl Server {
         let environment = opened.certificates.secure(Environment::system());
         let (environment, chaos) = with_chaos(environment, token, None, false);
         let node = RunningNode::start_gateway(config, environment).await.map_err(start_failure)?;
+        protection::admit(settings.common.access.policy, &node).await?;
         let extras = Extras {
             chaos,
             documents,
@@ -237,7 +243,8 @@ impl Opened {
         // Request durations use the system clock, even with virtual time.
         let gateway =
             Gateway::with_policy(Arc::new(node.clone()), Arc::new(SystemClock), address, policy);
-        let (mut tasks, initialized) = extras.identity.start(&gateway)?;
+        let (mut tasks, initialized) = extras.identity.start(&gateway, &node)?;
+        tasks.push(tokio::spawn(protection::watch(policy, node.clone())));
         let management = Management::new(gateway.clone(), metrics.clone(), logs);
         let management = match extras.chaos {
             Some(chaos) => management.with_chaos(chaos),

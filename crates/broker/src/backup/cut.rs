@@ -15,6 +15,7 @@ use crate::backup::ids::next_checkpoint;
 use crate::backup::{BackupError, ClusterFacts};
 use crate::incarnation::Lineage;
 use crate::limits;
+use crate::protection::Protection;
 
 /// A marker that every partition has committed.
 #[derive(Clone, Debug)]
@@ -25,6 +26,7 @@ pub(crate) struct Cut {
     /// When the last partition confirmed it, in epoch milliseconds: it holds nothing later.
     pub(crate) at_ms: i64,
     pub(crate) lineage: Lineage,
+    pub(crate) protection: Protection,
 }
 
 /// CHECKPOINT CREATE.
@@ -85,7 +87,9 @@ impl DriverSettings {
         positions.extend(try_join_all((2..=cluster.partition_count).map(&position)).await?);
         let at_ms = self.clock.now_ms();
         self.check_partitions(cluster).await?;
-        Ok(Cut { checkpoint, positions, at_ms, lineage: cluster.owner.lineage })
+        // It may have risen since the facts were read.
+        let protection = self.cluster.facts().map_or(cluster.protection, |it| it.protection);
+        Ok(Cut { checkpoint, positions, at_ms, lineage: cluster.owner.lineage, protection })
     }
 
     /// Repeats [`Self::cut`] through leader changes.

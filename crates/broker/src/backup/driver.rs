@@ -293,6 +293,7 @@ impl Driver {
             partition_count: cluster.partition_count,
             cluster_id: Some(cluster.owner.cluster_id.clone()),
             lineage: Some(cluster.owner.lineage),
+            protection: cluster.protection,
             checkpoint_id: Some(self.after_claims(rules).last_checkpoint),
             ..BackupRequest::default()
         }

@@ -10,7 +10,7 @@ use crate::backup::request::BackupRequest;
 use crate::backup::store::BackupStore;
 use crate::backup::{BackupError, BackupId};
 use crate::incarnation::Lineage;
-use crate::{FeatureLevel, limits};
+use crate::{FeatureLevel, Protection, limits};
 
 /// The newest format that this release writes and reads.
 pub const FORMAT_VERSION: u32 = FORMAT_OF_LEVEL_3;
@@ -149,6 +149,9 @@ pub struct Manifest {
     /// It was taken of stopped data folders. The log brings each history to the cut.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_offline: bool,
+    /// The access control that the cluster had run with. Before format 4 it is stored in the request, like the lineage.
+    #[serde(default, skip_serializing_if = "Protection::is_open")]
+    pub protection: Protection,
     /// crc32c of all the rest, in hexadecimal.
     pub checksum: String,
 }
@@ -210,8 +213,10 @@ impl Manifest {
 
     /// Its bytes, with the checksum.
     pub(crate) fn encode(mut self) -> io::Result<Vec<u8>> {
-        // Earlier releases would compute the checksum without it.
-        self.lineage.take_if(|_| self.format_version < FORMAT_OF_LEVEL_3);
+        // Earlier releases would compute the checksum without them.
+        if self.format_version < FORMAT_OF_LEVEL_3 {
+            (self.lineage, self.protection) = (None, Protection::Open);
+        }
         self.checksum = self.checksum_of();
         Ok(serde_json::to_vec_pretty(&self)?)
     }
@@ -293,7 +298,8 @@ pub fn read_manifest(store: &dyn BackupStore, id: BackupId) -> Result<Manifest, 
     if manifest.format_version < FORMAT_OF_LEVEL_3 {
         let request =
             BackupRequest::read_intact(store, id).map_err(|it| BackupError::store(&it))?;
-        manifest.lineage = request.and_then(|it| it.lineage);
+        let request = request.unwrap_or_default();
+        (manifest.lineage, manifest.protection) = (request.lineage, request.protection);
     }
     Ok(manifest)
 }
@@ -376,6 +382,7 @@ pub(crate) mod tests {
             document_changes: None,
             is_base: false,
             is_offline: false,
+            protection: Protection::Open,
             format_version: 1,
             backup_id: id,
             cluster_id: "skep".to_owned(),
@@ -427,6 +434,17 @@ pub(crate) mod tests {
             let bytes = Manifest { format_version, lineage, ..manifest(7) }.encode().unwrap();
             assert_eq!(Manifest::decode(7, &bytes).unwrap().lineage, stored);
         }
+    }
+
+    #[test]
+    fn the_protection_of_format_3_is_in_its_request() {
+        let store = FolderStore::new(Arc::new(MemoryDisk::new()), "/backups");
+        let protection = Protection::Authentication;
+        let bytes = Manifest { format_version: 3, protection, ..manifest(7) }.encode().unwrap();
+        assert_eq!(Manifest::decode(7, &bytes).unwrap().protection, Protection::Open);
+        store.put(7, MANIFEST, &bytes).unwrap();
+        BackupRequest { protection, ..BackupRequest::default() }.write(&store, 7).unwrap();
+        assert_eq!(read_manifest(&store, 7).unwrap().protection, protection);
     }
 
     #[test]

@@ -3,8 +3,8 @@
 use std::fmt;
 use std::sync::{Arc, OnceLock};
 
-use crate::FeatureLevel;
 use crate::incarnation::Lineage;
+use crate::{FeatureLevel, Protection};
 
 /// A cluster id and a lineage.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -28,6 +28,7 @@ pub(crate) struct ClusterFacts {
     /// It was restored or reconfigured by force.
     pub(crate) follows_loss: bool,
     pub(crate) level: FeatureLevel,
+    pub(crate) protection: Protection,
     pub(crate) partition_count: u32,
     pub(crate) message_partitions: u32,
     pub(crate) replication_factor: u32,

@@ -6,9 +6,9 @@ use std::io;
 
 use serde::{Deserialize, Serialize};
 
-use crate::FeatureLevel;
 use crate::backup::{BackupId, BackupStore, ClusterFacts};
 use crate::incarnation::Lineage;
+use crate::{FeatureLevel, Protection};
 
 /// Name of the file that records who coordinates a backup, and why it failed.
 pub const REQUEST: &str = "request.json";
@@ -44,6 +44,9 @@ pub(crate) struct BackupRequest {
     /// It is a full backup that others may build on.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) is_base: bool,
+    /// For a manifest before format 4.
+    #[serde(default, skip_serializing_if = "Protection::is_open")]
+    pub(crate) protection: Protection,
 }
 
 impl BackupRequest {

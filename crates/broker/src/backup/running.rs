@@ -447,7 +447,8 @@ impl Running {
         settings: &DriverSettings,
         documents: Option<StoredFile>,
     ) -> io::Result<Manifest> {
-        let level = settings.cluster.facts().map_or(self.cluster.level, |it| it.level);
+        let ClusterFacts { level, protection, .. } =
+            settings.cluster.facts().unwrap_or_else(|| self.cluster.clone());
         let partitions: Vec<_> =
             self.partitions.values().filter_map(|it| it.part.clone()).collect();
         // A release that cannot restore documents has to refuse the backup.
@@ -469,6 +470,7 @@ impl Running {
             document_changes: None,
             is_base: self.request.is_base,
             is_offline: false,
+            protection,
             checksum: String::new(),
         };
         settings.store.put(self.id, MANIFEST, &manifest.clone().encode()?)?;

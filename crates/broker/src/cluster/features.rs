@@ -1,4 +1,4 @@
-//! The feature level on links: nodes learn it from brokers, and keep out nodes that do not support it.
+//! The feature level and the protection on links: nodes learn them, and keep out nodes that do not support the level.
 
 use skep_engine::Response;
 use skep_protocol::{Command, FeatureLevel, Rejection, RejectionType};
@@ -7,10 +7,12 @@ use crate::cluster::frame::{Frame, Hello, NodeStatus, Refusal};
 use crate::cluster::link::Link;
 use crate::cluster::node::Cluster;
 use crate::partition::Answer;
+use crate::protection::Protection;
 
 impl Cluster {
     /// Learns the level from a handshake, before any other frame of that node, and checks that it supports the level.
     pub(super) fn admit_level(&self, theirs: &Hello) -> Result<(), Refusal> {
+        self.learn_protection(theirs.protection);
         // A gateway may have outlived the cluster that it learned its level from.
         if theirs.name.broker().is_some() {
             let is_older = theirs.levels.supported < FeatureLevel::LATEST;
@@ -29,6 +31,12 @@ impl Cluster {
     pub(super) fn learn_level(&self, level: Option<FeatureLevel>) {
         if level.is_some_and(|level| self.parts.features.learn(level)) {
             self.level_changed();
+        }
+    }
+
+    pub(super) fn learn_protection(&self, protection: Protection) {
+        if self.parts.protection.learn(protection) {
+            self.parts.members.tell_changed();
         }
     }
 
@@ -74,8 +82,10 @@ impl Cluster {
     }
 }
 
-/// A status as this node can read it: releases without feature levels reject trailing bytes.
+/// A status as this node can read it: earlier releases reject trailing bytes.
 pub(super) fn status_frame(link: &Link, status: &NodeStatus) -> Frame {
     let level = status.level.filter(|_| link.peer.levels.supported > FeatureLevel::V1);
-    Frame::Status(NodeStatus { level, ..status.clone() })
+    let has_protection = link.peer.levels.supported >= FeatureLevel::V3;
+    let protection = if has_protection { status.protection } else { Protection::Open };
+    Frame::Status(NodeStatus { level, protection, ..status.clone() })
 }

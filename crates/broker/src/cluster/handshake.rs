@@ -191,6 +191,7 @@ pub(super) mod tests {
             levels: crate::features::Levels::LEGACY,
             destination: None,
             claim: None,
+            protection: crate::Protection::Open,
         }
     }
 

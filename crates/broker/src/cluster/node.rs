@@ -27,6 +27,7 @@ use crate::incarnation::LocalIncarnation;
 use crate::jobs::JobHub;
 use crate::metadata::{ClusterConfig, KnownConfig, Zone, Zones};
 use crate::node::Members;
+use crate::protection::ProtectionRecord;
 
 /// What a node of a cluster is made of.
 pub(crate) struct ClusterParts {
@@ -49,6 +50,7 @@ pub(crate) struct ClusterParts {
     pub(crate) link_silence: Duration,
     pub(crate) known: KnownConfig,
     pub(crate) features: Arc<Features>,
+    pub(crate) protection: Arc<ProtectionRecord>,
     pub(crate) members: Arc<Members>,
     pub(crate) hub: Arc<JobHub>,
     /// Present when this node was started for chaos.
@@ -132,6 +134,7 @@ impl Cluster {
             replication_factor,
             members,
             levels: self.parts.features.levels(),
+            protection: self.parts.protection.announced(),
             destination: None,
             claim: Some(Box::new(self.parts.local.stored().claim.clone())),
         }
@@ -334,7 +337,8 @@ impl Cluster {
         });
         let sequence = self.sequence.fetch_add(1, Ordering::AcqRel) + 1;
         let level = self.parts.features.current();
-        NodeStatus { incarnation: self.parts.incarnation, sequence, replicas, level }
+        let protection = self.parts.protection.announced();
+        NodeStatus { incarnation: self.parts.incarnation, sequence, replicas, level, protection }
     }
 
     /// Asks a node something about management.

@@ -26,6 +26,7 @@ impl Cluster {
         }
         match frame {
             Frame::Status(status) => {
+                self.learn_protection(status.protection);
                 if let Some(id) = link.name().broker() {
                     self.learn_level(status.level);
                     self.view.heard(id, status);

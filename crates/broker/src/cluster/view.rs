@@ -193,6 +193,7 @@ mod tests {
             levels: crate::features::Levels::LEGACY,
             destination: None,
             claim: None,
+            protection: crate::Protection::Open,
         }
     }
 
@@ -203,6 +204,7 @@ mod tests {
             incarnation,
             sequence,
             level: None,
+            protection: crate::Protection::Open,
             replicas: vec![ReplicaState { term, status, distributions: Vec::new() }],
         }
     }

@@ -21,6 +21,7 @@ use crate::metadata::{Identity, METADATA_PARTITION, MetadataStore};
 use crate::node::keep_history_by_default;
 use crate::node::slots::Slots;
 use crate::partition::Store;
+use crate::protection::ProtectionRecord;
 
 /// Name of the folder, inside the data folder, of what a node knows of its cluster.
 pub(crate) const CLUSTER_FOLDER: &str = "cluster";
@@ -35,6 +36,7 @@ pub(crate) struct Data {
     pub(crate) dir: Arc<DataDir>,
     pub(crate) journal: Arc<Journal>,
     pub(crate) features: Arc<Features>,
+    pub(crate) protection: Arc<ProtectionRecord>,
     pub(crate) incarnation: Arc<LocalIncarnation>,
     slots: Slots,
     /// The state files that are in use, by slot. Opening one twice would corrupt it, and a backup may outlive its replica.
@@ -81,6 +83,8 @@ impl Data {
         let dir = DataDir::open(&*disk, &folder, &holder()).map_err(|error| failed(&error))?;
         let dir = Arc::new(dir);
         let features = Features::open(&disk, &dir, config.max_feature_level)?;
+        let protection = ProtectionRecord::open(&disk, &folder).map_err(|error| failed(&error))?;
+        let protection = Arc::new(protection);
         let has_partitions = dir.has_partitions(&*disk).map_err(|error| failed(&error))?;
         let incarnation = LocalIncarnation::open(&disk, &folder, has_partitions, &*env.random)
             .map_err(|error| failed(&error))?;
@@ -109,7 +113,7 @@ impl Data {
         tracing::info!(folder = %folder.display(), journal_us, "opened the data folder");
         let slots = Slots::open(disk.clone(), folder.clone()).map_err(|error| failed(&error))?;
         let (journal, states) = (Arc::new(journal), Mutex::default());
-        Ok(Self { disk, folder, dir, journal, features, incarnation, slots, states })
+        Ok(Self { disk, folder, dir, journal, features, protection, incarnation, slots, states })
     }
 
     /// The state of a partition.

@@ -17,6 +17,7 @@ mod operate;
 mod outage;
 mod pause;
 mod portrait;
+mod protection;
 mod purge;
 mod read;
 mod readiness;
@@ -60,6 +61,7 @@ use crate::node::backups::RunningBackups;
 use crate::node::control::ControlPlane;
 use crate::node::replica::Replicas;
 use crate::partition::{Answer, Inbox};
+use crate::protection::ProtectionRecord;
 use crate::topology::{BrokerStatus, DistributionStatus, Topology};
 use crate::transport::Transport;
 
@@ -98,6 +100,7 @@ struct Inner {
     /// The others, when this node is not alone.
     cluster: Option<Arc<Cluster>>,
     features: Arc<Features>,
+    protection: Arc<ProtectionRecord>,
     /// The incarnation that this node belongs to.
     local: Arc<LocalIncarnation>,
     /// What can be searched in.

@@ -35,6 +35,7 @@ use crate::node::space::Space;
 use crate::partition::{
     EngineFactory, Inbox, KeyPolicy, MemoryShare, Partition, Parts, ReplicaFailure, Status, Store,
 };
+use crate::protection::{Protection, ProtectionRecord};
 use crate::replication::{ForcedMembership, NoPeers, Peers, RaftReplication, RaftSettings};
 use crate::topology::PartitionHealth;
 use crate::transport::Transport;
@@ -180,6 +181,7 @@ impl Replicas {
             space: self.space.clone(),
             dir: self.parts.data.dir.clone(),
             features: self.parts.data.features.clone(),
+            protection: self.parts.data.protection.clone(),
             writer: self.writer.clone(),
             memory: self.divide_memory(),
             partitions: self.message_partitions(),
@@ -290,6 +292,7 @@ struct Seed {
     /// Locked until the last replica has ended.
     dir: Arc<DataDir>,
     features: Arc<Features>,
+    protection: Arc<ProtectionRecord>,
     writer: mpsc::Sender<WriteJob>,
     memory: MemoryShare,
     partitions: u32,
@@ -391,6 +394,9 @@ async fn run_partition(seed: Seed) -> Result<(), ReplicaFailure> {
         },
         first_command: seed.first_command,
         feature_level: Box::new(move || seed.features.effective()),
+        on_protected_state: Box::new(move || {
+            seed.protection.learn(Protection::Authentication);
+        }),
         room: Box::new(move |pending| space.room(pending)),
     })?;
     partition.run().await;

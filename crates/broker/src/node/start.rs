@@ -27,6 +27,7 @@ use crate::node::members::Members;
 use crate::node::replica::{Beginning, Replicas, ReplicasParts};
 use crate::node::{Inner, Shape, exporting, history};
 use crate::partition::Control;
+use crate::protection::ProtectionRecord;
 use crate::transport::Transport;
 
 pub(super) async fn start(config: BrokerConfig, env: Environment) -> Result<Inner, BrokerError> {
@@ -67,7 +68,7 @@ fn idle(
     hub: Arc<JobHub>,
     transport: Arc<dyn Transport>,
     cluster: Option<Arc<Cluster>>,
-    (features, local): (Arc<Features>, Arc<LocalIncarnation>),
+    (features, protection, local): (Arc<Features>, Arc<ProtectionRecord>, Arc<LocalIncarnation>),
 ) -> Inner {
     Inner {
         shape,
@@ -77,6 +78,7 @@ fn idle(
         transport,
         cluster,
         features,
+        protection,
         local,
         view: None,
         replicas: Mutex::default(),
@@ -102,7 +104,7 @@ fn start_alone(
     let data = Data::open(&config, &env, &identity)?;
     data.keep_partitions(config.partitions)?;
     form_alone(&data, config.node_id, &env)?;
-    let shared = (data.features.clone(), data.incarnation.clone());
+    let shared = (data.features.clone(), data.protection.clone(), data.incarnation.clone());
     let partitions = config.partitions;
     let shape = Shape {
         node_id: Some(config.node_id),
@@ -171,6 +173,7 @@ async fn start_member(
         link_silence: config.timeouts.link_silence(),
         known,
         features: data.features.clone(),
+        protection: data.protection.clone(),
         members: members.clone(),
         hub: hub.clone(),
         faults: env.faults.clone(),
@@ -199,7 +202,7 @@ async fn start_member(
     let partitions = document.map_or(config.partitions, |document| document.partition_count);
     let shape =
         Shape { node_id: Some(node_id), partitions, client_address: config.client_address.clone() };
-    let shared = (data.features.clone(), data.incarnation.clone());
+    let shared = (data.features.clone(), data.protection.clone(), data.incarnation.clone());
     let inner = idle(shape, &env, members, hub, transport, Some(cluster), shared);
     start_replicas(&inner, config, &env, data, partitions, mine)?;
     Ok(inner)
@@ -339,6 +342,7 @@ pub(super) async fn start_gateway(
     let hub = hub(&members);
     let incarnation = env.random.next_u64();
     let (features, local) = (Features::of_gateway(), LocalIncarnation::of_gateway());
+    let protection = Arc::<ProtectionRecord>::default();
     let cluster = Cluster::new(ClusterParts {
         name: NodeName::Gateway(incarnation),
         cluster_id: config.cluster_id.clone(),
@@ -354,6 +358,7 @@ pub(super) async fn start_gateway(
         link_silence: skep_env::knob!(SILENCE_MAX),
         known: KnownConfig::new(None),
         features: features.clone(),
+        protection: protection.clone(),
         members: members.clone(),
         hub: hub.clone(),
         faults: env.faults.clone(),
@@ -362,5 +367,5 @@ pub(super) async fn start_gateway(
     let transport: Arc<dyn Transport> =
         Arc::new(ClusterTransport { members: members.clone(), cluster: Arc::downgrade(&cluster) });
     let shape = Shape { node_id: None, partitions: 0, client_address: config.client_address };
-    Ok(idle(shape, &env, members, hub, transport, Some(cluster), (features, local)))
+    Ok(idle(shape, &env, members, hub, transport, Some(cluster), (features, protection, local)))
 }

@@ -53,6 +53,9 @@ pub(crate) trait Processing {
     fn subject_of(&self, _: &Command) -> Option<String> {
         None
     }
+    fn has_run_protected(&self) -> bool {
+        false
+    }
     fn set_feature_level(&mut self, _level: FeatureLevel) {}
     fn set_model_cache_bytes(&mut self, _bytes: usize) {}
     fn set_key_floor(&mut self, _counter: u64) {}
@@ -136,6 +139,10 @@ impl Processing for Engine {
 
     fn subject_of(&self, command: &Command) -> Option<String> {
         Self::subject_of(self, command)
+    }
+
+    fn has_run_protected(&self) -> bool {
+        Self::has_run_protected(self)
     }
 
     fn set_feature_level(&mut self, level: FeatureLevel) {

@@ -61,6 +61,8 @@ pub(crate) struct Parts<E, R> {
     pub(crate) keys: KeyPolicy,
     /// The first command of the cluster's incarnation. Each leader writes it until a new key is committed.
     pub(crate) first_command: Option<Command>,
+    /// Called if the state shows that the cluster has run with authentication.
+    pub(crate) on_protected_state: Box<dyn Fn() + Send>,
     /// What the disk has room for.
     pub(crate) room: Box<dyn FnMut(Pending) -> Room + Send>,
 }
@@ -192,6 +194,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         let engine_replaced = (parts.checkpoints.replaced)();
         let engine = (parts.factory)()?;
         let applied = Applied { entry: parts.checkpoint, position: Committed::stored(&engine) };
+        engine.has_run_protected().then(&parts.on_protected_state);
         // A replica that has nothing to replay is where its checkpoint is.
         parts.status.set_position(applied.position);
         parts.status.watchdog.start(&parts.clock);
@@ -392,6 +395,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         self.nothing_due_at_ms = None;
         self.parts.status.set_position(self.applied.position);
         self.parts.status.set_backup_checkpoint(self.engine.last_checkpoint());
+        self.engine.has_run_protected().then(&self.parts.on_protected_state);
         self.parts.status.set_leading(Some(term));
         self.parts.feeds.lead(|| (self.engine.readers(), self.engine.reader_values()));
     }

@@ -8,7 +8,7 @@ use skep_broker::backup::{
     BackupError, BackupStore, DocumentTarget, Manifest, PointQuery, RestoreSettings, Restored,
     find_restore_point, read_manifest, restore_manifest, verify_files,
 };
-use skep_broker::{BrokerConfig, Environment};
+use skep_broker::{BrokerConfig, Environment, Protection};
 
 use skep_env::rfc3339;
 
@@ -85,6 +85,7 @@ const AFTER_HELP: &str = "\
 The backup is validated before anything is written. A broker does not start on an incomplete folder:
 after an interruption, run the restore again. Restore all brokers of a cluster from the same backup
 before starting any. The folder stores the cluster's shape, but not settings such as --auth and --zone.
+A broker refuses to start without --auth if the backup is of a protected cluster.
 The backup and document stores are set as for a broker: by flags, environment variables or --config.
 
 Examples:
@@ -183,7 +184,7 @@ impl RestoreArgs {
         if let Some(at) = point {
             outcome["restorePoint"] = at.into();
         }
-        format.done(&(sentence + &documents_of(&restored)), &outcome)
+        format.done(&(sentence + &documents_of(&restored) + protection_of(&data_dir)), &outcome)
     }
 
     fn document_target(&self) -> Result<DocumentTarget, Failure> {
@@ -195,6 +196,17 @@ impl RestoreArgs {
         location.map_or(Ok(DocumentTarget::DataFolder), |it| {
             server::open_documents(&it).map(DocumentTarget::Store)
         })
+    }
+}
+
+/// A sentence to append, if the restored folder needs settings of access control.
+fn protection_of(folder: &std::path::Path) -> &'static str {
+    match Protection::of_folder(&skep_env::OsDisk, folder).unwrap_or_default() {
+        Protection::Open => "",
+        Protection::Authentication => " The data is protected: start the broker with --auth.",
+        Protection::MultiTenancy => {
+            " The data is protected: start the broker with --auth and --multi-tenancy."
+        }
     }
 }
 

@@ -81,6 +81,11 @@ impl AccessConfig {
                 authorizes: resolver.get(&AUTHORIZATIONS),
                 has_tenants: resolver.get(&MULTI_TENANCY),
                 has_open_metrics: resolver.get(&OPEN_METRICS),
+                keeps_protection: !resolver.is_set(if authenticates {
+                    &MULTI_TENANCY
+                } else {
+                    &AUTH
+                }),
             },
             authentication: AuthenticationSettings {
                 providers: providers(resolver, auth),

@@ -179,6 +179,23 @@ camunda.security.authentication:
 }
 
 #[test]
+fn only_an_explicit_setting_lowers_the_protection() {
+    for (variables, is_explicit) in [
+        ("", false),
+        ("SKEP_AUTH=", false),
+        ("~AUTHORIZATIONS_ENABLED=false SKEP_MULTI_TENANCY=false", false),
+        ("SKEP_AUTH=basic", false),
+        ("SKEP_AUTH=none", true),
+        ("~AUTHENTICATION_UNPROTECTEDAPI=true", true),
+        ("SKEP_AUTH=basic SKEP_MULTI_TENANCY=false", true),
+    ] {
+        let policy = resolve(variables).unwrap().access.policy;
+        let refusal = policy.refusal(skep_broker::Protection::MultiTenancy);
+        assert_eq!(refusal.is_none(), is_explicit, "{variables}");
+    }
+}
+
+#[test]
 fn a_client_ca_on_one_port_is_enough_for_certificate_authentication() {
     let variables = "SKEP_AUTH=basic SKEP_CERTIFICATE_AUTH=true SKEP_TLS_CERT=a SKEP_TLS_KEY=b \
                      SKEP_GRPC_TLS_CLIENT_CA=c";

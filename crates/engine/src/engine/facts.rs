@@ -2,7 +2,8 @@
 
 use std::ops::ControlFlow;
 
-use skep_protocol::{Command, ErrorType, ReaderRecord};
+use skep_protocol::access::ADMIN_USERNAME;
+use skep_protocol::{Command, EntityType, ErrorType, IdentityRecord, ReaderRecord};
 
 use super::Engine;
 use crate::command;
@@ -52,6 +53,15 @@ impl Engine {
     pub fn last_checkpoint(&self) -> Option<(u64, u64)> {
         let meta = &self.state.meta;
         (meta.checkpoint_id > 0).then_some((meta.checkpoint_id, meta.checkpoint_position))
+    }
+
+    /// Whether the state has identity data that only a node with authentication writes: configured rows, or the
+    /// administrator that a broker creates.
+    #[must_use]
+    pub fn has_run_protected(&self) -> bool {
+        let administrator = IdentityRecord::entity(EntityType::User, ADMIN_USERNAME).row_key();
+        self.state.identities_initialized.first().is_some()
+            || self.state.identities.read(&administrator, |it| it.is_local) == Some(true)
     }
 
     /// How far readers of the log have come that run on leaders.

@@ -210,6 +210,11 @@ pub trait Backend: Send + Sync + 'static {
         None
     }
 
+    /// The access control that the cluster has run with.
+    fn protection(&self) -> skep_broker::Protection {
+        skep_broker::Protection::Open
+    }
+
     /// Why acknowledged data may not be served; empty if all of it is.
     fn outages(&self) -> Vec<String> {
         Vec::new()

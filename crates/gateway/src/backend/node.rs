@@ -214,6 +214,10 @@ impl Backend for RunningNode {
         Self::incarnation(self)
     }
 
+    fn protection(&self) -> skep_broker::Protection {
+        Self::protection(self)
+    }
+
     fn outages(&self) -> Vec<String> {
         Self::outages(self)
     }

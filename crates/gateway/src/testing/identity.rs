@@ -31,7 +31,7 @@ impl FakeIdentity {
             authenticates: true,
             authorizes: true,
             has_tenants: true,
-            has_open_metrics: false,
+            ..AccessPolicy::default()
         };
         let address = Address { host: "127.0.0.1".to_owned(), port: 26500 };
         let gateway =

@@ -75,9 +75,16 @@ pub(super) fn arguments(cluster: &ClusterState, node: &Node) -> Vec<String> {
     arguments
 }
 
-/// Prefixes of the flags of access control, which gateways share with the brokers.
-const ACCESS_FLAGS: [&str; 6] =
-    ["--auth", "--multi-tenancy", "--open-metrics", "--identity-", "--session-", "--oidc-"];
+/// Prefixes of the flags of access control, which gateways share with the brokers. A file may have such settings.
+const ACCESS_FLAGS: [&str; 7] = [
+    "--config",
+    "--auth",
+    "--multi-tenancy",
+    "--open-metrics",
+    "--identity-",
+    "--session-",
+    "--oidc-",
+];
 
 /// The flags of access control among `options`, with their values.
 fn access_options(options: &[String]) -> Vec<String> {
@@ -104,7 +111,12 @@ pub(super) fn spawn(cluster: &ClusterState, node: &Node) -> Result<Process, Fail
     }
     let arguments = arguments(cluster, node);
     let binary = node.binary.as_ref().unwrap_or(&cluster.binary);
-    let command = in_namespace(node.namespace.as_deref(), binary, &arguments);
+    let mut command = in_namespace(node.namespace.as_deref(), binary, &arguments);
+    let has_file = std::env::var_os("SKEP_CONFIG").is_some()
+        || arguments.iter().any(|it| it.starts_with("--config"));
+    if has_file && node.kind == NodeKind::Gateway {
+        command.env("SKEP_SHARED_CONFIG", "true");
+    }
     detached(command, &node.log_file)
 }
 

@@ -7,6 +7,9 @@ use crate::{DEFAULT_TENANT, EntityType, IdentityRecord, Key, key};
 /// The role that has every permission.
 pub const ADMIN_ROLE: &str = "admin";
 
+/// The user that a broker creates if there is no administrator.
+pub const ADMIN_USERNAME: &str = "admin";
+
 /// The resource id that stands for every resource.
 pub const WILDCARD: &str = "*";
 

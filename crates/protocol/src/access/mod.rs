@@ -9,6 +9,8 @@ mod query;
 mod rights;
 mod validation;
 
-pub use built_in::{ADMIN_ROLE, WILDCARD, built_in_rows, default_roles, is_built_in, is_revocable};
+pub use built_in::{
+    ADMIN_ROLE, ADMIN_USERNAME, WILDCARD, built_in_rows, default_roles, is_built_in, is_revocable,
+};
 pub use permission::{Permission, PermissionType, ResourceType};
 pub use rights::{Ids, Rights, TaskProperty};

@@ -40,6 +40,7 @@ impl Archive<'_> {
             base_backup_id: Some(base.backup_id),
             is_base: false,
             lineage: Some(cut.lineage),
+            protection: base.protection.max(cut.protection),
             ..base.clone()
         })
     }
@@ -160,7 +161,8 @@ mod tests {
         let store = FolderStore::new(Arc::new(OsDisk), folder.path());
         let lineage = Lineage { id: 1, started_ms: 200 };
         let archive = Archive::of(&store, &Owner { cluster_id: "c".to_owned(), lineage }).unwrap();
-        let cut = Cut { checkpoint: 5, positions: vec![20], at_ms: 300, lineage };
+        let protection = crate::Protection::Open;
+        let cut = Cut { checkpoint: 5, positions: vec![20], at_ms: 300, lineage, protection };
         for (started_ms, content, has_reached) in [(100, "a", false), (200, "abc", true)] {
             let name = format!("{:020}-10-1-4-5-20-3-0-0-{started_ms}.log", 20);
             archive.put("partition-1", &name, content.as_bytes()).unwrap();

@@ -30,6 +30,7 @@ use crate::limits;
 use crate::metadata::{Identity, METADATA_PARTITION, MetadataStore};
 use crate::node::{CLUSTER_FOLDER, journal_name, keep_history_by_default, write_partitions};
 use crate::partition::{Store, StoredMeta};
+use crate::protection::Protection;
 use crate::replication::{RestoredReplica, SnapshotStore, restored_replica};
 
 /// One restore.
@@ -61,6 +62,7 @@ impl Target<'_> {
         };
         let (journal, _) =
             Journal::open(disk.clone(), &folder.journal(), options).map_err(BackupError::target)?;
+        self.manifest.protection.write(&**disk, folder.path()).map_err(BackupError::target)?;
         let mut restored = BTreeMap::new();
         for part in &self.manifest.partitions {
             let members = self.shape.members(self.settings.node_id, part.partition_id);
@@ -153,6 +155,11 @@ impl Target<'_> {
         }
         replay.store_state()?;
         replay.mark_restored()?;
+        // The manifests of earlier releases do not say it.
+        if self.manifest.protection.is_open() && replay.engine.has_run_protected() {
+            let marked = Protection::Authentication.write(&*self.env.disk, folder.path());
+            marked.map_err(BackupError::target)?;
+        }
         self.check_stored(&replay, part)?;
         Ok(position)
     }

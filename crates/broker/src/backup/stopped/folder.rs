@@ -98,6 +98,11 @@ impl Folders {
             owner: Owner { cluster_id: node.cluster_id.clone(), lineage: incarnation.lineage },
             follows_loss: incarnation.follows_loss(),
             level,
+            protection: by_node
+                .values()
+                .map(|it| it.data.protection.current())
+                .max()
+                .unwrap_or_default(),
             partition_count: config.as_ref().map_or(node.partitions, |it| it.partition_count),
             message_partitions: config.as_ref().map_or(node.partitions, |it| it.message_partitions),
             replication_factor: config.as_ref().map_or(1, |it| it.replication_factor),

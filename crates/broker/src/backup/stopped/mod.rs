@@ -102,6 +102,7 @@ pub fn back_up_stopped(
             document_changes: None,
             is_base: false,
             is_offline: true,
+            protection: folders.cluster.protection,
             checksum: String::new(),
         };
         if BackupRequest::read_intact(store, id)?.as_ref() != Some(&request) {

@@ -9,6 +9,7 @@ use super::wire::{FrameError, Reader, put_text};
 use crate::features::Levels;
 use crate::incarnation::Claim;
 use crate::metadata::Zone;
+use crate::protection::Protection;
 
 /// Version of the frames that this code speaks.
 pub(crate) const PROTOCOL_VERSION: u16 = 4;
@@ -92,6 +93,8 @@ pub(crate) struct Hello {
     pub(crate) destination: Option<Destination>,
     /// Its cluster's incarnation. Earlier releases do not send it, and skip it.
     pub(crate) claim: Option<Box<Claim>>,
+    /// The access control that its cluster has run with. Earlier releases do not send it, and skip it.
+    pub(crate) protection: Protection,
 }
 
 /// The address that a node has dialled, before name resolution.
@@ -167,6 +170,9 @@ impl Hello {
             out.put_u8(CLAIM_TAG);
             put_text(out, &serde_json::to_string(claim).unwrap_or_default());
         }
+        if !self.protection.is_open() {
+            out.put_slice(&[PROTECTION_TAG, self.protection as u8]);
+        }
     }
 
     /// Fields that a later version appends are for that version.
@@ -207,6 +213,7 @@ impl Hello {
             destination: Destination::decode(reader)?,
             zone: zone(reader)?,
             claim: claim(reader)?,
+            protection: protection(reader)?,
         };
         reader.rest();
         Ok(hello)
@@ -245,6 +252,17 @@ fn claim(reader: &mut Reader) -> Result<Option<Box<Claim>>, FrameError> {
     reader.u8()?;
     serde_json::from_str(&reader.text()?)
         .map_err(|_| FrameError::Malformed("an invalid incarnation"))
+}
+
+/// Tells the protection from other optional fields at the end of a hello.
+const PROTECTION_TAG: u8 = b'P';
+
+fn protection(reader: &mut Reader) -> Result<Protection, FrameError> {
+    if reader.0.first() != Some(&PROTECTION_TAG) {
+        return Ok(Protection::Open);
+    }
+    reader.u8()?;
+    reader.u8().map(Protection::from_number)
 }
 
 /// Why a node is not let in.

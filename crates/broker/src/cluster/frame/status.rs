@@ -4,6 +4,7 @@ use bytes::{BufMut, BytesMut};
 use skep_protocol::{FeatureLevel, PartitionId};
 
 use super::wire::{FrameError, Reader, put_len, put_text};
+use crate::protection::Protection;
 use crate::topology::{DistributionStatus, PartitionHealth, PartitionRole, PartitionStatus};
 
 /// The roles of a node at one time.
@@ -17,6 +18,8 @@ pub(crate) struct NodeStatus {
     pub(crate) replicas: Vec<ReplicaState>,
     /// The feature level of the cluster, if the node knows it.
     pub(crate) level: Option<FeatureLevel>,
+    /// The access control that the cluster has run with.
+    pub(crate) protection: Protection,
 }
 
 /// One replica.
@@ -61,7 +64,9 @@ impl NodeStatus {
                 encode_distribution(distribution, out);
             }
         }
-        if let Some(level) = self.level {
+        if !self.protection.is_open() {
+            out.put_slice(&[self.level.map_or(0, FeatureLevel::number), self.protection as u8]);
+        } else if let Some(level) = self.level {
             out.put_u8(level.number());
         }
     }
@@ -75,7 +80,9 @@ impl NodeStatus {
             replicas.push(replica(reader)?);
         }
         let level = if reader.is_at_end() { None } else { FeatureLevel::from_number(reader.u8()?) };
-        Ok(Self { incarnation, sequence, replicas, level })
+        let protection =
+            Protection::from_number(if reader.is_at_end() { 0 } else { reader.u8()? });
+        Ok(Self { incarnation, sequence, replicas, level, protection })
     }
 }
 

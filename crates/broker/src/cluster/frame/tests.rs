@@ -27,6 +27,7 @@ fn hello(name: NodeName, purpose: Purpose) -> Hello {
         levels: Levels { supported: FeatureLevel::V2, allowed: FeatureLevel::V1, current: None },
         destination: None,
         claim: None,
+        protection: crate::Protection::Open,
     }
 }
 
@@ -67,6 +68,7 @@ fn status() -> NodeStatus {
         incarnation: 1,
         sequence: 2,
         level: Some(FeatureLevel::V2),
+        protection: crate::Protection::Open,
         replicas: vec![
             replica(1, PartitionRole::Leader, PartitionHealth::Healthy),
             replica(2, PartitionRole::Follower, PartitionHealth::Unhealthy { reason: reason() }),
@@ -225,4 +227,16 @@ fn a_later_version_may_say_more_in_its_hello() {
     let mut bytes = Frame::Hello(hello.clone()).encode().to_vec();
     bytes.extend_from_slice(b"more");
     assert_eq!(Frame::decode(bytes.into()), Ok(Frame::Hello(hello)));
+}
+
+#[test]
+fn hello_and_status_carry_the_protection() {
+    let protection = crate::Protection::MultiTenancy;
+    for frame in [
+        Frame::Hello(Hello { protection, ..hello(NodeName::Broker(2), Purpose::Link) }),
+        Frame::Status(NodeStatus { protection, ..status() }),
+        Frame::Status(NodeStatus { protection, level: None, ..status() }),
+    ] {
+        assert_eq!(Frame::decode(frame.encode()), Ok(frame));
+    }
 }

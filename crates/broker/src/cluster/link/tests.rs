@@ -55,6 +55,7 @@ fn peer() -> Hello {
         members: 1,
         destination: None,
         claim: None,
+        protection: crate::Protection::Open,
     }
 }
 

@@ -434,6 +434,7 @@ async fn start_node(start: Start) -> Node {
         feature_level: Box::new(|| crate::FeatureLevel::LATEST),
         keys: crate::partition::KeyPolicy::default(),
         first_command: None,
+        on_protected_state: Box::new(|| {}),
         room: Box::new(|_| Room::default()),
     };
     let partition = Partition::new(parts).unwrap();

@@ -102,6 +102,7 @@ impl Bench {
             feature_level: Box::new(|| crate::FeatureLevel::LATEST),
             keys: crate::partition::KeyPolicy::default(),
             first_command: None,
+            on_protected_state: Box::new(|| {}),
             room: Box::new(|_| Room::default()),
         };
         let running = tokio::task::spawn_local(Partition::new(parts).unwrap().run());

@@ -11,6 +11,7 @@ mod operation;
 pub(crate) mod password;
 mod policy;
 mod principal;
+mod protection;
 mod rate_limit;
 pub(super) mod reads;
 
@@ -110,7 +111,7 @@ impl Call {
         let start_us = gateway.inner.clock.monotonic_us();
         let audited = self.audited(operation);
         let result = match self.check(operation).and_then(Scope::within_rate_limit) {
-            Ok(scope) => outcome::tracked(request(scope)).await,
+            Ok(scope) => gateway.while_permitted(outcome::tracked(request(scope))).await,
             Err(denied) => Err(denied),
         };
         audited.ends_with(result.as_ref().err());
@@ -128,6 +129,7 @@ impl Call {
     }
 
     fn check(self, operation: Operation) -> Result<Scope, GatewayError> {
+        self.gateway.check_protection_for(operation)?;
         let rights = self.current_rights()?;
         let scope = Scope { call: self, operation, rights };
         scope.check_tenants()?;

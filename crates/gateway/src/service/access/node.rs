@@ -56,6 +56,7 @@ impl Node {
         fn distributions() -> Vec<DistributionStatus>;
         fn upgrade_status() -> UpgradeStatus;
         fn incarnation() -> Option<u64>;
+        fn protection() -> skep_broker::Protection;
         fn outages() -> Vec<String>;
         fn fatal_error() -> Option<String>;
         fn views() -> Vec<skep_view::Report>;

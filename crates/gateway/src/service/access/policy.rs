@@ -19,6 +19,8 @@ pub struct AccessPolicy {
     pub has_tenants: bool,
     /// The metrics endpoints need no credentials.
     pub has_open_metrics: bool,
+    /// The checks that are off were not turned off explicitly. If the cluster has run with them, requests are refused.
+    pub keeps_protection: bool,
 }
 
 /// A gateway's copy of the cluster's users, groups, roles, tenants and authorizations.

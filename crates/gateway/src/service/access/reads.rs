@@ -96,10 +96,16 @@ impl Scope {
                 && before.permissions.iter().all(is_kept)))
     }
 
-    /// Resolves when [`Scope::is_revoked`]; never if the API is unprotected.
+    /// Resolves when [`Scope::is_revoked`]; never if the API is unprotected on purpose.
     pub(in crate::service) async fn revoked(&self) {
         let identity = self.rights().and_then(|_| self.gateway().identity().ok());
         let Some(mut changes) = identity.map(|it| it.changes()) else {
+            while self.gateway().policy().keeps_protection {
+                if self.is_revoked() {
+                    return;
+                }
+                tokio::time::sleep(READ_RIGHTS_RECHECK_PAUSE).await;
+            }
             return std::future::pending().await;
         };
         while !self.is_revoked() {

@@ -44,6 +44,7 @@ impl RenewedScope {
 
     /// Authorizes the caller again if the identity data has changed.
     pub(super) fn renew(&mut self) -> Result<Renewal, GatewayError> {
+        self.scope.gateway().check_protection()?;
         if let Some(end) = self.end() {
             return Ok(end);
         }

@@ -22,7 +22,7 @@ mod rights_cache;
 mod setup;
 mod unprotected;
 
-pub use skep_protocol::access::{ADMIN_ROLE, default_roles};
+pub use skep_protocol::access::{ADMIN_ROLE, ADMIN_USERNAME, default_roles};
 pub use skep_protocol::{EntityType, IdentityRecord};
 
 pub(crate) use self::directory::{CLAIM_PATH_HINT, Directory, Ref};
@@ -31,4 +31,4 @@ pub(crate) use self::manage::access_of;
 pub use self::replica::IdentityOptions;
 pub(crate) use self::replica::IdentityReplica;
 pub(crate) use self::resolve::Memberships;
-pub use self::setup::{ADMIN_USERNAME, Initialization, Password};
+pub use self::setup::{Initialization, Password};

@@ -8,7 +8,7 @@ use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use ring::rand::{SecureRandom, SystemRandom};
 use skep_broker::Response;
-use skep_protocol::access::ADMIN_ROLE;
+use skep_protocol::access::{ADMIN_ROLE, ADMIN_USERNAME};
 use skep_protocol::{
     EntityType, Feature, FeatureLevel, IdentityRecord, IdentitySetupIntent, IdentitySetupRecord,
     PasswordHash, Payload,
@@ -24,9 +24,6 @@ use crate::limits::{
 };
 use crate::service::Gateway;
 use crate::service::access::{Principal, password};
-
-/// The user that a broker creates if there is no administrator.
-pub const ADMIN_USERNAME: &str = "admin";
 
 /// A password in plain text. `Debug` does not show it.
 #[derive(Clone, PartialEq, Eq)]

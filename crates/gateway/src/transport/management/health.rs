@@ -5,7 +5,7 @@
 //! disk; the node decides that (ADR 42). A standalone gateway is ready while any partition has a leader. With
 //! authentication, both also need current identity data. The overall status combines them and gives the reasons. It is
 //! also down while replicas diverge without a majority, and while data is missing that no operator has given up. Neither
-//! takes a node out of service.
+//! takes a node out of service. A node whose settings omit the cluster's access control is neither ready nor healthy.
 
 use std::collections::BTreeSet;
 
@@ -87,10 +87,21 @@ fn add_readiness(management: &Management, components: &mut Json) -> bool {
     not_ready.is_empty()
 }
 
+/// The response of a node that refuses requests. Anybody may read this reason, and no other.
+fn refusal(management: &Management) -> Option<Response> {
+    let error = management.gateway().check_protection().err()?;
+    let mut components = Json::object();
+    add_component(&mut components, "protection", false, Some(&error.message));
+    Some(answer(false, Some(components.end())))
+}
+
 pub(super) async fn readiness(
     State(management): State<Management>,
     request: Extensions,
 ) -> Response {
+    if let Some(response) = refusal(&management) {
+        return response;
+    }
     let can_check_access = management.gateway().identity_replica().check().is_ok();
     let mut components = Json::object();
     let is_ready = add_readiness(&management, &mut components);
@@ -99,6 +110,9 @@ pub(super) async fn readiness(
 }
 
 pub(super) async fn overall(State(management): State<Management>, request: Extensions) -> Response {
+    if let Some(response) = refusal(&management) {
+        return response;
+    }
     let mut components = Json::object();
     let mut up = add_readiness(&management, &mut components) && is_serving(&management);
     for loss in management.gateway().node().data_losses() {

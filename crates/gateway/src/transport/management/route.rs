@@ -82,9 +82,15 @@ async fn guard(
             Some(operation)
         }
     };
-    let Some(operation) = operation.filter(|_| policy.authenticates) else {
-        return next.run(request).await;
-    };
+    let Some(operation) = operation else { return next.run(request).await };
+    if !policy.authenticates {
+        let gateway = management.gateway();
+        let response = gateway.while_permitted(async {
+            gateway.check_protection_for(operation)?;
+            Ok(next.run(request).await)
+        });
+        return response.await.unwrap_or_else(IntoResponse::into_response);
+    }
     match recovery::admits(&management, operation, &request) {
         Ok(true) => return next.run(request).await,
         Ok(false) => {}
