@@ -27,8 +27,7 @@ pub(crate) type Initialized = watch::Receiver<Option<Option<PathBuf>>>;
 /// The identity settings of this node.
 pub(crate) struct Identity {
     config: IdentityConfig,
-    has_identity_provider: bool,
-    excludes_stored_users: bool,
+    options: IdentityOptions,
     /// Only a broker creates the first administrator.
     administrator: Option<Administrator>,
 }
@@ -44,13 +43,15 @@ struct Administrator {
 impl Identity {
     pub(crate) fn of_gateway(config: &CommonConfig) -> Self {
         let providers = &config.access.authentication.providers;
-        let has_identity_provider = !providers.is_empty();
-        Self {
-            config: config.identity.clone(),
-            has_identity_provider,
+        let options = IdentityOptions {
+            max_age: config.identity.max_age,
+            has_identity_provider: !providers.is_empty(),
             excludes_stored_users: providers.iter().any(|it| !it.claims.links_stored_users),
-            administrator: None,
-        }
+            excludes_clients: !config.access.authentication.accepts_certificates
+                && providers.iter().all(|it| it.claims.client_id.is_none()),
+            excludes_token_groups: providers.iter().all(|it| it.claims.groups.is_none()),
+        };
+        Self { config: config.identity.clone(), options, administrator: None }
     }
 
     pub(crate) fn of_broker(config: &ServerConfig) -> Self {
@@ -96,12 +97,7 @@ impl Identity {
             let problems: Vec<_> = self.config.problems.iter().map(ToString::to_string).collect();
             return Err(Failure::Usage(problems.join("\n")));
         }
-        let options = IdentityOptions {
-            max_age: self.config.max_age,
-            has_identity_provider: self.has_identity_provider,
-            excludes_stored_users: self.excludes_stored_users,
-        };
-        let (following, gateway) = (gateway.follow_identity(options), gateway.clone());
+        let (following, gateway) = (gateway.follow_identity(self.options), gateway.clone());
         let initializing = async move {
             let file = loop {
                 match self.initialize(&gateway).await {
@@ -127,7 +123,7 @@ impl Identity {
         let has_administrator = initialized.map_err(message)?;
         match &mut self.administrator {
             // A stored user could not log in.
-            _ if self.has_identity_provider => {
+            _ if self.options.has_identity_provider => {
                 if !has_administrator {
                     tracing::warn!(
                         "nobody has the role admin: name a user or client of the identity provider in \

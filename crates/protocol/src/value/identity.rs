@@ -150,6 +150,15 @@ pub struct IdentityRecord {
     /// In the UPDATE of a user: the email address stays.
     #[prost(bool, tag = "19")]
     pub keeps_email: bool,
+    /// In a command: a token with the name of a stored user is rejected.
+    #[prost(bool, tag = "20")]
+    pub excludes_stored_users: bool,
+    /// In a command: no client can log in.
+    #[prost(bool, tag = "21")]
+    pub excludes_clients: bool,
+    /// In a command: tokens name no groups, so only the stored members belong to a group.
+    #[prost(bool, tag = "22")]
+    pub excludes_token_groups: bool,
 }
 
 impl IdentityRecord {
@@ -163,6 +172,20 @@ impl IdentityRecord {
     #[must_use]
     pub fn with_member(self, member_type: EntityType, member_id: &str) -> Self {
         Self { member_type: member_type.into(), member_id: member_id.to_owned(), ..self }
+    }
+
+    /// The same without the fields that only commands have.
+    #[must_use]
+    pub fn without_command_fields(self) -> Self {
+        Self {
+            allows_external: false,
+            keeps_name: false,
+            keeps_email: false,
+            excludes_stored_users: false,
+            excludes_clients: false,
+            excludes_token_groups: false,
+            ..self
+        }
     }
 
     /// Whether it is a membership and not an entity.

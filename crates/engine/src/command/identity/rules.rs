@@ -78,7 +78,7 @@ impl Change<'_> {
             );
             return Err(self.rejection(RejectionType::InvalidState, &but));
         }
-        Ok(vec![(event, IdentityRecord { allows_external: false, ..row.clone() })])
+        Ok(vec![(event, row.clone().without_command_fields())])
     }
 
     fn update(&self) -> Result<Events, Rejection> {
@@ -99,12 +99,9 @@ impl Change<'_> {
             name: if new.keeps_name { old.name } else { new.name },
             email: if new.keeps_email { old.email } else { new.email },
             password_hash: if keeps_password { old.password_hash } else { new.password_hash },
-            allows_external: false,
-            keeps_name: false,
-            keeps_email: false,
             ..new
         };
-        Ok(vec![(IdentityIntent::Updated, updated)])
+        Ok(vec![(IdentityIntent::Updated, updated.without_command_fields())])
     }
 
     /// Removes a built-in membership.
@@ -154,9 +151,12 @@ impl Change<'_> {
             let member = IdentityRecord::entity(row.member_type(), &row.member_id);
             match (row.member_type(), has_provider) {
                 (EntityType::User, true) => {
-                    state.identities.read(&member.row_key(), |it| it.is_local) == Some(true)
+                    let is_local = state.identities.read(&member.row_key(), |it| it.is_local);
+                    is_local.is_some_and(|is_local| is_local || self.row.excludes_stored_users)
                 }
-                (EntityType::Group, false) => !state.has_identity(&member),
+                (EntityType::Group, true) if !self.row.excludes_token_groups => false,
+                (EntityType::User | EntityType::Group, _) => !state.has_identity(&member),
+                (EntityType::Client, _) => self.row.excludes_clients,
                 (EntityType::MappingRule, false) => true,
                 _ => false,
             }

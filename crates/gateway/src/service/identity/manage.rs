@@ -88,9 +88,14 @@ impl Scope {
         let has_token = self.principal().is_some_and(|it| it.claims.is_some());
         row.allows_external = has_token || self.gateway().has_identity_provider();
         let options = self.gateway().identity_replica().options.get();
+        if let Some(options) = options {
+            row.excludes_stored_users = options.excludes_stored_users;
+            row.excludes_clients = options.excludes_clients;
+            row.excludes_token_groups = options.excludes_token_groups;
+        }
         if intent == IdentityIntent::Create
             && row.entity_type() == EntityType::User
-            && options.is_some_and(|it| it.excludes_stored_users)
+            && row.excludes_stored_users
         {
             let reason = "Expected to create a user, but with OIDC a stored user locks out the person of that name. \
                           Create the user at the identity provider, and assign roles to the username";
@@ -109,6 +114,10 @@ impl Scope {
 impl Gateway {
     pub(crate) fn has_identity_provider(&self) -> bool {
         self.identity_replica().options.get().is_some_and(|it| it.has_identity_provider)
+    }
+
+    pub(super) fn excludes_stored_users(&self) -> bool {
+        self.identity_replica().options.get().is_some_and(|it| it.excludes_stored_users)
     }
 
     /// Waits until this gateway's access checks see a log position of partition 1.

@@ -31,6 +31,10 @@ pub struct IdentityOptions {
     pub has_identity_provider: bool,
     /// A token with the name of a stored user is rejected.
     pub excludes_stored_users: bool,
+    /// Neither a token nor a certificate can identify a client.
+    pub excludes_clients: bool,
+    /// No provider has a groups claim.
+    pub excludes_token_groups: bool,
 }
 
 /// A time before all others, in microseconds of the monotonic clock.

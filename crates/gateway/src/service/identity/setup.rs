@@ -197,6 +197,14 @@ impl Gateway {
     pub async fn initialize_identity(&self, data: &Initialization) -> Result<bool, GatewayError> {
         let mut rows = Vec::new();
         for (row, password) in &data.rows {
+            if row.entity_type() == EntityType::User && self.excludes_stored_users() {
+                tracing::warn!(
+                    username = row.id,
+                    "skipped a user of camunda.security.initialization: with OIDC it would lock out the person of \
+                     that name, who gets its roles instead; remove it, or set --oidc-link-stored-users"
+                );
+                continue;
+            }
             let mut row = row.clone();
             if let Some(password) = password {
                 row.password_hash = password.clone().hash().await?;
@@ -265,6 +273,7 @@ impl Gateway {
         let replica = self.identity_replica();
         replica.is_initializing.store(false, Ordering::Release);
         replica.was_usable.store(replica.check().is_ok(), Ordering::Release);
+        self.warn_of_locked_out_administrators();
         if !self.policy().has_tenants {
             return;
         }
@@ -281,6 +290,26 @@ impl Gateway {
                 count = without_tenant.len(),
                 first = ?first.collect::<Vec<_>>(),
                 "these users and clients belong to no tenant, so they reach no process data unless their tokens add one"
+            );
+        }
+    }
+
+    /// Stored users may date from `--auth basic`, or from a release that created them under OIDC.
+    fn warn_of_locked_out_administrators(&self) {
+        if !self.excludes_stored_users() {
+            return;
+        }
+        let directory = self.identity_replica().directory();
+        let role = (EntityType::Role, ADMIN_ROLE.to_owned());
+        let users = directory.members(&role).filter(|it| it.0 == EntityType::User);
+        let stored =
+            users.filter_map(|(kind, id)| directory.get(*kind, id)).filter(|it| !it.is_local);
+        let names: Vec<_> = stored.take(EXPLAINED_ITEMS_MAX).map(|it| it.id.as_str()).collect();
+        if !names.is_empty() {
+            tracing::warn!(
+                ?names,
+                "these administrators are stored users, so tokens with their names are rejected; set \
+                 --oidc-link-stored-users if they are the same people"
             );
         }
     }

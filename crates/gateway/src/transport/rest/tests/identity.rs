@@ -75,9 +75,29 @@ impl Protected {
             max_age: MAX_AGE,
             has_identity_provider: false,
             excludes_stored_users: false,
+            excludes_clients: true,
+            excludes_token_groups: true,
         };
         tokio::spawn(gateway.follow_identity(options));
         assert!(gateway.initialize_identity(&configured([administrator("root")])).await.unwrap());
+        gateway.finish_initialization();
+        Self { router: router(gateway.clone()), gateway, clock }
+    }
+
+    /// Behind a provider whose tokens name only users.
+    async fn with_oidc(node: RunningNode, data: &Initialization) -> Self {
+        let address = Address { host: "127.0.0.1".to_owned(), port: 26_500 };
+        let policy = AccessPolicy { authenticates: true, ..AccessPolicy::default() };
+        let clock = Arc::new(SkippingClock::default());
+        let gateway = Gateway::with_policy(Arc::new(node), clock.clone(), address, policy);
+        tokio::spawn(gateway.follow_identity(IdentityOptions {
+            max_age: MAX_AGE,
+            has_identity_provider: true,
+            excludes_stored_users: true,
+            excludes_clients: true,
+            excludes_token_groups: true,
+        }));
+        gateway.initialize_identity(data).await.unwrap();
         gateway.finish_initialization();
         Self { router: router(gateway.clone()), gateway, clock }
     }
@@ -378,19 +398,7 @@ async fn no_change_locks_out_the_last_administrator() {
     let password = crate::service::identity::Password::generate().unwrap();
     basic.gateway.create_administrator(&password, true).await.unwrap();
 
-    let address = Address { host: "127.0.0.1".to_owned(), port: 26_500 };
-    let policy = AccessPolicy { authenticates: true, ..AccessPolicy::default() };
-    let clock = basic.clock.clone();
-    let gateway = Gateway::with_policy(Arc::new(node), clock.clone(), address, policy);
-    let options = IdentityOptions {
-        max_age: MAX_AGE,
-        has_identity_provider: true,
-        excludes_stored_users: true,
-    };
-    tokio::spawn(gateway.follow_identity(options));
-    gateway.initialize_identity(&Initialization::default()).await.unwrap();
-    gateway.finish_initialization();
-    let oidc = Protected { router: router(gateway.clone()), gateway, clock };
+    let oidc = Protected::with_oidc(node, &Initialization::default()).await;
     for (endpoint, body, expected) in [
         ("POST /users", json!({"username": "root", "password": "secret"}), 403),
         ("DELETE /roles/admin/users/root", Value::Null, 204),
@@ -400,6 +408,35 @@ async fn no_change_locks_out_the_last_administrator() {
     ] {
         assert_eq!(oidc.status(endpoint, body).await, expected, "{endpoint}");
     }
+}
+
+#[tokio::test]
+async fn a_configured_user_does_not_lock_out_its_namesake() {
+    let data =
+        configured([IdentityRecord::entity(EntityType::User, "root"), administrator("root")]);
+    let oidc = Protected::with_oidc(broker().await, &data).await;
+    let token =
+        Arc::new(Principal { excludes_stored_user: true, ..Principal::clone(&user("root")) });
+    let (status, me) = oidc.by(&token, "GET /authentication/me", Value::Null).await;
+    assert_eq!((status, &me["roles"]), (200, &json!(["admin"])), "{me}");
+}
+
+#[tokio::test]
+async fn a_member_that_cannot_log_in_is_no_administrator() {
+    let node = broker().await;
+    let basic = Protected::start(node.clone()).await;
+    basic.create("user", "ada").await;
+    basic.put("/roles/admin/users/ada").await;
+    basic.put("/roles/admin/clients/operator").await;
+    // With passwords, `root` is not stored and there are no clients.
+    assert_eq!(basic.status("DELETE /users/ada", Value::Null).await, 409);
+
+    // With tokens, `ada` is stored, and none names a client or a group.
+    let oidc = Protected::with_oidc(node, &Initialization::default()).await;
+    oidc.put("/roles/admin/groups/external").await;
+    assert_eq!(oidc.status("DELETE /roles/admin/users/root", Value::Null).await, 409);
+    oidc.put("/roles/admin/users/bob").await;
+    assert_eq!(oidc.status("DELETE /roles/admin/users/root", Value::Null).await, 204);
 }
 
 #[tokio::test]
