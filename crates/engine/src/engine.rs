@@ -350,7 +350,9 @@ impl Engine {
             let (request, response) = (waiter.request, waiter.response);
             effects.push(Effect::Respond { request, response });
         }
-        self.scheduler.due(&self.state, now_ms)
+        let mut commands = self.scheduler.due(&self.state, now_ms);
+        commands.extend(schedule::identity_backfill(&self.state, self.feature_level));
+        commands
     }
 
     /// Why the state could not be read, if so, since the last command: what was asked of the engine meanwhile may lack
@@ -362,7 +364,8 @@ impl Engine {
 
     /// When [`Engine::due`] has to be asked again at the latest, epoch milliseconds.
     pub fn next_due_ms(&mut self) -> Option<i64> {
-        let scheduled = schedule::next_due_ms(&self.state);
+        let backfill = schedule::identity_backfill(&self.state, self.feature_level);
+        let scheduled = backfill.map(|_| i64::MIN).or_else(|| schedule::next_due_ms(&self.state));
         let resend = self.resending.next_ms(&self.state);
         let distribution = self.receivers.next_ms(&self.state);
         let waiting = self.waiting.distributions.iter();

@@ -326,6 +326,9 @@ pub const IDENTITY_ROWS_MAX: u64 = 500_000;
 /// Members, memberships and authorizations that are deleted with one entity. Each is an event of the same log entry.
 pub const IDENTITY_CASCADE_ROWS_MAX: usize = 20_000;
 
+/// Groups and tenants that one command copies to the other partitions. With the longest ids and names that is 640 KB.
+pub const IDENTITY_BACKFILL_ENTRIES_MAX: usize = 128;
+
 /// Changes of identity data that the state remembers. A gateway that is further behind reads all rows again.
 pub const IDENTITY_CHANGES_KEPT: u64 = 10_000;
 

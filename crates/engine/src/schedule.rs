@@ -6,10 +6,10 @@ use self::backlog::Backlog;
 use std::ops::ControlFlow;
 
 use skep_protocol::{
-    BatchOperationExecutionIntent, BatchOperationRecord, Command, JobIntent, JobRecord, Key,
-    MessageBatchIntent, MessageBatchRecord, NO_KEY, PartitionId, Payload,
-    ProcessInstanceBatchIntent, ProcessInstanceBatchRecord, ScaleIntent, ScaleRecord, TimerIntent,
-    TimerRecord,
+    BatchOperationExecutionIntent, BatchOperationRecord, Command, Feature, FeatureLevel,
+    IdentityIndexIntent, IdentityIndexRecord, JobIntent, JobRecord, Key, MessageBatchIntent,
+    MessageBatchRecord, NO_KEY, PartitionId, Payload, ProcessInstanceBatchIntent,
+    ProcessInstanceBatchRecord, ScaleIntent, ScaleRecord, TimerIntent, TimerRecord,
 };
 
 use crate::distribute;
@@ -70,6 +70,14 @@ impl Scheduler {
         }
         commands
     }
+}
+
+/// The command that begins or continues a backfill of the identity index, if one is due.
+pub(crate) fn identity_backfill(state: &State, level: FeatureLevel) -> Option<Command> {
+    (level >= Feature::IDENTITY_INDEX.level && state.needs_identity_backfill()).then(|| {
+        let record = IdentityIndexRecord::default();
+        Command::new(NO_KEY, Payload::IdentityIndex(IdentityIndexIntent::Backfill, record))
+    })
 }
 
 /// The due batch operations, without those that only wait for their distribution.

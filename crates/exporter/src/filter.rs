@@ -18,7 +18,7 @@ pub(crate) static EXAMPLES: LazyLock<Vec<Payload>> = LazyLock::new(|| {
 });
 
 /// Value types that are exported only when the settings say so: what the engine does for itself.
-const NOT_BY_DEFAULT: [ValueType; 9] = [
+const NOT_BY_DEFAULT: [ValueType; 10] = [
     ValueType::JobBatch,
     ValueType::MessageBatch,
     ValueType::ProcessEvent,
@@ -28,6 +28,7 @@ const NOT_BY_DEFAULT: [ValueType; 9] = [
     ValueType::Scale,
     ValueType::Purge,
     ValueType::IdentitySetup,
+    ValueType::IdentityIndex,
 ];
 
 /// What Optimize reads.

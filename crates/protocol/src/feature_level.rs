@@ -84,6 +84,8 @@ impl Feature {
     pub const FORCED_RECONFIGURATION: Self = Self::v3("a forced reconfiguration");
     /// An earlier release has no row to remove, and its gateways would keep granting the tenant.
     pub const ROLE_REVOCATION: Self = Self::v3("removing a default role from the default tenant");
+    /// IDENTITY_INDEX records. Below it, candidate groups are not resolved by name.
+    pub const IDENTITY_INDEX: Self = Self::v3("the identity index");
     /// Below it, a subscription takes all its messages at once.
     pub const MESSAGE_BACKLOG: Self = Self::v3("a message backlog");
     /// Below it, one event releases all steps that a suspension has held.
@@ -137,6 +139,7 @@ impl Payload {
                 Some(Feature::ROLE_REVOCATION)
             }
             identity_payload!() | Self::IdentitySetup(..) => Some(Feature::ACCESS_CONTROL),
+            Self::IdentityIndex(..) => Some(Feature::IDENTITY_INDEX),
             Self::Audit(..) => Some(Feature::AUDIT_LOG),
             Self::ClusterVariable(..) => Some(Feature::CLUSTER_VARIABLES),
             Self::Purge(..) => Some(Feature::PURGE),

@@ -178,6 +178,8 @@ intents! {
         Initialize = 0 "INITIALIZE", Initialized = 1 "INITIALIZED",
         SetUp = 20 "SET_UP", Bootstrap = 21 "BOOTSTRAP", Reset = 22 "RESET",
     }
+    /// Intents of IDENTITY_INDEX.
+    IdentityIndexIntent { Backfill = 0 "BACKFILL", Distribute = 1 "DISTRIBUTE", Updated = 2 "UPDATED", }
     /// Intents of HISTORY_DELETION.
     HistoryDeletionIntent { Delete = 0 "DELETE", Deleted = 1 "DELETED", }
     /// Intents of CONDITIONAL_EVALUATION.

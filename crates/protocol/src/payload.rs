@@ -149,6 +149,7 @@ payloads! {
     64 ConditionalEvaluation "CONDITIONAL_EVALUATION" ConditionalEvaluationIntent ConditionalEvaluationRecord,
     68 GlobalListener "GLOBAL_LISTENER" GlobalListenerIntent GlobalListenerRecord,
     74 ProcessInstanceBusinessId "PROCESS_INSTANCE_BUSINESS_ID" ProcessInstanceBusinessIdIntent ProcessInstanceBusinessIdRecord,
+    247 IdentityIndex "IDENTITY_INDEX" IdentityIndexIntent IdentityIndexRecord,
     249 Audit "AUDIT_LOG" AuditIntent Box<AuditRecord>,
     251 Purge "PURGE" PurgeIntent PurgeRecord,
     252 Reader "READER" ReaderIntent ReaderRecord,
@@ -268,6 +269,7 @@ impl Payload {
             Self::ProcessInstanceBusinessId(_, value) => value.business_id.len(),
             identity_payload!() | Self::IdentitySetup(..) | Self::Audit(..) => self.encoded_len(),
             Self::ClusterVariable(_, value) => value.encoded_len(),
+            Self::IdentityIndex(_, value) => value.encoded_len(),
             Self::Error(_, value) => value.exception_message.len(),
             Self::Decision(..)
             | Self::Timer(..)

@@ -37,5 +37,5 @@ tenants! {
     shared:
         JobBatch MessageBatch BatchOperationCreation BatchOperationExecution BatchOperationLifecycle
         GlobalListener ClusterVariable CommandDistribution Error Purge Reader Scale Checkpoint Audit
-        User Group Role MappingRule Tenant Authorization IdentitySetup;
+        User Group Role MappingRule Tenant Authorization IdentitySetup IdentityIndex;
 }

@@ -291,6 +291,8 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             self.take_events()?;
         }
         self.engine.set_model_cache_bytes(self.parts.memory.model_cache_bytes());
+        // Work may become due when the level rises.
+        self.engine.set_feature_level((self.parts.feature_level)());
         self.answer_readers();
         self.watch_space();
         self.show_distributions();

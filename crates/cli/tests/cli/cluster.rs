@@ -95,6 +95,21 @@ fn a_cluster_is_started_stopped_started_again_and_wiped() {
 }
 
 #[test]
+fn gateways_share_the_access_settings_of_a_file() {
+    let cluster = Cluster::new();
+    let file = cluster.folder.path().join("skep.yaml");
+    std::fs::write(&file, "auth: basic\nallow-purge: true\n").unwrap();
+    let file = file.to_str().unwrap();
+    cluster.json(&["start", "--brokers", "1", "--gateways", "1", "--", "--config", file]);
+    let nodes = cluster.json(&["status"])["nodes"].clone();
+    assert_eq!(nodes.as_array().unwrap().len(), 2);
+    for node in nodes.as_array().unwrap() {
+        let response = manage(node, "GET /actuator/partitions");
+        assert!(response.contains("401"), "{node}: {response}");
+    }
+}
+
+#[test]
 fn a_node_is_paused_resumed_killed_restarted_and_wiped() {
     let cluster = Cluster::new();
     cluster.json(&["start", "--plan", "development"]);

@@ -17,6 +17,7 @@ mod instances;
 #[cfg(all(feature = "lab", target_os = "linux"))]
 mod kubernetes;
 mod models;
+mod protection;
 mod proxy;
 mod server;
 #[cfg(all(feature = "lab", target_os = "linux"))]

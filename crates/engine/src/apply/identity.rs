@@ -1,12 +1,16 @@
-//! USER, GROUP, ROLE, MAPPING_RULE, TENANT, AUTHORIZATION and IDENTITY_SETUP.
+//! USER, GROUP, ROLE, MAPPING_RULE, TENANT, AUTHORIZATION, IDENTITY_SETUP and IDENTITY_INDEX.
 
 use skep_protocol::access::{ADMIN_ROLE, is_revocable};
 use skep_protocol::{
-    EntityType, IdentityIntent, IdentityKey, IdentityRecord, IdentitySetupRecord, Record, fnv,
+    EntityType, IdentityIndexRecord, IdentityIntent, IdentityKey, IdentityRecord,
+    IdentitySetupRecord, Record, fnv,
 };
 
 use crate::limits::IDENTITY_CHANGES_KEPT;
-use crate::state::{IDENTITY_SUMMARY_ROW, IdentityChange, State, initialization_key};
+use crate::state::{
+    IDENTITY_INDEX_ROW, IDENTITY_SUMMARY_ROW, IdentityChange, IdentityIndexProgress, State,
+    initialization_key,
+};
 
 pub(crate) fn apply(state: &mut State, record: &Record) {
     use IdentityIntent::*;
@@ -60,5 +64,33 @@ fn by_member(row: &IdentityRecord) -> Option<IdentityKey> {
 pub(crate) fn apply_setup(state: &mut State, value: &IdentitySetupRecord) {
     for row in &value.rows {
         state.identities_initialized.insert(initialization_key(row), ());
+    }
+}
+
+/// UPDATED is the only event of IDENTITY_INDEX.
+pub(crate) fn apply_index(state: &mut State, value: &IdentityIndexRecord) {
+    for entry in &value.entries {
+        let key = (entry.entity_type() as u8, entry.id.clone());
+        if let Some(old) = state.identity_index.get(&key) {
+            if old == *entry {
+                continue;
+            }
+            state.identity_index.remove(&key);
+            state.groups_by_name.remove_if_there(&(old.name, old.id));
+        }
+        if !entry.is_deleted {
+            state.identity_index.insert(key, entry.clone());
+            if entry.entity_type() == EntityType::Group {
+                state.groups_by_name.insert((entry.name.clone(), entry.id.clone()), ());
+            }
+        }
+    }
+    if value.cursor.is_some() || value.is_complete {
+        let was_complete = state.identity_index_progress().is_some_and(|it| it.is_complete);
+        let progress = IdentityIndexProgress {
+            cursor: value.cursor.clone(),
+            is_complete: was_complete || value.is_complete,
+        };
+        state.identity_index_progress.insert(IDENTITY_INDEX_ROW, progress);
     }
 }

@@ -124,6 +124,7 @@ pub(crate) fn apply(state: &mut State, partition_id: PartitionId, record: &Recor
         Payload::ClusterVariable(intent, value) => cluster_variable::apply(state, *intent, value),
         Payload::GlobalListener(intent, value) => user_task::apply_listener(state, *intent, value),
         skep_protocol::identity_payload!() => identity::apply(state, record),
+        Payload::IdentityIndex(_, value) => identity::apply_index(state, value),
         Payload::IdentitySetup(_, value) => identity::apply_setup(state, value),
         Payload::UserTask(intent, value) => user_task::apply(state, key, *intent, value),
         Payload::VariableDocument(intent, value) => {

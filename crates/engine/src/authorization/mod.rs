@@ -153,6 +153,7 @@ impl Check<'_, '_> {
             | Payload::ConditionalSubscription(..) | Payload::Decision(..) | Payload::DecisionEvaluation(..)
             | Payload::DecisionRequirements(..) | Payload::Deployment(..) | Payload::Error(..)
             | Payload::Escalation(..) | Payload::Form(..) | Payload::GlobalListener(..) | Payload::IdentitySetup(..)
+            | Payload::IdentityIndex(..)
             | Payload::Job(..) | Payload::JobBatch(..) | Payload::Message(..) | Payload::MessageBatch(..)
             | Payload::MessageCorrelation(..) | Payload::MessageStartEventSubscription(..)
             | Payload::MessageSubscription(..) | Payload::MultiInstance(..) | Payload::Process(..)

@@ -173,6 +173,9 @@ impl Context<'_> {
     /// were published before the start event was deployed.
     pub(crate) fn start_next_by_message(&mut self, lock: &MessageLock) {
         let MessageLock { bpmn_process_id, correlation_key, message_key, tenant_id } = lock;
+        if self.state.is_tenant_deleted(tenant_id) {
+            return;
+        }
         let process = TenantName::new(tenant_id, bpmn_process_id);
         let Some(definition_key) = self.latest_definition_key(&process) else { return };
         let Some(definition) = self.definition(definition_key) else { return };

@@ -98,6 +98,9 @@ fn dispatch(context: &mut Context<'_>, command: &Command) {
         skep_protocol::identity_payload!() | Payload::IdentitySetup(..) => {
             identity::process(context, command)
         }
+        Payload::IdentityIndex(intent, value) => {
+            identity::index::process(context, command, *intent, value)
+        }
         Payload::Job(intent, value) => job::process(context, command, *intent, value),
         Payload::UserTask(intent, value) => {
             user_task::process(context, command, *intent, value);

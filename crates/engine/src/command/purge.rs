@@ -55,6 +55,8 @@ fn start(context: &mut Context<'_>, purge_id: u64) {
         let record = PurgeRecord { purge_id, partition_count, ..PurgeRecord::default() };
         let others = context.others();
         distribute::start(context, key, &Payload::Purge(PurgeIntent::Distribute, record), &others);
+        // Changes of the index may have been in flight, so it is purged too.
+        super::identity::index::backfill(context);
         PurgeIntent::Purged
     } else {
         // Logged, so that only a leader with a majority can respond.

@@ -43,6 +43,10 @@ pub(super) fn trigger(context: &mut Context<'_>, command: &Command, value: &Time
 }
 
 fn start_instance(context: &mut Context<'_>, timer: &TimerRecord) {
+    // Earlier releases deleted tenants with start timers. The cycle goes on, in case the tenant is created again.
+    if context.state.is_tenant_deleted(&timer.tenant_id) {
+        return;
+    }
     let Some(definition) = context.definition(timer.process_definition_key) else { return };
     let Some((start, _)) = definition.process.find(&timer.target_element_id) else { return };
     let key = context.next_key();

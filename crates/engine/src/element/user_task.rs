@@ -63,7 +63,8 @@ impl Context<'_> {
 
     pub(crate) fn create_user_task(&mut self, record: UserTaskRecord) -> Outcome {
         let key = self.next_key();
-        let record = UserTaskRecord { user_task_key: key, ..record };
+        let candidate_groups = self.state.resolve_groups(record.candidate_groups);
+        let record = UserTaskRecord { user_task_key: key, candidate_groups, ..record };
         self.event(key, Payload::UserTask(UserTaskIntent::Creating, Box::new(record)));
         self.go_on_with_user_task(key, 0)
     }

@@ -101,6 +101,7 @@ impl State {
             // No new digest version: a release without these tables cannot replay a log that fills them.
             identities: key, password_hash, member_id, claim_value, resource_type, resource_id;
             identity_summary: version, rows, is_set_up;
+            identity_index: name;
             cluster_variables: value;
             message_backlogs: record.message_key;
         }

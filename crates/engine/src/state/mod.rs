@@ -14,6 +14,7 @@ mod decoded;
 mod digest;
 mod held_triggers;
 mod identity;
+mod identity_index;
 mod incident_counts;
 mod job_heads;
 mod job_queues;
@@ -57,6 +58,7 @@ pub use identity::IdentityVersion;
 pub(crate) use identity::{
     IDENTITY_SUMMARY_ROW, IdentityChange, IdentitySummary, initialization_key,
 };
+pub(crate) use identity_index::{IDENTITY_INDEX_ROW, IdentityIndexProgress};
 pub(crate) use incident_counts::IncidentCounts;
 use job_heads::JobHeads;
 pub(crate) use job_queues::JobQueue;
@@ -408,6 +410,12 @@ tables! {
     79 identity_changes: u64 => IdentityChange,
     /// One row after the first change of `identities`.
     80 identity_summary: u8 => IdentitySummary,
+    /// (entity type, id): the groups and tenants, on every partition.
+    82 identity_index: (u8, String) => skep_protocol::IdentityIndexEntry,
+    /// (name, group id).
+    83 groups_by_name: (String, String) => (),
+    /// One row once a backfill of `identity_index` has begun, or on other partitions than 1 has ended.
+    84 identity_index_progress: u8 => IdentityIndexProgress,
     /// (tenant, name); the tenant of a global variable is empty.
     81 cluster_variables: (String, String) => ClusterVariableRecord,
     /// (name, correlation key, subscription): subscriptions that have yet to take buffered messages.

@@ -216,6 +216,9 @@ impl Context<'_> {
     }
 
     fn start_by_signal(&mut self, waiting: &SignalSubscriptionRecord, variables: Bytes) {
+        if self.state.is_tenant_deleted(&waiting.tenant_id) {
+            return;
+        }
         let Some(definition) = self.definition(waiting.process_definition_key) else { return };
         let Some((start, _)) = definition.process.find(&waiting.catch_event_id) else { return };
         let key = self.next_key();

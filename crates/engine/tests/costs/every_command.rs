@@ -95,6 +95,8 @@ fn measure(state: usize, argument: usize, is_mostly_deleted: bool) -> Costs {
     let world = &mut meter::world();
     run(world, include_str!("state.txt"), state);
     set_up(world, IdentitySetupIntent::Initialize, "user", state);
+    let groups = 3 * skep_engine::limits::IDENTITY_BACKFILL_ENTRIES_MAX + state;
+    run(world, "each create-group group$I", groups);
     run(world, "flush\nrestart", 0);
     if is_mostly_deleted {
         run(world, "each cancel waiting#$I\neach delete versioned v$I\njump PT2H", state * 9 / 10);
@@ -121,8 +123,9 @@ fn measure(state: usize, argument: usize, is_mostly_deleted: bool) -> Costs {
 
 fn assert_growth(small: &Costs, large: &Costs, factor: u64) {
     let of_type = |(name, costs): (&String, _)| {
-        // A new partition gets a copy of every definition.
-        let factor = if name == "SCALE BOOTSTRAP" { 15 } else { factor };
+        // A new partition gets a copy of every definition and group.
+        let is_copy = ["SCALE BOOTSTRAP", "IDENTITY_INDEX BACKFILL"].contains(&name.as_str());
+        let factor = if is_copy { 15 } else { factor };
         excess(name, total(&small[name]), total(costs), factor)
     };
     let excess = Vec::from_iter(large.iter().flat_map(of_type));

@@ -10,6 +10,7 @@
 //! | `suspend INSTANCE`, `resume INSTANCE` | nothing begins in it meanwhile |
 //! | `create-listener ID type= on=EVENT,EVENT [retries=] [priority=] [last]`, `update-listener`, `delete-listener` | task listeners of all processes |
 //! | `create-cluster-variable NAME {JSON}`, `update-cluster-variable`, `delete-cluster-variable` | a global cluster variable |
+//! | `create-group ID [name=]`, `update-group`, `delete-group`, `create-tenant ID`, `delete-tenant` | identity data |
 //! | `assign-business-id INSTANCE ID` | a name for one that began without |
 //! | `forget INSTANCE` | what is kept of one that has ended |
 //! | `choose ADHOC a,b [cancel-rest]` | elements of an ad-hoc sub-process |
@@ -70,6 +71,11 @@ pub(super) fn run(world: &mut World, arguments: &Arguments<'_>) -> bool {
         "delete-cluster-variable" => {
             (NO_KEY, cluster_variable(ClusterVariableIntent::Delete, arguments))
         }
+        "create-group" => identity(IdentityIntent::Create, EntityType::Group, arguments),
+        "update-group" => identity(IdentityIntent::Update, EntityType::Group, arguments),
+        "delete-group" => identity(IdentityIntent::Delete, EntityType::Group, arguments),
+        "create-tenant" => identity(IdentityIntent::Create, EntityType::Tenant, arguments),
+        "delete-tenant" => identity(IdentityIntent::Delete, EntityType::Tenant, arguments),
         "suspend-operation" => lifecycle(world, BatchOperationLifecycleIntent::Suspend),
         "resume-operation" => lifecycle(world, BatchOperationLifecycleIntent::Resume),
         "cancel-operation" => lifecycle(world, BatchOperationLifecycleIntent::Cancel),
@@ -98,6 +104,15 @@ pub(super) fn run(world: &mut World, arguments: &Arguments<'_>) -> bool {
     };
     send(world, arguments, Command::new(key, payload));
     true
+}
+
+fn identity(intent: IdentityIntent, kind: EntityType, arguments: &Arguments<'_>) -> (Key, Payload) {
+    let id = arguments.subject();
+    let name = arguments.get("name").unwrap_or(id).to_owned();
+    (
+        NO_KEY,
+        Payload::of_identity(intent, IdentityRecord { name, ..IdentityRecord::entity(kind, id) }),
+    )
 }
 
 fn cluster_variable(intent: ClusterVariableIntent, arguments: &Arguments<'_>) -> Payload {
@@ -265,6 +280,12 @@ pub(super) fn describe(names: &Names, payload: &Payload) -> Option<(String, Stri
             (names.name(value.resource_key).to_owned(), String::new())
         }
         Payload::ClusterVariable(_, value) => (value.name.clone(), String::new()),
+        Payload::Group(_, value) => (value.record.id.clone(), String::new()),
+        Payload::Tenant(_, value) => (value.record.id.clone(), String::new()),
+        Payload::IdentityIndex(_, value) => {
+            let end = if value.is_complete { " complete" } else { "" };
+            (String::new(), format!(" entries={}{end}", value.entries.len()))
+        }
         Payload::GlobalListener(_, value) => (value.id.clone(), String::new()),
         Payload::ConditionalEvaluation(_, value) => {
             let started = value.started.iter().map(|one| names.name(one.process_instance_key));

@@ -117,6 +117,7 @@ pub(crate) fn fold(batch: &mut Batch, record: &Record) {
         | Payload::ClusterVariable(..)
         | skep_protocol::identity_payload!()
         | Payload::IdentitySetup(..)
+        | Payload::IdentityIndex(..)
         | Payload::Scale(..)
         | Payload::Purge(..)
         | Payload::Reader(..)

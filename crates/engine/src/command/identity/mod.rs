@@ -1,5 +1,6 @@
 //! Commands on identity data, which only partition 1 has. The gateway has checked the caller's permission.
 
+pub(super) mod index;
 mod rules;
 mod setup;
 
@@ -27,7 +28,7 @@ pub(super) fn process(context: &mut Context<'_>, command: &Command) {
         _ => Err(invalid("Expected a command on identity data")),
     };
     match decision {
-        Ok((key, payload)) => context.respond_accepted(key, payload),
+        Ok(response) => index::update(context, response),
         Err(rejection) => context.reject(command, rejection.kind, rejection.reason),
     }
 }

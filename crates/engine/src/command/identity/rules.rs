@@ -198,7 +198,7 @@ impl Change<'_> {
         stored.ok_or_else(|| self.rejection(RejectionType::NotFound, "it does not exist"))
     }
 
-    /// The timer start events of a deleted tenant would create instances that nobody can see.
+    /// The timer start events of a deleted tenant would miss their times silently.
     fn check_start_timers(&self) -> Result<(), Rejection> {
         let mut definition = None;
         self.state.timers.scan(&(NO_KEY, NO_KEY), Some(&(NO_KEY + 1, NO_KEY)), &mut |_, timer| {

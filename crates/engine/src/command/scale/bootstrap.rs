@@ -14,6 +14,7 @@ use skep_protocol::{
     RejectionType, ResourceMetadata, ResourceRecord, ScaleIntent, ScaleRecord,
 };
 
+use crate::command::identity::index;
 use crate::context::Context;
 use crate::decision_graphs::decisions_of;
 use crate::distribute;
@@ -43,6 +44,14 @@ pub(super) fn go_on(context: &mut Context<'_>, command: &Command, partition_id: 
             break;
         }
         let Some((deployment, last)) = next_deployment(context, row.definitions_up_to) else {
+            // The partition must not create a user task before it knows the groups.
+            if index::backfill(context) {
+                break;
+            }
+            if context.state.identity_index_progress().is_some() {
+                let last = context.state.distributions_last.get(&partition_id);
+                row.last_distribution_key = last.unwrap_or(row.last_distribution_key);
+            }
             row.last_distribution_key =
                 send_globals(context, partition_id).unwrap_or(row.last_distribution_key);
             row.complete = true;

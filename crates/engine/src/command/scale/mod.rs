@@ -12,6 +12,7 @@ use skep_protocol::{
     limits::PARTITIONS_MAX,
 };
 
+use crate::command::identity::index;
 use crate::context::Context;
 use crate::distribute;
 
@@ -73,6 +74,7 @@ fn scale_up(context: &mut Context<'_>, command: &Command, value: &ScaleRecord) {
     context.respond_accepted(key, payload);
     let others = context.others();
     distribute::start(context, key, &Payload::Scale(ScaleIntent::ScaleUp, record), &others);
+    index::restart_backfill(context);
 }
 
 /// Sends the partition count and the definitions to all other partitions again. After a forced reconfiguration they may
@@ -85,6 +87,7 @@ fn resynchronize(context: &mut Context<'_>, command: &Command, value: &ScaleReco
         let record = ScaleRecord { desired_partition_count: count, ..ScaleRecord::default() };
         let (key, others) = (context.next_key(), context.others());
         distribute::start(context, key, &Payload::Scale(ScaleIntent::ScaleUp, record), &others);
+        index::restart_backfill(context);
     }
     bootstrap::restart(context);
 }
