@@ -10,7 +10,8 @@ use skep_terminal::failure::Failure;
 use crate::limits::PROTECTION_CHECK_INTERVAL;
 
 fn check(policy: AccessPolicy, recorded: Protection) -> Result<(), Failure> {
-    policy.refusal(recorded).map_or(Ok(()), |reason| Err(Failure::Usage(reason.to_owned())))
+    let Some(reason) = policy.refusal(recorded) else { return Ok(()) };
+    Err(Failure::guided(2, reason.to_owned(), "No request was served."))
 }
 
 /// Refuses the start before the recovery. The broker reports a folder that cannot be read.

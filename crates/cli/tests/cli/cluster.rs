@@ -100,12 +100,16 @@ fn gateways_share_the_access_settings_of_a_file() {
     let file = cluster.folder.path().join("skep.yaml");
     std::fs::write(&file, "auth: basic\nallow-purge: true\n").unwrap();
     let file = file.to_str().unwrap();
-    cluster.json(&["start", "--brokers", "1", "--gateways", "1", "--", "--config", file]);
+    cluster.json(&["start", "--plan", "production-s", "--", "--config", file]);
     let nodes = cluster.json(&["status"])["nodes"].clone();
-    assert_eq!(nodes.as_array().unwrap().len(), 2);
+    assert_eq!(nodes.as_array().unwrap().len(), 5);
     for node in nodes.as_array().unwrap() {
-        let response = manage(node, "GET /actuator/partitions");
-        assert!(response.contains("401"), "{node}: {response}");
+        let output = Command::new(env!("CARGO_BIN_EXE_skep"))
+            .args(["status", "--address", node["grpc"].as_str().unwrap()])
+            .output()
+            .unwrap();
+        let errors = String::from_utf8_lossy(&output.stderr);
+        assert!(errors.contains("credentials"), "{node}: {output:?}");
     }
 }
 

@@ -2,7 +2,6 @@
 
 use std::net::TcpListener;
 use std::process::{Command, Output};
-use std::time::{Duration, Instant};
 
 use crate::server::Server;
 
@@ -20,11 +19,11 @@ fn assert_refused(options: &[&str], remedy: &str) {
     assert!(output.status.code() == Some(2) && errors.contains(remedy), "{output:?}");
 }
 
+/// How often a command is run before a state counts as not reached. Other processes do not signal it.
+const ATTEMPTS_MAX: usize = 5_000;
+
 fn until(what: &str, is_reached: impl Fn() -> bool) {
-    let deadline = Instant::now() + Duration::from_secs(120);
-    while !is_reached() {
-        assert!(Instant::now() < deadline, "{what}");
-    }
+    assert!((0..ATTEMPTS_MAX).any(|_| is_reached()), "{what}");
 }
 
 #[test]
@@ -35,10 +34,10 @@ fn a_folder_and_its_backups_need_an_explicit_setting() {
     let places = ["--data-dir", &data, "--backup-dir", &backups];
     let options = [&places[..], &["--auth", "basic", "--multi-tenancy"]].concat();
     let server = Server::start_as("serve", &options, &[PASSWORD]);
-    let mut create = server.command(&["admin", "backup", "create", "1", "--username", "admin"]);
+    let mut create = server.command(&["backup", "create", "1", "--username", "admin"]);
     assert!(create.env("SKEP_PASSWORD", PASSWORD.1).status().unwrap().success());
     server.stop();
-    let offline = skep(&[&["admin", "backup", "create", "2"], &places[..]].concat());
+    let offline = skep(&[&["backup", "create", "2"], &places[..]].concat());
     assert!(offline.status.success(), "{offline:?}");
 
     for id in ["1", "2"] {

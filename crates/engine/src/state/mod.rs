@@ -410,14 +410,14 @@ tables! {
     79 identity_changes: u64 => IdentityChange,
     /// One row after the first change of `identities`.
     80 identity_summary: u8 => IdentitySummary,
+    /// (tenant, name); the tenant of a global variable is empty.
+    81 cluster_variables: (String, String) => ClusterVariableRecord,
     /// (entity type, id): the groups and tenants, on every partition.
     82 identity_index: (u8, String) => skep_protocol::IdentityIndexEntry,
     /// (name, group id).
     83 groups_by_name: (String, String) => (),
     /// One row once a backfill of `identity_index` has begun, or on other partitions than 1 has ended.
     84 identity_index_progress: u8 => IdentityIndexProgress,
-    /// (tenant, name); the tenant of a global variable is empty.
-    81 cluster_variables: (String, String) => ClusterVariableRecord,
     /// (name, correlation key, subscription): subscriptions that have yet to take buffered messages.
     92 message_backlogs: (TenantName, String, Key) => MessageBacklog,
     /// Messages that a backlog keeps past their deadline, to their time in `message_deadlines`.

@@ -449,6 +449,7 @@ impl World {
         }
         for partition in 1..=self.partitions() {
             let node = self.nodes.get_mut(&partition).unwrap();
+            node.engine.set_feature_level(self.feature_level);
             if node.engine.next_due_ms().is_none_or(|due_ms| due_ms > self.now_ms) {
                 continue;
             }

@@ -38,6 +38,11 @@ impl Subjects {
         };
         let recipes = table::blocks("subjects").into_iter().map(recipe).collect();
         let mut subjects = Self { tenant, recipes, created: BTreeMap::new(), generation: 1 };
+        if tenant != skep_protocol::DEFAULT_TENANT {
+            server
+                .admin(&format!(r#"POST /v2/tenants {{"tenantId":"{tenant}","name":"n"}}"#))
+                .await;
+        }
         subjects.fill(server, "{history}").await;
         subjects.created.clear();
         subjects.renew(server).await;

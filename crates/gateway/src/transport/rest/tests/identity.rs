@@ -389,6 +389,7 @@ async fn bad_changes_are_rejected() {
 async fn no_change_locks_out_the_last_administrator() {
     let node = broker().await;
     let basic = Protected::start(node.clone()).await;
+    basic.create("user", "root").await;
     let rule = |value: &str| json!({"name": "n", "claimName": "team", "claimValue": value});
     let mut new = rule("ops");
     new["mappingRuleId"] = json!("ops");
