@@ -162,3 +162,19 @@ fn cost_does_not_grow_with_deleted_rows() {
 fn cost_is_linear_in_the_arguments() {
     assert_growth(&measure(N, N, false), &measure(N, 10 * N, false), 15);
 }
+
+#[test]
+fn a_backfill_in_slices_reaches_old_and_new_partitions() {
+    let (world, count) =
+        (&mut meter::world(), 3 * skep_engine::limits::IDENTITY_BACKFILL_ENTRIES_MAX);
+    let script = "features level=2\neach create-group id$I name=name$I\nfeatures level=3\nadvance PT1S\nscale 3
+deploy order\n  start -> user approve native groups=<<name$I>> -> end
+create order partition=2\ncreate order partition=3";
+    run(world, script, count);
+    let ids = Vec::from_iter((1..=count).map(|n| format!("id{n}")));
+    let tasks = world.logs().flatten().filter_map(|record| match &record.payload {
+        Payload::UserTask(UserTaskIntent::Created, task) => Some(&task.candidate_groups),
+        _ => None,
+    });
+    assert_eq!(Vec::from_iter(tasks), [&ids, &ids]);
+}
