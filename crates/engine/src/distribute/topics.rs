@@ -1,6 +1,8 @@
 //! The topics of distributed commands. Two commands without a common topic can be applied in either order.
 
-use skep_protocol::{DeploymentIntent, DeploymentRecord, Payload, tenant_or_default};
+use skep_protocol::{
+    DeploymentIntent, DeploymentRecord, IdentityIndexIntent, Payload, tenant_or_default,
+};
 
 /// `None`: this type of command is not distributed, or must never be skipped.
 pub(super) fn of(payload: &Payload) -> Option<Vec<String>> {
@@ -14,6 +16,7 @@ pub(super) fn of(payload: &Payload) -> Option<Vec<String>> {
             let target = it.migration.iter().map(|it| it.target_process_definition_key);
             target.chain([it.batch_operation_key]).map(|key| key.to_string()).collect()
         }
+        Payload::IdentityIndex(IdentityIndexIntent::Distribute, _) => vec!["identities".to_owned()],
         Payload::Scale(..) => vec!["partitions".to_owned()],
         _ => return None,
     })
