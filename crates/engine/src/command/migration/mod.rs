@@ -80,6 +80,12 @@ pub(super) fn migrate(
 impl Context<'_> {
     fn move_element(&mut self, moved: Moved) {
         let Moved { next, events, waits, tokens, starts, user_task } = moved;
+        // The handlers of its scope wait for this start event, and its successor would not subscribe them.
+        if !self.subscribes_after(next.element())
+            && self.current(next.key).is_ok_and(|old| self.subscribes_after(old.element()))
+        {
+            self.step(Step::Subscribe { key: next.flow_scope_key() });
+        }
         self.move_waits(&next, &events);
         let record = (*next.instance.record).clone();
         let intent = ProcessInstanceIntent::ElementMigrated;
