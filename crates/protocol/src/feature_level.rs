@@ -86,6 +86,8 @@ impl Feature {
     pub const ROLE_REVOCATION: Self = Self::v3("removing a default role from the default tenant");
     /// IDENTITY_INDEX records. Below it, candidate groups are not resolved by name.
     pub const IDENTITY_INDEX: Self = Self::v3("the identity index");
+    /// A leader at level 2 would skip the precondition, and list the rows as cluster variables.
+    pub const CONNECTOR_STATE: Self = Self::v3("the durable state of connectors");
     /// Below it, a subscription takes all its messages at once.
     pub const MESSAGE_BACKLOG: Self = Self::v3("a message backlog");
     /// Below it, one event releases all steps that a suspension has held.
@@ -141,6 +143,9 @@ impl Payload {
             identity_payload!() | Self::IdentitySetup(..) => Some(Feature::ACCESS_CONTROL),
             Self::IdentityIndex(..) => Some(Feature::IDENTITY_INDEX),
             Self::Audit(..) => Some(Feature::AUDIT_LOG),
+            Self::ClusterVariable(_, it) if it.is_connector_state() => {
+                Some(Feature::CONNECTOR_STATE)
+            }
             Self::ClusterVariable(..) => Some(Feature::CLUSTER_VARIABLES),
             Self::Purge(..) => Some(Feature::PURGE),
             Self::MessageSubscription(

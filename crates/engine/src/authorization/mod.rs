@@ -237,6 +237,7 @@ impl Check<'_, '_> {
         value: &ClusterVariableRecord,
     ) -> Verdict {
         let permission = match (intent, self.command.key) {
+            _ if value.is_connector_state() => return self.internal(),
             (ClusterVariableIntent::Create, NO_KEY) => permission!(ClusterVariable: Create),
             (ClusterVariableIntent::Update, NO_KEY) => permission!(ClusterVariable: Update),
             (ClusterVariableIntent::Delete, NO_KEY) => permission!(ClusterVariable: Delete),

@@ -1,4 +1,4 @@
-//! CLUSTER_VARIABLE: decided by partition 1, and distributed to the others.
+//! CLUSTER_VARIABLE: decided by partition 1, and distributed to the others unless it is connector state.
 
 use prost::Message;
 use skep_protocol::key::partition_of;
@@ -46,6 +46,9 @@ pub(super) fn change(
     let key = context.next_key();
     let event = Payload::ClusterVariable(done, record.clone());
     context.event(key, event.clone());
+    if record.is_connector_state() {
+        return context.respond_accepted(key, event);
+    }
     distribute::to_all(context, key, &Payload::ClusterVariable(intent, record), (key, event));
 }
 
@@ -56,19 +59,28 @@ fn decide(
     mut record: ClusterVariableRecord,
 ) -> Result<ClusterVariableRecord, (RejectionType, String)> {
     let (mut count, mut bytes) = state.cluster_variable_totals();
+    let expected = record.expected_value.take();
     match (intent, state.cluster_variable(&record)) {
         (Intent::Create, None) => count += 1,
         (Intent::Create, Some(_)) => {
             return Err((RejectionType::AlreadyExists, "it already exists: update it".to_owned()));
         }
         (_, None) => return Err((RejectionType::NotFound, "it does not exist".to_owned())),
+        (_, Some(stored)) if expected.is_some_and(|it| it != stored.value) => {
+            return Err((RejectionType::AlreadyExists, "it has changed: read it again".to_owned()));
+        }
         (Intent::Delete, Some(stored)) => return Ok(stored),
+        (_, Some(_)) if record.is_connector_state() => {}
         (_, Some(stored)) => {
             bytes -= stored.encoded_len();
             if record.metadata.is_empty() {
                 record.metadata = stored.metadata;
             }
         }
+    }
+    // The limits bound what every leader holds in memory, which this is not part of.
+    if record.is_connector_state() {
+        return Ok(record);
     }
     bytes += record.encoded_len();
     if count > CLUSTER_VARIABLES_MAX || bytes > CLUSTER_VARIABLES_BYTES_MAX {

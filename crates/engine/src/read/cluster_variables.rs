@@ -12,6 +12,7 @@ use skep_search::{Cell, Row, Search, Test};
 use super::access::READ_CLUSTER_VARIABLE;
 use super::lookup::Lookup;
 use super::page::{Draft, Page};
+use crate::state::after_connector_state;
 
 /// Bytes of a value whose transcoding takes about as long as a look at a row.
 const BYTES_PER_ROW: usize = 256;
@@ -115,6 +116,10 @@ impl Scan {
                 return ControlFlow::Break(());
             }
             lookup.spend(1 + record.value.len() / BYTES_PER_ROW);
+            if record.is_connector_state() && !self.is_lookup {
+                self.next = Some(after_connector_state());
+                return ControlFlow::Break(());
+            }
             if lookup.rights.is_none_or(|rights| may_read(rights, record)) {
                 let variable = ClusterVariable::from(record.clone());
                 if self.draft.search.matches(&variable) {

@@ -33,6 +33,11 @@ fn key_of(record: &ClusterVariableRecord) -> (String, String) {
     (record.tenant_id.clone(), record.name.clone())
 }
 
+/// The least key behind the connector state.
+pub(crate) fn after_connector_state() -> (String, String) {
+    (format!("{}\0", ClusterVariableRecord::CONNECTOR_SCOPE), String::new())
+}
+
 fn context<const N: usize>(entries: [(&str, Context); N]) -> Context {
     entries.into_iter().map(|(name, value)| (Arc::from(name), value.into())).collect()
 }
@@ -49,13 +54,21 @@ impl State {
     pub(crate) fn put_cluster_variable(&mut self, record: &ClusterVariableRecord) {
         self.remove_cluster_variable(record);
         self.cluster_variables.insert(key_of(record), record.clone());
-        if let Some((count, bytes)) = &mut self.cluster_variable_cache.get_mut().totals {
+        if let Some((count, bytes)) = &mut self.cluster_variable_cache.get_mut().totals
+            && !record.is_connector_state()
+        {
             *count += 1;
             *bytes += record.encoded_len();
         }
     }
 
     pub(crate) fn remove_cluster_variable(&mut self, record: &ClusterVariableRecord) {
+        if record.is_connector_state() {
+            if self.cluster_variable(record).is_some() {
+                self.cluster_variables.remove(&key_of(record));
+            }
+            return;
+        }
         let mut totals = self.cluster_variable_cache.take().totals;
         if let Some(stored) = self.cluster_variable(record) {
             self.cluster_variables.remove(&key_of(record));
@@ -64,14 +77,28 @@ impl State {
         self.cluster_variable_cache.get_mut().totals = totals;
     }
 
+    /// Visits the variables of all scopes. It seeks past the connector state, which has no limit.
+    pub(crate) fn each_cluster_variable(&self, mut visit: impl FnMut(&ClusterVariableRecord)) {
+        let mut next = Some(Default::default());
+        while let Some(first) = next.take() {
+            self.cluster_variables.scan(&first, None, &mut |_, record| {
+                if record.is_connector_state() {
+                    next = Some(after_connector_state());
+                    return ControlFlow::Break(());
+                }
+                visit(record);
+                ControlFlow::Continue(())
+            });
+        }
+    }
+
     /// The number of cluster variables, and their bytes.
     pub(crate) fn cluster_variable_totals(&self) -> (usize, usize) {
         *self.cluster_variable_cache.borrow_mut().totals.get_or_insert_with(|| {
             let (mut count, mut bytes) = (0, 0);
-            self.cluster_variables.scan(&Default::default(), None, &mut |_, record| {
+            self.each_cluster_variable(|record| {
                 count += 1;
                 bytes += record.encoded_len();
-                ControlFlow::Continue(())
             });
             (count, bytes)
         })
@@ -118,7 +145,7 @@ impl State {
             &(tenant_id.to_owned(), String::new()),
             None,
             &mut |_, record| {
-                if record.tenant_id != tenant_id {
+                if record.tenant_id != tenant_id || record.is_connector_state() {
                     return ControlFlow::Break(());
                 }
                 let value = Value::from_msgpack_shared(record.value.clone()).unwrap_or(Value::Null);

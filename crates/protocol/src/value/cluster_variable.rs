@@ -19,11 +19,24 @@ pub struct ClusterVariableRecord {
     /// Labels, as a MessagePack map. An update without any bytes keeps the stored ones.
     #[prost(bytes = "bytes", tag = "4")]
     pub metadata: Bytes,
+    /// The precondition of an update or a deletion: the stored value. Only commands on connector state have it.
+    #[prost(bytes = "bytes", optional, tag = "5")]
+    pub expected_value: Option<Bytes>,
 }
 
 impl ClusterVariableRecord {
     /// The names of the two scopes.
     pub const SCOPES: &[&str] = &[scope_of(""), scope_of(crate::DEFAULT_TENANT)];
+
+    /// The scope of the connectors' own state, in place of a tenant id. No expression or listing sees it, and only
+    /// partition 1 has it.
+    pub const CONNECTOR_SCOPE: &str = "<connectors>";
+
+    /// Whether it is in [`Self::CONNECTOR_SCOPE`].
+    #[must_use]
+    pub fn is_connector_state(&self) -> bool {
+        self.tenant_id == Self::CONNECTOR_SCOPE
+    }
 
     /// `GLOBAL` or `TENANT`.
     #[must_use]
@@ -52,5 +65,6 @@ crate::fields::fields! {
         tenant_id "tenantId",
         metadata "metadata": Value,
         + "scope" Field::Text(scope_of(tenant_id)),
+        expected_value "expectedValue": Apart,
     }
 }

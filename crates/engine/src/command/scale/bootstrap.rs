@@ -90,9 +90,8 @@ fn send_globals(context: &mut Context<'_>, partition_id: PartitionId) -> Option<
         payloads.push(Payload::GlobalListener(GlobalListenerIntent::Update, listener.clone()));
         ControlFlow::Continue(())
     });
-    context.state.cluster_variables.scan(&Default::default(), None, &mut |_, variable| {
+    context.state.each_cluster_variable(|variable| {
         payloads.push(Payload::ClusterVariable(ClusterVariableIntent::Update, variable.clone()));
-        ControlFlow::Continue(())
     });
     let mut last = None;
     for payload in payloads {
