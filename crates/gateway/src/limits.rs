@@ -408,3 +408,6 @@ pub const DOCUMENT_LINK_MS_MAX: i64 = 7 * 24 * 3_600_000;
 /// How long after a change of the cluster's incarnation a response of the previous one may still be handled, in
 /// microseconds. Its link is closed by then, so this only covers scheduling.
 pub(crate) const LATE_RESPONSE_US_MAX: u64 = 2_000_000;
+
+/// Bytes of an encrypted token, or of a report of webhook problems. Two large JWTs take a third of it.
+pub(crate) const CONNECTOR_STATE_BYTES_MAX: usize = 64 * 1024;

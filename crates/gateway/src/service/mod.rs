@@ -6,6 +6,7 @@ mod audit;
 pub mod authentication;
 mod clock;
 pub(crate) mod command;
+pub(crate) mod connector_state;
 pub(crate) mod distributions;
 pub(crate) mod documents;
 pub mod identity;

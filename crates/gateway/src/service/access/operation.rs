@@ -138,6 +138,12 @@ operations! {
     DeleteResource "delete_resource" PerResource(Resource: DeleteProcess, Resource: DeleteDrd, Resource: DeleteForm, Resource: DeleteResource),
     EvaluateDecision "evaluate_decision" PerResource(DecisionDefinition: CreateDecisionInstance),
 
+    // The state of connectors.
+    ClaimWebhookPath "claim_webhook_path" PerResource(ProcessDefinition: ReadProcessDefinition),
+    AssignWebhookPath "assign_webhook_path" Global(System: Update),
+    ReportWebhookProblems "report_webhook_problems" PerResource(ProcessDefinition: UpdateProcessInstance),
+    SwapConnectorToken "swap_connector_token" PerResource(ProcessDefinition: UpdateProcessInstance),
+
     // Documents.
     CreateDocument "create_document" Global(Document: Create),
     CreateDocumentLink "create_document_link" Global(Document: Create),
@@ -205,6 +211,7 @@ impl Operation {
                 | SetLogLevel
                 | ChangeClock
                 | BanInstance
+                | AssignWebhookPath
                 | ChangeExporter
                 | PauseExporting
                 | ChangeDeadLetters

@@ -85,6 +85,11 @@ impl Scope {
         scope
     }
 
+    /// A scope without rights to check, for connector state. No permission names its rows, so the caller is checked first.
+    pub(in crate::service) fn for_connector_state(&self) -> Self {
+        Self { rights: None, ..self.clone() }
+    }
+
     /// Whether the credentials have expired, or the caller has lost any right that this scope has.
     pub(crate) fn is_revoked(&self) -> bool {
         let Ok(current) = self.renewed() else { return true };

@@ -6,13 +6,13 @@ use ring::rand::SystemRandom;
 use ring::{digest, hmac};
 
 /// A SHA-256 digest.
-pub(super) type Digest = [u8; digest::SHA256_OUTPUT_LEN];
+pub(in crate::service) type Digest = [u8; digest::SHA256_OUTPUT_LEN];
 
-pub(super) fn sha256(bytes: &[u8]) -> Digest {
+pub(in crate::service) fn sha256(bytes: &[u8]) -> Digest {
     array(digest::digest(&digest::SHA256, bytes).as_ref())
 }
 
-pub(super) fn base64url(bytes: impl AsRef<[u8]>) -> String {
+pub(in crate::service) fn base64url(bytes: impl AsRef<[u8]>) -> String {
     URL_SAFE_NO_PAD.encode(bytes)
 }
 

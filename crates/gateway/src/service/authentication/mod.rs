@@ -13,7 +13,7 @@
 
 mod basic;
 mod certificate;
-mod digest;
+pub(super) mod digest;
 mod events;
 mod hash_queue;
 mod oidc;

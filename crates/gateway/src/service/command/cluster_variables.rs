@@ -19,18 +19,13 @@ impl Scope {
         record: ClusterVariableRecord,
     ) -> Result<ClusterVariable, GatewayError> {
         check_name(&record.name)?;
+        if record.is_connector_state() {
+            return Err(no_tenant(&record.tenant_id));
+        }
         let tenant_id = &*record.tenant_id;
         if intent == ClusterVariableIntent::Create && !["", DEFAULT_TENANT].contains(&tenant_id) {
             self.require(permission!(ClusterVariable: Create), &record.name)?;
-            let exists =
-                self.gateway().with_directory(|it| it.get(EntityType::Tenant, tenant_id).is_some());
-            if !exists.await? {
-                let reason = format!(
-                    "Expected a tenant '{}', but there is none: create it first",
-                    excerpt(tenant_id)
-                );
-                return Err(GatewayError::new(ErrorKind::NotFound, reason));
-            }
+            self.require_tenant(tenant_id).await?;
         }
         match self
             .execute(FIRST_PARTITION, 0, Payload::ClusterVariable(intent, record))
@@ -41,6 +36,17 @@ impl Scope {
             _ => Err(GatewayError::unexpected_response(intent.name())),
         }
     }
+
+    /// Fails unless the tenant exists.
+    pub(in crate::service) async fn require_tenant(&self, id: &str) -> Result<(), GatewayError> {
+        let exists = self.gateway().with_directory(|it| it.get(EntityType::Tenant, id).is_some());
+        exists.await?.then_some(()).ok_or_else(|| no_tenant(id))
+    }
+}
+
+fn no_tenant(id: &str) -> GatewayError {
+    let reason = format!("Expected a tenant '{}', but there is none: create it first", excerpt(id));
+    GatewayError::new(ErrorKind::NotFound, reason)
 }
 
 fn check_name(name: &str) -> Result<(), GatewayError> {

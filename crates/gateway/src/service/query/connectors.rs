@@ -1,7 +1,7 @@
 //! The connectors of a process definition, and whether anything serves them.
 
 use serde_json::Value;
-use skep_bpmn::connectors::{Usage, usages};
+use skep_bpmn::connectors::{Usage, WEBHOOK, usages};
 use skep_view::entity::PROCESS_DEFINITIONS;
 
 use super::workers::connected;
@@ -11,8 +11,11 @@ use crate::limits::CONSOLE_QUERY_TIMEOUT;
 use crate::service::Scope;
 
 impl Scope {
-    /// A type is served if a worker has polled for it lately. Skep's webhook listener polls for its type too.
-    pub(crate) async fn connectors(&self, definition_key: i64) -> Result<Json, GatewayError> {
+    /// A process definition, and the elements of its process that have a connector.
+    pub(in crate::service) async fn connector_usages(
+        &self,
+        definition_key: i64,
+    ) -> Result<(Value, Vec<Usage>), GatewayError> {
         let definition: Value =
             serde_json::from_str(&self.get(&PROCESS_DEFINITIONS, definition_key).await?)
                 .unwrap_or_default();
@@ -23,17 +26,27 @@ impl Scope {
             .await
             .map_err(|error| GatewayError::new(ErrorKind::Internal, error.to_string()))?;
         usages.retain(|it| definition["processDefinitionId"] == it.process_id);
+        Ok((definition, usages))
+    }
+
+    /// A type is served if a worker has polled for it lately. Skep's webhook listener polls for its type too.
+    pub(crate) async fn connectors(&self, definition_key: i64) -> Result<Json, GatewayError> {
+        let (definition, usages) = self.connector_usages(definition_key).await?;
         let brokers = if usages.is_empty() {
             Default::default()
         } else {
             self.gateway().node().portraits(CONSOLE_QUERY_TIMEOUT).await
         };
         let has_inbound = usages.iter().any(|it| it.inbound.is_some());
+        let workers = connected(brokers.values().flatten());
         let problems = match self.gateway().inner.webhook_problems.get() {
             Some(find) if has_inbound => find(definition_key).await,
+            // The report of a runtime that has stopped says nothing.
+            None if has_inbound && workers.contains_key(WEBHOOK) => {
+                self.reported_webhook_problems(&definition).await?
+            }
             _ => Default::default(),
         };
-        let workers = connected(brokers.values().flatten());
         let item = |usage: &Usage| {
             let mut json = Json::object();
             json.string("elementId", &usage.place.element_id);

@@ -9,6 +9,7 @@ mod batch_operations;
 mod cluster;
 mod cluster_variables;
 mod conditionals;
+mod connectors;
 mod csv;
 mod csv_variables;
 mod decisions;

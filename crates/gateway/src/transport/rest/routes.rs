@@ -7,9 +7,9 @@ use super::search::{listing, lookup, search, xml};
 use super::statistics::report;
 use super::{
     ad_hoc, analytics, batch_operations as batches, cluster, cluster_variables as globals,
-    conditionals, decisions, documents, expression, forms, global_listeners as listeners, identity,
-    incidents, instances, jobs, messages, modification, resources, responses, search, statistics,
-    unimplemented, user_tasks,
+    conditionals, connectors, decisions, documents, expression, forms,
+    global_listeners as listeners, identity, incidents, instances, jobs, messages, modification,
+    resources, responses, search, statistics, unimplemented, user_tasks,
 };
 use crate::service::Operation as Op;
 use crate::service::command::WAIT_FOR;
@@ -34,6 +34,7 @@ pub(crate) fn routes() -> Vec<Route> {
         ("Decisions and expressions", decisions()),
         ("Batch operations", batches()),
         ("Global task listeners", listeners()),
+        ("Connectors", connectors()),
         ("Cluster variables", cluster_variables()),
         ("Documents", documents()),
         ("Version 1", version_1()),
@@ -316,6 +317,23 @@ fn listeners() -> Vec<Route> {
         route("GET /v2/global-task-listeners/{id}", "Get a listener", listeners::get).returns(responses::LISTENER),
         route("PUT /v2/global-task-listeners/{id}", "Replace a listener", listeners::update).returns(responses::LISTENER),
         route("DELETE /v2/global-task-listeners/{id}", "Delete a listener", listeners::delete),
+    ]
+}
+
+#[rustfmt::skip]
+fn connectors() -> Vec<Route> {
+    const INTERNAL: &str = "A Skep extension, for its connector runtimes.";
+    const OWNER: Schema = Schema::Object(&[("hasOwner", Schema::Boolean), ("tenantId", Schema::Nullable(&Schema::Text))]);
+    const STORED: Schema = Schema::Object(&[("value", Schema::Nullable(&Schema::Text))]);
+    vec![
+        route("POST /v2/connectors/webhook-paths/assignment", "Hand a shared webhook path to a tenant", connectors::assign_path)
+            .errors(&[404, 501]).note("A Skep extension."),
+        route("POST /v2/connectors/webhook-paths/claim", "Get or claim the owner of a shared webhook path", connectors::claim_path)
+            .returns(OWNER).errors(&[501]).note(INTERNAL),
+        route("PUT /v2/connectors/webhook-problems/{processDefinitionKey}", "Report webhooks that cannot listen",
+            connectors::report_problems).errors(&[501]).note(INTERNAL),
+        route("POST /v2/connectors/tokens/swap", "Compare and swap an encrypted OAuth token", connectors::swap_token)
+            .returns(STORED).errors(&[501]).note(INTERNAL),
     ]
 }
 

@@ -6,6 +6,7 @@ mod batches;
 mod business_ids;
 mod changes;
 mod cluster_variables;
+mod connectors;
 mod console;
 mod csv;
 mod decision_instances;

@@ -98,17 +98,26 @@ impl Scope {
         like: &ClusterVariableRecord,
     ) -> Result<String, GatewayError> {
         self.require(permission!(ClusterVariable: Read), &like.name)?;
-        let tenant = match &*like.tenant_id {
-            "" => json!({"$exists": false}),
-            id => json!(id),
-        };
-        let request = json!({"filter": {"name": like.name, "tenantId": tenant}});
-        let found = self.search_state::<ClusterVariable>(&request).await?.complete()?.rows.pop();
-        found.map(|row| row.json).ok_or_else(|| {
+        self.find_cluster_variable(&like.tenant_id, &like.name).await?.ok_or_else(|| {
             GatewayError::new(
                 ErrorKind::NotFound,
                 format!("Expected a {}, but there is none", like.description()),
             )
         })
+    }
+
+    /// The JSON of a variable, if it exists and the caller may read it.
+    pub(in crate::service) async fn find_cluster_variable(
+        &self,
+        tenant_id: &str,
+        name: &str,
+    ) -> Result<Option<String>, GatewayError> {
+        let tenant = match tenant_id {
+            "" => json!({"$exists": false}),
+            id => json!(id),
+        };
+        let request = json!({"filter": {"name": name, "tenantId": tenant}});
+        let found = self.search_state::<ClusterVariable>(&request).await?.complete()?.rows.pop();
+        Ok(found.map(|row| row.json))
     }
 }

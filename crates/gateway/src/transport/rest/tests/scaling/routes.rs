@@ -20,6 +20,8 @@ const NOT_MEASURED: &str = "
     POST /v2/batch-operations/{}/resumption,
     POST /v2/global-task-listeners, PUT /v2/global-task-listeners/{}, DELETE /v2/global-task-listeners/{},
     POST /v2/decision-instances/{}/deletion, POST /v2/decision-instances/deletion,
+    POST /v2/connectors/webhook-paths/assignment, POST /v2/connectors/webhook-paths/claim,
+    PUT /v2/connectors/webhook-problems/{}, POST /v2/connectors/tokens/swap,
     POST /v2/cluster-variables/global, GET /v2/cluster-variables/global/{}, PUT /v2/cluster-variables/global/{},
     DELETE /v2/cluster-variables/global/{}, POST /v2/cluster-variables/tenants/{},
     GET /v2/cluster-variables/tenants/{}/{}, PUT /v2/cluster-variables/tenants/{}/{},
