@@ -15,6 +15,8 @@ pub struct Leaf {
     pub variables: Vec<Vec<String>>,
     /// Paths into names that the expression binds, such as earlier context entries.
     pub locals: Vec<Vec<String>>,
+    /// The field is a copy of its only variable or local.
+    pub is_reference: bool,
     /// The string literals that a `for` returns as whole values, by their path below this field. `None` is any index.
     pub repeated: Vec<(Vec<Option<String>>, String)>,
 }
@@ -29,6 +31,67 @@ enum Part<'a> {
 impl<'a> Part<'a> {
     fn of(node: &'a Node) -> Self {
         node.literal().map_or(Self::Node(node), Self::Value)
+    }
+
+    fn is_reference(mut self) -> bool {
+        while let Self::Node(Node { kind: Kind::Path(it), .. }) = self {
+            self = Self::of(&it.target);
+        }
+        matches!(self, Self::Node(Node { kind: Kind::Global(_) | Kind::Local(_), .. }))
+    }
+
+    /// The parts that yield the items of a list. `None` if it is no list, or if a variable adds items of its own.
+    fn items(self) -> Option<Vec<Self>> {
+        let members = || self.members().into_iter().map(|(_, it)| it);
+        let node = match self {
+            Self::Value(Value::List(_)) | Self::Node(Node { kind: Kind::List(_), .. }) => {
+                return Some(members().collect());
+            }
+            Self::Value(_) => return None,
+            Self::Node(node) => node,
+        };
+        let call = match &node.kind {
+            Kind::For(it) => return Some(vec![Self::of(&it.body)]),
+            Kind::Filter(it) => return Self::of(&it.target).items(),
+            Kind::If(_) => {
+                return Some(members().map(Self::items).collect::<Option<Vec<_>>>()?.concat());
+            }
+            Kind::Builtin(call) => call,
+            _ => return None,
+        };
+        let mut arguments = call.arguments.iter().map(Self::of);
+        let joined = match call.overload.name {
+            "distinct values" | "remove" | "reverse" | "sort" | "sublist" => {
+                return arguments.next()?.items();
+            }
+            "concatenate" | "union" => {
+                arguments.map(Self::items).collect::<Option<Vec<_>>>()?.concat()
+            }
+            "append" => [arguments.next()?.items()?, arguments.collect()].concat(),
+            "flatten" => {
+                let (mut flat, mut open) = (Vec::new(), arguments.next()?.items()?);
+                while let Some(item) = open.pop() {
+                    match item.items() {
+                        Some(items) => open.extend(items),
+                        None => flat.push(item),
+                    }
+                }
+                flat
+            }
+            _ => return None,
+        };
+        joined.iter().all(|it| it.is_spelled_out()).then_some(joined)
+    }
+
+    /// Whether it is a literal or a context, whichever branch is taken.
+    fn is_spelled_out(self) -> bool {
+        match self {
+            Self::Value(_) | Self::Node(Node { kind: Kind::Context(_), .. }) => true,
+            Self::Node(Node { kind: Kind::If(_), .. }) => {
+                self.members().into_iter().all(|(_, it)| it.is_spelled_out())
+            }
+            Self::Node(_) => false,
+        }
     }
 
     /// The members of a context or list with their keys, or the branches of an `if`.
@@ -62,7 +125,13 @@ pub(crate) fn of(program: &Program) -> Vec<Leaf> {
     while let Some((path, part)) = open.pop() {
         let members = part.members();
         if members.is_empty() {
-            leaves.push(Leaf { path, repeated: repeated(part), ..sources(program, part) });
+            let is_reference = part.is_reference();
+            leaves.push(Leaf {
+                path,
+                is_reference,
+                repeated: repeated(part),
+                ..sources(program, part)
+            });
         } else {
             open.extend(
                 members
@@ -82,9 +151,11 @@ fn repeated(part: Part<'_>) -> Vec<(Vec<Option<String>>, String)> {
             Part::Value(Value::String(text)) if !path.is_empty() => {
                 found.push((path, text.to_string()))
             }
-            Part::Node(Node { kind: Kind::For(it), .. }) => {
+            Part::Node(Node {
+                kind: Kind::For(_) | Kind::Filter(_) | Kind::Builtin(_), ..
+            }) => {
                 path.push(None);
-                open.push((path, Part::of(&it.body)));
+                open.extend(part.items().into_iter().flatten().map(|it| (path.clone(), it)));
             }
             _ => {
                 for (key, member) in part.members() {

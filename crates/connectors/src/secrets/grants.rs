@@ -34,7 +34,11 @@ struct Repeated {
 impl Repeated {
     fn is_within(&self, path: &[String]) -> bool {
         self.path.len() >= path.len()
-            && self.path.iter().zip(path).all(|(own, key)| own.as_ref().is_none_or(|it| it == key))
+            && self
+                .path
+                .iter()
+                .zip(path)
+                .all(|(own, key)| own.as_ref().map_or(key.parse::<usize>().is_ok(), |it| it == key))
     }
 
     fn matches(&self, path: &[String], text: &str) -> bool {
@@ -96,7 +100,7 @@ impl Grants {
         let mut fields = Self::default();
         for leaf in expression.leaves() {
             let path = [target, &leaf.path].concat();
-            let mut counts = named(&path, &leaf.strings);
+            let (mut counts, mut copied) = (named(&path, &leaf.strings), Vec::new());
             for depth in 0..path.len() {
                 // An earlier input, or an entry of an enclosing context.
                 let (earlier, reads) = if depth < target.len() {
@@ -104,8 +108,14 @@ impl Grants {
                 } else {
                     (&fields, &leaf.locals)
                 };
-                reads.iter().for_each(|read| earlier.count(&path[..depth], read, &mut counts));
+                for read in reads {
+                    earlier.count(&path[..depth], read, &mut counts);
+                    if leaf.is_reference {
+                        copied.extend(earlier.repeated_at(&[&path[..depth], read].concat(), &path));
+                    }
+                }
             }
+            fields.repeated.extend(copied);
             for (below, text) in leaf.repeated {
                 let path = path.iter().cloned().map(Some).chain(below).collect();
                 fields.repeated.push(Repeated { path, text, is_counted: false });
@@ -118,6 +128,20 @@ impl Grants {
             }
         }
         fields
+    }
+
+    /// The repeated literals of a field, as they are in its copy.
+    fn repeated_at(&self, from: &[String], to: &[String]) -> Vec<Repeated> {
+        let moved = |it: &Repeated| Repeated {
+            path: to
+                .iter()
+                .cloned()
+                .map(Some)
+                .chain(it.path[from.len()..].iter().cloned())
+                .collect(),
+            ..it.clone()
+        };
+        self.repeated.iter().filter(|it| it.is_within(from)).map(moved).collect()
     }
 
     /// Adds the names of the fields that a path reads in a scope.

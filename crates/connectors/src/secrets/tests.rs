@@ -114,6 +114,41 @@ fn a_loop_repeats_the_calls_and_secrets_of_the_model_but_not_of_its_data() {
 }
 
 #[test]
+fn a_loop_may_be_joined_filtered_or_copied_but_not_mixed_with_data() {
+    const LOOP: &str = r#"(for it in all return {key: "{{secrets.A}}", to: it})"#;
+    let input = |key: &str| json!({"body": {"files": vec![json!({"key": key, "to": "b"}); 3]}});
+    let result = |source: &str| {
+        let (earlier, body) =
+            (format!("={LOOP}"), format!("={{{}}}", source.replace("LOOP", LOOP)));
+        substituted(&[("earlier", &earlier), ("body", &body)], input(A))
+    };
+    for source in [
+        "files: if c then LOOP else []",
+        "files: concatenate(LOOP, LOOP)",
+        r#"files: append(LOOP, {key: "{{secrets.A}}"})"#,
+        "files: flatten(for group in groups return LOOP)",
+        "files: flatten([LOOP, LOOP])",
+        "files: sublist(reverse(LOOP), 2)",
+        "files: LOOP[to != null]",
+        "files: earlier",
+        "own: LOOP, files: own",
+    ] {
+        assert_eq!(result(source), Ok(input("alpha")), "{source}");
+    }
+    for source in [
+        "concatenate(LOOP, data)",
+        "append(LOOP, data)",
+        "flatten([LOOP, data])",
+        "concatenate(earlier, data)",
+    ] {
+        assert!(
+            result(&format!("files: {source}")).unwrap_err().contains("more secret"),
+            "{source}"
+        );
+    }
+}
+
+#[test]
 fn a_tenant_reads_only_its_own_variables_and_files() {
     let folder = tempfile::tempdir().unwrap();
     std::fs::create_dir(folder.path().join("red")).unwrap();
