@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `runtime` | starts and stops everything |
 //! | `api`, `remote` | the cluster's REST API, in this process or over HTTP |
+//! | `state` | what runtimes share through that API: path owners, webhook problems, encrypted tokens |
 //! | `outbound` | the job worker, result and error expressions, and one file per connector |
 //! | `inbound` | finds the deployed listeners, correlates events, and has the webhook |
 //! | `secrets` | where secrets come from, where a model may use them, and their masking |
@@ -15,7 +16,7 @@
 //! To add an outbound connector, implement `outbound::Connector` in a file of its own, and list it in `outbound::all` and
 //! in `skep_bpmn::connectors::BUILT_IN`.
 //!
-//! *Never:* a request that bypasses `egress`; a secret in an error or a log; a masked result; durable state.
+//! *Never:* a request that bypasses `egress`; a secret in an error or a log; a masked result; state on a local disk.
 #![forbid(unsafe_code)]
 
 mod api;
@@ -33,6 +34,7 @@ mod packed;
 mod remote;
 mod runtime;
 mod secrets;
+mod state;
 
 pub use api::Transport;
 pub use egress::Allowlist;

@@ -12,6 +12,7 @@ use crate::api::{Api, Transport};
 use crate::egress::{Allowlist, Egress};
 use crate::limits::STOP_GRACE;
 use crate::secrets::Secrets;
+use crate::state::State;
 use crate::{inbound, outbound};
 
 /// What the operator decides.
@@ -34,6 +35,7 @@ pub struct Settings {
 pub(crate) struct Shared {
     pub(crate) settings: Settings,
     pub(crate) api: Api,
+    pub(crate) state: Arc<State>,
     pub(crate) egress: Egress,
 }
 
@@ -61,8 +63,9 @@ impl Connectors {
                 "with --connectors-proxy only host names are checked; the proxy has to block internal addresses"
             );
         }
-        let shared =
-            Arc::new(Shared { api: Api::new(transport), egress: Egress::new(&settings), settings });
+        let api = Api::new(transport);
+        let (state, egress) = (Arc::new(State::new(api.clone())), Egress::new(&settings));
+        let shared = Arc::new(Shared { settings, api, state, egress });
         let (stop, mut workers, mut discovery) =
             (CancellationToken::new(), JoinSet::new(), JoinSet::new());
         for connector in outbound::all() {

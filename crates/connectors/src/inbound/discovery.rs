@@ -11,7 +11,7 @@ use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::properties::Properties;
-use super::routes::{self, Definition, Listener, Owners, Routes, Version};
+use super::routes::{self, Definition, Listener, Routes, Version};
 use super::webhook::{self, Webhook};
 use crate::api::{Api, ApiError};
 use crate::limits::{
@@ -27,46 +27,57 @@ const SEARCH: &str = "/v2/process-definitions/search";
 #[derive(Default)]
 pub(super) struct Discovery {
     wanted: Notify,
-    /// When the last successful check began, and its result.
-    checked: watch::Sender<(Option<Instant>, Arc<Routes>)>,
+    checked: watch::Sender<Check>,
+}
+
+/// The result of the last successful check.
+#[derive(Clone, Default)]
+pub(super) struct Check {
+    began: Option<Instant>,
+    pub(super) routes: Arc<Routes>,
     /// The listeners of the latest versions, also those without a route.
-    latest: parking_lot::Mutex<Arc<Vec<Arc<Listener>>>>,
+    pub(super) latest: Arc<Vec<Arc<Listener>>>,
+}
+
+/// The id of a listener that gets no events, and the cause. The text never has the path, which may be a secret.
+pub(super) fn problem(
+    shared: &Shared,
+    routes: &Routes,
+    listener: &Listener,
+) -> Option<(String, String)> {
+    let (tenant, mut mask) = (&*listener.definition.tenant_id, Mask::default());
+    let secrets = Substitution { secrets: &shared.settings.secrets, tenant, mask: &mut mask };
+    let mut properties = Properties::new(&listener.inbound, Some(secrets));
+    let path = Webhook::read(&mut properties).and_then(|_| webhook::path(&mut properties));
+    let cause = match path.map(|path| routes.of_tenant(tenant, &path)) {
+        Err(cause) => mask.text(&cause),
+        Ok(Some(route)) if route.is_taken_from(&listener.definition) => {
+            "another process has its path; change inbound.context, or delete that process"
+                .to_owned()
+        }
+        Ok(_) => return None,
+    };
+    Some((listener.element_id.clone(), format!("The webhook cannot listen: {cause}.")))
 }
 
 impl Discovery {
-    /// The current routes; `None` while the cluster is unavailable.
-    pub(super) async fn routes(&self) -> Option<Arc<Routes>> {
-        let (arrival, mut checked) = (Some(Instant::now()), self.checked.subscribe());
+    /// A check that began after this call; `None` while the cluster is unavailable.
+    pub(super) async fn check(&self) -> Option<Check> {
+        let (arrival, mut checked) = (Some(Instant::now()), self.subscribe());
         self.wanted.notify_one();
-        let current =
-            timeout(DISCOVERY_TIMEOUT, checked.wait_for(|(began, _)| *began >= arrival)).await;
-        Some(current.ok()?.ok()?.1.clone())
+        let current = timeout(DISCOVERY_TIMEOUT, checked.wait_for(|it| it.began >= arrival)).await;
+        Some(current.ok()?.ok()?.clone())
     }
 
-    /// Why webhooks of a process's latest version get no events, by element id. No text has the path, which may be a secret.
+    pub(super) fn subscribe(&self) -> watch::Receiver<Check> {
+        self.checked.subscribe()
+    }
+
+    /// Why webhooks of a process's latest version get no events, by element id.
     pub(super) async fn problems(&self, shared: &Shared, key: &str) -> BTreeMap<String, String> {
-        let Some(routes) = self.routes().await else { return BTreeMap::new() };
-        let (latest, mut problems) = (self.latest.lock().clone(), BTreeMap::new());
-        for listener in latest.iter().filter(|it| it.definition.process_definition_key == key) {
-            let (tenant, mut mask) = (&*listener.definition.tenant_id, Mask::default());
-            let secrets =
-                Substitution { secrets: &shared.settings.secrets, tenant, mask: &mut mask };
-            let mut properties = Properties::new(&listener.inbound, Some(secrets));
-            let path = Webhook::read(&mut properties).and_then(|_| webhook::path(&mut properties));
-            let cause = match path.map(|path| routes.get(&format!("@{tenant}/{path}"))) {
-                Err(cause) => mask.text(&cause),
-                Ok(Some(route)) if route.is_taken_from(&listener.definition) => {
-                    "another process has its path; change inbound.context, or delete that process"
-                        .to_owned()
-                }
-                Ok(_) => continue,
-            };
-            problems.insert(
-                listener.element_id.clone(),
-                format!("The webhook cannot listen: {cause}."),
-            );
-        }
-        problems
+        let Check { routes, latest, .. } = self.check().await.unwrap_or_default();
+        let own = latest.iter().filter(|it| it.definition.process_definition_key == key);
+        own.filter_map(|it| problem(shared, &routes, it)).collect()
     }
 
     pub(super) async fn run(&self, shared: &Shared) {
@@ -81,8 +92,8 @@ impl Discovery {
                 continue;
             }
             last_error = None;
-            *self.latest.lock() = known.latest.clone();
-            self.checked.send_replace((Some(began), known.routes.clone()));
+            let (routes, latest) = (known.routes.clone(), known.latest.clone());
+            self.checked.send_replace(Check { began: Some(began), routes, latest });
             sleep(DISCOVERY_PAUSE).await;
             let _ = timeout(DISCOVERY_INTERVAL, self.wanted.notified()).await;
         }
@@ -111,7 +122,6 @@ struct Known {
     resolved: Option<Instant>,
     listeners: HashMap<Definition, Vec<Arc<Listener>>>,
     routes: Arc<Routes>,
-    owners: Owners,
 }
 
 impl Known {
@@ -170,8 +180,7 @@ impl Known {
             is_latest: latest.contains(definition),
             listeners: &self.listeners[definition],
         };
-        let routes = routes::build(all.iter().map(version));
-        self.routes = Arc::new(self.owners.enforce(routes));
+        self.routes = Arc::new(routes::build(all.iter().map(version)));
         (self.fingerprint, self.listed) = (fingerprint, Some(Instant::now()));
         Ok(())
     }
@@ -207,8 +216,8 @@ async fn load(
         usages.into_iter().filter(|it| it.process_id == process && it.connector_type == WEBHOOK)
     {
         let (element_id, Some(inbound)) = (usage.place.element_id, usage.inbound) else { continue };
-        let secrets =
-            Substitution { secrets: &shared.settings.secrets, tenant, mask: &mut Mask::default() };
+        let mut mask = Mask::default();
+        let secrets = Substitution { secrets: &shared.settings.secrets, tenant, mask: &mut mask };
         let mut properties = Properties::new(&inbound, Some(secrets));
         let path = webhook::path(&mut properties);
         if is_latest && let Err(cause) = path.clone().and_then(|_| Webhook::read(&mut properties)) {
@@ -216,7 +225,7 @@ async fn load(
                 tenant,
                 process,
                 element = element_id,
-                cause,
+                cause = mask.text(&cause),
                 "a webhook is misconfigured"
             );
         }

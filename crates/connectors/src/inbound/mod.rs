@@ -2,7 +2,9 @@
 
 mod correlation;
 mod discovery;
+mod owners;
 mod properties;
+mod publication;
 mod rejection;
 mod routes;
 mod server;

@@ -3,7 +3,7 @@
 //! A path belongs to the process that has had it for longest. The latest version of that process listens, and so does a catch
 //! event of an older version with other settings, for the correlation keys that its instances wait for.
 
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
 use serde::Deserialize;
@@ -36,6 +36,8 @@ pub(super) struct Listener {
 struct Claim {
     /// The deployment order of the version since which it has had the path.
     since: usize,
+    /// The definition of that version.
+    first: Option<Definition>,
     /// The version before that one is deleted, so the claim may be older.
     has_gap: bool,
     latest: Vec<Arc<Listener>>,
@@ -44,34 +46,27 @@ struct Claim {
 }
 
 pub(super) struct Route {
-    tenant: String,
     /// Oldest first.
     claims: Vec<Claim>,
     pub(super) requests: Semaphore,
 }
 
-/// By path: `CONTEXT`, and `@TENANT/CONTEXT` for the processes of one tenant.
-pub(super) type Routes = HashMap<String, Route>;
-
-/// The tenant that each path was first seen with. The definitions of a deleted tenant are invisible, but its senders remain.
 #[derive(Default)]
-pub(super) struct Owners(HashMap<String, String>);
+pub(super) struct Routes {
+    /// By `@TENANT/CONTEXT`.
+    of_tenants: HashMap<String, Route>,
+    /// By `CONTEXT`: the definition that has had it first. `None` if deleted versions hide which tenant that was.
+    pub(super) claimants: HashMap<String, Option<Definition>>,
+}
 
-impl Owners {
-    /// Removes the paths that have passed to another tenant.
-    pub(super) fn enforce(&mut self, mut routes: Routes) -> Routes {
-        routes.retain(|path, route| {
-            let owner = self.0.entry(path.clone()).or_insert_with(|| route.tenant.clone());
-            if *owner != route.tenant {
-                tracing::warn!(
-                    tenant = route.tenant.as_str(),
-                    owner_tenant = owner.as_str(),
-                    "the path of a webhook belonged to another tenant; call /inbound/@TENANT/CONTEXT"
-                );
-            }
-            *owner == route.tenant
-        });
-        routes
+impl Routes {
+    /// The route of `@TENANT/CONTEXT`.
+    pub(super) fn get(&self, path: &str) -> Option<&Route> {
+        self.of_tenants.get(path)
+    }
+
+    pub(super) fn of_tenant(&self, tenant: &str, path: &str) -> Option<&Route> {
+        self.get(&format!("@{tenant}/{path}"))
     }
 }
 
@@ -95,7 +90,7 @@ pub(super) fn build<'a>(versions: impl Iterator<Item = Version<'a>>) -> Routes {
             let Some(path) = &listener.path else { continue };
             let (claim, last) = claims.entry((process, path)).or_default();
             if last.replace(order).is_none_or(|last| Some(last) < previous) {
-                claim.since = order;
+                (claim.since, claim.first) = (order, Some(definition.clone()));
                 claim.has_gap = definition.version != version.unwrap_or(0) + 1;
             }
             claim.add(listener.clone(), is_latest);
@@ -104,36 +99,25 @@ pub(super) fn build<'a>(versions: impl Iterator<Item = Version<'a>>) -> Routes {
     let mut claims: Vec<_> =
         claims.into_iter().map(|(((tenant, _), path), (claim, _))| (tenant, path, claim)).collect();
     claims.sort_by_key(|(.., claim)| claim.since);
-    let (mut routes, mut first_tenants, mut contested) =
-        (Routes::new(), HashMap::new(), HashSet::new());
+    let mut routes = Routes::default();
     for (tenant, path, claim) in claims {
+        let claimant = routes.claimants.entry(path.clone()).or_insert_with(|| claim.first.clone());
         // Deleting an old version must not send a tenant's events to another.
-        if *first_tenants.entry(path).or_insert(tenant) != tenant && claim.has_gap {
-            contested.insert(path);
-        }
-        let owner =
-            routes.get(path).and_then(|it| it.claims.iter().find_map(|it| it.latest.first()));
+        claimant.take_if(|it| it.tenant_id != *tenant && claim.has_gap);
+        let new = || Route { claims: Vec::new(), requests: Semaphore::new(WEBHOOK_REQUESTS_MAX) };
+        let route = routes.of_tenants.entry(format!("@{tenant}/{path}")).or_insert_with(new);
+        let owner = route.claims.iter().find_map(|it| it.latest.first());
         if let Some((owner, own)) = owner.zip(claim.latest.first()) {
             tracing::warn!(
                 tenant,
                 process = own.definition.process_definition_id,
                 element = own.element_id,
                 owner = owner.definition.process_definition_id,
-                owner_tenant = owner.definition.tenant_id,
-                "the path of a webhook belongs to another process; change inbound.context, or call /inbound/@TENANT/CONTEXT"
+                "the path of a webhook belongs to another process; change inbound.context"
             );
         }
-        let shared = (first_tenants.get(path) == Some(&tenant)).then(|| path.clone());
-        for path in shared.into_iter().chain([format!("@{tenant}/{path}")]) {
-            let new = || Route {
-                tenant: tenant.clone(),
-                claims: Vec::new(),
-                requests: Semaphore::new(WEBHOOK_REQUESTS_MAX),
-            };
-            routes.entry(path).or_insert_with(new).claims.push(claim.clone());
-        }
+        route.claims.push(claim);
     }
-    routes.retain(|path, _| !contested.contains(path));
     routes
 }
 
@@ -231,7 +215,7 @@ async fn is_awaited(
 mod tests {
     use super::*;
 
-    /// The tenant that owns the bare path, given the tenant and number of each remaining version.
+    /// The tenant that claims the shared path, given the tenant and number of each remaining version.
     fn owner(versions: [(&str, u32); 2]) -> Option<String> {
         let listeners = versions.map(|(tenant, version)| {
             let definition = Definition {
@@ -254,22 +238,8 @@ mod tests {
             is_latest: true,
             listeners: it,
         }));
-        assert!(routes.contains_key("@red/x") && routes.contains_key("@blue/x"));
-        Some(routes.get("x")?.claims[0].latest[0].definition.tenant_id.clone())
-    }
-
-    #[test]
-    fn the_path_of_a_vanished_tenant_goes_to_no_other() {
-        let mut owners = Owners::default();
-        let is_served = ["red", "blue", "red"].map(|tenant| {
-            let route = Route {
-                tenant: tenant.to_owned(),
-                claims: Vec::new(),
-                requests: Semaphore::new(1),
-            };
-            owners.enforce([("x".to_owned(), route)].into()).contains_key("x")
-        });
-        assert_eq!(is_served, [true, false, true]);
+        assert!(routes.get("@red/x").is_some() && routes.get("@blue/x").is_some());
+        routes.claimants["x"].as_ref().map(|it| it.tenant_id.clone())
     }
 
     #[test]

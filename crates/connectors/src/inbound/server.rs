@@ -16,7 +16,10 @@ use tokio::runtime::Handle;
 use tokio::sync::{Semaphore, SemaphorePermit};
 
 use super::discovery::{self, Discovery};
+use super::owners::Owners;
+use super::publication;
 use super::rejection::Rejection;
+use super::routes::{Route, Routes};
 use super::webhook::{self, Delivery, KeySets};
 use crate::limits::{
     WEBHOOK_BUFFER_BYTES, WEBHOOK_BYTES_MAX, WEBHOOK_SMALL_BYTES, WEBHOOK_TIMEOUT,
@@ -27,6 +30,7 @@ pub(super) struct Server {
     pub(super) shared: Arc<Shared>,
     pub(super) key_sets: KeySets,
     discovery: Discovery,
+    owners: Owners,
     buffer: Semaphore,
     runtime: Handle,
 }
@@ -37,10 +41,16 @@ pub type WebhookProblems =
 
 /// The routes, their status, and the task that they need.
 pub(crate) fn start(shared: Arc<Shared>) -> (Router, WebhookProblems, impl Future<Output = ()>) {
-    let (key_sets, discovery) = Default::default();
+    let (key_sets, discovery, owners) = Default::default();
     let buffer = Semaphore::new(WEBHOOK_BUFFER_BYTES);
-    let server =
-        Arc::new(Server { shared, key_sets, discovery, buffer, runtime: Handle::current() });
+    let server = Arc::new(Server {
+        shared,
+        key_sets,
+        discovery,
+        owners,
+        buffer,
+        runtime: Handle::current(),
+    });
     let router = Router::new().route("/inbound/{*path}", any(respond)).with_state(server.clone());
     // Weak, because the gateway keeps it, and the server has the gateway's router.
     let weak = Arc::downgrade(&server);
@@ -53,7 +63,12 @@ pub(crate) fn start(shared: Arc<Shared>) -> (Router, WebhookProblems, impl Futur
         .boxed()
     });
     (router, problems, async move {
-        tokio::join!(server.discovery.run(&server.shared), discovery::announce(&server.shared.api));
+        let Server { shared, discovery, owners, .. } = &*server;
+        tokio::join!(
+            discovery.run(shared),
+            discovery::announce(&shared.api),
+            publication::run(shared, discovery, owners)
+        );
     })
 }
 
@@ -93,8 +108,9 @@ impl Server {
                 "No deployed process has a webhook with this path",
             )
         };
-        let routes = self.discovery.routes().await.ok_or_else(Rejection::unavailable)?;
-        let route = routes.get(path.trim_matches('/')).ok_or_else(not_found)?;
+        let check = self.discovery.check().await.ok_or_else(Rejection::unavailable)?;
+        let route =
+            self.route(&check.routes, path.trim_matches('/')).await?.ok_or_else(not_found)?;
         let (head, body) = request.into_parts();
         let body = tokio::time::timeout(WEBHOOK_TIMEOUT, self.read(body)).await;
         let (body, _share) = body.map_err(|_| {
@@ -108,6 +124,21 @@ impl Server {
         webhook::deliver(self, &listeners, &Delivery { head, body })
             .await
             .unwrap_or_else(|| Err(not_found()))
+    }
+
+    /// The route of `@TENANT/CONTEXT`, or that of the tenant which owns `CONTEXT`.
+    async fn route<'a>(
+        &self,
+        routes: &'a Routes,
+        path: &str,
+    ) -> Result<Option<&'a Route>, Rejection> {
+        let Some(claimant) = routes.claimants.get(path) else { return Ok(routes.get(path)) };
+        let owner = self.owners.resolve(&self.shared.state, path, claimant.as_ref()).await;
+        let owner = owner.map_err(|error| {
+            tracing::warn!(%error, "webhooks cannot read the owner of a path");
+            Rejection::unavailable()
+        })?;
+        Ok(owner.tenant_id.and_then(|it| routes.of_tenant(&it, path)))
     }
 
     /// The body, and its share of the buffer.
