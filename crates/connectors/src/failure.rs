@@ -1,15 +1,18 @@
 //! Why a connector has no result.
 
-use serde_json::{Value, json};
+use serde_json::json;
+use skep_feel::Value;
 
 use crate::api::ApiError;
+use crate::feel::{context, from_json};
 
-/// The variable `error`. Its texts may contain secrets until they are masked.
+/// The variable `error`. Its message may contain secrets until it is masked.
 #[derive(Clone, Debug)]
 pub(crate) struct Failure {
     pub(crate) code: Option<String>,
     pub(crate) message: String,
-    pub(crate) variables: Option<Box<Value>>,
+    /// Already masked.
+    pub(crate) variables: Option<Value>,
     /// No retry can help, so the job gets an incident at once.
     pub(crate) is_permanent: bool,
 }
@@ -25,12 +28,18 @@ impl Failure {
         }
     }
 
-    pub(crate) fn json(&self) -> Value {
+    pub(crate) fn value(&self) -> Value {
         // Models compare the type with the names of these classes.
         let class =
             if self.is_permanent { "ConnectorInputException" } else { "ConnectorException" };
         let kind = format!("io.camunda.connector.api.error.{class}");
-        json!({"code": self.code, "message": self.message, "type": kind, "variables": self.variables})
+        let entries = [
+            ("code", from_json(&json!(self.code))),
+            ("message", self.message.as_str().into()),
+            ("type", kind.as_str().into()),
+            ("variables", self.variables.clone().into()),
+        ];
+        context(entries)
     }
 }
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use serde_json::{Map, Value};
 use skep_env::{Clock, OsRandom, Random, SystemClock};
-use skep_feel::{Environment, Expression, Value as FeelValue, WarningKind};
+use skep_feel::{Context, Environment, Expression, Value as FeelValue, WarningKind};
 
 use crate::limits::RESULT_BYTES_MAX;
 
@@ -28,8 +28,8 @@ impl Scope {
         Self::of_context(&result).with("response", result)
     }
 
-    fn of_context(context: &FeelValue) -> Self {
-        let entries = context.as_context().into_iter().flat_map(skep_feel::Context::entries);
+    pub(crate) fn of_context(context: &FeelValue) -> Self {
+        let entries = context.as_context().into_iter().flat_map(Context::entries);
         Self(entries.map(|(name, value)| (name.to_string(), value.clone())).collect())
     }
 
@@ -37,6 +37,10 @@ impl Scope {
         self.0.insert(name.to_owned(), value);
         self
     }
+}
+
+pub(crate) fn context<const N: usize>(entries: [(&str, FeelValue); N]) -> FeelValue {
+    FeelValue::Context(entries.into_iter().map(|(name, value)| (name.into(), value)).collect())
 }
 
 pub(crate) fn from_json(json: &Value) -> FeelValue {
@@ -52,11 +56,28 @@ pub(crate) fn from_json(json: &Value) -> FeelValue {
     }
 }
 
-fn to_json(name: &str, msgpack: &[u8]) -> Result<Value, String> {
+pub(crate) fn to_json(name: &str, msgpack: &[u8]) -> Result<Value, String> {
+    serde_json::from_str(&to_text(name, msgpack)?).map_err(|it| format!("{name} failed: {it}"))
+}
+
+/// The JSON text, without a tree.
+pub(crate) fn to_text(name: &str, msgpack: &[u8]) -> Result<String, String> {
     let mut json = String::new();
     skep_feel::msgpack::append_json(msgpack, &mut json)
         .map_err(|it| format!("{name} failed: {it}"))?;
-    serde_json::from_str(&json).map_err(|it| format!("{name} failed: {it}"))
+    Ok(json)
+}
+
+/// A value as a variable stores it, and still as MessagePack.
+fn storable(name: &str, value: &FeelValue) -> Result<FeelValue, String> {
+    let bytes = value.to_msgpack();
+    if bytes.len() > RESULT_BYTES_MAX {
+        return Err(format!(
+            "the value of {name} exceeds {RESULT_BYTES_MAX} bytes; select a part of the response with \
+             resultExpression, or set storeResponse"
+        ));
+    }
+    FeelValue::from_msgpack_shared(bytes.into()).map_err(|it| format!("{name} failed: {it}"))
 }
 
 /// An expression, with the name of its setting.
@@ -115,11 +136,12 @@ impl Feel {
         match result {
             Value::Object(entries) => Ok(entries),
             Value::Null => Ok(Map::new()),
-            _ => Err(format!(
-                "{} has to return a context, such as {{name: value}}, or null",
-                self.name
-            )),
+            _ => Err(self.no_context()),
         }
+    }
+
+    fn no_context(&self) -> String {
+        format!("{} has to return a context, such as {{name: value}}, or null", self.name)
     }
 }
 
@@ -140,27 +162,21 @@ impl ResultMapping {
         Ok(variables)
     }
 
-    /// Like [`Self::apply`], but it builds a tree only of the selected parts, and only if they can be stored.
-    pub(crate) fn select(&self, result: &FeelValue) -> Result<Map<String, Value>, String> {
-        let storable = |name: &str, value: &FeelValue| {
-            let bytes = value.to_msgpack();
-            if bytes.len() > RESULT_BYTES_MAX {
-                return Err(format!(
-                    "the value of {name} exceeds {RESULT_BYTES_MAX} bytes; select a part of the response with \
-                     resultExpression, or set storeResponse"
-                ));
-            }
-            to_json(name, &bytes)
-        };
-        let mut variables = Map::new();
+    /// Like [`Self::apply`], but without a tree of JSON values.
+    pub(crate) fn select(&self, result: &FeelValue) -> Result<Context, String> {
+        let mut variables = Vec::new();
         if let Some(name) = &self.variable {
-            variables.insert(name.clone(), storable("resultVariable", result)?);
+            variables.push((name.as_str().into(), storable("resultVariable", result)?));
         }
         if let Some(expression) = &self.expression {
             let value = expression.value(&Scope::of_result(result.clone()))?;
-            variables.extend(expression.entries(storable(expression.name, &value)?)?);
+            match &storable(expression.name, &value)? {
+                FeelValue::Context(entries) => variables.extend_from_slice(entries.entries()),
+                FeelValue::Null => {}
+                _ => return Err(expression.no_context()),
+            }
         }
-        Ok(variables)
+        Ok(variables.into())
     }
 }
 

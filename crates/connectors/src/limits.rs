@@ -24,7 +24,7 @@ pub(crate) const TIMEOUT_DEFAULT: Duration = Duration::from_secs(20);
 /// Bytes of a response body, and of all documents of a job. They are held in memory.
 pub(crate) const BODY_BYTES_MAX: usize = 16 * 1024 * 1024;
 
-/// Bytes of a mapped result, as MessagePack. The cluster stores no more, so no tree is built of a larger one.
+/// Bytes of a mapped result, as MessagePack. The cluster stores no more.
 pub(crate) const RESULT_BYTES_MAX: usize = 4 * 1024 * 1024;
 
 /// Large responses of one endpoint that are read or processed at once, which bounds their memory.
@@ -113,3 +113,10 @@ pub(crate) const DISCOVERY_DOWNLOADS: usize = 8;
 
 /// Definitions on a page of a search, which keeps a response below a megabyte.
 pub(crate) const DISCOVERY_PAGE_ROWS: usize = 1_000;
+
+/// How long a lease on a refresh token may stay unchanged before another runtime takes it over. It is renewed every
+/// [`JOB_RENEWAL`], so three renewals may fail.
+pub(crate) const TOKEN_LEASE: Duration = Duration::from_secs(20);
+
+/// Pause between two reads of a leased token; a token request usually takes about as long.
+pub(crate) const TOKEN_POLL_PAUSE: Duration = Duration::from_millis(200);

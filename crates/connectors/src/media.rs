@@ -22,10 +22,15 @@ pub(crate) fn essence(headers: &HeaderMap) -> String {
     content_type(headers).split(';').next().unwrap_or_default().trim().to_ascii_lowercase()
 }
 
+pub(crate) fn is_json(headers: &HeaderMap) -> bool {
+    let essence = essence(headers);
+    essence.ends_with("/json") || essence.ends_with("+json")
+}
+
 /// Decodes text by its byte order mark, else by this charset, else as UTF-8.
-pub(crate) fn decode(bytes: &[u8], charset: &str) -> String {
+pub(crate) fn decode<'a>(bytes: &'a [u8], charset: &str) -> Cow<'a, str> {
     let encoding = encoding_rs::Encoding::for_label(charset.trim_matches('"').as_bytes());
-    encoding.unwrap_or(encoding_rs::UTF_8).decode(bytes).0.into_owned()
+    encoding.unwrap_or(encoding_rs::UTF_8).decode(bytes).0
 }
 
 /// The charset parameter; empty without one.
@@ -35,7 +40,7 @@ fn charset(headers: &HeaderMap) -> &str {
     found.unwrap_or_default().1.trim().trim_matches('"')
 }
 
-pub(crate) fn text(headers: &HeaderMap, body: &[u8]) -> String {
+pub(crate) fn text<'a>(headers: &HeaderMap, body: &'a [u8]) -> Cow<'a, str> {
     decode(body, charset(headers))
 }
 
@@ -52,6 +57,8 @@ pub(crate) fn encode(headers: &HeaderMap, text: &str) -> Result<Vec<u8>, String>
             }
             ("utf-16be", _) => Some(units.flat_map(u16::to_be_bytes).collect()),
             ("utf-16le", _) => Some(units.flat_map(u16::to_le_bytes).collect()),
+            // Unlike most unknown charsets, these do not contain ASCII.
+            ("utf-32" | "utf-32be" | "utf-32le", _) => None,
             ("us-ascii" | "ascii", _) | (_, None) => text.is_ascii().then(|| text.into()),
             (_, Some(encoding))
                 if encoding == encoding_rs::WINDOWS_1252 && !label.contains("1252") =>
@@ -60,7 +67,11 @@ pub(crate) fn encode(headers: &HeaderMap, text: &str) -> Result<Vec<u8>, String>
             }
             (_, Some(encoding)) => {
                 let (bytes, used, is_lossy) = encoding.encode(text);
-                (used == encoding && !is_lossy).then(|| bytes.into_owned())
+                // It also takes ISO-8859-9 and -11 for Windows code pages, which have more characters.
+                let is_extension = label.starts_with("iso-8859")
+                    && encoding.name().starts_with("windows")
+                    && bytes.iter().any(|it| (0x80..0xa0).contains(it));
+                (used == encoding && !is_lossy && !is_extension).then(|| bytes.into_owned())
             }
         };
     bytes.ok_or_else(|| {
@@ -84,7 +95,7 @@ pub(crate) fn count_values(headers: &HeaderMap, body: &[u8]) -> usize {
     static STRING: LazyLock<Regex> =
         LazyLock::new(|| Regex::new(r#""(?:[^"\\]|\\.)*""#).expect("a valid pattern"));
     let text = text(headers, body);
-    let json = if text.trim_start().starts_with(['[', '{']) { &text } else { "" };
+    let json = if text.trim_start().starts_with(['[', '{']) { &*text } else { "" };
     let values: usize = STRING.split(json).map(|it| it.matches([',', '[', '{']).count()).sum();
     values.max(if essence(headers) == FORM { body.split(|it| *it == b'&').count() } else { 0 })
 }
@@ -109,12 +120,11 @@ pub(crate) fn well_formed(json: &str) -> Cow<'_, str> {
 /// # Errors
 /// The text, if it is declared as JSON and is not.
 pub(crate) fn parse(headers: &HeaderMap, body: &[u8]) -> Result<Value, String> {
-    let (text, essence) = (text(headers, body), essence(headers));
-    let is_declared = essence.ends_with("/json") || essence.ends_with("+json");
+    let (text, is_declared) = (text(headers, body), is_json(headers));
     let parsed = serde_json::from_str::<Value>(&well_formed(&text));
     match parsed {
         Ok(json) if is_declared || json.is_object() || json.is_array() => Ok(json),
-        Err(_) if is_declared => Err(text),
+        Err(_) if is_declared => Err(text.into_owned()),
         _ => Ok(text.into()),
     }
 }
@@ -194,7 +204,7 @@ mod tests {
         assert_eq!(encode(&of("windows-1252"), "€").unwrap(), [0x80]);
         assert_eq!(encode(&of("UTF-16"), "ü").unwrap(), [0xfe, 0xff, 0, 0xfc]);
         assert_eq!(encode_form(&of("latin1"), &serde_json::json!({"a": "ü"})).unwrap(), "a=%FC");
-        for charset in ["ISO-8859-1", "ISO-8859-2", "US-ASCII", "unknown"] {
+        for charset in ["ISO-8859-1", "ISO-8859-2", "ISO-8859-9", "UTF-32", "US-ASCII", "unknown"] {
             assert!(encode(&of(charset), "€").is_err(), "{charset}");
         }
     }

@@ -10,7 +10,8 @@ use super::Call;
 use crate::api::Retry;
 use crate::failure::Failure;
 use crate::feel::{self, Feel, Scope};
-use crate::{documents, media};
+use crate::secrets::Mask;
+use crate::{documents, media, packed};
 
 /// The key that makes an object a call.
 pub(crate) const FUNCTION_KEY: &str = "camunda.function.type";
@@ -39,12 +40,12 @@ async fn evaluate(call: &mut Call<'_>, function: &Value) -> Result<Value, Failur
             media::decode(&call.document(subject).await?.content, option.unwrap_or_default()).into()
         }
         ("getJson", _) => {
-            let text = media::decode(&call.document(subject).await?.content, "");
-            let json = serde_json::from_str(&media::well_formed(&text))
+            let content = call.document(subject).await?.content;
+            let json = packed::json(&media::decode(&content, ""), &Mask::default())
                 .map_err(|error| format!("getJson needs a JSON document: {error}"))?;
             match Feel::parse("the expression of getJson", option.unwrap_or_default())? {
-                Some(expression) => expression.evaluate(&Scope::of(&json))?,
-                None => json,
+                Some(expression) => expression.evaluate(&Scope::of_context(&json))?,
+                None => feel::to_json("getJson", &json.to_msgpack())?,
             }
         }
         ("createLink", _) => {

@@ -1,6 +1,6 @@
 //! One job, from its input to its outcome.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
@@ -11,6 +11,7 @@ use serde_json::Value;
 use serde_json::value::RawValue;
 use tokio::sync::OnceCell;
 
+use super::model::Model;
 use super::outcome::{Expressions, Outcome};
 use super::slots::Slots;
 use super::{Connector, FUNCTION_KEY, Input, functions};
@@ -43,11 +44,30 @@ pub(super) struct Job {
     pub(super) response: OnceLock<Bytes>,
 }
 
+impl Job {
+    /// Whether its input has secrets or functions.
+    fn needs_grants(&self) -> bool {
+        ["secrets.", FUNCTION_KEY].iter().any(|it| self.variables.get().contains(it))
+    }
+
+    /// Whether an expression passes the response, or its headers, on to the process.
+    fn stores_response(&self) -> bool {
+        let header = |name| self.custom_headers.get(name).map_or("", |it| it.trim());
+        !header("resultVariable").is_empty()
+            || ["resultExpression", "errorExpression"].into_iter().map(header).any(|text| {
+                let mut words = text.split(|it: char| !it.is_alphanumeric() && it != '.');
+                words.any(|it| it.ends_with("response") || it.ends_with("headers"))
+            })
+    }
+}
+
 /// What a connector works with.
 pub(crate) struct Call<'a> {
-    pub(super) shared: &'a Shared,
+    pub(super) shared: &'a Arc<Shared>,
     pub(super) job: &'a Job,
     pub(super) mask: Mask,
+    /// See [`Model::spellings`].
+    pub(super) spellings: Arc<BTreeSet<String>>,
     document_bytes: usize,
 }
 
@@ -65,15 +85,12 @@ impl Call<'_> {
     }
 }
 
-/// The grants of a process definition, by element id.
-type Model = OnceCell<BTreeMap<String, Grants>>;
-
 /// Executes the jobs of one connector.
 pub(super) struct Executor {
     pub(super) shared: Arc<Shared>,
     pub(super) connector: Box<dyn Connector>,
     slots: Slots,
-    models: Mutex<LruCache<String, Arc<Model>>>,
+    models: Mutex<LruCache<String, Arc<OnceCell<Arc<Model>>>>>,
 }
 
 impl Executor {
@@ -93,14 +110,17 @@ impl Executor {
             Ok(expressions) => expressions,
             Err(message) => return Outcome::incident(message),
         };
-        let grants = match self.grants(job).await {
-            Ok(grants) => grants,
+        let model = match self.model(job).await {
+            Ok(model) => model,
             Err(error) if error.is_transient() => {
                 return Outcome::Defer(DEFERRAL_MIN, error.to_string());
             }
             Err(error) => return Outcome::incident(format!("cannot read the model: {error}")),
         };
-        let mut call = Call { shared: &self.shared, job, mask: Mask::default(), document_bytes: 0 };
+        let grants = model.grants.get(&job.element_id).filter(|_| job.needs_grants());
+        let (grants, spellings) = (grants.cloned().unwrap_or_default(), model.spellings.clone());
+        let mut call =
+            Call { shared: &self.shared, job, mask: Mask::default(), spellings, document_bytes: 0 };
         let mut input = match self.input(&mut call, grants) {
             Ok(input) => input,
             Err(message) => {
@@ -140,26 +160,29 @@ impl Executor {
         Ok(Input(input))
     }
 
-    /// Only an input with secrets or functions needs the model.
-    async fn grants(&self, job: &Job) -> Result<Grants, ApiError> {
-        if !["secrets.", FUNCTION_KEY].iter().any(|it| job.variables.get().contains(it)) {
-            return Ok(Grants::default());
+    /// An empty model for a job that needs none.
+    async fn model(&self, job: &Job) -> Result<Arc<Model>, ApiError> {
+        let (is_required, key) = (job.needs_grants(), &job.process_definition_key);
+        if !(is_required || (self.connector.has_headers() && job.stores_response())) {
+            return Ok(Arc::default());
         }
-        let model = self
-            .models
-            .lock()
-            .get_or_insert(job.process_definition_key.clone(), Arc::default)
-            .clone();
+        let model = self.models.lock().get_or_insert(key.clone(), Arc::default).clone();
+        let api = self.shared.api.retrying(if is_required { Retry::Always } else { Retry::Never });
         let load = async || {
-            let xml =
-                self.shared.api.retrying(Retry::Always).model(&job.process_definition_key).await?;
-            let mappings = skep_bpmn::connectors::input_mappings(&xml).into_iter();
-            let own = mappings.filter(|((process, _), _)| *process == job.process_definition_id);
-            Ok(own.map(|((_, element), mappings)| (element, Grants::of(&mappings))).collect())
+            Ok::<_, ApiError>(Arc::new(Model::read(
+                &api.model(key).await?,
+                &job.process_definition_id,
+            )))
         };
-        model
-            .get_or_try_init(load)
-            .await
-            .map(|it| it.get(&job.element_id).cloned().unwrap_or_default())
+        match model.get_or_try_init(load).await {
+            // A plain call also works without the view, or without the permission to read models.
+            Err(error)
+                if !is_required
+                    && (!error.is_transient() || error.detail.contains("--view off")) =>
+            {
+                Ok(Arc::default())
+            }
+            other => other.cloned(),
+        }
     }
 }

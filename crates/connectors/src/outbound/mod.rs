@@ -3,6 +3,7 @@
 mod functions;
 mod input;
 mod job;
+mod model;
 mod outcome;
 mod rest;
 mod send_message;
@@ -30,6 +31,11 @@ pub(crate) trait Connector: Send + Sync {
     /// The endpoint that a job calls. No endpoint gets all slots.
     fn endpoint(&self, _input: &Input) -> Option<String> {
         None
+    }
+
+    /// Whether its result has HTTP headers, which later expressions may spell in any way.
+    fn has_headers(&self) -> bool {
+        false
     }
 
     /// Runs at least once for each job. The caller masks a failure.

@@ -17,7 +17,8 @@ type Variables = Map<String, Value>;
 
 #[derive(Debug, PartialEq)]
 pub(super) enum Outcome {
-    Complete(Variables),
+    /// The variables as a JSON object.
+    Complete(String),
     Throw {
         code: String,
         message: String,
@@ -40,11 +41,13 @@ impl Outcome {
 
     fn failed(mut failure: Failure, retries: i64, backoff: Duration) -> Self {
         if let Some(details) =
-            failure.variables.as_mut().filter(|it| it.to_string().len() > ERROR_VARIABLE_BYTES_MAX)
+            failure.variables.as_mut().filter(|it| it.to_msgpack().len() > ERROR_VARIABLE_BYTES_MAX)
         {
-            **details = json!({"omitted": format!("the response exceeds {ERROR_VARIABLE_BYTES_MAX} bytes")});
+            let omitted = format!("the response exceeds {ERROR_VARIABLE_BYTES_MAX} bytes");
+            *details = from_json(&json!({"omitted": omitted}));
         }
-        let variables = Map::from_iter([("error".to_owned(), failure.json())]);
+        let error = feel::to_json("error", &failure.value().to_msgpack()).unwrap_or_default();
+        let variables = Map::from_iter([("error".to_owned(), error)]);
         let code = failure.code.map(|code| format!(" (error code {code})")).unwrap_or_default();
         let retries = if failure.is_permanent { 0 } else { retries.max(0) };
         Self::Fail { retries, backoff, message: failure.message + &code, variables }
@@ -62,16 +65,19 @@ impl Outcome {
     }
 
     /// Its label in metrics, the last segment of its route, and the body.
-    pub(super) fn into_command(self, retries: i64) -> (&'static str, &'static str, Value) {
-        let failure = |retries: i64, backoff: Duration, message: String, variables| json!({"retries": retries, "retryBackOff": backoff.as_millis(), "errorMessage": message, "variables": Value::Object(variables)});
+    pub(super) fn into_command(self, retries: i64) -> (&'static str, &'static str, String) {
+        let failure = |retries: i64, backoff: Duration, message: String, variables| {
+            json!({"retries": retries, "retryBackOff": backoff.as_millis(), "errorMessage": message, "variables": Value::Object(variables)}).to_string()
+        };
         match self {
             Self::Complete(variables) => {
-                ("completed", "completion", Value::from_iter([("variables", variables)]))
+                ("completed", "completion", format!(r#"{{"variables":{variables}}}"#))
             }
             Self::Throw { code, message, variables } => (
                 "bpmn_error",
                 "error",
-                json!({"errorCode": code, "errorMessage": message, "variables": variables}),
+                json!({"errorCode": code, "errorMessage": message, "variables": variables})
+                    .to_string(),
             ),
             Self::Fail { retries, backoff, message, variables } => {
                 ("failed", "failure", failure(retries, backoff, message, variables))
@@ -144,24 +150,26 @@ impl Expressions {
         retries: i64,
         mask: &Mask,
     ) -> Outcome {
-        let (response, usual) = match result.and_then(|it| Ok((self.result.select(&it)?, it))) {
-            Ok((variables, _)) if self.error.is_none() => return Outcome::Complete(variables),
-            Ok((variables, mut response)) => {
+        let select = |response: FeelValue| {
+            let variables = self.result.select(&response)?;
+            let json =
+                feel::to_text("the result", &FeelValue::Context(variables.clone()).to_msgpack())?;
+            Ok((response, variables, Outcome::Complete(json)))
+        };
+        let (response, usual) = match result.and_then(select) {
+            Ok((.., outcome)) if self.error.is_none() => return outcome,
+            Ok((mut response, variables, outcome)) => {
                 // Camunda's documentation reads both the result and the mapped variables from `response`.
                 if let FeelValue::Context(entries) = &mut response {
-                    let mapped = variables
-                        .iter()
-                        .map(|(name, it)| (Arc::<str>::from(name.as_str()), from_json(it)));
-                    *entries = entries.entries().iter().cloned().chain(mapped).collect();
+                    *entries =
+                        entries.entries().iter().chain(variables.entries()).cloned().collect();
                 }
-                (response, Outcome::Complete(variables))
+                (response, outcome)
             }
             Err(failure) => {
-                let variables = failure.variables.map(|it| Box::new(mask.value(*it)));
-                let failure =
-                    Failure { message: mask.text(&failure.message), variables, ..failure };
+                let failure = Failure { message: mask.text(&failure.message), ..failure };
                 (
-                    from_json(&json!({"error": failure.json()})),
+                    feel::context([("error", failure.value())]),
                     Outcome::failed(failure, retries - 1, self.backoff),
                 )
             }
@@ -215,7 +223,7 @@ fn outcome_of(error: &Variables) -> Result<Outcome, String> {
         text(&["errorCode", "code"]).filter(|it| !it.trim().is_empty()),
     ) {
         (None | Some("bpmnError"), Some(code)) => Ok(Outcome::Throw { code, message, variables }),
-        (Some("ignoreError"), _) => Ok(Outcome::Complete(variables)),
+        (Some("ignoreError"), _) => Ok(Outcome::Complete(Value::Object(variables).to_string())),
         (Some("jobError"), _) => {
             let retries = text(&["retries"])
                 .map_or(Ok(0), |it| it.parse::<i32>())

@@ -12,12 +12,14 @@ use skep_http::{Request, Response};
 
 use self::oauth::Tokens;
 use super::input::invalid;
+use super::model::spellings;
 use super::{Call, Connector, Input};
 use crate::api::Retry;
 use crate::documents::File;
 use crate::egress::{self, Connection};
 use crate::failure::Failure;
 use crate::limits::{CALL_TIMEOUT, TIMEOUT_DEFAULT};
+use crate::secrets::Mask;
 use crate::{feel, media, packed};
 
 const METHODS: [Method; 7] = [
@@ -47,6 +49,10 @@ impl Connector for Rest {
             "method", "url", "headers", "queryParameters", "body", "authentication", "clientTls", "followRedirects",
             "connectionTimeoutInSeconds", "readTimeoutInSeconds", "storeResponse", "ignoreNullValues", "skipEncoding",
         ]
+    }
+
+    fn has_headers(&self) -> bool {
+        true
     }
 
     fn endpoint(&self, input: &Input) -> Option<String> {
@@ -150,18 +156,14 @@ async fn result(
     let Response { status, headers, body } = response;
     call.job.response.get_or_init(|| body.clone());
     let reason = status.canonical_reason().unwrap_or_default();
-    let parsed = || {
-        if body.is_empty() {
-            Value::Null
-        } else {
-            media::parse(&headers, &body).unwrap_or_else(Value::String)
-        }
-    };
+    let no_mask = Mask::default();
+    let parsed =
+        |mask| if body.is_empty() { FeelValue::Null } else { packed::parse(&headers, &body, mask) };
     if status.as_u16() >= 400 {
-        let variables =
-            json!({"response": {"headers": headers_json(call, &headers), "body": parsed()}});
+        let headers = feel::from_json(&call.mask.value(headers_json(call, &headers)));
+        let response = feel::context([("headers", headers), ("body", parsed(&call.mask))]);
         return Err(Failure {
-            variables: Some(variables.into()),
+            variables: Some(feel::context([("response", response)])),
             ..Failure::retryable(status.as_str(), reason)
         });
     }
@@ -177,9 +179,8 @@ async fn result(
     let mut result = feel::from_json(&result);
     if let FeelValue::Context(entries) = &mut result
         && !stores_response
-        && !body.is_empty()
     {
-        *entries = entries.with("body", packed::parse(&headers, &body));
+        *entries = entries.with("body", parsed(&no_mask));
     }
     Ok(result)
 }
@@ -194,7 +195,7 @@ fn file_name(headers: &HeaderMap) -> &str {
     name.unwrap_or_default().trim_matches('"')
 }
 
-/// Each header as `content-type`, as `Content-Type`, and as the task's expressions spell it: the HTTP library drops the
+/// Each header as `content-type`, as `Content-Type`, and as the model spells it: the HTTP library drops the
 /// server's spelling.
 fn headers_json(call: &Call<'_>, headers: &HeaderMap) -> Value {
     let mut json = Map::new();
@@ -211,8 +212,8 @@ fn headers_json(call: &Call<'_>, headers: &HeaderMap) -> Value {
         );
         json.insert(name.to_string(), value);
     }
-    let is_separator = |it: char| !it.is_ascii_alphanumeric() && it != '-' && it != '_';
-    for word in call.job.custom_headers.values().flat_map(|it| it.split(is_separator)) {
+    let of_task = call.job.custom_headers.values().flat_map(|it| spellings(it));
+    for word in of_task.chain(call.spellings.iter().map(String::as_str)) {
         if let Some(value) = json.get(&word.to_ascii_lowercase()).cloned() {
             json.insert(word.to_owned(), value);
         }

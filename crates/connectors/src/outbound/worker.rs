@@ -158,7 +158,12 @@ impl Worker {
         shared
             .api
             .retrying(Retry::Always)
-            .post(&format!("/v2/jobs/{}/{command}", job.job_key), &body)
+            .send(
+                Method::POST,
+                &format!("/v2/jobs/{}/{command}", job.job_key),
+                "application/json",
+                body.into(),
+            )
             .await?;
         metrics::counter!("skep_connector_jobs_total", "type" => connector.job_type(), "outcome" => label).increment(1);
         Ok(())
