@@ -20,6 +20,7 @@ from checks import (
     rest,
     running,
     secrecy,
+    state,
     webhook,
     webhook_security,
 )
@@ -31,6 +32,7 @@ MODULES = [
     example,
     lifecycle,
     running,
+    state,
     secrecy,
     egress,
     rest,

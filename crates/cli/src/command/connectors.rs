@@ -19,7 +19,7 @@ use crate::signals::StopSignals;
 
 #[derive(Debug, Args)]
 #[command(after_help = "\
-It serves all tenants that its credentials are assigned to, and keeps no state, so several can run.
+It serves all tenants that its credentials are assigned to, and keeps no local state, so several can run.
 With --rest-address it waits for a cluster that is not up yet. `skep serve --connectors` runs the same
 inside a server. A model's {{secrets.NAME}} is the environment variable SECRET_NAME.
 

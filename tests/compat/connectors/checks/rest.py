@@ -124,3 +124,13 @@ def check_url_from_a_cluster_variable(world):
     name = bpmn.unique()
     world.skep.api("POST", "cluster-variables/global", {"name": name, "value": world.httpbin.url})
     equal(world.skep.call(f'=camunda.vars.env.{name} + "/get"').result()["status"], 200)
+
+
+def check_later_expression_reads_a_header_as_it_is_spelled(world):
+    route = world.httpbin.route(Response(status=204, headers={"X-CSRF-Token": "t"}))
+    second = world.httpbin.route()
+    first = bpmn.rest(route.url, resultVariable="login")
+    world.skep.run(
+        first, bpmn.rest(second.url, "POST", body="=login.headers.`X-CSRF-Token`")
+    ).completed()
+    equal(second.requests[0].data, b"t")

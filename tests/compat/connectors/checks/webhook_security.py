@@ -78,6 +78,26 @@ def check_stripe_and_slack_signatures(world):
             world.skep.deliver(path, code, data=body, headers=sign(int(time.time()) - age))
 
 
+def check_example_of_slack(world):
+    """The request on Slack's page "Verifying requests from Slack"."""
+    body = (
+        "token=xyzz0WbapA4vBCDEFasx0q6G&team_id=T1DC2JH3J&team_domain=testteamnow"
+        "&channel_id=G8PSS9T3V&channel_name=foobar&user_id=U2CERLKJA&user_name=roadrunner"
+        "&command=%2Fwebhook-collect&text=&response_url=https%3A%2F%2Fhooks.slack.com%2Fcommands"
+        "%2FT1DC2JH3J%2F397700885554%2F96rGlfmibIGlgcZRskXaIFfN"
+        "&trigger_id=398738663015.47445629121.803a0bc887a14d10d2c447fce8b6703c"
+    )
+    headers = {
+        "Content-Type": "application/x-www-form-urlencoded",
+        "X-Slack-Request-Timestamp": "1531420618",
+        "X-Slack-Signature": "v0=a2114d57b48eac39b9ad189dd8316235a7b4a8d21a10bd27519666489c69b503",
+    }
+    slack = {"hmacHeader": "X-Slack-Signature", "hmacSecret": "8f742231b10e8888abcd99yyyzzz85a5"}
+    for tolerance, code in [("PT5M", 401), ("P36500D", 200)]:
+        path, _ = world.skep.listen(HMAC | slack | {"hmacTolerance": tolerance})
+        world.skep.deliver(path, code, data=body, headers=headers)
+
+
 def check_basic(world):
     path, definition = world.skep.listen(
         prefixed("auth", type="BASIC", username="ann", password=SECRET)
