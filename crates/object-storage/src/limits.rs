@@ -20,8 +20,8 @@ pub(crate) const PART_BUFFERS_MAX: usize = 8;
 /// A file up to this size, in bytes, needs no part buffer, so that metadata does not queue behind large files.
 pub(crate) const UNBUFFERED_BYTES_MAX: usize = 128 * 1024;
 
-/// Largest reservation of a document's key, in bytes: it holds the header line.
-pub(crate) const RESERVATION_BYTES_MAX: u64 = 1024 * 1024;
+/// Bytes of a document's header line that identify its upload: more than any header has.
+pub(crate) const HEADER_LINE_BYTES_MAX: u64 = 1024 * 1024;
 
 /// Age at which another upload may replace a reservation. Its owner has only one request left, which times out long before.
 pub(crate) const RESERVATION_TIMEOUT: Duration = Duration::from_secs(30 * 60);

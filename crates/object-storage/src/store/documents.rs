@@ -1,15 +1,18 @@
 //! Documents in a bucket.
 //!
-//! Not every provider can complete a multipart upload conditionally, so a small object reserves the key first. It has the
-//! document's header line, which is unique to an upload: a retry, or another restore of the same document, shares it.
+//! Not every provider can complete a multipart upload conditionally, so an empty object reserves the key first. Every
+//! release reads an empty object as no document. Its metadata names the upload, by the hash of the document's header line:
+//! a retry, or another restore of the same document, shares the reservation.
 
-use std::io::{self, BufRead, BufReader, Cursor, ErrorKind, Read};
+use std::io::{self, BufRead, BufReader, ErrorKind, Read};
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use bytes::Bytes;
+use data_encoding::HEXLOWER;
 use futures::StreamExt;
 use object_store::path::Path;
-use object_store::{ObjectMeta, ObjectStoreExt, PutMode, UpdateVersion};
+use object_store::{Attribute, ObjectMeta, ObjectStoreExt, PutMode, PutOptions, UpdateVersion};
+use ring::digest::{SHA256, digest};
 use skep_broker::backup::NewFile;
 use skep_documents::limits::CHUNK_BYTES;
 use skep_documents::{Objects, VersionVisitor, Visitor};
@@ -18,26 +21,45 @@ use super::download::Download;
 use super::listing::version_of;
 use super::upload::Upload;
 use super::{Bucket, unless_missing};
-use crate::limits::{PART_BYTES, RESERVATION_BYTES_MAX, RESERVATION_TIMEOUT, UNBUFFERED_BYTES_MAX};
+use crate::limits::{HEADER_LINE_BYTES_MAX, PART_BYTES, RESERVATION_TIMEOUT, UNBUFFERED_BYTES_MAX};
 
-/// The start of a reservation.
-const RESERVED: &[u8] = b"reserved\n";
-
-/// Earlier releases reserve a key with an empty object.
-fn is_reservation(start: &[u8]) -> bool {
-    start.is_empty() || start.starts_with(RESERVED)
+/// The metadata entry that names the upload of an object. Earlier releases write none.
+fn upload_attribute() -> Attribute {
+    Attribute::Metadata("upload".into())
 }
 
-#[allow(clippy::disallowed_methods, reason = "a bucket stamps its objects with real time")]
-fn is_abandoned(reservation: &ObjectMeta) -> bool {
-    let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    reservation.last_modified.timestamp() < now.saturating_sub(RESERVATION_TIMEOUT).as_secs() as i64
+/// Identifies an upload by the start of its object.
+pub(super) fn upload_id(start: &[u8]) -> String {
+    let line = start.split(|byte| *byte == b'\n').next().unwrap_or_default();
+    HEXLOWER.encode(digest(&SHA256, line).as_ref())
 }
 
 /// The object under a key.
-enum Occupant {
-    Document,
-    Reservation(ObjectMeta, Bytes),
+struct Occupant {
+    object: ObjectMeta,
+    upload_id: Option<String>,
+}
+
+impl Occupant {
+    fn is_reservation(&self) -> bool {
+        self.object.size == 0
+    }
+
+    fn is_of(&self, upload_id: &str) -> bool {
+        self.upload_id.as_deref() == Some(upload_id)
+    }
+
+    #[allow(clippy::disallowed_methods, reason = "a bucket stamps its objects with real time")]
+    fn is_abandoned(&self) -> bool {
+        let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+        let oldest = now.saturating_sub(RESERVATION_TIMEOUT).as_secs() as i64;
+        self.object.last_modified.timestamp() < oldest
+    }
+
+    /// The condition for a write that replaces this object.
+    fn replacement(self) -> PutMode {
+        PutMode::Update(UpdateVersion { e_tag: self.object.e_tag, version: self.object.version })
+    }
 }
 
 impl Bucket {
@@ -70,42 +92,59 @@ impl Bucket {
     fn occupant(&self, key: &str) -> io::Result<Option<Occupant>> {
         let (client, key) = (self.metadata.clone(), self.object_key(key));
         self.executor.run(async move {
-            let Some(response) = unless_missing(client.get(&key).await)? else { return Ok(None) };
-            if response.meta.size > RESERVATION_BYTES_MAX {
-                return Ok(Some(Occupant::Document));
-            }
-            let (object, bytes) = (response.meta.clone(), response.bytes().await?);
-            Ok(Some(if is_reservation(&bytes) {
-                Occupant::Reservation(object, bytes)
-            } else {
-                Occupant::Document
+            Ok(unless_missing(client.get(&key).await)?.map(|response| Occupant {
+                upload_id: response.attributes.get(&upload_attribute()).map(|it| it.to_string()),
+                object: response.meta,
             }))
         })
     }
 
     /// Writes a small document or a reservation, unless a document or a running upload has the key.
-    fn put_new_object(&self, key: &str, bytes: Vec<u8>) -> io::Result<()> {
-        let bytes = Bytes::from(bytes);
-        match self.put_if(key, bytes.clone(), PutMode::Create) {
-            Err(error) if error.kind() == ErrorKind::AlreadyExists => match self.occupant(key)? {
-                Some(Occupant::Reservation(_, found)) if found == bytes => Ok(()),
-                Some(Occupant::Reservation(object, _)) if is_abandoned(&object) => {
-                    let version = UpdateVersion { e_tag: object.e_tag, version: object.version };
-                    self.put_if(key, bytes, PutMode::Update(version))
+    pub(super) fn put_new_object(
+        &self,
+        key: &str,
+        bytes: Bytes,
+        upload_id: &str,
+    ) -> io::Result<()> {
+        match self.put_if(key, bytes.clone(), upload_id, PutMode::Create) {
+            Err(error) if error.kind() == ErrorKind::AlreadyExists => {
+                match self.occupant(key)?.filter(Occupant::is_reservation) {
+                    Some(it) if it.is_of(upload_id) => Ok(()),
+                    Some(it) if it.is_abandoned() => {
+                        self.claim_takeover(key, &it, upload_id)?;
+                        self.put_if(key, bytes, upload_id, it.replacement())
+                    }
+                    _ => Err(error),
                 }
+            }
+            other => other,
+        }
+    }
+
+    /// Elects the upload that replaces an abandoned reservation. All empty objects have the same ETag, so `If-Match` alone
+    /// would admit several. The claim stays, because a slow rival may still come.
+    fn claim_takeover(&self, key: &str, abandoned: &Occupant, upload_id: &str) -> io::Result<()> {
+        let key = format!("takeovers/{key}-{}", abandoned.object.last_modified.timestamp());
+        let claim = |mode| self.put_if(&key, upload_id.to_owned().into(), upload_id, mode);
+        match claim(PutMode::Create) {
+            Err(error) if error.kind() == ErrorKind::AlreadyExists => match self.occupant(&key)? {
+                Some(it) if it.is_of(upload_id) => Ok(()),
+                Some(it) if it.is_abandoned() => claim(it.replacement()),
                 _ => Err(error),
             },
             other => other,
         }
     }
 
-    fn put_if(&self, key: &str, bytes: Bytes, mode: PutMode) -> io::Result<()> {
+    fn put_if(&self, key: &str, bytes: Bytes, upload_id: &str, mode: PutMode) -> io::Result<()> {
         let client =
             if bytes.len() > UNBUFFERED_BYTES_MAX { &self.transfer } else { &self.metadata };
         let (client, key) = (client.clone(), self.object_key(key));
+        let attributes = [(upload_attribute(), upload_id.to_owned())].into_iter().collect();
+        let options = PutOptions { mode, attributes, ..PutOptions::default() };
         let explainer = self.executor.explainer.clone();
         self.executor.run(async move {
-            match client.put_opts(&key, bytes.into(), mode.into()).await {
+            match client.put_opts(&key, bytes.into(), options).await {
                 Err(
                     object_store::Error::AlreadyExists { .. }
                     | object_store::Error::Precondition { .. },
@@ -130,39 +169,41 @@ impl Objects for Bucket {
             let _permit = permit.transpose()?;
             let mut bytes = Vec::with_capacity(size as usize);
             content.read_to_end(&mut bytes)?;
-            return self.put_new_object(key, bytes);
+            let upload_id = upload_id(&bytes);
+            if bytes.is_empty() {
+                // A marker, which must not be mistaken for an abandoned reservation.
+                return self.put_if(key, Bytes::new(), &upload_id, PutMode::Create);
+            }
+            return self.put_new_object(key, bytes.into(), &upload_id);
         }
         let (mut upload, mut chunk) =
             (Box::new(Upload::new(self, self.object_key(key))), vec![0; CHUNK_BYTES]);
-        let (mut content, mut reservation) = (BufReader::new(content), RESERVED.to_vec());
-        let line_bytes_max = RESERVATION_BYTES_MAX - RESERVED.len() as u64;
-        content.by_ref().take(line_bytes_max).read_until(b'\n', &mut reservation)?;
-        upload.append(&reservation[RESERVED.len()..])?;
+        let (mut content, mut line) = (BufReader::new(content), Vec::new());
+        content.by_ref().take(HEADER_LINE_BYTES_MAX).read_until(b'\n', &mut line)?;
+        upload.append(&line)?;
         while let length @ 1.. = content.read(&mut chunk)? {
             upload.append(&chunk[..length])?;
         }
         upload.flush()?;
+        let upload_id = upload_id(&line);
         let completed =
-            self.put_new_object(key, reservation.clone()).and_then(|()| upload.finish());
+            self.put_new_object(key, Bytes::new(), &upload_id).and_then(|()| upload.finish());
         let Err(error) = completed else { return Ok(()) };
         match self.occupant(key) {
             // The completion may have been applied. The caller checks whose document this is.
-            Ok(Some(Occupant::Document)) => return Err(ErrorKind::AlreadyExists.into()),
-            Ok(Some(Occupant::Reservation(_, found))) if found == reservation => {
-                drop(Objects::delete(self, key))
-            }
+            Ok(Some(it)) if !it.is_reservation() => return Err(ErrorKind::AlreadyExists.into()),
+            Ok(Some(it)) if it.is_of(&upload_id) => drop(Objects::delete(self, key)),
             _ => {}
         }
         Err(error)
     }
 
     fn open(&self, key: &str) -> io::Result<Box<dyn Read + Send>> {
-        let (mut download, mut start) = (Download::start(self, self.object_key(key))?, Vec::new());
-        Read::take(&mut download, RESERVED.len() as u64).read_to_end(&mut start)?;
-        if is_reservation(&start) {
+        let download = Download::start(self, self.object_key(key))?;
+        if download.is_empty() {
             return Err(ErrorKind::NotFound.into());
         }
-        Ok(Box::new(Cursor::new(start).chain(download)))
+        Ok(Box::new(download))
     }
 
     fn delete(&self, key: &str) -> io::Result<()> {

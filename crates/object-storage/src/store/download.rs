@@ -41,6 +41,10 @@ impl Download {
         })
     }
 
+    pub(super) fn is_empty(&self) -> bool {
+        self.object.size == 0
+    }
+
     /// Receives the next chunk. It fails if a new request for the rest brings nothing either.
     fn receive(&mut self) -> io::Result<()> {
         let (client, key, mut body) =

@@ -206,16 +206,20 @@ fn closing_ends_a_request_that_hangs() {
     });
 }
 
+fn large_document(line: &[u8]) -> Vec<u8> {
+    [line, vec![7; limits::PART_BYTES].as_slice()].concat()
+}
+
 #[test]
-fn a_reservation_admits_only_its_own_document() {
+fn a_reservation_is_empty_and_admits_only_its_own_document() {
     let bucket = in_memory();
     let create = |line: &[u8]| {
-        let bytes = [line, vec![7; limits::PART_BYTES].as_slice()].concat();
+        let bytes = large_document(line);
         skep_documents::Objects::create(&bucket, "1/a", bytes.len() as u64, &mut bytes.as_slice())
             .map(|()| bytes)
     };
     let open = || skep_documents::Objects::open(&bucket, "1/a");
-    bucket.put(1, "a", b"reserved\nown\n").unwrap();
+    bucket.put_new_object("1/a", Bytes::new(), &documents::upload_id(b"own")).unwrap();
     assert_eq!(create(b"other\n").unwrap_err().kind(), ErrorKind::AlreadyExists);
     assert_eq!(open().err().unwrap().kind(), ErrorKind::NotFound);
     let (written, mut read) = (create(b"own\n").unwrap(), Vec::new());
@@ -224,22 +228,42 @@ fn a_reservation_admits_only_its_own_document() {
     assert!(read == written);
 }
 
+/// Release 393a4a5c reads any other content as a damaged document, which fails its backups.
 #[test]
-fn an_abandoned_reservation_is_replaced() {
-    let server = Scripted::start(|_, request| {
-        let is_create = request.headers().contains_key("if-none-match");
-        response(if is_create { 412 } else { 200 }, "reserved\nold\n")
+fn a_large_upload_writes_nothing_to_its_key_before_it_completes() {
+    let server = Scripted::start(|line, request| match line {
+        "PUT /b/a" => {
+            let is_empty = request.headers().get("content-length").is_none_or(|it| it == "0");
+            let is_named = request.headers().contains_key("x-amz-meta-upload");
+            response(if is_empty && is_named { 200 } else { 400 }, "")
+        }
+        _ => response(200, "<Result><UploadId>1</UploadId><ETag>1</ETag></Result>"),
     });
-    skep_documents::Objects::create(&server.bucket, "a", 1, &mut b"x".as_slice()).unwrap();
-    assert_eq!(
-        server.requests.try_iter().collect::<Vec<_>>(),
-        ["PUT /b/a", "GET /b/a", "PUT /b/a"]
-    );
+    let bytes = large_document(b"header\n");
+    skep_documents::Objects::create(&server.bucket, "a", bytes.len() as u64, &mut &*bytes).unwrap();
+    assert!(server.requests.try_iter().any(|it| it == "PUT /b/a"));
 }
 
 #[test]
-fn missing_conditional_writes_are_named() {
-    let server = Scripted::start(|_, _| response(501, ""));
-    let created = skep_documents::Objects::create(&server.bucket, "a", 1, &mut b"x".as_slice());
-    assert!(created.unwrap_err().to_string().contains("lacks conditional writes"));
+fn only_the_upload_that_claims_an_abandoned_reservation_replaces_it() {
+    let claim = "/b/takeovers/a-1767225600";
+    for has_rival in [false, true] {
+        let server = Scripted::start(move |line, request| {
+            let is_create = request.headers().contains_key("if-none-match");
+            let is_taken = is_create && (has_rival || !line.contains(claim));
+            let mut response = response(if is_taken { 412 } else { 200 }, "");
+            if line.contains(claim) {
+                let fresh = "Fri, 01 Jan 2100 00:00:00 GMT".parse().unwrap();
+                response.headers_mut().insert("last-modified", fresh);
+            }
+            response
+        });
+        let result = skep_documents::Objects::create(&server.bucket, "a", 1, &mut b"x".as_slice());
+        assert_eq!(result.err().map(|it| it.kind()), has_rival.then_some(ErrorKind::AlreadyExists));
+        let last = if has_rival { &format!("GET {claim}") } else { "PUT /b/a" };
+        assert_eq!(
+            server.requests.try_iter().collect::<Vec<_>>(),
+            ["PUT /b/a", "GET /b/a", &format!("PUT {claim}"), last]
+        );
+    }
 }
