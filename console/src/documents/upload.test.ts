@@ -23,3 +23,16 @@ it("uploads only submitted files, each once across retries, even if they share a
   expect(data).toEqual({ note: null, rows: [{ scans: [{ id: "a" }, { id: "b" }] }] });
   expect(sent).toEqual(["a", "b", "b"]);
 });
+
+it("names the tenant, unless the gateway is of an earlier release", async () => {
+  const urls: string[] = [];
+  vi.stubGlobal("fetch", async (url: string) =>
+    urls.push(String(url).replace(/.*\/v2/, "")) === 2
+      ? Response.json({ detail: "unknown field `tenantId`" }, { status: 400 })
+      : Response.json({}),
+  );
+  const files = new Map([["key", [new File(["a"], "a"), new File(["b"], "b")]]]);
+  await new Uploads(() => {}, undefined, "<default>").resolve({ scans: "key" }, files);
+  const named = "/documents?tenantId=%3Cdefault%3E";
+  expect(urls).toEqual([named, named, "/documents"]);
+});

@@ -8,6 +8,8 @@ export class Uploads {
   constructor(
     private readonly onStart: (file: File) => void,
     private readonly signal?: AbortSignal,
+    /** The tenant that owns the documents, if there are tenants. */
+    private readonly tenant?: string,
   ) {}
 
   /**
@@ -30,21 +32,26 @@ export class Uploads {
   private async referenceOf(file: File): Promise<unknown> {
     if (!this.references.has(file)) {
       this.onStart(file);
-      this.references.set(file, await upload(file, this.signal));
+      this.references.set(file, await upload(file, this.tenant, this.signal));
     }
     return this.references.get(file);
   }
 }
 
 /** One request per file: a batch reports failures by file name, which two files can share. */
-async function upload(file: File, signal: AbortSignal | undefined): Promise<unknown> {
+async function upload(file: File, tenant?: string, signal?: AbortSignal): Promise<unknown> {
   // Browsers escape quotes in the name of a part, so the metadata has the exact name.
   const metadata = { fileName: file.name, contentType: file.type || "application/octet-stream" };
   const body = new FormData();
   body.append("metadata", new Blob([JSON.stringify(metadata)], { type: "application/json" }));
   body.append("file", file);
+  const send = (query: string) => post(`/v2/documents${query}`, body, signal);
   try {
-    return await post("/v2/documents", body, signal);
+    return await send(tenant ? `?tenantId=${encodeURIComponent(tenant)}` : "").catch((cause) => {
+      // A gateway that is not upgraded yet has no tenants for documents.
+      if (String(cause).includes("unknown field `tenantId`")) return send("");
+      throw cause;
+    });
   } catch (cause) {
     const title = `${file.name} was not uploaded`;
     if (cause instanceof Refusal) throw new Refusal(cause.status, title, cause.message);

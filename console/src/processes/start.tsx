@@ -78,7 +78,13 @@ export function StartDialog({
         {form.isPending && !form.error && <Loading />}
         <Failed error={form.error}>The start form, if there is one, cannot be shown.</Failed>
         {form.data ? (
-          <FormView schema={form.data.schema} variables="{}" handle={handle} onSubmit={submit} />
+          <FormView
+            schema={form.data.schema}
+            tenant={tenant}
+            variables="{}"
+            handle={handle}
+            onSubmit={submit}
+          />
         ) : (
           <div class="field">
             Variables, a JSON object

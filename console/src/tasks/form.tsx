@@ -32,6 +32,8 @@ interface Props {
   variables: string;
   handle: RefObject<FormHandle | undefined>;
   isReadOnly?: boolean;
+  /** The tenant of the files that it uploads. */
+  tenant: string | undefined;
   /** Called when the user presses a submit button of the form itself. */
   onSubmit: () => void;
 }
@@ -39,7 +41,14 @@ interface Props {
 /** The form viewer has no setting for the time zone. */
 const DATE_TIME_FIELD = /"type"\s*:\s*"datetime"/;
 
-export function FormView({ schema, variables, handle, isReadOnly = false, onSubmit }: Props) {
+export function FormView({
+  schema,
+  variables,
+  handle,
+  isReadOnly = false,
+  tenant,
+  onSubmit,
+}: Props) {
   const place = useRef<HTMLDivElement>(null);
   const [state, setState] = useState<"loading" | "ready" | Error>("loading");
   // What is typed must survive an update of the page: the form is made once for a schema.
@@ -70,7 +79,7 @@ export function FormView({ schema, variables, handle, isReadOnly = false, onSubm
         return () => setPortals((all) => all.filter((it) => it !== portal));
       });
       viewer.registerDatetimeField(form, options.container, mounted.signal);
-      const uploads = new viewer.Uploads(setUploading, mounted.signal);
+      const uploads = new viewer.Uploads(setUploading, mounted.signal, tenant);
       const baseline = new viewer.Baseline(form, options.container, mounted.signal);
       await form.importSchema(JSON.parse(schema), JSON.parse(stored));
       if (isReadOnly) form.setProperty("readOnly", true);
@@ -89,7 +98,7 @@ export function FormView({ schema, variables, handle, isReadOnly = false, onSubm
       handle.current = undefined;
       form?.destroy();
     };
-  }, [schema, stored, isReadOnly, handle]);
+  }, [schema, stored, isReadOnly, tenant, handle]);
   return (
     <>
       {state === "loading" && <Loading />}

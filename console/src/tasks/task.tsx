@@ -210,6 +210,7 @@ function Work({ page: { task, form, variables }, me, onDone, onChange }: WorkPro
           <FormView
             key={task.completionDate}
             schema={form}
+            tenant={access.tenantOf(task)}
             variables={object(valuesOf(variables))}
             handle={handle}
             isReadOnly={!isOpen || !canComplete}

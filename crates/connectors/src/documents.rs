@@ -47,14 +47,27 @@ impl File {
         Ok(Self::new(text("/metadata/fileName"), text("/metadata/contentType"), content))
     }
 
-    /// Uploads it, and returns the reference.
-    pub(crate) async fn store(&self, api: &Api, mut metadata: Value) -> Result<Value, ApiError> {
+    /// Uploads it to a tenant, and returns the reference.
+    pub(crate) async fn store(
+        &self,
+        api: &Api,
+        tenant: &str,
+        mut metadata: Value,
+    ) -> Result<Value, ApiError> {
         metadata["fileName"] = json!(self.name);
         let mut form = Multipart::new();
         form.text("metadata", &metadata.to_string());
         form.file("file", self);
         let (media_type, body) = form.finish();
-        api::parse(&api.send(Method::POST, "/v2/documents", &media_type, body).await?)
+        let path = format!("/v2/documents?tenantId={}", percent_encoded(tenant));
+        let response = match api.send(Method::POST, &path, &media_type, body.clone()).await {
+            // A gateway that is not upgraded yet has no tenants for documents.
+            Err(error) if error.detail.contains("unknown field `tenantId`") => {
+                api.send(Method::POST, "/v2/documents", &media_type, body).await
+            }
+            other => other,
+        };
+        api::parse(&response?)
     }
 }
 

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, BufRead, BufReader, ErrorKind, Read, Write};
 
-use crate::documents::{CONTENT, Documents, is_name, key_of, name_of};
+use crate::documents::{CONTENT, Documents, is_name, key_of};
 use crate::format::{Header, Stored};
 use crate::limits::CHUNK_BYTES;
 use crate::objects::VersionVisitor;
@@ -36,7 +36,7 @@ impl Inventory {
         while !archive.fill_buf()?.is_empty() {
             let mut stored = Stored::new(&mut archive)?;
             io::copy(&mut stored, &mut io::sink())?;
-            self.0.insert(name_of(&stored.header.id), Upload::of(&stored.header, None));
+            self.0.insert(stored.header.name(), Upload::of(&stored.header, None));
         }
         Ok(())
     }
@@ -132,18 +132,23 @@ impl Documents {
         let (mut archive, mut count) = (BufReader::with_capacity(CHUNK_BYTES, archive), 0);
         while !archive.fill_buf()?.is_empty() {
             let mut stored = Stored::new(&mut archive)?;
-            let (header, name) = (stored.header.clone(), name_of(&stored.header.id));
+            let (header, name) = (stored.header.clone(), stored.header.name());
             if only.is_some_and(|it| !it.has(&name, &header)) {
                 io::copy(&mut stored, &mut io::sink())?;
                 continue;
             }
             let is_written = self.read(&name)?.is_none() && self.write(&header, &mut stored)?;
-            if !is_written
-                && self.read(&name)?.is_none_or(|it| it.header.content_hash != header.content_hash)
-            {
+            // Where only one has tenants, an earlier release has stored the other.
+            let is_same = |it: &Header| {
+                it.content_hash == header.content_hash
+                    && (it.tenants == header.tenants
+                        || it.tenants.is_empty()
+                        || header.tenants.is_empty())
+            };
+            if !is_written && self.read(&name)?.is_none_or(|it| !is_same(&it.header)) {
                 return Err(io::Error::other(format!(
-                    "the document store has other content, or an unfinished upload, under the id '{}'; wait for \
-                     other restores, remove {}, or restore into an empty store",
+                    "the document store has other content, another tenant's document or an unfinished upload under the \
+                     id '{}'; wait for other restores, remove {}, or restore into an empty store",
                     header.id,
                     key_of(&name)
                 )));

@@ -8,10 +8,11 @@ use parking_lot::Mutex;
 use ring::digest::{SHA256, digest};
 use ring::rand::{SecureRandom, SystemRandom};
 
-use crate::format::{Header, Metadata, Stored};
-use crate::limits::{ID_BYTES_MAX, METADATA_BYTES_MAX};
+use crate::format::{Header, Metadata, Stored, link_key, split_signature};
+use crate::limits::{HEADER_BYTES_MAX, ID_BYTES_MAX, METADATA_BYTES_MAX};
 use crate::objects::{Objects, if_found};
 use crate::spool::{Content, Spool};
+use crate::tenants::Owner;
 
 /// The folder of the documents themselves.
 pub(crate) const CONTENT: &str = "content";
@@ -95,26 +96,39 @@ impl Documents {
         Ok(Spool::new(self.objects.spool_folder()?)?)
     }
 
+    /// Stores a document without a tenant.
+    ///
+    /// # Errors
+    /// As [`Documents::create_for`].
+    pub fn create(
+        &self,
+        id: Option<String>,
+        metadata: Metadata,
+        content: (&mut Spool, Content),
+        now_ms: i64,
+    ) -> Result<Header, Error> {
+        self.create_for(Owner::default(), id, metadata, content, now_ms)
+    }
+
     /// Stores a document durably, under a random id unless one is given.
     ///
     /// # Errors
     /// When the id is taken, the metadata is invalid, or the store fails.
-    pub fn create(
+    pub fn create_for(
         &self,
+        owner: Owner,
         id: Option<String>,
         mut metadata: Metadata,
         (spool, content): (&mut Spool, Content),
         now_ms: i64,
     ) -> Result<Header, Error> {
-        let id = match id {
+        let (id, is_overflow) = match id {
             Some(id) => {
                 check_id(&id)?;
-                if self.delete_if_expired(&name_of(&id), now_ms)? {
-                    return Err(Error::AlreadyExists(id));
-                }
-                id
+                let is_overflow = self.check_unused(&id, &owner, now_ms)?;
+                (id, is_overflow)
             }
-            None => uuid::Builder::from_random_bytes(random()?).into_uuid().to_string(),
+            None => (uuid::Builder::from_random_bytes(random()?).into_uuid().to_string(), false),
         };
         if metadata.file_name.is_empty() {
             metadata.file_name.clone_from(&id);
@@ -125,34 +139,60 @@ impl Documents {
             )));
         }
         let (size, content_hash) = (content.size, content.hash.clone());
-        let header = Header {
-            id,
-            size,
-            content_hash,
-            metadata,
-            link_key: HEXLOWER.encode(&random::<32>()?),
-        };
+        let link_key = link_key(&random::<32>()?, &owner.tenants)?;
+        let tenants = owner.tenants;
+        // The size check covers the longer form.
+        let mut header =
+            Header { id, size, content_hash, metadata, link_key, tenants, is_overflow: true };
+        if header.line()?.len() as u64 > HEADER_BYTES_MAX {
+            return Err(Error::Invalid(format!(
+                "Expected fewer tenants for the document than {}: name one with tenantId or processInstanceKey",
+                header.tenants.len()
+            )));
+        }
+        header.is_overflow = is_overflow;
         if header.is_expired(now_ms) {
             let now = skep_env::rfc3339(now_ms);
             return Err(Error::Invalid(format!(
                 "Expected expiresAt to be in the future, but it is not after {now}"
             )));
         }
-        if self.write(&header, spool.read(&content)?)? {
-            return Ok(header);
+        while !self.write(&header, spool.read(&content)?)? {
+            match self.read(&header.name())?.map(|it| it.header) {
+                // The retry of a request whose response was lost finds its own object.
+                Some(found) if found.link_key == header.link_key => break,
+                Some(found)
+                    if owner.may_overflow
+                        && !header.is_overflow
+                        && !found.is_in(Some(&header.tenants)) =>
+                {
+                    header.is_overflow = true;
+                }
+                _ => return Err(Error::AlreadyExists(header.id)),
+            }
         }
-        // The retry of a request whose response was lost finds its own object.
-        match self.read(&name_of(&header.id))? {
-            Some(stored) if stored.header.link_key == header.link_key => Ok(header),
-            _ => Err(Error::AlreadyExists(header.id)),
-        }
+        Ok(header)
     }
 
-    /// False if the id is taken.
+    /// Fails if the owner cannot use this id. Returns whether another tenant has it.
+    fn check_unused(&self, id: &str, owner: &Owner, now_ms: i64) -> Result<bool, Error> {
+        let (name, tenants) = (name_of(id), Some(&owner.tenants).filter(|it| !it.is_empty()));
+        let is_used = self.delete_if_expired(&name, now_ms)?;
+        let mut is_taken = is_used
+            && (!owner.may_overflow
+                || self.read(&name)?.is_some_and(|it| it.header.is_in(tenants)));
+        for name in self.overflow_names(id, tenants)? {
+            is_taken |= self.delete_if_expired(&name, now_ms)?;
+        }
+        if is_taken { Err(Error::AlreadyExists(id.to_owned())) } else { Ok(is_used) }
+    }
+
+    /// False if its name is taken.
     pub(crate) fn write(&self, header: &Header, content: impl Read) -> io::Result<bool> {
-        let (name, line) = (name_of(&header.id), header.line()?);
-        // First, so that no crash leaves a document that never expires.
+        let (name, line) = (header.name(), header.line()?);
+        // First, so that no crash leaves a document that never expires, or cannot be found.
         self.schedule_expiry(&name, header)?;
+        self.index_overflow(header)?;
         let size = line.len() as u64 + header.size;
         match self.objects.create(&key_of(&name), size, &mut line.as_slice().chain(content)) {
             Err(error) if error.kind() == ErrorKind::AlreadyExists => Ok(false),
@@ -160,30 +200,57 @@ impl Documents {
         }
     }
 
+    /// Creates an empty object, unless it exists.
+    pub(crate) fn mark(&self, key: &str) -> io::Result<()> {
+        match self.objects.create(key, 0, &mut io::empty()) {
+            Err(error) if error.kind() == ErrorKind::AlreadyExists => Ok(()),
+            other => other,
+        }
+    }
+
     pub(crate) fn read(&self, name: &str) -> io::Result<Option<Stored>> {
         if_found(self.objects.open(&key_of(name)))?.map(BufReader::new).map(Stored::new).transpose()
     }
 
-    /// Opens a document that has not expired.
+    /// Opens a document of any tenant that has not expired.
     ///
     /// # Errors
     /// When there is none, or the store fails.
     pub fn open(&self, id: &str, now_ms: i64) -> Result<Stored, Error> {
-        check_id(id)?;
-        let stored = self.read(&name_of(id))?.filter(|it| !it.header.is_expired(now_ms));
-        stored.ok_or_else(|| Error::NotFound(id.to_owned()))
+        self.find(id, None, now_ms, |_| true)
     }
 
-    /// Deletes a document, also a damaged one.
+    /// Opens the unexpired document that has signed a link.
+    ///
+    /// # Errors
+    /// When there is none, or the store fails.
+    pub fn open_linked(
+        &self,
+        id: &str,
+        (expires_ms, signature): (i64, &str),
+        now_ms: i64,
+    ) -> Result<Stored, Error> {
+        let name = split_signature(signature).0.filter(|it| is_name(it));
+        let stored = self.read(&name.map_or_else(|| name_of(id), str::to_owned))?;
+        let stored = stored.filter(|Stored { header, .. }| {
+            header.id == id
+                && !header.is_expired(now_ms)
+                && header.has_signed(expires_ms, signature)
+        });
+        stored.filter(|_| now_ms < expires_ms).ok_or_else(|| Error::NotFound(id.to_owned()))
+    }
+
+    /// Deletes a document of any tenant, also a damaged one.
     ///
     /// # Errors
     /// When there is none, or the store fails.
     pub fn delete(&self, id: &str, now_ms: i64) -> Result<(), Error> {
-        match self.open(id, now_ms) {
-            Err(Error::Store(error)) if error.kind() == ErrorKind::InvalidData => {}
-            other => drop(other?),
+        match self.open(id, now_ms).map(|it| it.header) {
+            Err(Error::Store(error)) if error.kind() == ErrorKind::InvalidData => {
+                self.delete_damaged(id)
+            }
+            found => self.delete_found(&found?),
         }
-        Ok(self.objects.delete(&key_of(&name_of(id)))?)
     }
 
     /// Cancels pending and later requests to object storage.

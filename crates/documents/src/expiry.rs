@@ -16,14 +16,7 @@ fn sortable(time_ms: i64) -> String {
 impl Documents {
     pub(crate) fn schedule_expiry(&self, name: &str, header: &Header) -> io::Result<()> {
         let Some(time_ms) = header.metadata.expires_at_ms else { return Ok(()) };
-        match self.objects.create(
-            &format!("{EXPIRY}/{}-{name}", sortable(time_ms)),
-            0,
-            &mut io::empty(),
-        ) {
-            Err(error) if error.kind() == ErrorKind::AlreadyExists => Ok(()),
-            other => other,
-        }
+        self.mark(&format!("{EXPIRY}/{}-{name}", sortable(time_ms)))
     }
 
     /// Returns whether a document of this name remains.

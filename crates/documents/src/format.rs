@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
 use crate::limits::HEADER_BYTES_MAX;
+use crate::tenants::Tenants;
 
 /// What the client says about a document.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -42,10 +43,28 @@ pub struct Header {
     pub metadata: Metadata,
     /// Signs its links. So every gateway can check them, and they end with the document.
     pub(crate) link_key: String,
+    /// Its owners; none if an earlier release stored it. They are stored as a JSON array at the end of `link_key`: the
+    /// backups and restores of an earlier release drop unknown fields, but keep that one.
+    #[serde(skip)]
+    pub tenants: Tenants,
+    /// Another tenant had its id when it was created.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) is_overflow: bool,
 }
 
 fn damaged(reason: &str) -> io::Error {
     io::Error::new(ErrorKind::InvalidData, format!("the document is damaged: {reason}"))
+}
+
+/// The stored `link_key` of a document.
+pub(crate) fn link_key(secret: &[u8], tenants: &Tenants) -> io::Result<String> {
+    let owners = if tenants.is_empty() { String::new() } else { serde_json::to_string(tenants)? };
+    Ok(HEXLOWER.encode(secret) + &owners)
+}
+
+/// The object name that a link's signature starts with, if it has one, and its MAC.
+pub(crate) fn split_signature(signature: &str) -> (Option<&str>, &str) {
+    signature.split_once('-').map_or((None, signature), |(name, mac)| (Some(name), mac))
 }
 
 impl Header {
@@ -68,13 +87,14 @@ impl Header {
     /// The signature of a link that expires at this time.
     #[must_use]
     pub fn sign_link(&self, expires_ms: i64) -> String {
-        HEXLOWER.encode(hmac::sign(&self.key(), &expires_ms.to_be_bytes()).as_ref())
+        let mac = HEXLOWER.encode(hmac::sign(&self.key(), &expires_ms.to_be_bytes()).as_ref());
+        if self.is_overflow { format!("{}-{mac}", self.name()) } else { mac }
     }
 
     /// Checks the signature of a link in constant time.
     #[must_use]
     pub fn has_signed(&self, expires_ms: i64, signature: &str) -> bool {
-        let tag = HEXLOWER.decode(signature.as_bytes()).unwrap_or_default();
+        let tag = HEXLOWER.decode(split_signature(signature).1.as_bytes()).unwrap_or_default();
         hmac::verify(&self.key(), &expires_ms.to_be_bytes(), &tag).is_ok()
     }
 }
@@ -92,8 +112,12 @@ impl<R: BufRead> Stored<R> {
     pub(crate) fn new(mut reader: R) -> io::Result<Self> {
         let mut line = Vec::new();
         reader.by_ref().take(HEADER_BYTES_MAX).read_until(b'\n', &mut line)?;
-        let header: Header =
+        let mut header: Header =
             serde_json::from_slice(&line).map_err(|_| damaged("invalid header"))?;
+        if let Some(start) = header.link_key.find('[') {
+            header.tenants = serde_json::from_str(&header.link_key[start..])
+                .map_err(|_| damaged("invalid tenants"))?;
+        }
         Ok(Self { left: header.size, header, reader, hash: Context::new(&SHA256) })
     }
 }

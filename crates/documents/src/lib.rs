@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `documents` | creates, reads and deletes documents |
 //! | `format` | the stored form: a JSON header line, then the content; signatures of links |
+//! | `tenants` | the owners of a document; ids that several tenants use |
 //! | `spool` | holds an upload until it is complete |
 //! | `expiry` | finds and deletes expired documents |
 //! | `archive` | all documents as one stream, for backups |
@@ -21,6 +22,7 @@ mod format;
 pub mod limits;
 mod objects;
 mod spool;
+mod tenants;
 #[cfg(test)]
 mod tests;
 
@@ -29,6 +31,7 @@ pub use documents::{Documents, Error, check_id};
 pub use format::{Header, Metadata, Stored};
 pub use objects::{Folder, Memory, Objects, VersionVisitor, Visitor};
 pub use spool::{Content, Spool};
+pub use tenants::{Owner, Tenants};
 
 /// The folder of the default store, in a data folder.
 pub const DOCUMENTS_FOLDER: &str = "documents";

@@ -6,7 +6,7 @@ pub const ID_BYTES_MAX: usize = 256;
 /// Bytes of a document's metadata. Every variable that refers to the document has a copy.
 pub const METADATA_BYTES_MAX: usize = 64 * 1024;
 
-/// Bytes of a stored header: the metadata, and room for the other fields.
+/// Bytes of a stored header: the metadata, and room for the tenants and the other fields. Earlier releases read no more.
 pub(crate) const HEADER_BYTES_MAX: u64 = 2 * METADATA_BYTES_MAX as u64;
 
 /// Bytes that uploads leave free on a disk. The log may share it, and needs far less to keep working.

@@ -132,3 +132,117 @@ fn the_changes_include_a_new_upload_under_a_known_id() {
         assert_eq!(changes(), (Vec::new(), 1));
     });
 }
+
+fn tenants(ids: &[&str]) -> Tenants {
+    ids.iter().map(|it| (*it).to_owned()).collect()
+}
+
+/// Stores the document `d`, which expires at 10.
+fn put_for(
+    documents: &Documents,
+    owner: Owner,
+    bytes: &[u8],
+    now_ms: i64,
+) -> Result<Header, Error> {
+    let mut spool = documents.spool().unwrap();
+    spool.append(bytes).unwrap();
+    let content = spool.finish();
+    let metadata = Metadata { expires_at_ms: Some(now_ms + 10), ..Metadata::default() };
+    documents.create_for(owner, Some("d".to_owned()), metadata, (&mut spool, content), now_ms)
+}
+
+fn owner(ids: &[&str]) -> Owner {
+    Owner { tenants: tenants(ids), may_overflow: true }
+}
+
+fn text_in(documents: &Documents, tenant: &str, now_ms: i64) -> Option<String> {
+    let stored = documents.find("d", Some(&tenants(&[tenant])), now_ms, |_| true);
+    stored.ok().map(|it| std::io::read_to_string(it).unwrap())
+}
+
+#[test]
+fn each_tenant_has_its_own_ids_also_after_a_restore() {
+    with_each_store(|target| {
+        let (source, mut archive) = (Documents::new(Memory::default()), Vec::new());
+        let red = put_for(&source, owner(&["red"]), b"1", 0).unwrap();
+        let shared = put_for(&source, owner(&["blue", "green"]), b"2", 0).unwrap();
+        assert_eq!(source.export(&mut archive).unwrap(), 2);
+        assert_eq!(target.import(&mut &*archive).unwrap(), 2);
+        let texts = || {
+            ["red", "blue", "green", "grey"].map(|it| text_in(&target, it, 0).unwrap_or_default())
+        };
+        assert_eq!(texts(), ["1", "2", "2", ""]);
+        for header in [&red, &shared] {
+            let linked = target.open_linked("d", (5, &header.sign_link(5)), 0).unwrap();
+            assert_eq!(linked.header.tenants, header.tenants);
+        }
+        let at_old_level = Owner { may_overflow: false, ..owner(&["grey"]) };
+        for taken in [owner(&["red"]), owner(&["green", "grey"]), owner(&[]), at_old_level] {
+            assert!(matches!(put_for(&target, taken, b"", 0), Err(Error::AlreadyExists(_))));
+        }
+        target.delete_found(&red).unwrap();
+        assert!(matches!(put_for(&target, owner(&["blue"]), b"", 0), Err(Error::AlreadyExists(_))));
+        put_for(&target, owner(&["grey"]), b"1", 0).unwrap();
+        assert!(matches!(target.delete_found(&red), Err(Error::NotFound(_))));
+        assert_eq!(texts(), ["", "2", "2", "1"]);
+        assert!(target.import(&mut &*archive).unwrap_err().to_string().contains("another tenant"));
+        target.sweep(10, || false).unwrap();
+        assert_eq!(target.export(&mut Vec::new()).unwrap(), 0);
+    });
+}
+
+#[test]
+fn concurrent_tenants_all_get_an_id_once() {
+    with_each_store(|documents| {
+        let (documents, names) = (&documents, ["a", "b", "c", "a", "b", "c"]);
+        let created = std::thread::scope(|scope| {
+            let put =
+                |it| scope.spawn(move || put_for(documents, owner(&[it]), str::as_bytes(it), 0));
+            names.map(put).into_iter().filter_map(|it| it.join().unwrap().ok()).count()
+        });
+        assert_eq!(created, 3);
+        assert_eq!(names.map(|it| text_in(documents, it, 0).unwrap()), names);
+    });
+}
+
+/// A document in the format of release 393a4a5c, and the signature of a link that expires at 5.
+const RELEASED: (&str, &str) = (
+    concat!(
+        r#"{"id":"d","size":3,"contentHash":"ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad","#,
+        r#""metadata":{"contentType":"text/plain","fileName":"a","expiresAtMs":null,"processDefinitionId":null,"#,
+        r#""processInstanceKey":null,"customProperties":null},"#,
+        r#""linkKey":"5f5f5f5f5f5f5f5f5f5f5f5f5f5f5f5f5f5f5f5f5f5f5f5f5f5f5f5f5f5f5f5f"}"#,
+        "\nabc"
+    ),
+    "eaaf320d3fb0547a602aca1a1d318cf7fb730afd07951131ff8e7cda81605289",
+);
+
+#[test]
+fn a_released_document_is_found_in_every_tenant() {
+    with_each_store(|documents| {
+        documents.import(&mut RELEASED.0.as_bytes()).unwrap();
+        assert_eq!(text_in(&documents, "red", 0).unwrap(), "abc");
+        assert!(documents.open_linked("d", (5, RELEASED.1), 0).unwrap().header.tenants.is_empty());
+        assert!(matches!(
+            put_for(&documents, owner(&["red"]), b"", 0),
+            Err(Error::AlreadyExists(_))
+        ));
+    });
+}
+
+#[test]
+fn the_tenants_are_within_the_fields_that_a_release_keeps() {
+    let (documents, mut archive) = (Documents::new(Memory::default()), Vec::new());
+    put_for(&documents, owner(&["<default>", "red"]), b"", 0).unwrap();
+    documents.export(&mut archive).unwrap();
+    let fields = |line: &[u8]| {
+        let header: serde_json::Map<_, _> = serde_json::from_slice(line).unwrap();
+        header.keys().cloned().collect::<Vec<_>>()
+    };
+    assert_eq!(fields(&archive), fields(RELEASED.0.lines().next().unwrap().as_bytes()));
+    assert!(documents.objects.open(&key_of(&name_of("d"))).is_ok());
+
+    let many =
+        Owner { tenants: (0..20_000).map(|it| format!("t{it}")).collect(), may_overflow: true };
+    assert!(matches!(put_for(&documents, many, b"", 0), Err(Error::Invalid(_))));
+}

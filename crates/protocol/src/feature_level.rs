@@ -88,6 +88,8 @@ impl Feature {
     pub const IDENTITY_INDEX: Self = Self::v3("the identity index");
     /// A leader at level 2 would skip the precondition, and list the rows as cluster variables.
     pub const CONNECTOR_STATE: Self = Self::v3("the durable state of connectors");
+    /// An earlier release finds only one document with an id.
+    pub const DOCUMENT_ID_PER_TENANT: Self = Self::v3("the same document id in several tenants");
     /// Below it, a subscription takes all its messages at once.
     pub const MESSAGE_BACKLOG: Self = Self::v3("a message backlog");
     /// Below it, one event releases all steps that a suspension has held.

@@ -218,7 +218,9 @@ impl Attempt<'_> {
             webhook.authentication.redact(&mut event.json["request"], &self.mask);
         }
         let execute = async {
-            event.store_files(api, &definition.process_definition_id).await?;
+            event
+                .store_files(api, &definition.tenant_id, &definition.process_definition_id)
+                .await?;
             let commands =
                 activated.iter().map(|it| it.correlation.command(definition, &event.json));
             let mut commands: Vec<_> =

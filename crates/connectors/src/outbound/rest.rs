@@ -174,7 +174,9 @@ async fn result(
     if stores_response {
         let file = File::new(file_name(&headers), media::content_type(&headers), body.clone());
         let origin = json!({"processDefinitionId": call.job.process_definition_id, "processInstanceKey": call.job.process_instance_key});
-        result["document"] = file.store(&call.shared.api.retrying(Retry::Always), origin).await?;
+        result["document"] = file
+            .store(&call.shared.api.retrying(Retry::Always), &call.job.tenant_id, origin)
+            .await?;
     }
     let mut result = feel::from_json(&result);
     if let FeelValue::Context(entries) = &mut result

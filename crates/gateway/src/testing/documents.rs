@@ -1,6 +1,6 @@
 //! A document store in a temporary folder, and the bodies of uploads.
 
-use skep_documents::{Documents, Folder};
+use skep_documents::{Documents, Folder, Metadata};
 
 use crate::DocumentSettings;
 use crate::service::Gateway;
@@ -11,6 +11,16 @@ pub(crate) const BYTES_MAX: usize = 1 << 20;
 pub(crate) struct Store(tempfile::TempDir);
 
 impl Store {
+    /// Stores a document as earlier releases do, and returns its path with the hash.
+    pub(crate) fn put_without_tenant(&self, process_instance_key: Option<i64>) -> String {
+        let store = Documents::new(Folder(self.0.path().to_owned()));
+        let mut spool = store.spool().unwrap();
+        let (content, metadata) =
+            (spool.finish(), Metadata { process_instance_key, ..Metadata::default() });
+        let header = store.create(None, metadata, (&mut spool, content), 0).unwrap();
+        format!("/v2/documents/{}?contentHash={}", header.id, header.content_hash)
+    }
+
     pub(crate) fn count(&self) -> usize {
         std::fs::read_dir(self.0.path().join("content")).map_or(0, Iterator::count)
     }

@@ -121,10 +121,11 @@ impl Event {
     pub(super) async fn store_files(
         &mut self,
         api: &Api,
+        tenant: &str,
         process_id: &str,
     ) -> Result<(), ApiError> {
         for (index, file) in self.files.iter().enumerate() {
-            let stored = file.store(api, json!({"processDefinitionId": process_id})).await;
+            let stored = file.store(api, tenant, json!({"processDefinitionId": process_id})).await;
             self.json["documents"][index] =
                 stored.map_err(|error| ApiError { may_have_been_applied: false, ..error })?;
         }

@@ -13,6 +13,7 @@ mod merge;
 mod request;
 pub(crate) mod state;
 pub(crate) mod statistics;
+mod tenant_lookup;
 mod view;
 pub(crate) mod workers;
 

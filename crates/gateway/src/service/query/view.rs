@@ -135,8 +135,16 @@ impl Scope {
         names: &[String],
     ) -> Result<Vec<String>, GatewayError> {
         let filter = serde_json::json!({"scopeKey": {"$in": instances}, "name": {"$in": names}});
-        let search = ViewSearch::of_filter(&VARIABLES, &filter)?;
-        self.all_in_view(&VARIABLES, search.query.conditions).await
+        self.all_matching(&VARIABLES, &filter).await
+    }
+
+    /// Like [`Scope::all_in_view`], with a filter of the REST API.
+    pub(super) async fn all_matching(
+        &self,
+        entity: &'static Entity,
+        filter: &Json,
+    ) -> Result<Vec<String>, GatewayError> {
+        self.all_in_view(entity, ViewSearch::of_filter(entity, filter)?.query.conditions).await
     }
 
     /// The keys of all matches; an error if there are more than `max`.

@@ -68,6 +68,14 @@ fn multipart(words: &str) -> String {
     format!("{}{}--b--\r\n", part("\"tenantId\"", tenant), files.collect::<String>())
 }
 
+/// `PART [CONTENT [METADATA]]` as a form.
+fn upload(words: &str) -> String {
+    let [part, content, metadata] = parts(words);
+    let mut form = vec![(part, if content.is_empty() { "text" } else { content })];
+    form.extend((!metadata.is_empty()).then_some(("metadata", metadata)));
+    documents::form(&form)
+}
+
 impl Server {
     /// Sends a request that has to succeed.
     pub(super) async fn admin(&self, request: &str) -> Value {
@@ -102,13 +110,13 @@ impl Server {
     async fn open(&self, caller: &Caller, request: &str) -> (Response, Arc<AtomicBool>) {
         let [method, target, text] = parts(request);
         let uri = target.replace('<', "%3C").replace('>', "%3E");
-        let (port, (uri, body), media_type) = match (method, target) {
+        let (port, (uri, body), media_type) = match (method, target.split('?').next().unwrap()) {
             ("gRPC", _) => (&self.grpc, grpc::encode(target, text), "application/grpc"),
             (_, "/v2/deployments") => {
                 (&self.rest, (uri, multipart(text).into()), "multipart/form-data; boundary=b")
             }
             (_, "/v2/documents" | "/v2/documents/batch") => {
-                (&self.rest, (uri, documents::form(&[(text, "text")]).into()), documents::FORM)
+                (&self.rest, (uri, upload(text).into()), documents::FORM)
             }
             _ if MANAGEMENT_PATHS.iter().any(|it| target.starts_with(it)) => {
                 *self.managed_broker.manage_answer.lock() = Ok(cluster_response(method, target));

@@ -5,6 +5,7 @@
 //! `docs/operating/permissions.md`, `searching.md`, `authorizations.md` and `audit-log.md`, not from the code.
 
 mod client;
+mod documents;
 mod grpc;
 mod server;
 mod subjects;

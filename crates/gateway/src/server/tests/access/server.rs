@@ -56,7 +56,7 @@ pub(super) struct Server {
     gateway: Gateway,
     calls: Arc<Calls>,
     faults: Arc<FaultPoints>,
-    documents: documents::Store,
+    pub(super) documents: documents::Store,
 }
 
 /// A snapshot of all that a request can change, apart from the audit log.

@@ -9,7 +9,7 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::StoreId;
+use super::{StoreId, in_tenant};
 use crate::error::GatewayError;
 use crate::json::Json;
 use crate::limits::DOCUMENT_LINK_MS_DEFAULT;
@@ -36,8 +36,10 @@ const FILE_NAME_CHARS_MAX: usize = 255;
 pub(crate) struct Source {
     #[serde(default)]
     store_id: StoreId,
-    /// The hash in the document's reference; required, except to delete.
+    /// The hash in the document's reference; required, except to delete a document of one's own tenants.
     content_hash: Option<String>,
+    /// Looks only in this tenant, a Skep extension. By default in all of the caller's.
+    tenant_id: Option<String>,
 }
 
 impl IntoResponse for Download {
@@ -70,11 +72,12 @@ pub(crate) async fn get(
     Path(id): Path<String>,
     Query(source): Query<Source>,
 ) -> Result<Download, GatewayError> {
-    call.run(Operation::GetDocument, async |scope| {
-        source.store_id.check()?;
-        scope.download_document(id, source.content_hash).await
-    })
-    .await
+    in_tenant(call, source.tenant_id.as_deref())
+        .run(Operation::GetDocument, async |scope| {
+            source.store_id.check()?;
+            scope.download_document(id, source.content_hash).await
+        })
+        .await
 }
 
 pub(crate) async fn delete(
@@ -82,11 +85,12 @@ pub(crate) async fn delete(
     Path(id): Path<String>,
     Query(source): Query<Source>,
 ) -> Result<StatusCode, GatewayError> {
-    call.run(Operation::DeleteDocument, async |scope| {
-        source.store_id.check()?;
-        scope.delete_document(id).await.map(|()| StatusCode::NO_CONTENT)
-    })
-    .await
+    in_tenant(call, source.tenant_id.as_deref())
+        .run(Operation::DeleteDocument, async |scope| {
+            source.store_id.check()?;
+            scope.delete_document(id, source.content_hash).await.map(|()| StatusCode::NO_CONTENT)
+        })
+        .await
 }
 
 /// The URL of the REST port: the public one, or that of the request.
@@ -133,18 +137,19 @@ pub(crate) async fn link(
     Query(source): Query<Source>,
     OptionalBody(request): OptionalBody<Lifetime>,
 ) -> Result<(StatusCode, Json), GatewayError> {
-    call.run(Operation::CreateDocumentLink, async |scope| {
-        source.store_id.check()?;
-        let url = format!("{base}/v2/documents/{}/shared", utf8_percent_encode(&id, RESERVED));
-        let time_to_live = request.time_to_live.unwrap_or(DOCUMENT_LINK_MS_DEFAULT);
-        let (expires, signature) =
-            scope.link_document(id, source.content_hash, time_to_live).await?;
-        let mut json = Json::object();
-        json.string("url", &format!("{url}?expires={expires}&signature={signature}"));
-        json.string("expiresAt", &skep_env::rfc3339(expires));
-        Ok((StatusCode::CREATED, json))
-    })
-    .await
+    in_tenant(call, source.tenant_id.as_deref())
+        .run(Operation::CreateDocumentLink, async |scope| {
+            source.store_id.check()?;
+            let url = format!("{base}/v2/documents/{}/shared", utf8_percent_encode(&id, RESERVED));
+            let time_to_live = request.time_to_live.unwrap_or(DOCUMENT_LINK_MS_DEFAULT);
+            let (expires, signature) =
+                scope.link_document(id, source.content_hash, time_to_live).await?;
+            let mut json = Json::object();
+            json.string("url", &format!("{url}?expires={expires}&signature={signature}"));
+            json.string("expiresAt", &skep_env::rfc3339(expires));
+            Ok((StatusCode::CREATED, json))
+        })
+        .await
 }
 
 /// Other parameters are ignored, because mail programs add their own to links.

@@ -10,6 +10,7 @@ use serde::Deserialize;
 pub(super) use self::download::{delete, get, get_linked, link};
 pub(super) use self::upload::{create, create_batch};
 use crate::error::GatewayError;
+use crate::service::Call;
 use crate::service::documents::STORE_ID;
 use crate::service::validate::excerpt;
 
@@ -26,5 +27,13 @@ impl StoreId {
                 excerpt(other)
             ))),
         }
+    }
+}
+
+/// Limits a call to the tenant in its query. Without one it is not in the default tenant, but in all of the caller's.
+fn in_tenant(call: Call, tenant_id: Option<&str>) -> Call {
+    match tenant_id {
+        None | Some("") => call,
+        Some(id) => call.for_tenants([id.to_owned()]),
     }
 }

@@ -7,8 +7,8 @@ use serde::Deserialize;
 use serde_json::value::RawValue;
 use skep_documents::{Header, Metadata};
 
-use super::StoreId;
 use super::parts::{BATCH, File, Form, Parts, SINGLE};
+use super::{StoreId, in_tenant};
 use crate::error::GatewayError;
 use crate::json::Json;
 use crate::service::documents::STORE_ID;
@@ -23,6 +23,8 @@ pub(crate) struct Destination {
     store_id: StoreId,
     /// The id of a single document; random by default.
     document_id: Option<String>,
+    /// The owner, a Skep extension. By default the tenant of the instance or process in the metadata, or the caller's tenants.
+    tenant_id: Option<String>,
 }
 
 /// The metadata of a request. It takes precedence over the headers of the file's part.
@@ -107,11 +109,12 @@ async fn store(
     request: Request,
     form: &Form,
 ) -> Result<Vec<(String, Result<Header, Problem>)>, Problem> {
-    let upload = call.run(Operation::CreateDocument, async |scope| {
-        to.store_id.check()?;
-        to.document_id.as_deref().map(skep_documents::check_id).transpose()?;
-        scope.begin_upload().await
-    });
+    let upload =
+        in_tenant(call, to.tenant_id.as_deref()).run(Operation::CreateDocument, async |scope| {
+            to.store_id.check()?;
+            to.document_id.as_deref().map(skep_documents::check_id).transpose()?;
+            scope.begin_upload().await
+        });
     let upload = upload.await?;
     let parts = Parts::read(request, form, &upload).await?;
     let mut outcomes = Vec::new();

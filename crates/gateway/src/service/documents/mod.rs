@@ -1,5 +1,7 @@
 //! Documents: the store's blocking calls as futures, signed links, and the sweep of expired documents.
 
+mod tenancy;
+
 use std::io::{self, Read};
 use std::sync::Arc;
 use std::time::Duration;
@@ -9,7 +11,6 @@ use futures::stream::{self, BoxStream, StreamExt};
 use skep_documents::limits::CHUNK_BYTES;
 use skep_documents::{Content, Documents, Error, Header, Metadata, Spool, Stored};
 use skep_protocol::permission;
-use subtle::ConstantTimeEq;
 use tokio::sync::Semaphore;
 
 use super::authentication::HttpUrl;
@@ -104,7 +105,7 @@ pub(crate) struct Download {
 
 /// The files of one request. None is stored before [`Upload::create`].
 pub(crate) struct Upload {
-    gateway: Gateway,
+    scope: Scope,
     pub(crate) store: Arc<Store>,
     spool: Arc<parking_lot::Mutex<Spool>>,
 }
@@ -126,14 +127,17 @@ impl Upload {
         mut metadata: Metadata,
         content: Content,
     ) -> Result<Header, GatewayError> {
-        let (spool, now_ms) = (self.spool.clone(), self.gateway.node().now_ms());
+        let owner = self.scope.owner_of(&metadata).await?;
+        let (spool, now_ms) = (self.spool.clone(), self.scope.gateway().node().now_ms());
         let after = |ttl: Duration| {
             now_ms.saturating_add(ttl.as_millis().try_into().unwrap_or(i64::MAX)).min(CLOCK_MS_MAX)
         };
         metadata.expires_at_ms =
             metadata.expires_at_ms.or(self.store.settings.time_to_live.map(after));
         self.store
-            .run(move |store| store.create(id, metadata, (&mut spool.lock(), content), now_ms))
+            .run(move |store| {
+                store.create_for(owner, id, metadata, (&mut spool.lock(), content), now_ms)
+            })
             .await
     }
 }
@@ -180,11 +184,6 @@ impl Gateway {
         })
     }
 
-    async fn open_document(&self, id: String) -> Result<Stored, GatewayError> {
-        let now_ms = self.node().now_ms();
-        self.document_store()?.run(move |store| store.open(&id, now_ms)).await
-    }
-
     /// The document of a link, whose signature is its authorization. Errors reveal neither the document nor the store.
     pub(crate) async fn linked_document(
         &self,
@@ -192,13 +191,10 @@ impl Gateway {
         expires_ms: i64,
         signature: &str,
     ) -> Result<Download, GatewayError> {
-        match self.open_document(id).await {
-            Ok(stored)
-                if stored.header.has_signed(expires_ms, signature)
-                    && self.node().now_ms() < expires_ms =>
-            {
-                self.document_store()?.clone().download(stored).await
-            }
+        let (signature, now_ms) = (signature.to_owned(), self.node().now_ms());
+        let open = move |it: &Documents| it.open_linked(&id, (expires_ms, &signature), now_ms);
+        match async { self.document_store()?.run(open).await }.await {
+            Ok(stored) => self.document_store()?.clone().download(stored).await,
             Err(error) if error.kind == ErrorKind::Unavailable => Err(GatewayError::new(
                 error.kind,
                 "The document store is unavailable; retry with backoff",
@@ -214,23 +210,9 @@ impl Gateway {
 impl Scope {
     pub(crate) async fn begin_upload(&self) -> Result<Upload, GatewayError> {
         let store = self.gateway().document_store()?.clone();
+        self.check_uploader()?;
         let spool = Arc::new(store.run(Documents::spool).await?.into());
-        Ok(Upload { gateway: self.gateway().clone(), store, spool })
-    }
-
-    /// Documents have no tenant. The hash proves that the caller has seen the reference.
-    async fn referenced_document(
-        &self,
-        id: String,
-        hash: Option<String>,
-    ) -> Result<Stored, GatewayError> {
-        let stored = self.gateway().open_document(id).await?;
-        if hash.unwrap_or_default().as_bytes().ct_eq(stored.header.content_hash.as_bytes()).into() {
-            return Ok(stored);
-        }
-        Err(GatewayError::invalid(
-            "Expected the contentHash of the document's reference in the query, but it is missing or wrong",
-        ))
+        Ok(Upload { scope: self.clone(), store, spool })
     }
 
     pub(crate) async fn download_document(
@@ -260,10 +242,5 @@ impl Scope {
         let expires_ms = (self.gateway().node().now_ms() + time_to_live_ms)
             .min(header.metadata.expires_at_ms.unwrap_or(i64::MAX));
         Ok((expires_ms, header.sign_link(expires_ms)))
-    }
-
-    pub(crate) async fn delete_document(&self, id: String) -> Result<(), GatewayError> {
-        let now_ms = self.gateway().node().now_ms();
-        self.gateway().document_store()?.run(move |store| store.delete(&id, now_ms)).await
     }
 }
