@@ -4,6 +4,7 @@ use std::io::Read;
 use std::path::Path;
 
 use serde_json::Value;
+use skep_text::spaces;
 
 use crate::failure::Failure;
 use crate::limits::INPUT_BYTES_MAX;
@@ -54,6 +55,18 @@ fn bytes_of(source: impl Read, name: &Path) -> Result<Vec<u8>, Failure> {
 }
 
 fn checked(text: &str, argument: &str) -> Result<String, Failure> {
+    if spaces::is_blank(text) {
+        let source = match argument.strip_prefix('@') {
+            Some(path) => format!("the variables file {path} is empty"),
+            None if argument == "-" => {
+                "standard input is empty, so there are no variables".to_owned()
+            }
+            None => "the variables are empty".to_owned(),
+        };
+        return Err(Failure::Usage(format!(
+            "{source}; expected a JSON object like {{\"name\": \"value\"}}, or {{}} for none"
+        )));
+    }
     let text = text.trim();
     match serde_json::from_str::<Value>(text) {
         Ok(Value::Object(_)) => Ok(text.to_owned()),
@@ -61,7 +74,11 @@ fn checked(text: &str, argument: &str) -> Result<String, Failure> {
             "variables must be a JSON object like {{\"name\": \"value\"}}, not {argument}"
         ))),
         Err(error) => {
-            Err(Failure::Usage(format!("variables {argument:?} are not valid JSON: {error}")))
+            let space = spaces::explain_at(text, error.line(), error.column());
+            let space = space.map(|it| format!(", which is {it}")).unwrap_or_default();
+            Err(Failure::Usage(format!(
+                "variables {argument:?} are not valid JSON: {error}{space}"
+            )))
         }
     }
 }
@@ -93,6 +110,22 @@ mod tests {
         std::fs::write(file.path(), b"PK\x03\x04").expect("written");
         let Err(Failure::Usage(message)) = read(Some(&argument)) else { panic!("refused") };
         assert!(message.contains("a ZIP archive"), "{message}");
+    }
+
+    #[test]
+    fn an_empty_file_and_a_no_break_space_are_named() {
+        let file = tempfile::NamedTempFile::new().expect("a file");
+        for (bytes, cause) in [
+            (&b""[..], "is empty; expected a JSON object"),
+            (b" \r\n", "is empty"),
+            (b"\xef\xbb\xbf", "is empty"),
+            (b"\xff\xfe\r\0\n\0", "is empty"),
+            ("{\n\"ä\":\u{a0}1}".as_bytes(), "a no-break space (U+00A0)"),
+        ] {
+            std::fs::write(file.path(), bytes).expect("written");
+            let result = read(Some(&format!("@{}", file.path().display())));
+            assert!(matches!(&result, Err(Failure::Usage(it)) if it.contains(cause)), "{result:?}");
+        }
     }
 
     #[test]

@@ -30,7 +30,6 @@ pub(crate) fn other_than_xml(bytes: &[u8]) -> Option<&'static str> {
     let text = bytes.strip_prefix(b"\xef\xbb\xbf").unwrap_or(bytes).trim_ascii_start();
     let head = text.get(..HEAD_BYTES).unwrap_or(text).to_ascii_lowercase();
     match head.first() {
-        None => Some("an empty file"),
         Some(b'{' | b'[') => Some("JSON, perhaps a form"),
         Some(b'<') if head.starts_with(b"<html") || head.starts_with(b"<!doctype html") => {
             Some("an HTML page, perhaps downloaded instead of the raw file")

@@ -17,6 +17,7 @@
 mod declaration;
 mod format;
 pub mod markup;
+pub mod spaces;
 mod unreadable;
 
 use std::borrow::Cow;
@@ -30,8 +31,17 @@ pub use unreadable::Unreadable;
 /// as UTF-8.
 ///
 /// # Errors
-/// When the file is something else than XML, declares what is not true, or is in no known encoding.
+/// When the file is empty or something else than XML, declares what is not true, or is in no known encoding.
 pub fn xml(bytes: &[u8]) -> Result<Cow<'_, str>, Unreadable> {
+    let text = decoded_xml(bytes)?;
+    if spaces::is_blank(&text) {
+        let reason = "this is an empty file, not XML; save or export the model again";
+        return Err(Unreadable::of_file(reason));
+    }
+    Ok(text)
+}
+
+fn decoded_xml(bytes: &[u8]) -> Result<Cow<'_, str>, Unreadable> {
     if let Some(found) = format::other_than_xml(bytes) {
         return Err(Unreadable::of_file(format!("this is {found}, not XML")));
     }

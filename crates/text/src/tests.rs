@@ -96,6 +96,10 @@ fn other_kinds_of_files_are_told_apart() {
     for (bytes, name) in [
         (&b""[..], "an empty file"),
         (b" \r\n", "an empty file"),
+        (b"\xef\xbb\xbf", "an empty file"),
+        (b"\xff\xfe", "an empty file"),
+        (b"\xff\xfe\r\0\n\0", "an empty file"),
+        (b"\xc2\xa0\n", "an empty file"),
         (b"PK\x03\x04abc", "a ZIP archive"),
         (b"\x89PNG\r\n\x1a\n", "a PNG image"),
         (b"%PDF-1.7", "a PDF document"),

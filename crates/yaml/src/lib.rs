@@ -17,6 +17,7 @@ mod position;
 mod reader;
 mod scalar_1_1;
 mod scalar_1_2;
+mod spaces;
 
 use serde_json::Value;
 

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use saphyr_parser::{Event, Marker, Parser, ScalarStyle, Span, Tag};
 use serde_json::{Map, Value};
 
-use super::{Parsed, Version, scalar_1_1, scalar_1_2};
+use super::{Parsed, Version, scalar_1_1, scalar_1_2, spaces};
 use crate::limits::{ALIASED_NODES_MAX, DEPTH_MAX};
 use crate::position::{Position, Positions};
 
@@ -15,12 +15,13 @@ type Failure = (Position, String);
 /// Reads a text with one document.
 ///
 /// # Errors
-/// With the place: when it is not YAML, has a second document, or stands for more than anybody writes.
+/// With the place: when it is not YAML, has a Unicode space in its syntax or a second document, or stands for more than anybody writes.
 pub fn read(text: &str, version: Version) -> Result<Parsed, Failure> {
     let text = match version {
         Version::V1_1 => Cow::Borrowed(text),
         Version::V1_2 => with_spaces(text),
     };
+    spaces::misplaced(&text).map_or(Ok(()), Err)?;
     let mut reader = Reader::new(version);
     for event in Parser::new_from_str(&text) {
         let (event, span) =

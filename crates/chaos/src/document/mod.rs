@@ -134,7 +134,12 @@ impl Language {
 /// When it is not written in its language; the message has the place.
 pub fn read(name: &str, text: &str, language: Language) -> Result<Document, LoadError> {
     let outcome = match language {
-        Language::Json => json::read(text),
+        Language::Json => json::read(text).map_err(|(at, message)| {
+            let line = text.lines().nth(at.line.saturating_sub(1)).unwrap_or_default();
+            let character = line.chars().nth(at.column.saturating_sub(1));
+            let space = character.and_then(skep_text::spaces::explain);
+            (at, space.map_or(message, |it| format!("found {it}")))
+        }),
         Language::Yaml => {
             yaml::read(text, Version::V1_1).map(|parsed| (parsed.value, parsed.positions))
         }
@@ -222,6 +227,15 @@ mod tests {
             error.contains("e.json: line 1: ") && error.contains("save it as UTF-8"),
             "{error}"
         );
+    }
+
+    #[test]
+    fn a_no_break_space_is_named() {
+        for language in [Language::Json, Language::Yaml] {
+            let error =
+                read("x", "{\n\"ä\":\u{a0}\"b\"}", language).expect_err("a space").to_string();
+            assert!(error.contains("x:2:5: ") && error.contains("a no-break space"), "{error}");
+        }
     }
 
     #[test]

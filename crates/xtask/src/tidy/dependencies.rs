@@ -8,7 +8,7 @@ use super::Tree;
 /// Changing this table needs a decision record in `docs/adr/`.
 const LAW: [(&str, &[&str]); 34] = [
     ("testing", &[]),
-    ("yaml", &[]),
+    ("yaml", &["text"]),
     ("http", &["text", "env"]),
     ("tls", &["env", "text"]),
     ("jwk", &[]),

@@ -7,6 +7,7 @@ use skep_bpmn::{Process, Violation};
 use skep_feel::Value;
 use skep_protocol::limits::NAME_BYTES_MAX;
 use skep_protocol::{Feature, NO_KEY, ResourceRecord};
+use skep_text::spaces;
 
 use super::graphs::{self, Graph};
 use super::refusal::{Reason, Refusal};
@@ -167,24 +168,32 @@ fn read_form(resource: &ResourceRecord) -> Result<Named<'_>, Reason<'_>> {
         Some((None, _)) => {
             "the form has no id; set `id`, by which user tasks reference it".to_owned()
         }
-        None => match json_error(resource) {
-            Some((line, column)) => format!(
-                "the form is not valid JSON at line {line}, column {column}; correct it, or export it from the form editor again"
-            ),
-            None => {
-                "the form is not a JSON object; export it from the form editor again".to_owned()
-            }
-        },
+        None => unreadable_form(&resource.content),
     };
     Err(Reason::File(reason))
 }
 
-/// Line and column, from 1, at which a text file stops being JSON.
-fn json_error(resource: &ResourceRecord) -> Option<(usize, usize)> {
-    let text = skep_text::plain(&resource.content).ok()?;
-    let before = text.get(..Value::try_from_json(&text).err()?)?;
-    let line = before.rsplit('\n').next()?;
-    Some((before.matches('\n').count() + 1, line.chars().count() + 1))
+/// Why a file is not a JSON object.
+fn unreadable_form(content: &[u8]) -> String {
+    let text = match skep_text::plain(content) {
+        Ok(text) if spaces::is_blank(&text) => {
+            return "the form is an empty file; export it from the form editor again".to_owned();
+        }
+        Ok(text) => text,
+        Err(error) => return format!("the form cannot be read: {error}"),
+    };
+    let Some((before, after)) =
+        Value::try_from_json(&text).err().and_then(|it| text.split_at_checked(it))
+    else {
+        return "the form is not a JSON object; export it from the form editor again".to_owned();
+    };
+    let line = before.matches('\n').count() + 1;
+    let column = before.chars().rev().take_while(|it| *it != '\n').count() + 1;
+    let advice = match after.chars().next().and_then(spaces::explain) {
+        Some(space) => format!(", which is {space}"),
+        None => "; correct it, or export it from the form editor again".to_owned(),
+    };
+    format!("the form is not valid JSON at line {line}, column {column}{advice}")
 }
 
 /// Any other file goes by its id, if it is JSON that has one, or by its name.
