@@ -1,4 +1,4 @@
-//! `cargo xtask backup-test`: the test of `tests/backup`, against SeaweedFS.
+//! `cargo xtask backup-test`: the tests of `tests/backup`, against SeaweedFS.
 
 use crate::compat;
 use crate::profile::Profile;
@@ -14,18 +14,41 @@ pub(crate) struct Options {
     /// Use a build without optimisation
     #[arg(long)]
     debug: bool,
+    /// Run only this part
+    #[arg(long, value_enum)]
+    only: Option<Part>,
 }
 
-/// Builds the server and runs the test.
+#[derive(Clone, Copy, clap::ValueEnum)]
+enum Part {
+    Documents,
+    Backups,
+}
+
+impl Part {
+    fn test(self) -> &'static str {
+        match self {
+            Self::Documents => "documents_are_shared_through_s3_and_restored_with_their_tenants",
+            Self::Backups => "a_cluster_is_backed_up_to_s3_and_restored_with_its_history",
+        }
+    }
+}
+
+/// Builds the server and runs each test in a process of its own, because they share their ports.
 pub(crate) fn run(options: &Options) -> Outcome {
     let root = workspace::root();
     let target = workspace::metadata(false)?.target_directory;
     let binary = compat::build(&root, &target, Profile::of_test(options.debug))?;
-    shell::run(
-        shell::cargo(&root)
-            .args(["test", "--locked", "--package", "skep-xtask", "--test", "backup", "--"])
-            .args(["--nocapture", "--ignored"])
-            .env("SKEP_BACKUP_TEST_BINARY", binary)
-            .env("SKEP_BACKUP_TEST_PORT", options.first_port.to_string()),
-    )
+    let run = |part: &Part| {
+        shell::run(
+            shell::cargo(&root)
+                .args(["test", "--locked", "--package", "skep-xtask", "--test", "backup", "--"])
+                .args(["--nocapture", "--ignored", "--exact", part.test()])
+                .env("SKEP_BACKUP_TEST_BINARY", &binary)
+                .env("SKEP_BACKUP_TEST_PORT", options.first_port.to_string()),
+        )
+    };
+    // One failure does not hide the result of the other part.
+    let parts = options.only.map_or(vec![Part::Documents, Part::Backups], |it| vec![it]);
+    parts.iter().map(run).collect::<Vec<_>>().into_iter().collect()
 }

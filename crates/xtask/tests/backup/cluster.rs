@@ -54,6 +54,8 @@ pub(crate) struct Cluster {
     pub(crate) folder: PathBuf,
     endpoint: String,
     pub(crate) brokers: BTreeMap<u16, Process>,
+    /// Further variables of every command.
+    pub(crate) environment: Vec<(&'static str, &'static str)>,
 }
 
 impl Cluster {
@@ -63,12 +65,14 @@ impl Cluster {
             folder: folder.to_owned(),
             endpoint: s3.endpoint.clone(),
             brokers: BTreeMap::new(),
+            environment: Vec::new(),
         }
     }
 
     fn command(&self, line: &str, secret_key: &str) -> Command {
         let mut command = Command::new(&self.binary);
         command.args(line.split_whitespace()).current_dir(&self.folder).env_clear();
+        command.envs(self.environment.iter().copied());
         for (name, value) in [
             ("STORE", "S3"),
             ("S3_BUCKETNAME", "backups"),

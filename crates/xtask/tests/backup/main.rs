@@ -1,5 +1,5 @@
 //! Backups of a three-broker cluster in a real S3 server: restore, copies, failures, schedule, retention, incremental backups
-//! and point-in-time restore.
+//! and point-in-time restore; and documents in the same server. The tests share their ports, so each needs its own run.
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 #![allow(
     clippy::disallowed_methods,
@@ -10,6 +10,7 @@
 mod binary;
 mod cluster;
 mod continuous;
+mod documents;
 #[path = "../support/look.rs"]
 mod look;
 mod s3;
@@ -43,27 +44,42 @@ fn until<T>(what: &str, mut look: impl FnMut() -> Option<T>) -> T {
     found.unwrap_or_else(|| panic!("timed out waiting until {what}"))
 }
 
-#[test]
-#[ignore = "needs SeaweedFS and takes minutes: cargo xtask backup-test"]
-fn a_cluster_is_backed_up_to_s3_and_restored_with_its_history() {
+/// Runs a test with an S3 server and a cluster that is not started yet. A failure leaves their folder.
+fn with_s3(test: fn(&mut Cluster, &S3)) {
     let folder =
         Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("backup-{}", std::process::id()));
     std::fs::create_dir_all(&folder).unwrap();
     println!("data and logs: {}", folder.display());
     let s3 = S3::start(&folder);
     let mut cluster = Cluster::new(binary::binary("SKEP_BACKUP_TEST_BINARY"), &folder, &s3);
+    test(&mut cluster, &s3);
+    drop((cluster, s3));
+    std::fs::remove_dir_all(folder).unwrap();
+}
+
+#[test]
+#[ignore = "needs SeaweedFS: cargo xtask backup-test"]
+fn documents_are_shared_through_s3_and_restored_with_their_tenants() {
+    with_s3(documents::run);
+}
+
+#[test]
+#[ignore = "needs SeaweedFS and takes minutes: cargo xtask backup-test"]
+fn a_cluster_is_backed_up_to_s3_and_restored_with_its_history() {
+    with_s3(back_up_and_restore);
+}
+
+fn back_up_and_restore(cluster: &mut Cluster, s3: &S3) {
     cluster.start_all("", [SECRET_KEY; 3]);
     with_client(fill);
     assert_eq!(cluster.json(&backup("create 1", 0))["state"], "COMPLETED");
     println!("backed up {INSTANCES} instances");
-    an_interrupted_upload_fails(&cluster, &s3);
-    wrong_credentials_fail(&mut cluster);
-    the_first_backup_restores_with_its_history(&mut cluster);
-    a_copy_through_a_folder_restores(&cluster, &s3);
-    the_schedule_survives_the_loss_of_its_leader(&mut cluster);
-    continuous::run(&mut cluster);
-    drop((cluster, s3));
-    std::fs::remove_dir_all(folder).unwrap();
+    an_interrupted_upload_fails(cluster, s3);
+    wrong_credentials_fail(cluster);
+    the_first_backup_restores_with_its_history(cluster);
+    a_copy_through_a_folder_restores(cluster, s3);
+    the_schedule_survives_the_loss_of_its_leader(cluster);
+    continuous::run(cluster);
 }
 
 fn backup(command: &str, node: u16) -> String {

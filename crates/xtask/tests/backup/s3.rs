@@ -85,6 +85,19 @@ impl S3 {
         bytes
     }
 
+    /// The number of objects in a folder.
+    pub(crate) fn count(&self, folder: &str) -> usize {
+        let request = agent().get(format!("{}/{folder}/", self.files));
+        match request.header("accept", "application/json").call() {
+            Err(ureq::Error::StatusCode(404)) => 0,
+            response => {
+                let body = response.unwrap().into_body().into_reader();
+                let listing: serde_json::Value = serde_json::from_reader(body).unwrap();
+                listing["Entries"].as_array().map_or(0, Vec::len)
+            }
+        }
+    }
+
     pub(crate) fn write(&self, key: &str, bytes: &[u8]) {
         agent().put(format!("{}/{key}", self.files)).send(bytes).unwrap();
     }
