@@ -16,6 +16,7 @@
 #![cfg_attr(test, allow(clippy::indexing_slicing))]
 
 pub mod connectors;
+pub mod job_types;
 pub mod limits;
 pub mod model;
 mod properties;

@@ -14,6 +14,9 @@ pub(crate) const HANDLER_STDOUT_BYTES_MAX: u64 = 4 * 1024 * 1024;
 /// message of a failed job.
 pub(crate) const HANDLER_STDERR_BYTES_MAX: usize = 8 * 1024;
 
+/// Least similarity of a suggested job type, as the share of equal characters: below it, unrelated names match.
+pub(crate) const JOB_TYPE_SIMILARITY_MIN: f64 = 0.5;
+
 /// What is read of a handler's file to see which program it asks for, bytes: kernels read no more either.
 pub(crate) const SCRIPT_HEAD_BYTES: u64 = 256;
 

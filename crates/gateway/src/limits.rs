@@ -12,6 +12,9 @@ pub const CREDENTIALS_CACHED_MAX: NonZeroUsize = NonZeroUsize::new(4096).expect(
 /// Longest username or client id from a token or certificate, in characters: every command stores it.
 pub const PRINCIPAL_ID_CHARS_MAX: usize = 256;
 
+/// Process definitions that are searched for a worker's job type: each is read and parsed.
+pub(crate) const JOB_TYPE_DEFINITIONS_MAX: usize = 10_000;
+
 /// Sessions of one gateway: an OIDC session takes about 10 KB.
 pub const SESSIONS_MAX: NonZeroUsize = NonZeroUsize::new(10_000).expect("not zero");
 

@@ -1,8 +1,9 @@
 //! Models on the command line, as a user has them: lint says without a server what deploy says with one, and an instance
 //! that does not end says what it waits for.
 
+use std::io::{BufRead, BufReader};
 use std::path::Path;
-use std::process::{Command, Output};
+use std::process::{Command, Output, Stdio};
 
 use serde_json::{Value, json};
 
@@ -106,4 +107,45 @@ fn a_folder_is_deployed_without_what_is_wrong_and_an_instance_says_what_it_waits
         "waitStateType": "MESSAGE", "elementId": "pay", "messageName": "paid", "correlationKey": "A-1",
     });
     assert_eq!(element["waitsFor"], json!([expected]));
+}
+
+#[test]
+fn an_empty_file_is_named_as_such() {
+    let server = Server::start(&["--in-memory"]);
+    for content in [&b""[..], b" \r\n", b"\xef\xbb\xbf", b"\xff\xfe"] {
+        for name in ["a.form", "a.bpmn", "a.dmn"] {
+            std::fs::write(server.folder().join(name), content).unwrap();
+            for command in ["lint", "deploy"] {
+                let output = server.skep(&[command, name]);
+                let is_named = format!("{output:?}").contains("an empty file");
+                assert!(is_named && !output.status.success(), "{command} {name}: {output:?}");
+            }
+        }
+    }
+}
+
+#[test]
+fn a_worker_warns_of_a_job_type_that_no_process_has_and_keeps_running() {
+    let server = Server::start(&["--in-memory"]);
+    let task = |job_type: &str| {
+        format!(
+            r#"<sequenceFlow id="f" sourceRef="start" targetRef="t"/>
+               <serviceTask id="t"><extensionElements><z:taskDefinition type="{job_type}"/></extensionElements></serviceTask>"#
+        )
+    };
+    // Only an older version has the type.
+    server.deploy("p", &task("payment"));
+    server.deploy("p", &task("shipping"));
+    let mut worker =
+        server.command(&["worker", "paymnet", "--handler", "cat", "--exit-after", "1"]);
+    let mut worker = worker.stderr(Stdio::piped()).stdout(Stdio::null()).spawn().unwrap();
+    let mut lines = BufReader::new(worker.stderr.take().unwrap()).lines().map(Result::unwrap);
+    assert_eq!(
+        lines.next().unwrap(),
+        "warning: no deployed process has the job type \"paymnet\"; did you mean \"payment\"? The worker keeps running"
+    );
+    server.deploy("q", &task("paymnet"));
+    server.create(&["q"]);
+    assert!(worker.wait().unwrap().success());
+    assert_eq!(lines.next(), None);
 }

@@ -17,7 +17,7 @@ use crate::problem::{Outcome, Problem};
 use crate::state::ElementInstance;
 
 /// Job type of job-based user tasks.
-const USER_TASK_JOB_TYPE: &str = "io.camunda.zeebe:userTask";
+const USER_TASK_JOB_TYPE: &str = skep_bpmn::job_types::USER_TASK;
 
 /// What is evaluated before a job is created.
 pub(crate) struct JobProperties {

@@ -1,11 +1,13 @@
 //! `skep worker TYPE --handler CMD`: a job worker whose handler is any program.
 
 mod handler;
+mod unused_type;
 
 use std::io::IsTerminal;
 use std::time::Duration;
 
 use clap::{Args, ValueEnum};
+use futures::FutureExt;
 use serde_json::json;
 use skep_client::worker::WorkerEvent;
 use skep_client::{Delivery, JobOutcome, Worker};
@@ -120,7 +122,7 @@ impl WorkerArgs {
         let mut stop = StopSignals::new()?;
         let client = connection.connect().await?;
         let (lines_send, mut lines) = mpsc::channel(LINES_WAITING_MAX);
-        let worker = Worker::new(client, &self.job_type)
+        let worker = Worker::new(client.clone(), &self.job_type)
             .with_name(&self.name)
             .with_job_timeout(self.timeout)
             .with_jobs_active_max(self.max_jobs)
@@ -153,8 +155,11 @@ impl WorkerArgs {
         if std::io::stderr().is_terminal() {
             note!("waiting for {:?} jobs; Ctrl-C stops the worker", self.job_type);
         }
+        let unused = unused_type::warning(&client, &self.job_type, self.tenants.selection());
+        let mut unused = std::pin::pin!(unused.fuse());
         loop {
             tokio::select! {
+                Some(warning) = &mut unused => note!("warning: {warning}"),
                 Some(line) = lines.recv() => print(&line, format)?,
                 () = running.ended() => break,
                 _ = missing.wait_for(Option::is_some) => break,

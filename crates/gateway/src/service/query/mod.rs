@@ -9,6 +9,7 @@ mod connectors;
 mod decision_deletion;
 mod hierarchy;
 pub(crate) mod identity;
+mod job_types;
 mod merge;
 mod request;
 pub(crate) mod state;

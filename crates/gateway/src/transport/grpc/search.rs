@@ -92,6 +92,23 @@ async fn connectors(
     Ok(SearchResponse { answer: scope.connectors(key).await?.end(), missing: Vec::new() })
 }
 
+/// Whether a deployed process has a job type.
+async fn job_types(call: Call, query: &str) -> Result<SearchResponse, GatewayError> {
+    let filter = body(query).unwrap_or_default()["filter"].clone();
+    let tenants = filter["tenantIds"].as_array().into_iter().flatten();
+    let tenants: Vec<_> = tenants.filter_map(|it| Some(it.as_str()?.to_owned())).collect();
+    let usage = call.for_worker(tenants.is_empty(), tenants).run(
+        Operation::SearchProcessDefinitions,
+        async |scope| {
+            let job_type = filter["jobType"].as_str();
+            let job_type = job_type
+                .ok_or_else(|| GatewayError::invalid("Expected a filter with one jobType"))?;
+            scope.job_type_usage(job_type).await
+        },
+    );
+    Ok(SearchResponse { answer: usage.await?.to_string(), missing: Vec::new() })
+}
+
 fn body(query: &str) -> Result<Value, GatewayError> {
     match query.trim() {
         "" => Ok(Value::Null),
@@ -121,6 +138,9 @@ impl Search for SearchService {
                 connectors(&scope, &request).await
             });
             return Ok(Response::new(found.await?));
+        }
+        if request.entity == "job-types" {
+            return Ok(Response::new(job_types(call, &request.query).await?));
         }
         // An unknown entity is rejected after authentication.
         let operation = operation(&request.entity).unwrap_or(Operation::SearchProcessDefinitions);
