@@ -41,7 +41,7 @@ pub(crate) fn misplaced(text: &str) -> Option<(Position, String)> {
         lines()
             .map(syntax)
             .filter_map(|(number, line)| {
-                let column = line.iter().position(|it| is_unusual(*it))?;
+                let column = line.iter().rposition(|it| is_unusual(*it))?;
                 Some((number, column, line[column], "this line has"))
             })
             .last()
