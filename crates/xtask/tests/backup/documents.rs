@@ -224,9 +224,10 @@ fn a_restore_keeps_content_links_and_owners(
     });
     start(cluster, &store);
     for ((owner, document), link) in kept.iter().zip(links) {
-        for name in ["red", "blue"] {
-            assert_eq!(User(name, 1).reads(document), name == *owner);
-        }
+        // The other tenant has a document with this id until it is deleted, so the hash may count as wrong.
+        let other = User(if *owner == "red" { "blue" } else { "red" }, 1);
+        assert!(matches!(other.status("GET", &document.path), 400 | 404));
+        assert!(User(owner, 1).reads(document));
         assert!(follow(2, &link).unwrap() == document.content);
         assert_eq!(User(owner, 0).status("DELETE", document.path.split('?').next().unwrap()), 204);
     }
