@@ -67,7 +67,7 @@ fn literals(text: &str) -> (Vec<Range<Place>>, Option<usize>) {
             }
         }
     }
-    all.retain(|(range, is_plain)| !range.is_empty() && !(*is_plain && error_line.is_some()));
+    all.retain(|(range, is_plain)| !(range.is_empty() || *is_plain && error_line.is_some()));
     (all.into_iter().map(|(range, _)| range).collect(), error_line)
 }
 
