@@ -74,7 +74,12 @@ pub struct Problem {
 
 impl Problem {
     pub(crate) fn at(origin: &Origin, message: impl fmt::Display) -> Self {
-        Self { origin: Some(origin.clone()), message: message.to_string() }
+        let mut message = message.to_string();
+        // A rejected value that has one looks correct.
+        if let Some(space) = message.chars().find_map(skep_text::spaces::explain) {
+            message = format!("{message}. The value has {space}");
+        }
+        Self { origin: Some(origin.clone()), message }
     }
 
     pub(crate) fn general(message: impl fmt::Display) -> Self {

@@ -60,3 +60,10 @@ fn every_setting_has_its_line() {
         serde_json::json!({"server.port": "8081", "spring.profiles.active": "broker"})
     );
 }
+
+#[test]
+fn a_rejected_value_names_its_no_break_space() {
+    let origin = Origin::new(Source::File("a.yaml".into(), 1), "partitions");
+    let message = Problem::at(&origin, "'3\u{a0}' is not a number").to_string();
+    assert!(message.contains("The value has a no-break space (U+00A0)"), "{message}");
+}
