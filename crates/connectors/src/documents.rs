@@ -1,7 +1,9 @@
 //! Document references, and their content.
 
+use std::time::Duration;
+
 use bytes::Bytes;
-use http::Method;
+use http::{Method, StatusCode};
 use serde_json::{Value, json};
 
 use crate::api::{self, Api, ApiError, Retry};
@@ -12,6 +14,8 @@ use crate::runtime::Shared;
 
 /// The key that makes an object a reference.
 pub(crate) const DOCUMENT_KEY: &str = "camunda.document.type";
+
+const JSON: &str = "application/json";
 
 pub(crate) struct File {
     pub(crate) name: String,
@@ -30,8 +34,12 @@ impl File {
         }
     }
 
-    /// The content of a reference.
-    pub(crate) async fn load(shared: &Shared, reference: &Value) -> Result<Self, Failure> {
+    /// The content of a reference that a job of this tenant has.
+    pub(crate) async fn load(
+        shared: &Shared,
+        tenant: &str,
+        reference: &Value,
+    ) -> Result<Self, Failure> {
         let text = |pointer| reference.pointer(pointer).and_then(Value::as_str).unwrap_or_default();
         if reference[DOCUMENT_KEY] == "external" {
             let response =
@@ -43,7 +51,8 @@ impl File {
                 Bytes::copy_from_slice(&response.body),
             ));
         }
-        let content = shared.api.retrying(Retry::Always).get(&path_of(reference, "")?).await?;
+        let (api, path) = (shared.api.retrying(Retry::Always), path_of(reference, "")?);
+        let content = send_as(&api, tenant, Method::GET, &path, JSON, Bytes::new()).await?;
         Ok(Self::new(text("/metadata/fileName"), text("/metadata/contentType"), content))
     }
 
@@ -59,15 +68,42 @@ impl File {
         form.text("metadata", &metadata.to_string());
         form.file("file", self);
         let (media_type, body) = form.finish();
-        let path = format!("/v2/documents?tenantId={}", percent_encoded(tenant));
-        let response = match api.send(Method::POST, &path, &media_type, body.clone()).await {
-            // A gateway that is not upgraded yet has no tenants for documents.
-            Err(error) if error.detail.contains("unknown field `tenantId`") => {
-                api.send(Method::POST, "/v2/documents", &media_type, body).await
-            }
-            other => other,
-        };
-        api::parse(&response?)
+        api::parse(&send_as(api, tenant, Method::POST, "/v2/documents", &media_type, body).await?)
+    }
+}
+
+/// Creates a download link for a reference that a job of this tenant has.
+pub(crate) async fn link(
+    api: &Api,
+    tenant: &str,
+    reference: &Value,
+    lifetime: Duration,
+) -> Result<Value, Failure> {
+    let (path, body) = (path_of(reference, "/links")?, json!({"timeToLive": lifetime.as_millis()}));
+    let response = send_as(api, tenant, Method::POST, &path, JSON, body.to_string().into()).await?;
+    Ok(api::parse(&response)?["url"].clone())
+}
+
+/// Limits a request to one tenant. The runtime is a member of all that it serves, and must not lend a model the others.
+async fn send_as(
+    api: &Api,
+    tenant: &str,
+    method: Method,
+    path: &str,
+    media_type: &str,
+    body: Bytes,
+) -> Result<Bytes, ApiError> {
+    let separator = if path.contains('?') { '&' } else { '?' };
+    let limited = format!("{path}{separator}tenantId={}", percent_encoded(tenant));
+    match api.send(method.clone(), &limited, media_type, body.clone()).await {
+        // A gateway that is not upgraded yet has no tenants for documents. A 404 repeats the id, which a model chooses.
+        Err(error)
+            if error.status == StatusCode::BAD_REQUEST
+                && error.detail.contains("unknown field `tenantId`") =>
+        {
+            api.send(method, path, media_type, body).await
+        }
+        other => other,
     }
 }
 
@@ -79,5 +115,42 @@ pub(crate) fn path_of(reference: &Value, suffix: &str) -> Result<String, String>
         }
         _ => Err("expected one document reference with documentId and contentHash; a file picker sets a \
                   list, so use its first item".to_owned()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use http::Request;
+
+    use super::*;
+    use crate::api::Transport;
+
+    /// A gateway with a document of the tenant `red`.
+    struct Gateway;
+
+    #[async_trait::async_trait]
+    impl Transport for Gateway {
+        async fn send(
+            &self,
+            request: Request<Bytes>,
+            _: usize,
+        ) -> Result<Option<(StatusCode, Bytes)>, String> {
+            Ok(Some(match request.uri().query().and_then(|it| it.split_once("&tenantId=")) {
+                None | Some((_, "red")) => (StatusCode::CREATED, r#"{"url": "link"}"#.into()),
+                Some(_) => {
+                    (StatusCode::NOT_FOUND, r#"{"detail": "no 'unknown field `tenantId`'"}"#.into())
+                }
+            }))
+        }
+    }
+
+    #[tokio::test]
+    async fn a_job_reaches_only_the_documents_of_its_tenant() {
+        let api = Api::new(Arc::new(Gateway));
+        let reference = json!({DOCUMENT_KEY: "camunda", "documentId": "d", "contentHash": "h"});
+        let link = |tenant| link(&api, tenant, &reference, Duration::from_secs(1));
+        assert_eq!([link("red").await.ok(), link("blue").await.ok()], [Some(json!("link")), None]);
     }
 }

@@ -4,7 +4,7 @@ use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use futures::FutureExt;
 use futures::future::BoxFuture;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::Call;
 use crate::api::Retry;
@@ -50,11 +50,8 @@ async fn evaluate(call: &mut Call<'_>, function: &Value) -> Result<Value, Failur
         }
         ("createLink", _) => {
             let lifetime = feel::duration("the lifetime of a link", option.unwrap_or("PT1H"))?;
-            let (path, body) = (
-                documents::path_of(subject, "/links")?,
-                json!({"timeToLive": lifetime.as_millis()}),
-            );
-            call.shared.api.retrying(Retry::Always).post(&path, &body).await?["url"].clone()
+            let api = call.shared.api.retrying(Retry::Always);
+            documents::link(&api, &call.job.tenant_id, subject, lifetime).await?
         }
         (other, _) => {
             return Err(format!(

@@ -73,7 +73,7 @@ pub(crate) struct Call<'a> {
 
 impl Call<'_> {
     pub(super) async fn document(&mut self, reference: &Value) -> Result<File, Failure> {
-        let file = File::load(self.shared, reference).await?;
+        let file = File::load(self.shared, &self.job.tenant_id, reference).await?;
         self.document_bytes += file.content.len();
         if self.document_bytes > BODY_BYTES_MAX {
             return Err(format!(
