@@ -31,6 +31,9 @@ it("takes the tokens of a partly loaded instance from statistics, without the mu
   const body = { elementId: "sub", type: "MULTI_INSTANCE_BODY", hasIncident: true };
   const elementCounts = [{ elementId: "sub", active: 6_999, incidents: 2 }];
   expect([...tokensOf(pageOf([body], { elementCounts }))]).toEqual([
-    ["sub", { active: 6_999, incidents: 1 }],
+    ["sub", { active: 6_999, incidents: 2 }],
+  ]);
+  expect([...tokensOf(pageOf([{ ...body, hasIncident: false }], { elementCounts: [] }))]).toEqual([
+    ["sub", { active: 1, incidents: 0 }],
   ]);
 });

@@ -12,12 +12,10 @@ export function tokensOf(page: InstancePage): Map<string, ElementBadge> {
       if (active + incidents > 0 && elementId !== page.instance.processDefinitionId)
         tokens.set(elementId, { active, incidents });
     }
-    // The statistics also count the multi-instance body.
+    // The statistics leave out a multi-instance body that only waits for its listeners.
     for (const it of page.elementInstances.items) {
-      const badge =
-        it.type === "MULTI_INSTANCE_BODY" && it.endDate === null && tokens.get(it.elementId);
-      const kind = it.hasIncident ? "incidents" : "active";
-      if (badge && badge[kind] > 1) badge[kind] -= 1;
+      if (it.type === "MULTI_INSTANCE_BODY" && it.endDate === null && !tokens.has(it.elementId))
+        tokens.set(it.elementId, { active: 1, incidents: 0 });
     }
     return tokens;
   }

@@ -21,7 +21,7 @@ use crate::limits::{
     SEARCH_TIME_MAX, STEPS_BETWEEN_LOOKS, WAL_BYTES_KEPT,
 };
 use crate::snapshot::Snapshot;
-use crate::{checksum, erase, files, functions, indexes, rollback, schema, states};
+use crate::{bodies, checksum, erase, files, functions, indexes, rollback, schema, states};
 
 /// See the module.
 #[derive(Debug)]
@@ -197,7 +197,9 @@ impl Database {
             }
             states::write(transaction, batch, written.is_seeding)?;
             rollups::apply(transaction, batch, written.is_seeding)?;
+            let bodies = bodies::subtract(transaction, batch)?;
             batch.write(transaction)?;
+            bodies.add(transaction, written.position)?;
             if self.allows_rollback() {
                 rollback::note_position(transaction, written.position)?;
             }
@@ -346,6 +348,7 @@ fn prepare(
             rollback::close(connection)?;
         }
     }
+    bodies::catch_up(connection)?;
     let bytes = "SELECT page_count * page_size FROM pragma_page_count, pragma_page_size";
     if connection.query_row(bytes, [], |row| row.get::<_, u64>(0))? <= INDEXED_AT_START_BYTES {
         // Maintenance tries again, and reports a failure.

@@ -54,6 +54,7 @@ const OTHERS: &[&str] = &[
     "term_run",
     "term_page",
     "state_count",
+    "body_count",
     "rollup",
     "rollup_deleted",
     "migrated_definition",

@@ -32,6 +32,7 @@ mod audit;
 mod ballast;
 mod batch;
 mod blocking;
+mod bodies;
 mod catalog;
 mod cause;
 mod changes;

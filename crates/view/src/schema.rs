@@ -15,6 +15,10 @@ const STEPS: &[&str] = &[
     include_str!("schema/5.sql"),
 ];
 
+/// Additions without a version, each with a table that it creates. Earlier releases ignore them and keep writing, so a
+/// rollback stays possible; each has to cope with rows that were written without it.
+const EXTENSIONS: &[(&str, &str)] = &[("body_count", include_str!("schema/bodies.sql"))];
+
 /// The version of a database; 0 for an empty one.
 ///
 /// # Errors
@@ -46,6 +50,13 @@ pub(crate) fn migrate(
             transaction.pragma_update(None, "user_version", version)?;
         }
         transaction.commit()?;
+    }
+    for (table, extension) in EXTENSIONS {
+        if !connection.prepare("SELECT 1 FROM sqlite_schema WHERE name = ?")?.exists([table])? {
+            let transaction = connection.transaction()?;
+            transaction.execute_batch(extension)?;
+            transaction.commit()?;
+        }
     }
     Ok(())
 }

@@ -7,6 +7,7 @@ use rusqlite::{Connection, OptionalExtension, Transaction};
 use skep_protocol::Key;
 
 use crate::batch::Batch;
+use crate::bodies;
 use crate::limits::ROWS_COUNTED;
 
 /// What rows are counted by: definition, element (an empty one for process instances) and state.
@@ -98,9 +99,9 @@ fn name(definition: Option<Key>, element_id: &str, state: Option<u8>) -> Name<'_
     (definition.unwrap_or_default(), element_id, state.map_or(UNKNOWN, i64::from))
 }
 
-/// Counts some rows that schema 1 left, the newest first; false when there are none.
+/// Counts some rows that earlier releases left, the newest first; false when there are none.
 pub(crate) fn count_older(transaction: &Transaction<'_>) -> rusqlite::Result<bool> {
-    count_some_older(transaction, ROWS_COUNTED)
+    Ok(count_some_older(transaction, ROWS_COUNTED)? || bodies::backfill(transaction, ROWS_COUNTED)?)
 }
 
 fn count_some_older(transaction: &Transaction<'_>, rows: usize) -> rusqlite::Result<bool> {
@@ -141,7 +142,8 @@ const OLDER: [&str; 3] = [
 /// Whether everything is counted, and no instance of this definition was migrated.
 pub(crate) fn are_counted(connection: &Connection, definition: Key) -> rusqlite::Result<bool> {
     let mut counted = connection.prepare_cached(
-        "SELECT counted_from = 0 AND NOT EXISTS (SELECT 1 FROM migrated_definition WHERE definition = ?) FROM place",
+        "SELECT counted_from = 0 AND bodies_from = 0
+         AND NOT EXISTS (SELECT 1 FROM migrated_definition WHERE definition = ?) FROM place",
     )?;
     counted.query_row([definition], |row| row.get(0))
 }
@@ -150,7 +152,7 @@ pub(crate) fn are_counted(connection: &Connection, definition: Key) -> rusqlite:
 mod tests {
     use rand::rngs::SmallRng;
     use rand::{Rng, SeedableRng};
-    use skep_protocol::NO_KEY;
+    use skep_protocol::{ElementType, NO_KEY};
     use skep_search::{Condition, Search, Test};
 
     use super::*;
@@ -175,6 +177,11 @@ mod tests {
                     (row.instance, row.definition) = (Some(instance), Some(definition));
                     row.element_id = Some(["a", "b"][key as usize % 2].to_owned());
                     (row.scope, row.state, row.started) = (Some(instance), Some(0), Some(1));
+                    let kinds = [ElementType::Task, ElementType::MultiInstanceBody];
+                    row.kind = Some(kinds[usize::from(random.random_bool(0.5))] as i32);
+                    if key == instance + 2 {
+                        row.scope = Some(instance + 1);
+                    }
                 }
             }
             2 => {
@@ -254,8 +261,16 @@ mod tests {
                     let sql = "DELETE FROM state_count; DELETE FROM migrated_definition; UPDATE place SET counted_from =
                         (SELECT max(key) + 1 FROM (SELECT key FROM element_instance UNION SELECT key FROM process_instance))";
                     database.change(|it| it.execute_batch(sql)).unwrap();
+                } else if step == 15 && seed % 3 == 0 {
+                    // As after a rollback.
+                    let sql = "DELETE FROM body_count;
+                        UPDATE place SET bodies_from = (SELECT coalesce(max(key) + 1, 0) FROM element_instance)";
+                    database.change(|it| it.execute_batch(sql)).unwrap();
                 } else if step > 30 {
                     while database.change(|it| count_some_older(it, 3)).unwrap() {}
+                    while database.change(|it| bodies::backfill(it, 3)).unwrap() {}
+                } else {
+                    database.change(|it| bodies::backfill(it, 1)).unwrap();
                 }
                 if random.random_bool(0.3) {
                     let key = 100 * random.random_range(1..=next);

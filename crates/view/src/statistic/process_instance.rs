@@ -4,23 +4,39 @@ use super::{Merge, Statistic};
 use crate::entity::PROCESS_INSTANCES;
 use crate::tenant::tenant_of;
 
+/// Whether the element instance `e` has an incident of its own, rather than one inside it.
+macro_rules! has_own_incident {
+    () => {
+        "EXISTS (SELECT 1 FROM trouble t CROSS JOIN incident i ON i.key = t.incident WHERE t.place = e.key AND i.element = e.key)"
+    };
+}
+
 /// Element instances by element: id, active ones, canceled ones, those with an incident, completed ones. One with an
-/// incident is not counted as active, too. The plus keeps SQLite from reading all elements in the order of their ids.
+/// incident is not counted as active, too. A multi-instance body (kind 19) counts only with an incident of its own. The plus
+/// keeps SQLite from reading all elements in the order of their ids.
 pub const ELEMENTS: Statistic = Statistic {
     name: "elements",
     over: &PROCESS_INSTANCES,
-    sql: "SELECT e.element_id, sum(e.state = 0 AND e.key NOT IN (SELECT place FROM trouble)), sum(e.state = 2), \
-          sum(e.key IN (SELECT place FROM trouble)), sum(e.state = 1) FROM element_instance e \
-          WHERE e.instance IN (SELECT p.key $found) GROUP BY +e.element_id",
-    counted: Some(
+    sql: concat!(
+        "SELECT e.element_id, sum(e.state = 0 AND e.key NOT IN (SELECT place FROM trouble)), \
+         sum(e.state = 2 AND e.kind IS NOT 19), sum(e.key IN (SELECT place FROM trouble)), \
+         sum(e.state = 1 AND e.kind IS NOT 19) FROM element_instance e \
+         WHERE e.instance IN (SELECT p.key $found) AND (e.kind IS NOT 19 OR ",
+        has_own_incident!(),
+        ") GROUP BY +e.element_id"
+    ),
+    counted: Some(concat!(
         "SELECT element_id, sum(active), sum(canceled), sum(troubled), sum(completed) FROM ( \
          SELECT element_id, (state = 0) * count AS active, (state = 2) * count AS canceled, 0 AS troubled, \
-         (state = 1) * count AS completed, count FROM state_count WHERE element_id != '' AND ?1 IN (0, definition) \
-        AND $readable(definition) \
-         UNION ALL SELECT element_id, -(state = 0), 0, 1, 0, 0 FROM element_instance \
-         WHERE key IN (SELECT place FROM trouble) AND ?1 IN (0, definition) AND $readable(definition)) \
-        GROUP BY element_id HAVING sum(count) > 0",
-    ),
+         (state = 1) * count AS completed, count FROM ( \
+         SELECT * FROM state_count UNION ALL SELECT definition, element_id, state, -count FROM body_count) \
+         WHERE element_id != '' AND ?1 IN (0, definition) AND $readable(definition) \
+         UNION ALL SELECT element_id, -(state = 0 AND kind IS NOT 19), 0, 1, 0, kind IS 19 FROM element_instance e \
+         WHERE key IN (SELECT place FROM trouble) AND ?1 IN (0, definition) AND $readable(definition) \
+         AND (kind IS NOT 19 OR ",
+        has_own_incident!(),
+        ")) GROUP BY element_id HAVING sum(count) > 0"
+    )),
     columns: &[Merge::Name, Merge::Sum, Merge::Sum, Merge::Sum, Merge::Sum],
 };
 

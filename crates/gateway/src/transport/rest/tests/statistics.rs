@@ -254,3 +254,48 @@ async fn subscriptions_are_counted_by_definition() {
     assert_eq!(counts(&one), [json!(1), json!(1)]);
     engine.broker.shutdown().await;
 }
+
+#[tokio::test]
+async fn a_multi_instance_body_counts_only_with_an_incident_of_its_own() {
+    let engine = Engine::with(
+        r#"<process id="p" isExecutable="true"><startEvent id="s"/><sequenceFlow id="f" sourceRef="s" targetRef="ask"/>
+        <serviceTask id="ask"><extensionElements><zeebe:taskDefinition type="ask"/></extensionElements>
+        <multiInstanceLoopCharacteristics><extensionElements><zeebe:loopCharacteristics inputCollection="=shops"/>
+        </extensionElements></multiInstanceLoopCharacteristics></serviceTask></process>"#,
+    )
+    .await;
+    let instance = engine.create(json!({})).await;
+    let (_, found) = engine.post("/v2/incidents/search", json!({})).await;
+    let of_incident = |name: &str| found["items"][0][name].as_str().unwrap().to_owned();
+    let of_definition = format!(
+        "/v2/process-definitions/{}/statistics/element-instances",
+        of_incident("processDefinitionKey")
+    );
+    let expect = async |expected: [u64; 4]| {
+        let of_instance = format!("{instance}/statistics/element-instances");
+        let of_instance = call(&engine.router, "GET", &of_instance, None).await.1;
+        for counts in [of_instance, engine.post(&of_definition, json!({})).await.1] {
+            let items = counts["items"].as_array().unwrap();
+            let ask = items.iter().find(|it| it["elementId"] == "ask").unwrap();
+            let names = ["active", "incidents", "completed", "canceled"];
+            assert_eq!(names.map(|name| ask[name].as_u64().unwrap()), expected);
+        }
+    };
+    expect([0, 1, 0, 0]).await;
+
+    let path = format!("/v2/element-instances/{}/variables", of_incident("processInstanceKey"));
+    let shops = json!({"variables": {"shops": [1, 2, 3]}});
+    assert_eq!(call(&engine.router, "PUT", &path, Some(shops)).await.0, 204);
+    let resolution = format!("/v2/incidents/{}/resolution", of_incident("incidentKey"));
+    assert_eq!(engine.post(&resolution, json!({})).await.0, 204);
+    expect([3, 0, 0, 0]).await;
+
+    for (action, body) in [("completion", json!({})), ("failure", json!({"retries": 0}))] {
+        let (_, job) = engine.job("ask", false).await;
+        assert_eq!(engine.post(&format!("{job}/{action}"), body).await.0, 204);
+    }
+    expect([1, 1, 1, 0]).await;
+    assert_eq!(engine.post(&format!("{instance}/cancellation"), json!({})).await.0, 204);
+    expect([0, 0, 1, 2]).await;
+    engine.broker.shutdown().await;
+}
