@@ -3,6 +3,8 @@
 //! Commands of authenticated callers are audited, and changes of identity data always. The gateway reports what
 //! reaches no partition, such as logins, with AUDIT_LOG RECORD.
 
+mod batch_item;
+
 use skep_protocol::fields::Field;
 use skep_protocol::{
     AuditIntent, AuditRecord, BatchOperationLifecycleIntent, ClusterVariableIntent, Command,
@@ -11,6 +13,7 @@ use skep_protocol::{
     UserTaskIntent, tenant_or_default,
 };
 
+pub(crate) use self::batch_item::ItemEntry;
 use crate::context::Context;
 use crate::outcome::{Effect, RequestId, Response};
 use crate::state::State;
@@ -126,6 +129,9 @@ impl Draft {
             entry.entity_key.clone_from(&row.id);
         } else if let Some(rejection) = rejection {
             entry.reason = format!("{}: {}", rejection.kind.name(), rejection.reason);
+        } else if let Payload::HistoryDeletion(_, it) = &command.payload {
+            // The state has nothing of an ended instance. The view adds its process.
+            entry.process_instance_key = if it.is_of_decision() { NO_KEY } else { command.key };
         } else if let Some(event) = events.find(|it| it.payload.value_type() == value_type) {
             complete(&mut entry, event.key, &event.payload);
         } else if let Some(Response::Accepted { key, payload, .. }) = response {

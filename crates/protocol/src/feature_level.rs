@@ -90,6 +90,8 @@ impl Feature {
     pub const CONNECTOR_STATE: Self = Self::v3("the durable state of connectors");
     /// An earlier release finds only one document with an id.
     pub const DOCUMENT_ID_PER_TENANT: Self = Self::v3("the same document id in several tenants");
+    /// The view of an earlier release would not add the tenant to the entry, and show it to every tenant.
+    pub const ENDED_ITEM_AUDIT: Self = Self::v3("auditing a batch item that has ended");
     /// Below it, a subscription takes all its messages at once.
     pub const MESSAGE_BACKLOG: Self = Self::v3("a message backlog");
     /// Below it, one event releases all steps that a suspension has held.

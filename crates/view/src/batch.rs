@@ -14,7 +14,7 @@ use crate::row::{
 };
 use crate::tally::Tally;
 use crate::variables::Variables;
-use crate::{erase, row, tenant};
+use crate::{audit_entries, erase, row, tenant};
 
 /// Rows of one table, by key: in this order they are written, and neighbours share pages.
 pub(crate) type Rows<R> = BTreeMap<Key, R>;
@@ -139,6 +139,7 @@ impl Batch {
         rows(transaction, &self.batch_items)?;
         tenant::write(transaction, self)?;
         rows(transaction, &self.audit_log)?;
+        audit_entries::complete(transaction, &self.audit_log)?;
         self.tally.write(transaction)?;
         self.write_elements(transaction)?;
         self.variables.write(transaction)?;

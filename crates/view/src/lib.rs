@@ -29,6 +29,7 @@ mod access;
 pub mod analytics;
 mod answer;
 mod audit;
+mod audit_entries;
 mod ballast;
 mod batch;
 mod blocking;

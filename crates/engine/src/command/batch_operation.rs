@@ -5,14 +5,15 @@ use std::ops::ControlFlow;
 
 use skep_protocol::{
     BatchOperationCreationIntent, BatchOperationExecutionIntent, BatchOperationLifecycleIntent,
-    BatchOperationRecord, BatchOperationType, Command, IncidentIntent, IncidentRecord, JobIntent,
-    JobRecord, Key, MoveInstruction, NO_KEY, Payload, ProcessInstanceIntent,
-    ProcessInstanceMigrationIntent, ProcessInstanceMigrationRecord,
-    ProcessInstanceModificationIntent, ProcessInstanceModificationRecord, ProcessInstanceRecord,
-    RejectionType, key::partition_of,
+    BatchOperationRecord, BatchOperationType, Command, HistoryDeletionIntent,
+    HistoryDeletionRecord, HistoryType, IncidentIntent, IncidentRecord, JobIntent, JobRecord, Key,
+    MoveInstruction, NO_KEY, Payload, ProcessInstanceIntent, ProcessInstanceMigrationIntent,
+    ProcessInstanceMigrationRecord, ProcessInstanceModificationIntent,
+    ProcessInstanceModificationRecord, ProcessInstanceRecord, RejectionType, key::partition_of,
 };
 
 use super::history_deletion::still_runs;
+use crate::audit::ItemEntry;
 use crate::context::Context;
 use crate::distribute;
 use crate::limits::{BATCH_ITEMS_MAX, BATCH_OPERATION_ITEMS_MAX};
@@ -99,16 +100,32 @@ pub(super) fn execute(context: &mut Context<'_>, command: &Command) {
         Payload::BatchOperationExecution(BatchOperationExecutionIntent::Executing, executing),
     );
     for item in items {
-        let refused = match operation.record.batch_operation_type() {
-            BatchOperationType::DeleteProcessInstance => still_runs(context, item),
-            BatchOperationType::DeleteDecisionInstance => None,
-            BatchOperationType::ResolveIncident => resolve_all(context, &operation.record, item),
-            BatchOperationType::ModifyProcessInstance => modify(context, &operation.record, item),
-            _ => context.process_inside(&command_for(&operation.record, item)),
-        };
+        let refused = execute_item(context, &operation.record, item);
         had_its_turn(context, &operation, item, refused.unwrap_or_default());
     }
     complete_if_done(context, key);
+}
+
+/// Executes and audits one item. Returns why it failed, if it did.
+fn execute_item(
+    context: &mut Context<'_>,
+    operation: &BatchOperationRecord,
+    item: Key,
+) -> Option<String> {
+    let kind = operation.batch_operation_type();
+    if kind == BatchOperationType::ResolveIncident {
+        return resolve_all(context, operation, item);
+    }
+    let command = command_for(operation, item);
+    let entry = ItemEntry::begin(context, operation, &command);
+    let refused = match kind {
+        BatchOperationType::DeleteProcessInstance => still_runs(context, item),
+        BatchOperationType::DeleteDecisionInstance => None,
+        BatchOperationType::ModifyProcessInstance => modify(context, command),
+        _ => context.process_inside(&command),
+    };
+    entry.write(context, refused.as_deref());
+    refused
 }
 
 /// Every item of this partition has had its turn. The origin also waits for the distribution: a reader adds up the shares
@@ -149,18 +166,16 @@ pub(crate) fn turn_failed(context: &mut Context<'_>, key: Key, reason: &str) {
         Payload::BatchOperationExecution(BatchOperationExecutionIntent::Executing, executing);
     context.event(key, payload);
     for item in item_keys {
+        let command = command_for(&operation.record, item);
+        ItemEntry::begin(context, &operation.record, &command).write(context, Some(reason));
         had_its_turn(context, &operation, item, reason.to_owned());
     }
     complete_if_done(context, key);
 }
 
 /// Applies those moves whose source is active in this instance. If none is, the item fails with that reason.
-fn modify(
-    context: &mut Context<'_>,
-    operation: &BatchOperationRecord,
-    item: Key,
-) -> Option<String> {
-    let mut command = command_for(operation, item);
+fn modify(context: &mut Context<'_>, mut command: Command) -> Option<String> {
+    let item = command.key;
     if let Payload::ProcessInstanceModification(_, plan) = &mut command.payload
         && let Ok(root) = context.current(item)
     {
@@ -210,15 +225,18 @@ fn resolve(
     operation: &BatchOperationRecord,
     incident: Key,
 ) -> Option<String> {
+    let command = command_for(operation, incident);
+    let entry = ItemEntry::begin(context, operation, &command);
+    let refused = add_retries(context, incident).or_else(|| context.process_inside(&command));
+    entry.write(context, refused.as_deref());
+    refused
+}
+
+fn add_retries(context: &mut Context<'_>, incident: Key) -> Option<String> {
     let job = context.state.incidents.get(&incident).map_or(NO_KEY, |it| it.job_key);
-    if context.state.jobs.get(&job).is_some_and(|job| job.record.retries <= 0) {
-        let record = JobRecord { changes_retries: true, retries: RETRIES, ..JobRecord::default() };
-        let command = Command::new(job, Payload::Job(JobIntent::UpdateRetries, record));
-        if let Some(refused) = context.process_inside(&command) {
-            return Some(refused);
-        }
-    }
-    context.process_inside(&command_for(operation, incident))
+    context.state.jobs.get(&job).filter(|job| job.record.retries <= 0)?;
+    let record = JobRecord { changes_retries: true, retries: RETRIES, ..JobRecord::default() };
+    context.process_inside(&Command::new(job, Payload::Job(JobIntent::UpdateRetries, record)))
 }
 
 fn next_items(context: &Context<'_>, key: Key, operation: &BatchOperation) -> Vec<Key> {
@@ -248,6 +266,10 @@ fn progress(operation: &BatchOperation, error_message: String) -> BatchOperation
 /// The command that a client would send for one item.
 fn command_for(operation: &BatchOperationRecord, item: Key) -> Command {
     let of_instance = |intent| Payload::ProcessInstance(intent, ProcessInstanceRecord::default());
+    let deletion = |kind: HistoryType| {
+        let record = HistoryDeletionRecord { resource_type: kind as i32, ..Default::default() };
+        Payload::HistoryDeletion(HistoryDeletionIntent::Delete, record)
+    };
     let payload = match operation.batch_operation_type() {
         BatchOperationType::MigrateProcessInstance => {
             let plan = operation.migration.as_deref().cloned().unwrap_or_default();
@@ -278,10 +300,11 @@ fn command_for(operation: &BatchOperationRecord, item: Key) -> Command {
         }
         BatchOperationType::SuspendProcessInstance => of_instance(ProcessInstanceIntent::Suspend),
         BatchOperationType::ResumeProcessInstance => of_instance(ProcessInstanceIntent::Resume),
-        BatchOperationType::CancelProcessInstance
-        | BatchOperationType::DeleteDecisionInstance
-        | BatchOperationType::DeleteProcessInstance
-        | BatchOperationType::Unspecified => of_instance(ProcessInstanceIntent::Cancel),
+        BatchOperationType::DeleteDecisionInstance => deletion(HistoryType::DecisionInstance),
+        BatchOperationType::DeleteProcessInstance => deletion(HistoryType::ProcessInstance),
+        BatchOperationType::CancelProcessInstance | BatchOperationType::Unspecified => {
+            of_instance(ProcessInstanceIntent::Cancel)
+        }
     };
     Command::new(item, payload)
 }

@@ -26,6 +26,8 @@ pub(crate) const ENTITY_TYPES: &[&str] = &[
     "RESOURCE", "USER_TASK", "JOB", "BATCH", "DECISION", "AUTHORIZATION", "CLIENT", "GROUP", "INCIDENT", "MAPPING_RULE",
     "PROCESS_INSTANCE", "ROLE", "TENANT", "USER", "VARIABLE",
 ];
+/// The position of BATCH in [`ENTITY_TYPES`].
+pub(crate) const BATCH: usize = 3;
 #[rustfmt::skip]
 pub(crate) const OPERATION_TYPES: &[&str] = &[
     "UNKNOWN", "ASSIGN", "CANCEL", "COMPLETE", "CREATE", "DELETE", "EVALUATE", "MIGRATE", "MODIFY", "RESOLVE", "RESUME",
@@ -38,6 +40,9 @@ macro_rules! key_if {
         concat!("(CASE WHEN ", $condition, " THEN nullif(CAST(a.entity AS INTEGER), 0) END)")
     };
 }
+
+/// The entry of an item has its batch operation as the related entity.
+const BATCH_KEY: &str = "nullif(CAST(CASE 3 WHEN a.entity_type THEN a.entity WHEN a.related_type THEN a.related END AS INTEGER), 0)";
 
 const COLUMNS: &[Column] = &[
     key("auditLogKey", "a.key").walked().lookup(),
@@ -56,7 +61,7 @@ const COLUMNS: &[Column] = &[
     text("entityDescription", "a.description").or_null(),
     choice("relatedEntityType", "a.related_type", ENTITY_TYPES).or_null(),
     text("relatedEntityKey", "a.related").or_null(),
-    text("tenantId", "a.tenant").or_null(),
+    text("tenantId", "nullif(a.tenant, '')").or_null(),
     text("processDefinitionId", "a.process").or_null(),
     key("processDefinitionKey", "a.definition").or_null(),
     key("processInstanceKey", "a.instance").or_null().lookup(),
@@ -66,7 +71,7 @@ const COLUMNS: &[Column] = &[
     key("elementInstanceKey", "a.element").or_null(),
     key("userTaskKey", key_if!("a.entity_type = 1")).or_null(),
     key("jobKey", key_if!("a.entity_type = 2")).or_null(),
-    key("batchOperationKey", key_if!("a.entity_type = 3")).or_null(),
+    key("batchOperationKey", BATCH_KEY).or_null(),
     choice("batchOperationType", "a.batch_type", BATCH_TYPES).or_null(),
     key("decisionEvaluationKey", key_if!("a.entity_type = 4")).or_null(),
     text("decisionDefinitionId", "d.id").or_null(),

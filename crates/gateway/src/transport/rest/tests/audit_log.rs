@@ -26,22 +26,28 @@ struct Server {
     identity: Arc<FakeIdentity>,
     gateway: Gateway,
     router: Router,
+    broker: skep_broker::RunningNode,
 }
 
 impl Server {
     /// `root` may do everything, and has deployed the process `order` to the tenant `red`.
     async fn start() -> Self {
         let identity = Arc::new(FakeIdentity::default());
-        let gateway = identity.protect(Arc::new(real(2).await.1));
+        let broker = real(2).await.1;
+        let gateway = identity.protect(Arc::new(broker.clone()));
         identity.grant("root", Rights::unrestricted());
-        let server = Self { identity, router: router(gateway.clone()), gateway };
+        let server = Self { identity, router: router(gateway.clone()), gateway, broker };
+        server.deploy(MODEL).await;
+        server
+    }
+
+    async fn deploy(&self, model: &str) {
         let body = format!(
             "--b\r\nContent-Disposition: form-data; name=\"tenantId\"\r\n\r\nred\r\n\
-             --b\r\nContent-Disposition: form-data; name=\"resources\"; filename=\"order.bpmn\"\r\n\r\n{MODEL}\r\n--b--\r\n"
+             --b\r\nContent-Disposition: form-data; name=\"resources\"; filename=\"order.bpmn\"\r\n\r\n{model}\r\n--b--\r\n"
         );
         let kind = "multipart/form-data; boundary=b";
-        assert_eq!(server.send("root", "POST /v2/deployments", kind, body).await.0, 200);
-        server
+        assert_eq!(self.send("root", "POST /v2/deployments", kind, body).await.0, 200);
     }
 
     async fn send(&self, name: &str, endpoint: &str, kind: &str, body: String) -> (u16, Value) {
@@ -78,6 +84,15 @@ impl Server {
             entries.iter().map(|it| it["action"].as_str().unwrap().to_owned()).collect();
         actions.sort();
         actions
+    }
+
+    /// Runs a batch operation of `ada` to its end, and returns its key.
+    async fn batch(&self, kind: &str, body: Value) -> Value {
+        let (status, created) =
+            self.call("ada", &format!("POST /v2/process-instances/{kind}"), body).await;
+        assert_eq!(status, 200, "{created}");
+        self.broker.quiesce().await;
+        created["batchOperationKey"].clone()
     }
 
     fn grant(&self, name: &str, tenant: &str, permissions: &[(Permission, &str)]) {
@@ -119,7 +134,7 @@ async fn an_entry_says_who_did_what_from_where_and_outlives_its_instance() {
         "actorType": "USER", "sourceAddress": "192.0.2.7", "tenantId": "red", "category": "DEPLOYED_RESOURCES",
         "entityType": "PROCESS_INSTANCE", "processInstanceKey": key, "processDefinitionId": "order",
     });
-    entries[..3].iter().for_each(|entry| has(entry, &expected));
+    entries.iter().for_each(|entry| has(entry, &expected));
     assert!(entries[1]["reason"].as_str().unwrap().contains("CANCEL_PROCESS_INSTANCE"));
     assert_eq!(server.entries("root", json!({"actorId": "clerk"})).await.len(), 1);
     assert!(!Value::from(server.entries("root", json!({})).await).to_string().contains("\\\"4111"));
@@ -236,4 +251,60 @@ async fn a_foreign_key_puts_nothing_of_its_tenant_into_the_callers_entries() {
     }
     let of_red = server.entries("root", json!({"actorId": "eve", "tenantId": "red"})).await;
     assert_eq!(of_red.len(), 2);
+}
+
+#[tokio::test]
+async fn each_item_of_a_batch_operation_is_an_entry_of_its_creator() {
+    let server = Server::start().await;
+    server.identity.grant("ada", Rights::unrestricted());
+    let keys = [server.create().await, server.create().await];
+    let filter = json!({"processInstanceKey": {"$in": keys}});
+    let (_, definitions) =
+        server.call("root", "POST /v2/process-definitions/search", json!({})).await;
+    let step = json!([{"sourceElementId": "check", "targetElementId": "check"}]);
+    let target = &definitions["items"][0]["processDefinitionKey"];
+    let plan = json!({"targetProcessDefinitionKey": target, "mappingInstructions": step});
+    let mut expected = Vec::new();
+    for (kind, body, operation, result) in [
+        ("modification", json!({"filter": filter, "moveInstructions": step}), "MODIFY", "SUCCESS"),
+        ("suspension", json!({"filter": filter}), "SUSPEND", "SUCCESS"),
+        ("resumption", json!({"filter": filter}), "RESUME", "SUCCESS"),
+        ("cancellation", json!({"filter": filter}), "CANCEL", "SUCCESS"),
+        ("migration", json!({"filter": filter, "migrationPlan": plan}), "MIGRATE", "FAIL"),
+        ("deletion", json!({"filter": filter}), "DELETE", "SUCCESS"),
+    ] {
+        expected.push(json!({
+            "operationType": operation, "result": result, "batchOperationKey": server.batch(kind, body).await,
+            "actorType": "USER", "tenantId": "red", "processDefinitionId": "order", "entityType": "PROCESS_INSTANCE",
+        }));
+    }
+    for key in keys {
+        let filter = json!({"processInstanceKey": key, "actorId": "ada"});
+        let trail = server.entries("root", filter.clone()).await;
+        assert_eq!(trail.len(), expected.len(), "{trail:?}");
+        trail.iter().zip(&expected).for_each(|(entry, expected)| has(entry, expected));
+        for (tenant, count) in [("red", expected.len()), ("<default>", 0)] {
+            server.grant("auditor", tenant, &[(permission!(AuditLog: Read), "DEPLOYED_RESOURCES")]);
+            assert_eq!(server.entries("auditor", filter.clone()).await.len(), count, "{tenant}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_batch_resolution_has_an_entry_for_each_incident() {
+    let server = Server::start().await;
+    server.identity.grant("ada", Rights::unrestricted());
+    let task = r#"<zeebe:userTask/><zeebe:ioMapping><zeebe:input source="=assert(a, false)" target="a"/></zeebe:ioMapping>"#;
+    server.deploy(&MODEL.replace("<zeebe:userTask/>", task)).await;
+    let key = server.create().await;
+    let filter = json!({"processInstanceKey": key});
+    let (_, incidents) = server.call("root", "POST /v2/incidents/search", json!({})).await;
+    let operation = server.batch("incident-resolution", json!({"filter": filter})).await;
+    let trail = server.entries("root", json!({"processInstanceKey": key, "actorId": "ada"})).await;
+    let [entry] = trail.as_slice() else { panic!("{trail:?}") };
+    let expected = json!({
+        "operationType": "RESOLVE", "entityKey": incidents["items"][0]["incidentKey"], "tenantId": "red",
+        "batchOperationKey": operation, "batchOperationType": "RESOLVE_INCIDENT",
+    });
+    has(entry, &expected);
 }

@@ -73,7 +73,8 @@ async fn every_route_needs_the_right_to_update_and_audits_the_names() {
     descriptions.sort_unstable();
     let names = "with variables missing, id";
     let batch = |items| format!("{items} items, {names}");
-    assert_eq!(descriptions, [batch(0), batch(1), batch(1), names.to_owned()]);
+    // The single resolution, and the item of each batch operation that has one.
+    assert_eq!(descriptions, [&batch(0), &batch(1), &batch(1), names, names, names]);
     assert!(!log.to_string().contains("secret"), "{log}");
     server.broker.shutdown().await;
 }
