@@ -214,6 +214,7 @@ fn describe(entry: &mut AuditRecord, payload: &Payload) {
         Payload::Deployment(_, value) => {
             value.resources.iter().map(|it| &*it.name).collect::<Vec<_>>().join(", ")
         }
+        Payload::ResourceDeletion(_, value) if value.delete_history => "with history".to_owned(),
         Payload::ProcessInstanceCreation(_, value) => value.bpmn_process_id.clone(),
         Payload::ProcessInstanceMigration(_, value) => {
             format!("to process definition {}", value.target_process_definition_key)

@@ -124,7 +124,7 @@ mod tests {
 
     #[test]
     fn a_distributed_command_is_shown_as_it_is() {
-        let deletion = ResourceDeletionRecord { resource_key: 9, tenant_id: String::new() };
+        let deletion = ResourceDeletionRecord { resource_key: 9, ..Default::default() };
         let deletion = Payload::ResourceDeletion(ResourceDeletionIntent::Delete, deletion);
         let mut command = Vec::new();
         deletion.encode_value(&mut command);

@@ -6,10 +6,10 @@ use std::fmt;
 
 use crate::access::is_revocable;
 use crate::{
-    BatchOperationType, Command, CommandDistributionIntent, DEFAULT_TENANT, IdentityIntent,
-    MessageIntent, MessageStartEventSubscriptionIntent, MessageSubscriptionIntent, Payload,
-    ProcessInstanceBatchIntent, ProcessMessageSubscriptionIntent, Rejection, RejectionType,
-    identity_payload, tenant_or_default,
+    BatchOperationType, Command, CommandDistributionIntent, DEFAULT_TENANT, HistoryDeletionIntent,
+    IdentityIntent, MessageIntent, MessageStartEventSubscriptionIntent, MessageSubscriptionIntent,
+    Payload, ProcessInstanceBatchIntent, ProcessMessageSubscriptionIntent, Rejection,
+    RejectionType, identity_payload, tenant_or_default,
 };
 
 /// A set of record types and features. Each level includes the ones below it.
@@ -90,6 +90,8 @@ impl Feature {
     pub const CONNECTOR_STATE: Self = Self::v3("the durable state of connectors");
     /// An earlier release finds only one document with an id.
     pub const DOCUMENT_ID_PER_TENANT: Self = Self::v3("the same document id in several tenants");
+    /// An earlier release would keep the history.
+    pub const DEFINITION_HISTORY_DELETION: Self = Self::v3("deleteHistory");
     /// The view of an earlier release would not add the tenant to the entry, and show it to every tenant.
     pub const ENDED_ITEM_AUDIT: Self = Self::v3("auditing a batch item that has ended");
     /// Below it, a subscription takes all its messages at once.
@@ -152,6 +154,18 @@ impl Payload {
             }
             Self::ClusterVariable(..) => Some(Feature::CLUSTER_VARIABLES),
             Self::Purge(..) => Some(Feature::PURGE),
+            Self::ResourceDeletion(_, it) if it.delete_history => {
+                Some(Feature::DEFINITION_HISTORY_DELETION)
+            }
+            Self::HistoryDeletion(intent, it)
+                if it.is_of_definition()
+                    || !matches!(
+                        intent,
+                        HistoryDeletionIntent::Delete | HistoryDeletionIntent::Deleted
+                    ) =>
+            {
+                Some(Feature::DEFINITION_HISTORY_DELETION)
+            }
             Self::MessageSubscription(
                 MessageSubscriptionIntent::Migrate | MessageSubscriptionIntent::Migrated,
                 _,

@@ -181,7 +181,10 @@ intents! {
     /// Intents of IDENTITY_INDEX.
     IdentityIndexIntent { Backfill = 0 "BACKFILL", Distribute = 1 "DISTRIBUTE", Updated = 2 "UPDATED", }
     /// Intents of HISTORY_DELETION.
-    HistoryDeletionIntent { Delete = 0 "DELETE", Deleted = 1 "DELETED", }
+    HistoryDeletionIntent {
+        Delete = 0 "DELETE", Deleted = 1 "DELETED",
+        Awaiting = 20 "AWAITING", Confirm = 21 "CONFIRM", Confirmed = 22 "CONFIRMED",
+    }
     /// Intents of CONDITIONAL_EVALUATION.
     ConditionalEvaluationIntent { Evaluate = 0 "EVALUATE", Evaluated = 1 "EVALUATED", }
     /// Intents of BATCH_OPERATION_CREATION.

@@ -253,6 +253,9 @@ impl Payload {
             Self::ProcessInstanceMigration(_, value) => value.encoded_len(),
             Self::ConditionalEvaluation(_, value) => value.variables.len(),
             Self::BatchOperationCreation(_, value) => value.encoded_len(),
+            Self::ResourceDeletion(_, value) => {
+                value.batch_operation.as_ref().map_or(0, |it| it.encoded_len())
+            }
             Self::BatchOperationExecution(_, value) => value.error_message.len(),
             Self::MultiInstance(_, value) => value.input_collection.len() + value.output.len(),
             Self::CompensationSubscription(_, value) => value.variables.len(),
@@ -277,7 +280,6 @@ impl Payload {
             | Self::GlobalListener(..)
             | Self::HistoryDeletion(..)
             | Self::BatchOperationLifecycle(..)
-            | Self::ResourceDeletion(..)
             | Self::MessageBatch(..)
             | Self::Scale(..)
             | Self::Purge(..)

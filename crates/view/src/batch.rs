@@ -14,7 +14,7 @@ use crate::row::{
 };
 use crate::tally::Tally;
 use crate::variables::Variables;
-use crate::{audit_entries, erase, row, tenant};
+use crate::{audit_entries, deleted_definitions, erase, row, tenant};
 
 /// Rows of one table, by key: in this order they are written, and neighbours share pages.
 pub(crate) type Rows<R> = BTreeMap<Key, R>;
@@ -43,6 +43,8 @@ pub(crate) struct Batch {
     pub(crate) deleted: BTreeSet<Key>,
     /// Decision evaluations that somebody deleted.
     pub(crate) deleted_evaluations: Vec<Key>,
+    /// Process definitions and decision requirements graphs whose history somebody deleted.
+    pub(crate) deleted_definitions: Vec<Key>,
     /// It ends in the middle of the entry that follows this position.
     pub(crate) entry_after: Option<u64>,
     /// Times of its first record and of its last.
@@ -149,6 +151,9 @@ impl Batch {
         }
         for instance in &self.deleted {
             erase::delete(transaction, *instance)?;
+        }
+        for definition in &self.deleted_definitions {
+            deleted_definitions::delete(transaction, *definition)?;
         }
         Ok(())
     }

@@ -86,6 +86,11 @@ impl Touched {
         if let Payload::Process(_, it) = payload {
             self.add(NO_KEY, it.process_definition_key);
         }
+        if let Payload::HistoryDeletion(_, it) = payload
+            && it.is_of_definition()
+        {
+            self.add(NO_KEY, it.resource_key);
+        }
         self.is_much = self.len() > KEYS_CHANGED_MAX;
     }
 

@@ -21,7 +21,7 @@ use crate::retention::{History, Retention};
 use crate::term::clean::Cleaner;
 use crate::term::compaction::Compactor;
 use crate::view::View;
-use crate::{indexes, states};
+use crate::{deleted_definitions, indexes, states};
 
 /// See the module.
 pub(crate) struct Chores {
@@ -123,6 +123,7 @@ impl Chores {
         let instances_max = INSTANCES_EXPIRED_MIN + std::mem::take(&mut self.instances_written);
         let partition = self.partition.clone();
         let database = partition.database();
+        let is_deleting = database.change(|it| deleted_definitions::resume(it, instances_max))?;
         let (is_expiring, removed) = database.change(|transaction| {
             let Some(now) = self.clock.now(transaction)? else {
                 return Ok((false, erase::sweep(transaction, rows_max)?));
@@ -137,7 +138,7 @@ impl Chores {
         })?;
         self.has_removed = removed > 0;
         database.change(|it| self.cleaner.run(it, removed))?;
-        let is_removing = is_expiring || removed >= rows_max;
+        let is_removing = is_deleting || is_expiring || removed >= rows_max;
         let is_freeing = self.free_space(is_removing)?;
         let is_compacting = self.view.free_bytes() >= SPACE_LOW_BYTES
             && database.change(|it| self.compactor.run(it, TERMS_COMPACTED_MIN + rows_max))?;

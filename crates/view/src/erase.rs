@@ -45,6 +45,7 @@ const OTHERS: &[&str] = &[
     "place",
     "gap",
     "doomed",
+    "deleted_definition",
     "process_definition",
     "element",
     "process_instance",

@@ -44,6 +44,7 @@ mod completeness;
 mod count;
 mod coverage;
 mod database;
+mod deleted_definitions;
 pub mod entity;
 mod erase;
 mod error;

@@ -17,7 +17,10 @@ const STEPS: &[&str] = &[
 
 /// Additions without a version, each with a table that it creates. Earlier releases ignore them and keep writing, so a
 /// rollback stays possible; each has to cope with rows that were written without it.
-const EXTENSIONS: &[(&str, &str)] = &[("body_count", include_str!("schema/bodies.sql"))];
+const EXTENSIONS: &[(&str, &str)] = &[
+    ("body_count", include_str!("schema/bodies.sql")),
+    ("deleted_definition", include_str!("schema/deleted_definitions.sql")),
+];
 
 /// The version of a database; 0 for an empty one.
 ///

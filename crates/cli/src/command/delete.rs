@@ -21,6 +21,10 @@ pub(crate) struct ResourceArgs {
     #[arg(value_name = "KEY")]
     resource_key: i64,
 
+    /// Also delete the definition and its instances from the history, once none is running
+    #[arg(long)]
+    delete_history: bool,
+
     /// Reference (1 or higher) stored in the records of this operation
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     operation_reference: Option<u64>,
@@ -37,9 +41,18 @@ impl DeleteCommand {
         let request = DeleteResourceRequest {
             resource_key: key,
             operation_reference: args.operation_reference,
-            delete_history: None,
+            delete_history: args.delete_history.then_some(true),
         };
-        connection.connect().await?.delete_resource(request).await?;
-        format.done(&format!("deleted resource {key}"), &json!({"resourceKey": key.to_string()}))
+        let response = connection.connect().await?.delete_resource(request).await?;
+        let mut text = format!("deleted resource {key}");
+        let mut json = json!({"resourceKey": key.to_string()});
+        if let Some(operation) = response.batch_operation {
+            text = format!(
+                "{text}; batch operation {} deletes its history",
+                operation.batch_operation_key
+            );
+            json["batchOperationKey"] = operation.batch_operation_key.into();
+        }
+        format.done(&text, &json)
     }
 }

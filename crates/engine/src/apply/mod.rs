@@ -15,6 +15,7 @@ mod deployment;
 mod distribution;
 mod event_subscription;
 mod form;
+mod history_deletion;
 mod identity;
 mod incident;
 mod job;
@@ -147,6 +148,7 @@ pub(crate) fn apply(state: &mut State, partition_id: PartitionId, record: &Recor
         Payload::BatchOperationLifecycle(intent, value) => {
             batch_operation::apply_lifecycle(state, *intent, value, record.timestamp_ms);
         }
+        Payload::HistoryDeletion(intent, value) => history_deletion::apply(state, *intent, value),
         Payload::Scale(intent, value) => scale::apply(state, key, *intent, value),
         Payload::Purge(intent, value) => purge::apply(state, key, *intent, value),
         Payload::Audit(..) => {}
@@ -164,7 +166,6 @@ pub(crate) fn apply(state: &mut State, partition_id: PartitionId, record: &Recor
         | Payload::ConditionalEvaluation(..)
         | Payload::Escalation(..)
         | Payload::ResourceDeletion(..)
-        | Payload::HistoryDeletion(..)
         | Payload::Error(..) => {}
     }
 }

@@ -61,7 +61,7 @@ impl Check<'_, '_> {
             }
             // With a key, this and a broadcast are distributions from another partition.
             Payload::ResourceDeletion(ResourceDeletionIntent::Delete, value) if key == NO_KEY => {
-                self.delete_resource(value.resource_key)
+                self.delete_resource(value)
             }
             Payload::ProcessInstanceCreation(
                 ProcessInstanceCreationIntent::Create | ProcessInstanceCreationIntent::CreateWithAwaitingResult,
@@ -75,6 +75,7 @@ impl Check<'_, '_> {
                     (id, _) => self.member_of(&value.tenant_id).and_then(|()| self.on_named(CREATE, id)),
                 }
             }
+            Payload::HistoryDeletion(_, value) if value.is_of_definition() => self.internal(),
             // Only the view knows the decisions of an evaluation, so the gateway checks them.
             Payload::HistoryDeletion(HistoryDeletionIntent::Delete, value) if value.is_of_decision() => {
                 self.on_any(permission!(DecisionDefinition: DeleteDecisionInstance))

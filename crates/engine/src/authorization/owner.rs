@@ -1,7 +1,9 @@
 //! Authorization of commands that name their subject by key.
 
 use skep_protocol::access::{Permission, PermissionType, ResourceType};
-use skep_protocol::{Key, Rejection, RejectionType, UserTaskIntent, permission};
+use skep_protocol::{
+    HistoryType, Key, Rejection, RejectionType, ResourceDeletionRecord, UserTaskIntent, permission,
+};
 
 use super::{Check, UPDATE, Verdict, require};
 use crate::state::UserTask;
@@ -105,18 +107,27 @@ impl Check<'_, '_> {
     }
 
     /// The permission depends on the kind of the resource.
-    pub(super) fn delete_resource(&self, key: Key) -> Verdict {
-        let state = &self.context.state;
+    pub(super) fn delete_resource(&self, value: &ResourceDeletionRecord) -> Verdict {
+        let (state, key) = (&self.context.state, value.resource_key);
+        // Only the view knows a definition that was deleted before, so the gateway names it.
+        let in_history = |kind| {
+            (value.type_in_history() == Some(kind))
+                .then(|| Owner::new(&value.tenant_id, &value.resource_id))
+        };
         let kinds = [
             (
                 permission!(Resource: DeleteProcess),
-                state.processes.read(&key, |it| Owner::new(&it.tenant_id, &it.bpmn_process_id)),
+                state
+                    .processes
+                    .read(&key, |it| Owner::new(&it.tenant_id, &it.bpmn_process_id))
+                    .or_else(|| in_history(HistoryType::ProcessDefinition)),
             ),
             (
                 permission!(Resource: DeleteDrd),
                 state
                     .decision_requirements
-                    .read(&key, |it| Owner::new(&it.tenant_id, &it.decision_requirements_id)),
+                    .read(&key, |it| Owner::new(&it.tenant_id, &it.decision_requirements_id))
+                    .or_else(|| in_history(HistoryType::DecisionRequirements)),
             ),
             (
                 permission!(Resource: DeleteForm),

@@ -12,6 +12,7 @@ use skep_protocol::{
     ProcessInstanceModificationRecord, ProcessInstanceRecord, RejectionType, key::partition_of,
 };
 
+use super::definition_history;
 use super::history_deletion::still_runs;
 use crate::audit::ItemEntry;
 use crate::context::Context;
@@ -29,21 +30,29 @@ pub(super) fn create(context: &mut Context<'_>, command: &Command, value: &Batch
     if let Some(reason) = refusal(value) {
         return context.reject(command, RejectionType::InvalidArgument, reason);
     }
+    let created = start(context, value);
+    let key = created.batch_operation_key;
+    let answer = Payload::BatchOperationCreation(BatchOperationCreationIntent::Created, created);
+    context.respond_accepted(key, answer);
+}
+
+/// Creates an operation on all partitions. Returns it without its items.
+pub(super) fn start(
+    context: &mut Context<'_>,
+    value: &BatchOperationRecord,
+) -> BatchOperationRecord {
     let key = context.next_key();
     let mut item_keys = value.item_keys.clone();
     item_keys.sort_unstable();
     item_keys.dedup();
     let value = BatchOperationRecord { batch_operation_key: key, item_keys, ..value.clone() };
     begin(context, &value);
-    let answer = Payload::BatchOperationCreation(
-        BatchOperationCreationIntent::Created,
-        BatchOperationRecord { item_keys: Vec::new(), ..value.clone() },
-    );
+    let created = BatchOperationRecord { item_keys: Vec::new(), ..value.clone() };
     let others = context.others();
     let create = Payload::BatchOperationCreation(BatchOperationCreationIntent::Create, value);
     distribute::start(context, key, &create, &others);
     complete_if_done(context, key);
-    context.respond_accepted(key, answer);
+    created
 }
 
 fn refusal(value: &BatchOperationRecord) -> Option<String> {
@@ -132,12 +141,14 @@ fn execute_item(
 /// that exist, and would take the whole operation for completed.
 pub(crate) fn complete_if_done(context: &mut Context<'_>, key: Key) {
     let is_done = |operation: &BatchOperation| {
-        operation.is(BatchState::Active) && operation.executed == operation.items
+        (operation.is(BatchState::Active) && operation.executed == operation.items)
+            .then_some(operation.record.resource_key)
     };
-    if context.state.batch_operations.read(&key, is_done) == Some(true)
+    if let Some(definition) = context.state.batch_operations.read(&key, is_done).flatten()
         && !context.state.distributions.contains(&key)
     {
         write_change(context, key, BatchOperationLifecycleIntent::Completed);
+        definition_history::confirm_if_unused(context, definition);
     }
 }
 

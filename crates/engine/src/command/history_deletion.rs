@@ -6,9 +6,25 @@ use skep_protocol::{
     key::counter_of,
 };
 
+use super::definition_history;
 use crate::context::Context;
 
-pub(super) fn delete(context: &mut Context<'_>, command: &Command, value: &HistoryDeletionRecord) {
+pub(super) fn process(
+    context: &mut Context<'_>,
+    command: &Command,
+    intent: HistoryDeletionIntent,
+    value: &HistoryDeletionRecord,
+) {
+    if intent == HistoryDeletionIntent::Confirm {
+        definition_history::receive_confirmation(context, command, value);
+    } else if value.is_of_definition() {
+        definition_history::receive_deletion(context, command, value);
+    } else {
+        delete(context, command, value);
+    }
+}
+
+fn delete(context: &mut Context<'_>, command: &Command, value: &HistoryDeletionRecord) {
     let key = command.key;
     if let Some(reason) = still_runs(context, key) {
         return context.reject(command, RejectionType::InvalidState, reason);
@@ -24,6 +40,7 @@ pub(super) fn delete(context: &mut Context<'_>, command: &Command, value: &Histo
         resource_type: value.resource_type,
         // The state has nothing of an ended instance: the gateway found the tenant in its history.
         tenant_id: value.tenant_id.clone(),
+        ..HistoryDeletionRecord::default()
     };
     let payload = Payload::HistoryDeletion(HistoryDeletionIntent::Deleted, record);
     context.event(key, payload.clone());

@@ -9,6 +9,7 @@ mod cluster_variable;
 mod conditional;
 mod creation;
 mod decision_evaluation;
+mod definition_history;
 pub(crate) mod deployment;
 mod global_listener;
 mod history_deletion;
@@ -37,12 +38,12 @@ mod variable_document;
 use skep_protocol::{
     AdHocSubProcessInstructionIntent, AuditIntent, BatchOperationCreationIntent,
     BatchOperationExecutionIntent, CheckpointIntent, Command, CommandDistributionIntent,
-    ConditionalEvaluationIntent, DecisionEvaluationIntent, DeploymentIntent, HistoryDeletionIntent,
-    IncidentIntent, MessageBatchIntent, MessageCorrelationIntent, MessageIntent, Payload,
-    ProcessInstanceBatchIntent, ProcessInstanceBusinessIdIntent, ProcessInstanceCreationIntent,
-    ProcessInstanceIntent, ProcessInstanceMigrationIntent, ProcessInstanceModificationIntent,
-    ReaderIntent, Rejection, RejectionType, ResourceDeletionIntent, SignalIntent, TimerIntent,
-    VariableDocumentIntent,
+    ConditionalEvaluationIntent, DecisionEvaluationIntent, DeploymentIntent,
+    HistoryDeletionIntent as Deletion, IncidentIntent, MessageBatchIntent,
+    MessageCorrelationIntent, MessageIntent, Payload, ProcessInstanceBatchIntent,
+    ProcessInstanceBusinessIdIntent, ProcessInstanceCreationIntent, ProcessInstanceIntent,
+    ProcessInstanceMigrationIntent, ProcessInstanceModificationIntent, ReaderIntent, Rejection,
+    RejectionType, ResourceDeletionIntent, SignalIntent, TimerIntent, VariableDocumentIntent,
 };
 
 use crate::audit;
@@ -86,8 +87,8 @@ fn dispatch(context: &mut Context<'_>, command: &Command) {
         Payload::ProcessInstanceBusinessId(ProcessInstanceBusinessIdIntent::Assign, value) => {
             business_id::assign(context, command, value);
         }
-        Payload::HistoryDeletion(HistoryDeletionIntent::Delete, value) => {
-            history_deletion::delete(context, command, value);
+        Payload::HistoryDeletion(intent @ (Deletion::Delete | Deletion::Confirm), value) => {
+            history_deletion::process(context, command, *intent, value);
         }
         Payload::ClusterVariable(intent, value) => {
             cluster_variable::change(context, command, *intent, value);

@@ -5,12 +5,13 @@
 use std::ops::ControlFlow;
 
 use skep_protocol::{
-    Command, DecisionIntent, DecisionRequirementsIntent, DeployedResourceRecord, FormIntent,
-    FormRecord, Key, NO_KEY, Payload, ProcessIntent, RejectionType, ResourceDeletionIntent,
-    ResourceDeletionRecord, ResourceIntent, key::partition_of,
+    BatchOperationRecord, Command, DecisionIntent, DecisionRequirementsIntent,
+    DeployedResourceRecord, FormIntent, FormRecord, HistoryDeletionRecord, HistoryType, Key,
+    NO_KEY, Payload, ProcessIntent, RejectionType, ResourceDeletionIntent, ResourceDeletionRecord,
+    ResourceIntent, key::partition_of,
 };
 
-use super::deployment;
+use super::{batch_operation, definition_history, deployment};
 use crate::context::Context;
 use crate::decision_graphs::decisions_of;
 use crate::distribute;
@@ -18,27 +19,62 @@ use crate::state::TenantName;
 
 pub(super) fn delete(context: &mut Context<'_>, command: &Command, value: &ResourceDeletionRecord) {
     if command.key != NO_KEY && partition_of(command.key) != context.settings.partition_id {
-        let key = value.resource_key;
-        return distribute::receive(context, command, |context| delete_resource(context, key));
+        return distribute::receive(context, command, |context| {
+            delete_resource(context, value.resource_key);
+            delete_history(context, value);
+        });
     }
     let key = value.resource_key;
-    let process = context.state.processes.get(&key);
-    let is_process = process.is_some_and(|process| context.state.is_deployed(&process));
     let state = &context.state;
-    let is_file = state.decision_requirements.contains(&key)
-        || state.forms.contains(&key)
-        || state.resources.contains(&key);
-    if !is_process && !is_file {
+    let is_deployed = state.processes.read(&key, |process| state.is_deployed(process));
+    let is_graph = state.decision_requirements.contains(&key);
+    let history_type = match (value.delete_history, is_deployed, is_graph) {
+        (false, ..) => None,
+        (true, Some(_), _) => Some(HistoryType::ProcessDefinition),
+        (true, None, true) => Some(HistoryType::DecisionRequirements),
+        (true, None, false) => value.type_in_history(),
+    };
+    let is_file = is_graph || state.forms.contains(&key) || state.resources.contains(&key);
+    if is_deployed != Some(true) && !is_file && history_type.is_none() {
         let reason = format!("Expected to delete resource but no resource found with key '{key}'");
         return context.reject(command, RejectionType::NotFound, reason);
     }
+    // The instances of a definition that drains are not known yet.
+    let operation = value
+        .batch_operation
+        .as_deref()
+        .filter(|_| history_type.is_some() && is_deployed.is_none());
+    let operation = operation.map(|it| BatchOperationRecord { resource_key: key, ..it.clone() });
+    let value = ResourceDeletionRecord {
+        resource_key: key,
+        tenant_id: value.tenant_id.clone(),
+        delete_history: history_type.is_some(),
+        resource_id: value.resource_id.clone(),
+        resource_type: history_type.unwrap_or_default() as i32,
+        batch_operation: operation.map(|it| Box::new(batch_operation::start(context, &it))),
+    };
     let deletion_key = context.next_key();
     let event = |intent| Payload::ResourceDeletion(intent, value.clone());
     context.event(deletion_key, event(ResourceDeletionIntent::Deleting));
     delete_resource(context, key);
+    delete_history(context, &value);
     context.event(deletion_key, event(ResourceDeletionIntent::Deleted));
     let response = (deletion_key, event(ResourceDeletionIntent::Deleted));
     distribute::to_all(context, deletion_key, &event(ResourceDeletionIntent::Delete), response);
+}
+
+fn delete_history(context: &mut Context<'_>, value: &ResourceDeletionRecord) {
+    if value.delete_history {
+        let operation = value.batch_operation.as_ref();
+        let deletion = HistoryDeletionRecord {
+            resource_key: value.resource_key,
+            resource_type: value.resource_type,
+            tenant_id: value.tenant_id.clone(),
+            batch_operation_key: operation.map_or(NO_KEY, |it| it.batch_operation_key),
+            ..HistoryDeletionRecord::default()
+        };
+        definition_history::begin(context, &deletion);
+    }
 }
 
 fn delete_resource(context: &mut Context<'_>, key: Key) {
@@ -69,7 +105,8 @@ fn delete_decision_requirements(context: &mut Context<'_>, key: Key) {
 }
 
 fn delete_definition(context: &mut Context<'_>, key: Key) {
-    let Some(mut process) = context.state.processes.get(&key) else { return };
+    let process = context.state.processes.get(&key);
+    let Some(mut process) = process.filter(|it| context.state.is_deployed(it)) else { return };
     process.resource = bytes::Bytes::new();
     let id = TenantName::new(&process.tenant_id, &process.bpmn_process_id);
     let was_latest = context.latest_definition_key(&id) == Some(key);
@@ -107,5 +144,6 @@ impl Context<'_> {
         process.resource = bytes::Bytes::new();
         self.event(key, Payload::Process(ProcessIntent::Deleted, process));
         self.definitions.forget(key);
+        definition_history::confirm_if_unused(self, key);
     }
 }

@@ -1,20 +1,26 @@
 //! The topics of distributed commands. Two commands without a common topic can be applied in either order.
 
 use skep_protocol::{
-    DeploymentIntent, DeploymentRecord, IdentityIndexIntent, Payload, tenant_or_default,
+    DeploymentIntent, DeploymentRecord, IdentityIndexIntent, Key, NO_KEY, Payload,
+    tenant_or_default,
 };
 
 /// `None`: this type of command is not distributed, or must never be skipped.
 pub(super) fn of(payload: &Payload) -> Option<Vec<String>> {
     Some(match payload {
         Payload::Deployment(DeploymentIntent::Distribute, it) => of_deployment(it),
-        Payload::ResourceDeletion(_, it) => vec![it.resource_key.to_string()],
+        Payload::ResourceDeletion(_, it) => keys([
+            it.resource_key,
+            it.batch_operation.as_ref().map_or(NO_KEY, |it| it.batch_operation_key),
+        ]),
+        Payload::HistoryDeletion(_, it) if it.is_of_definition() => keys([it.resource_key]),
         Payload::Signal(_, it) => vec![named("signal", &it.tenant_id, &it.signal_name)],
         Payload::ClusterVariable(_, it) => vec![named("variable", &it.tenant_id, &it.name)],
         Payload::GlobalListener(_, it) => vec![named("listener", "", &it.id)],
         Payload::BatchOperationCreation(_, it) | Payload::BatchOperationLifecycle(_, it) => {
-            let target = it.migration.iter().map(|it| it.target_process_definition_key);
-            target.chain([it.batch_operation_key]).map(|key| key.to_string()).collect()
+            let target =
+                it.migration.as_ref().map_or(NO_KEY, |it| it.target_process_definition_key);
+            keys([it.batch_operation_key, target])
         }
         Payload::IdentityIndex(IdentityIndexIntent::Distribute, _) => vec!["identities".to_owned()],
         Payload::Scale(..) => vec!["partitions".to_owned()],
@@ -34,6 +40,10 @@ fn of_deployment(it: &DeploymentRecord) -> Vec<String> {
     let others = it.other_resources.iter().map(|it| ("resource", &it.resource_id, it.resource_key));
     let all = processes.chain(decisions).chain(graphs).chain(forms).chain(others);
     all.flat_map(|(kind, id, key)| [named(kind, &it.tenant_id, id), key.to_string()]).collect()
+}
+
+fn keys(keys: impl IntoIterator<Item = Key>) -> Vec<String> {
+    keys.into_iter().filter(|key| *key != NO_KEY).map(|key| key.to_string()).collect()
 }
 
 fn named(kind: &str, tenant_id: &str, name: &str) -> String {

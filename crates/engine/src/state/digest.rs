@@ -80,6 +80,7 @@ impl State {
             batches batches_held creations bootstraps signal_subscriptions readers compensation_subscriptions
             conditional_subscriptions batch_operation_items global_listeners decisions multi_instance_outputs
             distributions_skipped
+            history_deletions
         }
         fields! {
             element_instances: record.process_definition_key, record.element_id, record.flow_scope_key, lifecycle,

@@ -41,11 +41,11 @@ use prost::Message;
 use skep_protocol::{
     ClusterVariableRecord, CommandDistributionRecord, CompensationSubscriptionRecord,
     ConditionalSubscriptionRecord, DecisionRecord, DecisionRequirementsRecord,
-    DeployedResourceRecord, FormRecord, GlobalListenerRecord, IdentityKey, IdentityRecord,
-    IncidentRecord, Key, MessageRecord, MessageStartEventSubscriptionRecord, NO_KEY, PartitionId,
-    ProcessEventRecord, ProcessInstanceBatchRecord, ProcessMessageSubscriptionRecord,
-    ProcessRecord, ReaderRecord, SignalSubscriptionRecord, TimerRecord, key::counter_of,
-    key::partition_of,
+    DeployedResourceRecord, FormRecord, GlobalListenerRecord, HistoryDeletionRecord, IdentityKey,
+    IdentityRecord, IncidentRecord, Key, MessageRecord, MessageStartEventSubscriptionRecord,
+    NO_KEY, PartitionId, ProcessEventRecord, ProcessInstanceBatchRecord,
+    ProcessMessageSubscriptionRecord, ProcessRecord, ReaderRecord, SignalSubscriptionRecord,
+    TimerRecord, key::counter_of, key::partition_of,
 };
 
 use crate::budget::RowMeter;
@@ -317,8 +317,6 @@ tables! {
     34 distributions_pending: (PartitionId, Key) => PendingDistribution,
     /// Partition to the last distribution received from it.
     35 distributions_received: PartitionId => Key,
-    /// Distributions up to that one that were not applied here: they failed, or share a topic with an earlier one that did.
-    99 distributions_skipped: Key => CommandDistributionRecord,
     /// Work that goes on in the next slice.
     36 batches: Key => ProcessInstanceBatchRecord,
     /// (operation reference, process id) to the instance that it created.
@@ -420,6 +418,10 @@ tables! {
     83 groups_by_name: (String, String) => (),
     /// One row once a backfill of `identity_index` has begun, or on other partitions than 1 has ended.
     84 identity_index_progress: u8 => IdentityIndexProgress,
+    /// (definition, partition): confirmations that the deletion of a definition's history waits for.
+    85 history_deletions: (Key, PartitionId) => HistoryDeletionRecord,
+    /// Received distributions that were not applied: they failed, or share a topic with an earlier one that did.
+    86 distributions_skipped: Key => CommandDistributionRecord,
     /// (name, correlation key, subscription): subscriptions that have yet to take buffered messages.
     92 message_backlogs: (TenantName, String, Key) => MessageBacklog,
     /// Messages that a backlog keeps past their deadline, to their time in `message_deadlines`.

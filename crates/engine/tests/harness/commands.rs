@@ -355,7 +355,8 @@ fn run_request(world: &mut World, arguments: &Arguments<'_>) {
     let (key, payload) = match label.as_str() {
         "deploy" => (NO_KEY, deployment(arguments, false)),
         "deploy-everywhere" => (NO_KEY, deployment(arguments, true)),
-        "delete" => {
+        "delete" | "delete-with-history" => {
+            let delete_history = label != "delete";
             let name = arguments.words[1..]
                 .iter()
                 .map(|word| word.text.as_str())
@@ -366,7 +367,7 @@ fn run_request(world: &mut World, arguments: &Arguments<'_>) {
                 NO_KEY,
                 Payload::ResourceDeletion(
                     ResourceDeletionIntent::Delete,
-                    ResourceDeletionRecord { resource_key, ..Default::default() },
+                    ResourceDeletionRecord { resource_key, delete_history, ..Default::default() },
                 ),
             )
         }

@@ -159,9 +159,24 @@ pub struct HistoryDeletionRecord {
     /// Tenant; empty for the default one.
     #[prost(string, tag = "3")]
     pub tenant_id: String,
+    /// AWAITING, CONFIRM and CONFIRMED: the partition that may still use the definition.
+    #[prost(uint32, tag = "4")]
+    pub partition_id: crate::PartitionId,
+    /// The batch operation that has to complete first, if any.
+    #[prost(uint64, tag = "5")]
+    pub batch_operation_key: Key,
 }
 
 impl HistoryDeletionRecord {
+    /// Whether it deletes a process definition or a decision requirements graph, with all their instances.
+    #[must_use]
+    pub fn is_of_definition(&self) -> bool {
+        matches!(
+            self.resource_type(),
+            HistoryType::ProcessDefinition | HistoryType::DecisionRequirements
+        )
+    }
+
     /// Whether its key is that of a decision evaluation.
     #[must_use]
     pub fn is_of_decision(&self) -> bool {
@@ -245,6 +260,9 @@ pub struct BatchOperationRecord {
     /// Variables to set before each incident is resolved.
     #[prost(bytes = "bytes", tag = "12")]
     pub variables: Bytes,
+    /// The definition whose history deletion waits for this operation, if any.
+    #[prost(uint64, tag = "13")]
+    pub resource_key: Key,
 }
 
 /// A process instance that an evaluation of conditions started.
@@ -334,6 +352,7 @@ crate::fields::fields! {
         actor_id "actorId",
         actor_is_client "actorIsClient",
         variables "variables": Document,
+        resource_key "resourceKey",
     }
     HistoryDeletionRecord {
         resource_key "resourceKey",
@@ -341,6 +360,9 @@ crate::fields::fields! {
         + "processId" Field::Text(""),
         + "decisionDefinitionId" Field::Text(""),
         tenant_id "tenantId": Tenant,
+    } {
+        partition_id "partitionId",
+        batch_operation_key "batchOperationKey",
     }
     StartedInstance {
         process_definition_key "processDefinitionKey",

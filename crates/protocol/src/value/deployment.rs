@@ -5,8 +5,8 @@ use bytes::Bytes;
 use crate::fields::Field;
 use crate::payload::names_of;
 use crate::{
-    DecisionMetadata, DecisionRequirementsMetadata, FormMetadata, Key, PartitionId,
-    ResourceMetadata,
+    BatchOperationRecord, DecisionMetadata, DecisionRequirementsMetadata, FormMetadata,
+    HistoryType, Key, PartitionId, ResourceMetadata,
 };
 
 /// One file of a deployment.
@@ -122,6 +122,26 @@ pub struct ResourceDeletionRecord {
     /// Tenant; empty for the default one.
     #[prost(string, tag = "2")]
     pub tenant_id: String,
+    /// Whether the definition and its instances are deleted from the history too.
+    #[prost(bool, tag = "3")]
+    pub delete_history: bool,
+    /// The definition's id, if the gateway found it in the history. The state may not have it any more.
+    #[prost(string, tag = "4")]
+    pub resource_id: String,
+    /// The type of that definition.
+    #[prost(enumeration = "HistoryType", tag = "5")]
+    pub resource_type: i32,
+    /// The operation that deletes its instances. Only the client's command has the items.
+    #[prost(message, optional, boxed, tag = "6")]
+    pub batch_operation: Option<Box<BatchOperationRecord>>,
+}
+
+impl ResourceDeletionRecord {
+    /// The type of the definition that the gateway found in the history, if any.
+    #[must_use]
+    pub fn type_in_history(&self) -> Option<HistoryType> {
+        (self.delete_history && !self.resource_id.is_empty()).then(|| self.resource_type())
+    }
 }
 
 /// Value of COMMAND_DISTRIBUTION: a command on its way to the other partitions. The key of the
@@ -196,6 +216,11 @@ crate::fields::fields! {
     ResourceDeletionRecord {
         resource_key "resourceKey",
         tenant_id "tenantId": Tenant,
+    } {
+        delete_history "deleteHistory",
+        resource_id "resourceId",
+        resource_type "resourceType": HistoryType,
+        batch_operation "batchOperation",
     }
     CommandDistributionRecord {
         partition_id "partitionId",

@@ -8,7 +8,7 @@ use super::{Access, Column, Entity, boolean, integer, key, tenant, tenant_of, te
 pub const DECISION_DEFINITIONS: Entity = Entity {
     name: "decision-definitions",
     one: "a decision definition",
-    from: "decision_definition d LEFT JOIN decision_requirements r ON r.key = d.requirements",
+    from: "kept_decision_definition d LEFT JOIN decision_requirements r ON r.key = d.requirements",
     access: Access::Definition(permission!(DecisionDefinition: ReadDecisionDefinition), "d.key"),
     columns: COLUMNS,
     of_its_partition: &[],

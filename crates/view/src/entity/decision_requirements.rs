@@ -8,7 +8,7 @@ use super::{Access, Column, Entity, integer, key, tenant, tenant_of, text};
 pub const DECISION_REQUIREMENTS: Entity = Entity {
     name: "decision-requirements",
     one: "decision requirements",
-    from: "decision_requirements r",
+    from: "kept_decision_requirements r",
     access: Access::Definition(permission!(DecisionRequirementsDefinition: Read), "r.key"),
     columns: COLUMNS,
     of_its_partition: &[],

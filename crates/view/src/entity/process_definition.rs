@@ -9,7 +9,7 @@ use super::{Access, Column, Entity, boolean, choice, integer, key, tenant, tenan
 pub const PROCESS_DEFINITIONS: Entity = Entity {
     name: "process-definitions",
     one: "a process definition",
-    from: "process_definition d",
+    from: "kept_process_definition d",
     access: Access::Definition(permission!(ProcessDefinition: ReadProcessDefinition), "d.key"),
     columns: COLUMNS,
     of_its_partition: &[],

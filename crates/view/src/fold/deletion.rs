@@ -1,4 +1,4 @@
-//! Deletions of process instances and decision evaluations, by a command or by a batch operation.
+//! Deletions of process instances, decision evaluations and definitions, by a command or by a batch operation.
 
 use skep_protocol::{
     BatchOperationExecutionIntent, BatchOperationType, HistoryDeletionIntent, HistoryType, Key,
@@ -13,7 +13,10 @@ pub(super) fn fold(batch: &mut Batch, key: Key, payload: &Payload) {
             match value.resource_type.try_into() {
                 Ok(HistoryType::ProcessInstance) => _ = batch.deleted.insert(key),
                 Ok(HistoryType::DecisionInstance) => batch.deleted_evaluations.push(key),
-                _ => {}
+                Ok(HistoryType::ProcessDefinition | HistoryType::DecisionRequirements) => {
+                    batch.deleted_definitions.push(key);
+                }
+                Err(_) => {}
             }
         }
         // A rejected item has an error message.

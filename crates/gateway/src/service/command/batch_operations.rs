@@ -16,11 +16,19 @@ impl Scope {
         operation_reference: u64,
         record: BatchOperationRecord,
     ) -> Result<Key, GatewayError> {
-        let actor = self.principal().map(|it| (it.id.clone(), it.is_client));
-        let (actor_id, actor_is_client) = actor.unwrap_or_default();
-        let record = BatchOperationRecord { actor_id, actor_is_client, ..record };
+        let record = self.with_actor(record);
         let payload = Payload::BatchOperationCreation(BatchOperationCreationIntent::Create, record);
         Ok(self.execute(FIRST_PARTITION, operation_reference, payload).await?.key)
+    }
+
+    /// Makes the caller the creator of an operation.
+    pub(in crate::service) fn with_actor(
+        &self,
+        record: BatchOperationRecord,
+    ) -> BatchOperationRecord {
+        let actor = self.principal().map(|it| (it.id.clone(), it.is_client));
+        let (actor_id, actor_is_client) = actor.unwrap_or_default();
+        BatchOperationRecord { actor_id, actor_is_client, ..record }
     }
 
     /// Cancels, suspends or resumes a batch operation.

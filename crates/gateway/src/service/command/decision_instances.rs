@@ -19,6 +19,7 @@ impl Scope {
                 resource_key,
                 resource_type: HistoryType::DecisionInstance as i32,
                 tenant_id: tenant_of_row(&row).unwrap_or_default(),
+                ..HistoryDeletionRecord::default()
             };
             Payload::HistoryDeletion(HistoryDeletionIntent::Delete, record)
         };

@@ -1,8 +1,8 @@
 //! Deployment and deletion of resources.
 
 use skep_protocol::{
-    DeploymentIntent, DeploymentRecord, NO_KEY, Payload, ResourceDeletionIntent,
-    ResourceDeletionRecord, ResourceRecord,
+    BatchOperationRecord, DeploymentIntent, DeploymentRecord, NO_KEY, Payload,
+    ResourceDeletionIntent, ResourceDeletionRecord, ResourceRecord,
 };
 
 use super::FIRST_PARTITION;
@@ -78,17 +78,24 @@ impl Scope {
         }
     }
 
-    /// Deletes a definition.
+    /// Deletes a resource. Returns the batch operation that deletes its history, if one was created.
     pub(crate) async fn delete_resource(
         &self,
         resource_key: i64,
         operation_reference: u64,
-    ) -> Result<(), GatewayError> {
+        delete_history: bool,
+    ) -> Result<Option<Box<BatchOperationRecord>>, GatewayError> {
         let (_, resource_key) = self.gateway().locate(resource_key)?;
-        let record = ResourceDeletionRecord { resource_key, ..Default::default() };
+        let mut record =
+            ResourceDeletionRecord { resource_key, delete_history, ..Default::default() };
+        if delete_history {
+            self.describe_history(&mut record).await?;
+        }
         let payload = Payload::ResourceDeletion(ResourceDeletionIntent::Delete, record);
-        self.execute(FIRST_PARTITION, operation_reference, payload).await?;
-        Ok(())
+        match self.execute(FIRST_PARTITION, operation_reference, payload).await?.payload {
+            Payload::ResourceDeletion(_, deleted) => Ok(deleted.batch_operation),
+            _ => Err(GatewayError::unexpected_response("RESOURCE_DELETION DELETE")),
+        }
     }
 }
 

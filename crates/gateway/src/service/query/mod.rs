@@ -7,6 +7,7 @@ mod batch_selection;
 pub(crate) mod changes;
 mod connectors;
 mod decision_deletion;
+mod definition_history;
 mod hierarchy;
 pub(crate) mod identity;
 mod job_types;

@@ -153,12 +153,7 @@ impl Scope {
         search: &ViewSearch,
         max: usize,
     ) -> Result<Vec<Key>, GatewayError> {
-        let limit = u32::try_from(max + 1).unwrap_or(u32::MAX);
-        let query = Question::Keys(search.request(Search { limit, ..search.query.filter() }));
-        let partitions = self.view_partitions(search.entity, &search.query)?;
-        let parts =
-            gather(partitions, |partition| self.read_view(partition, query.clone())).await?;
-        let keys: Vec<Key> = parts.into_iter().flat_map(|part| part.keys).collect();
+        let keys = self.some_keys_in_view(search, max + 1).await?;
         if keys.len() > max {
             return Err(GatewayError::invalid(format!(
                 "Expected a filter that matches at most {max} {}, but it matches more: narrow it, for example by \
@@ -167,6 +162,20 @@ impl Scope {
             )));
         }
         Ok(keys)
+    }
+
+    /// The keys of up to `limit` matches of each partition.
+    pub(super) async fn some_keys_in_view(
+        &self,
+        search: &ViewSearch,
+        limit: usize,
+    ) -> Result<Vec<Key>, GatewayError> {
+        let limit = u32::try_from(limit).unwrap_or(u32::MAX);
+        let query = Question::Keys(search.request(Search { limit, ..search.query.filter() }));
+        let partitions = self.view_partitions(search.entity, &search.query)?;
+        let parts =
+            gather(partitions, |partition| self.read_view(partition, query.clone())).await?;
+        Ok(parts.into_iter().flat_map(|part| part.keys).collect())
     }
 
     async fn view_chunk(

@@ -487,12 +487,15 @@ impl proto::gateway_server::Gateway for GrpcService {
     ) -> Reply<proto::DeleteResourceResponse> {
         let (call, request) = self.call(request);
         unary(call, Operation::DeleteResource, async |scope| {
-            validate::unsupported(request.delete_history.unwrap_or(false), "deleteHistory")?;
             let reference = request.operation_reference.unwrap_or(0);
-            scope.delete_resource(request.resource_key, reference).await?;
+            let history = request.delete_history.unwrap_or(false);
+            let operation = scope.delete_resource(request.resource_key, reference, history).await?;
             Ok(proto::DeleteResourceResponse {
                 resource_key: request.resource_key.to_string(),
-                batch_operation: None,
+                batch_operation: operation.map(|it| proto::BatchOperationCreatedResult {
+                    batch_operation_key: it.batch_operation_key.to_string(),
+                    batch_operation_type: it.batch_operation_type,
+                }),
             })
         })
         .await

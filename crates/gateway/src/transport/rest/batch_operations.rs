@@ -100,11 +100,14 @@ async fn submit(
     record: BatchOperationRecord,
 ) -> Result<Json, GatewayError> {
     let record = BatchOperationRecord { batch_operation_type: kind as i32, ..record };
-    let key = scope.create_batch(reference.0, record).await?;
+    Ok(created(scope.create_batch(reference.0, record).await?, kind))
+}
+
+pub(super) fn created(key: skep_protocol::Key, kind: BatchOperationType) -> Json {
     let mut json = Json::object();
     json.key("batchOperationKey", key);
     json.string("batchOperationType", kind.name());
-    Ok(json)
+    json
 }
 
 macro_rules! of_selection {

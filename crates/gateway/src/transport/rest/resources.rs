@@ -14,7 +14,7 @@ use crate::error::GatewayError;
 use crate::json::Json;
 use crate::limits::DEPLOYMENT_RESOURCES_MAX;
 use crate::service::command::{WAIT_FOR, WaitFor};
-use crate::service::{Call, Operation, validate};
+use crate::service::{Call, Operation};
 use crate::transport::http::{OperationReference, OptionalBody, PathKey, Problem, too_large};
 
 pub(super) async fn deploy(call: Call, request: Request) -> Result<Json, Problem> {
@@ -172,7 +172,7 @@ fn process_json(process: &ProcessMetadata, tenant_id: &str) -> String {
 pub(super) struct Deletion {
     #[serde(default)]
     operation_reference: OperationReference,
-    /// Not implemented: true is rejected.
+    /// Also deletes a process definition or decision requirements graph from the history, with its instances.
     delete_history: Option<bool>,
 }
 
@@ -182,11 +182,21 @@ pub(super) async fn delete(
     OptionalBody(request): OptionalBody<Deletion>,
 ) -> Result<Json, GatewayError> {
     call.run(Operation::DeleteResource, async |scope| {
-        validate::unsupported(request.delete_history.unwrap_or(false), "deleteHistory")?;
-        scope.delete_resource(resource_key, request.operation_reference.0).await?;
+        let (reference, history) = (request.operation_reference.0, request.delete_history);
+        let operation =
+            scope.delete_resource(resource_key, reference, history.unwrap_or(false)).await?;
         let mut json = Json::object();
         json.key("resourceKey", Key::try_from(resource_key).unwrap_or(NO_KEY));
-        json.null("batchOperation");
+        match operation {
+            Some(it) => {
+                let created = super::batch_operations::created(
+                    it.batch_operation_key,
+                    it.batch_operation_type(),
+                );
+                json.raw("batchOperation", &created.end());
+            }
+            None => json.null("batchOperation"),
+        }
         Ok(json)
     })
     .await

@@ -4,8 +4,8 @@ use skep_view::entity::{BATCH_STATES, BATCH_TYPES, ELEMENT_TYPES};
 
 use crate::service::query::statistics::reports;
 use crate::transport::http::openapi::Schema::{
-    self, Any, Boolean, Choice, Extended, Group, Integer, Key, List, Map, Named, Null, Nullable,
-    Object, Optional, Text, Time,
+    self, Any, Boolean, Choice, Extended, Group, Integer, Key, List, Map, Named, Nullable, Object,
+    Optional, Text, Time,
 };
 
 #[rustfmt::skip]
@@ -104,7 +104,7 @@ pub(super) const DEPLOYMENT: Schema = Named("Deployment", &Object(&[
 
 #[rustfmt::skip]
 pub(super) const RESOURCE_DELETION: Schema = Object(&[
-    ("resourceKey", Key), ("batchOperation", Null),
+    ("resourceKey", Key), ("batchOperation", Nullable(&CREATED_BATCH)),
 ]);
 
 pub(super) const RESOURCE: Schema = Extended(&DEPLOYED_FILE, &[("versionTag", Nullable(&Text))]);

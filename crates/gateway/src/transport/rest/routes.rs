@@ -71,7 +71,7 @@ fn resources() -> Vec<Route> {
             .header(WAIT_FOR, "Respond only when every partition has it.", Schema::Choice(&["all-partitions"]))
             .multipart(PARTS).returns(responses::DEPLOYMENT),
         route("POST /v2/resources/{resourceKey}/deletion", "Delete a definition or file", resources::delete)
-            .returns(responses::RESOURCE_DELETION).errors(&[501]),
+            .returns(responses::RESOURCE_DELETION),
         search("POST /v2/resources/search", "Search deployed files", Op::SearchResources, &entity::RESOURCES),
         route("GET /v2/resources/{resourceKey}", "Get a deployed file's metadata", forms::resource)
             .returns(responses::RESOURCE),

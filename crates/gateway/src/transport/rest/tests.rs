@@ -712,12 +712,6 @@ async fn the_other_commands_answer_as_documented() {
             400,
         ),
         ("PUT", format!("/v2/element-instances/{key}/variables"), None, 400),
-        (
-            "POST",
-            format!("/v2/resources/{key}/deletion"),
-            Some(json!({"deleteHistory": true})),
-            501,
-        ),
     ] {
         assert_eq!(call(&router, method, &path, body).await.0, expected, "{path}");
     }

@@ -16,7 +16,6 @@ use crate::service::query::statistics::{Format, Report};
 #[derive(Clone, Copy)]
 pub(crate) enum Schema {
     Any,
-    Null,
     Text,
     Integer,
     Boolean,
@@ -83,7 +82,6 @@ impl Components {
     pub(super) fn render(&mut self, schema: Schema) -> Value {
         match schema {
             Schema::Any => json!({}),
-            Schema::Null => json!({"type": "null"}),
             Schema::Text => json!({"type": "string"}),
             Schema::Integer => json!({"type": "integer", "format": "int64"}),
             Schema::Boolean => json!({"type": "boolean"}),

@@ -308,3 +308,35 @@ async fn a_batch_resolution_has_an_entry_for_each_incident() {
     });
     has(entry, &expected);
 }
+
+#[tokio::test]
+async fn the_history_of_a_deleted_definition_needs_its_tenant_and_the_permission_on_its_id() {
+    let server = Server::start().await;
+    let key = server.create().await;
+    let instance = format!("/v2/process-instances/{key}");
+    let (_, row) = server.call("root", &format!("GET {instance}"), json!({})).await;
+    let delete =
+        format!("POST /v2/resources/{}/deletion", row["processDefinitionKey"].as_str().unwrap());
+    assert_eq!(
+        server.call("root", &format!("POST {instance}/cancellation"), json!({})).await.0,
+        204
+    );
+    assert_eq!(server.call("root", &delete, json!({})).await.0, 200);
+    for (tenant, permission, id, status, afterwards) in [
+        ("blue", permission!(Resource: DeleteProcess), "order", 404, 200),
+        ("red", permission!(Resource: DeleteProcess), "other", 403, 200),
+        ("red", permission!(Resource: DeleteDrd), "order", 403, 200),
+        ("red", permission!(Resource: DeleteProcess), "order", 200, 404),
+    ] {
+        server.grant("ada", tenant, &[(permission, id)]);
+        assert_eq!(server.call("ada", &delete, json!({"deleteHistory": true})).await.0, status);
+        server.broker.quiesce().await;
+        assert_eq!(server.call("root", &format!("GET {instance}"), json!({})).await.0, afterwards);
+    }
+    let trail = server.entries("root", json!({"processInstanceKey": key, "actorId": "ada"})).await;
+    let [entry] = trail.as_slice() else { panic!("{trail:?}") };
+    has(
+        entry,
+        &json!({"operationType": "DELETE", "tenantId": "red", "processDefinitionId": "order"}),
+    );
+}
