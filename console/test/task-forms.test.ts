@@ -253,28 +253,25 @@ it("shows a conflict in a task without a form", async () => {
   expect(await complete(me, "Complete with the current values")).toEqual({ ok: true });
 });
 
-it("does not present later values as those of a completed task", async () => {
-  const { me, key, path } = await open("tf-done", [field("textfield", "note")], {});
+it("shows the values that a task was completed with, and no later ones", async () => {
+  const fields = [field("textfield", "note"), field("textfield", "city")];
+  const { me, key, path } = await open("tf-done", fields, { city: "Bonn" });
   await me.type("note", "submitted");
   await complete(me);
-  await setVariables(key, { note: "later" });
+  await setVariables(key, { note: "later", city: "Jena" });
   await me.page.goto(`/console${path}`);
-  await me.sees("The values that this task ended with were not recorded.");
-  expect(await me.page.getByLabel("note").count()).toBe(0);
-  expect(await me.page.getByText('"later"').isVisible()).toBe(false);
+  expect(await me.page.getByLabel("note").inputValue()).toBe("submitted");
+  expect(await me.page.getByLabel("city").inputValue()).toBe("Bonn");
+  expect(await me.page.getByLabel("note").isEditable()).toBe(false);
 
-  // The responses for a task with a snapshot.
+  // A task that ended under an earlier release has no snapshot.
   const [ended] = await search("user-tasks", { processInstanceKey: key });
   await me.page.route(/user-tasks\/\d+$/, (route) =>
-    route.fulfill({ json: { ...ended, hasVariableSnapshot: true } }),
-  );
-  const items = [{ name: "note", value: '"submitted"' }];
-  await me.page.route(/effective-variables/, (route) =>
-    route.fulfill({ json: { items, page: { totalItems: 1 } } }),
+    route.fulfill({ json: { ...ended, hasVariableSnapshot: false } }),
   );
   await me.page.reload();
-  expect(await me.page.getByLabel("note").inputValue()).toBe("submitted");
-  expect(await me.page.getByLabel("note").isEditable()).toBe(false);
+  await me.sees("The values that this task ended with were not recorded.");
+  expect(await me.page.getByLabel("note").count()).toBe(0);
 });
 
 const WITH_BUTTON = [

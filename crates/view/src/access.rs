@@ -29,6 +29,8 @@ pub enum Access {
     UserTask,
     /// The right to read the task that the search names, or READ_PROCESS_INSTANCE on the definition that this SQL yields.
     TaskVariable(&'static str),
+    /// The right to read the task `u`, or READ_PROCESS_INSTANCE on its process.
+    TaskSnapshot,
     /// A permission on `*`. The SQL yields the row's tenant.
     Global(Permission, &'static str),
     /// BATCH READ. The operation `b` has items in the caller's tenants, or the caller created it.
@@ -49,7 +51,7 @@ impl Access {
         match self {
             Self::Definition(permission, _) | Self::Global(permission, _) => permission,
             Self::ProcessInstance => READ_INSTANCE,
-            Self::UserTask | Self::TaskVariable(_) => READ_TASK,
+            Self::UserTask | Self::TaskVariable(_) | Self::TaskSnapshot => READ_TASK,
             Self::BatchOperation => READ_BATCH,
             Self::AuditLog => READ_AUDIT_LOG,
         }
@@ -59,7 +61,7 @@ impl Access {
     #[must_use]
     pub fn permissions(self) -> Vec<Permission> {
         match self {
-            Self::UserTask | Self::TaskVariable(_) => {
+            Self::UserTask | Self::TaskVariable(_) | Self::TaskSnapshot => {
                 vec![READ_TASK, permission!(UserTask: Read), READ_INSTANCE]
             }
             Self::AuditLog => [vec![READ_AUDIT_LOG], Self::UserTask.permissions()].concat(),

@@ -13,6 +13,7 @@ use crate::row::{
     ProcessDefinition, ProcessInstance, Resource, Row, UserTask,
 };
 use crate::tally::Tally;
+use crate::task_snapshot::{self, EndedTask};
 use crate::variables::Variables;
 use crate::{audit_entries, deleted_definitions, erase, row, tenant};
 
@@ -39,6 +40,8 @@ pub(crate) struct Batch {
     pub(crate) resolved: BTreeSet<Key>,
     pub(crate) jobs: Rows<Job>,
     pub(crate) user_tasks: Rows<UserTask>,
+    /// In the order of the log.
+    pub(crate) ended_tasks: Vec<EndedTask>,
     /// Process instances that somebody deleted.
     pub(crate) deleted: BTreeSet<Key>,
     /// Decision evaluations that somebody deleted.
@@ -144,6 +147,7 @@ impl Batch {
         audit_entries::complete(transaction, &self.audit_log)?;
         self.tally.write(transaction)?;
         self.write_elements(transaction)?;
+        task_snapshot::write(transaction, &self.ended_tasks, &self.variables)?;
         self.variables.write(transaction)?;
         self.write_troubles(transaction)?;
         for evaluation in &self.deleted_evaluations {

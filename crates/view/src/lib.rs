@@ -78,6 +78,7 @@ mod snapshot;
 mod states;
 pub mod statistic;
 mod tally;
+mod task_snapshot;
 mod tenant;
 mod term;
 pub mod trace;

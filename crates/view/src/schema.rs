@@ -20,6 +20,7 @@ const STEPS: &[&str] = &[
 const EXTENSIONS: &[(&str, &str)] = &[
     ("body_count", include_str!("schema/bodies.sql")),
     ("deleted_definition", include_str!("schema/deleted_definitions.sql")),
+    ("task_snapshot", include_str!("schema/task_snapshots.sql")),
 ];
 
 /// The version of a database; 0 for an empty one.

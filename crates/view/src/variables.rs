@@ -54,6 +54,13 @@ impl Variables {
         length
     }
 
+    /// Each name and value, in the order of the log.
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (Identity, &str, &str)> {
+        self.rows.iter().map(|row| {
+            (row.identity, &self.texts[row.name.clone()], &self.texts[row.name.end..row.end])
+        })
+    }
+
     /// The last value of each variable, by key.
     fn latest(&self) -> Vec<Variable> {
         let mut rows = self.rows.clone();

@@ -40,9 +40,9 @@ pub use process_definition::PROCESS_DEFINITIONS;
 pub use process_instance::PROCESS_INSTANCES;
 pub use resource::RESOURCES;
 pub use user_task::USER_TASKS;
-pub use variable::{EFFECTIVE_FOR_TASK, TASK_VARIABLES, VARIABLES, VISIBLE_TO_TASK};
+pub use variable::{EFFECTIVE_FOR_TASK, TASK_SNAPSHOT, TASK_VARIABLES, VARIABLES, VISIBLE_TO_TASK};
 
-/// Every entity.
+/// Every entity that clients can search by name.
 pub const ALL: &[&Entity] = &[
     &PROCESS_DEFINITIONS,
     &PROCESS_INSTANCES,
@@ -109,7 +109,7 @@ impl Entity {
     /// The entity with this name.
     #[must_use]
     pub fn named(name: &str) -> Option<&'static Self> {
-        ALL.iter().copied().find(|entity| entity.name == name)
+        ALL.iter().copied().chain([&TASK_SNAPSHOT]).find(|entity| entity.name == name)
     }
 
     /// What requests may name.

@@ -2,8 +2,8 @@
 
 use super::state::TaskState;
 use super::{
-    Access, Column, Entity, choice, element_id, instances_of_business_ids, integer, key, tenant,
-    tenant_of, text, texts, time, variables,
+    Access, Column, Entity, boolean, choice, element_id, instances_of_business_ids, integer, key,
+    tenant, tenant_of, text, texts, time, variables,
 };
 
 /// See the module.
@@ -55,4 +55,7 @@ const COLUMNS: &[Column] = &[
     texts("tags", "p.tags"),
     variables("processInstanceVariables", "u.instance"),
     variables("localVariables", "u.element"),
+    boolean("hasVariableSnapshot", "EXISTS (SELECT 1 FROM task_snapshot WHERE task = u.key)")
+        .only_shown()
+        .detail(),
 ];

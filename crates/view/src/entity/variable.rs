@@ -61,7 +61,7 @@ macro_rules! seen_by_task {
     };
 }
 
-/// The variables that a user task sees, or saw before it ended.
+/// The current variables in the scopes of a user task.
 pub const TASK_VARIABLES: Entity = Entity {
     name: "user-task-variables",
     access: Access::TaskVariable(DEFINITION),
@@ -88,6 +88,30 @@ pub const TASK_VARIABLES: Entity = Entity {
     ],
     of_its_partition: &[VISIBLE_TO_TASK, EFFECTIVE_FOR_TASK],
     ..VARIABLES
+};
+
+/// The variables that a user task ended with, with the fields and relations of [`TASK_VARIABLES`].
+pub const TASK_SNAPSHOT: Entity = Entity {
+    name: "user-task-snapshot",
+    // While an instance is being deleted, the ids of its values may already be reused.
+    from: "user_task u CROSS JOIN task_snapshot s ON s.task = u.key CROSS JOIN json_each(s.value_ids) j \
+           CROSS JOIN task_value v ON v.id = abs(j.value) AND +v.instance = u.instance",
+    access: Access::TaskSnapshot,
+    columns: &[
+        key("variableKey", "v.variable").only_sorts(),
+        // Submitted variables that are new all have the key of their task.
+        text("name", "v.name").also_key(),
+        Column { shown: Shown::Value, ..text("value", "v.value").only_sorts() },
+        key("scopeKey", "v.scope").only_sorts(),
+        key("processInstanceKey", "v.instance").only_sorts(),
+        key("rootProcessInstanceKey", "(SELECT root FROM process_instance WHERE key = v.instance)")
+            .or_null()
+            .only_shown(),
+        tenant(tenant_of!("u.definition")).only_sorts(),
+        relation(VISIBLE_TO_TASK, "u.key = $"),
+        relation(EFFECTIVE_FOR_TASK, "u.key = $ AND j.value > 0"),
+    ],
+    ..TASK_VARIABLES
 };
 
 /// The relation to a user task that sees the variable.

@@ -46,6 +46,10 @@ impl Query<'_> {
             Access::TaskVariable(definition) => {
                 self.task_variable(caller, entity, search, definition)
             }
+            Access::TaskSnapshot => {
+                let readable = self.readable_task(caller);
+                format!("({readable}) OR {}", self.permitted(READ_INSTANCE, "u.definition"))
+            }
             Access::Global(permission, tenant) => self.global(caller, permission, tenant),
             Access::BatchOperation => self.batch_operation(caller),
             Access::AuditLog => self.audit_entry(caller),

@@ -385,3 +385,60 @@ fn a_task_sees_variables_after_it_has_ended() {
     assert_eq!(seen(VISIBLE_TO_TASK), "11 12 13 14");
     assert_eq!(seen(EFFECTIVE_FOR_TASK), "12 14");
 }
+
+#[test]
+fn a_snapshot_is_as_of_its_task_shares_values_and_goes_with_its_instance() {
+    let [instance, counter, constant] = [1, 2, 3].map(|counter| compose(1, counter));
+    let variable = |key, intent, name: &str, value| {
+        let value = VariableRecord {
+            process_instance_key: instance,
+            scope_key: instance,
+            name: name.to_owned(),
+            value: number(value),
+            ..VariableRecord::default()
+        };
+        (key, Payload::Variable(intent, value))
+    };
+    let mut records = vec![
+        variable(counter, VariableIntent::Created, "counter", 0),
+        variable(constant, VariableIntent::Created, "constant", 9),
+    ];
+    let tasks = [11, 21, 31].map(|counter| compose(1, counter));
+    for (task, next) in tasks.into_iter().zip(1..) {
+        let element = ProcessInstanceRecord {
+            process_instance_key: instance,
+            flow_scope_key: instance,
+            element_type: ElementType::UserTask as i32,
+            ..ProcessInstanceRecord::default()
+        };
+        let ended = UserTaskRecord {
+            process_instance_key: instance,
+            element_instance_key: task - 1,
+            ..UserTaskRecord::default()
+        };
+        records.extend([
+            (task - 1, Payload::ProcessInstance(ProcessInstanceIntent::ElementActivating, element)),
+            (task, Payload::UserTask(UserTaskIntent::Completed, Box::new(ended))),
+            variable(counter, VariableIntent::Updated, "counter", next),
+        ]);
+    }
+    for batch_length in 1..=records.len() {
+        let mut told = Told::new();
+        records.chunks(batch_length).for_each(|batch| told.tell(batch.to_vec()));
+        let snapshots = tasks.map(|task| {
+            let of_task = [(EFFECTIVE_FOR_TASK, Value::from(task.cast_signed()))];
+            texts(&told.find(&TASK_SNAPSHOT, &of_task, Values::Cut), "value").join(" ")
+        });
+        assert_eq!(snapshots, ["0 9", "1 9", "2 9"], "in batches of {batch_length}");
+
+        let database = told.partition.database();
+        let sql = "SELECT (SELECT count(*) FROM task_snapshot), (SELECT count(*) FROM task_value)";
+        let rows = || {
+            database.change(|it| it.query_row(sql, [], |row| <(u8, u8)>::try_from(row))).unwrap()
+        };
+        assert_eq!(rows(), (3, 4));
+        database.change(|it| crate::erase::doom(it, instance)).unwrap();
+        while database.change(|it| crate::erase::sweep(it, 2)).unwrap() > 0 {}
+        assert_eq!(rows(), (0, 0));
+    }
+}

@@ -1,10 +1,12 @@
 //! USER_TASK.
 
+use skep_feel::msgpack::append_json;
 use skep_protocol::{Key, UserTaskIntent, UserTaskRecord};
 
 use super::{headers, list};
 use crate::batch::Batch;
 use crate::entity::state::TaskState;
+use crate::task_snapshot::EndedTask;
 
 pub(super) fn fold(
     batch: &mut Batch,
@@ -35,6 +37,9 @@ pub(super) fn fold(
         | UserTaskIntent::Claim
         | UserTaskIntent::Update => return,
     };
+    if matches!(state, TaskState::Completed | TaskState::Canceled) {
+        note_end(batch, key, value);
+    }
     let row = batch.user_tasks.entry(key).or_default();
     // A migration may come while listeners run.
     if intent != UserTaskIntent::Migrated {
@@ -63,6 +68,22 @@ pub(super) fn fold(
     row.external_form = Some(value.external_form_reference.clone());
     row.priority = Some(value.priority);
     row.headers = Some(headers(&value.headers));
+}
+
+fn note_end(batch: &mut Batch, key: Key, value: &UserTaskRecord) {
+    let mut submitted = String::new();
+    // A completion without variables has no document.
+    if append_json(&value.variables, &mut submitted).is_err() {
+        submitted.clear();
+    }
+    batch.bytes += submitted.len();
+    batch.ended_tasks.push(EndedTask {
+        key,
+        instance: value.process_instance_key,
+        element: value.element_instance_key,
+        variables_before: batch.variables.len(),
+        submitted,
+    });
 }
 
 /// A date of a task in epoch milliseconds; 0 when it has none.

@@ -5,7 +5,7 @@ use serde_json::Value as Json;
 use skep_protocol::access::Ids;
 use skep_protocol::{Key, PartitionId, permission};
 use skep_search::{Condition, Order, Search, Test, Value};
-use skep_view::entity::{DECISION_INSTANCES, USER_TASKS, VARIABLES};
+use skep_view::entity::{DECISION_INSTANCES, TASK_SNAPSHOT, TASK_VARIABLES, USER_TASKS, VARIABLES};
 use skep_view::{Entity, Filed, Question, Searched, Values};
 
 use super::merge::{Chunk, Page, candidates, gather, scan};
@@ -222,16 +222,20 @@ impl Scope {
         Ok(found?.json)
     }
 
-    /// Fails unless the caller may read the variables of this task: with the right to read the task, or its instance.
-    pub(crate) async fn check_task_variables(&self, key: i64) -> Result<(), GatewayError> {
-        match self.get(&USER_TASKS, key).await {
+    /// The entity with the variables of this task: its snapshot, if it has one. Fails unless the caller may read the task or
+    /// its instance.
+    pub(crate) async fn task_variables(&self, key: i64) -> Result<&'static Entity, GatewayError> {
+        let task = match self.snapshot(&USER_TASKS, key).await {
             Err(error) if error.kind == ErrorKind::Forbidden => {
                 let processes = self.ids(permission!(ProcessDefinition: ReadProcessInstance));
                 let scope = self.with_permission(USER_TASKS.access.permission(), processes);
-                scope.get(&USER_TASKS, key).await.map(drop)
+                scope.snapshot(&USER_TASKS, key).await
             }
-            found => found.map(drop),
-        }
+            found => found,
+        }?;
+        let task: Json = serde_json::from_str(&task.json)
+            .map_err(|error| GatewayError::new(ErrorKind::Internal, error.to_string()))?;
+        Ok(if task["hasVariableSnapshot"] == true { &TASK_SNAPSHOT } else { &TASK_VARIABLES })
     }
 
     /// Fails if the row with this key is in the caller's tenants, but the caller lacks the permission.

@@ -222,9 +222,11 @@ async fn variables_of_task(
     request: &Value,
 ) -> Result<Json, GatewayError> {
     call.run(Operation::SearchUserTaskVariables, async |scope| {
-        let search = ViewSearch::read(&entity::TASK_VARIABLES, request, values.values())?;
-        // A missing task is 404, not an empty page.
-        scope.check_task_variables(key).await?;
+        // A malformed request is 400 whatever the task, and a missing task is 404, not an empty page.
+        let entity = scope.task_variables(key).await;
+        let read_as = entity.as_ref().map_or(&entity::TASK_VARIABLES, |it| *it);
+        let search = ViewSearch::read(read_as, request, values.values())?;
+        entity?;
         page(&scope, search.with_key(relation, key)).await
     })
     .await

@@ -147,3 +147,49 @@ async fn wrong_requests_about_user_tasks_are_400() {
     let path = "/v1/user-tasks/2251799813685256/completion";
     assert_eq!(call(&router, "POST", path, None).await.0, 204);
 }
+
+#[tokio::test]
+async fn an_ended_task_has_the_variables_that_it_ended_with() {
+    let engine = Engine::with(
+        r#"<process id="p" isExecutable="true"><startEvent id="s"/><sequenceFlow id="a" sourceRef="s" targetRef="one"/>
+        <userTask id="one"><extensionElements><zeebe:userTask/><zeebe:ioMapping>
+            <zeebe:input source="=2" target="shadowed"/><zeebe:output source="=total * 10" target="total"/>
+        </zeebe:ioMapping></extensionElements></userTask><sequenceFlow id="b" sourceRef="one" targetRef="two"/>
+        <userTask id="two"><extensionElements><zeebe:userTask/></extensionElements></userTask></process>"#,
+    )
+    .await;
+    let instance =
+        engine.create(json!({"variables": {"kept": "a", "shadowed": 1, "total": 1}})).await;
+    let task = async |element: &str| {
+        let filter = json!({"filter": {"elementId": element}});
+        let (_, found) = engine.post("/v2/user-tasks/search", filter).await;
+        format!("/v2/user-tasks/{}", found["items"][0]["userTaskKey"].as_str().unwrap())
+    };
+    let one = task("one").await;
+    let submitted = json!({"variables": {"total": 5, "x": [1], "y": null}});
+    assert_eq!(engine.post(&format!("{one}/completion"), submitted).await.0, 204);
+    let variables = format!("{}/variables", instance.replace("process-", "element-"));
+    let later = json!({"variables": {"kept": "b", "later": true}});
+    assert_eq!(call(&engine.router, "PUT", &variables, Some(later)).await.0, 204);
+    assert_eq!(engine.post(&format!("{instance}/cancellation"), json!({})).await.0, 204);
+
+    let two = task("two").await;
+    for (task, list, expected) in [
+        (&one, "effective-variables", r#"kept="a" shadowed=2 total=5 x=[1] y=null"#),
+        (&one, "variables", r#"kept="a" shadowed=1 shadowed=2 total=5 x=[1] y=null"#),
+        (&two, "effective-variables", r#"kept="b" later=true shadowed=1 total=50"#),
+    ] {
+        assert_eq!(call(&engine.router, "GET", task, None).await.1["hasVariableSnapshot"], true);
+        let (mut rows, mut after) = (Vec::new(), Value::Null);
+        loop {
+            let page = json!({"page": {"limit": 1, "after": after}});
+            let (_, found) = engine.post(&format!("{task}/{list}/search"), page).await;
+            let Some(row) = found["items"].as_array().unwrap().first() else { break };
+            rows.push(["name", "value"].map(|field| row[field].as_str().unwrap()).join("="));
+            after = found["page"]["endCursor"].clone();
+        }
+        rows.sort();
+        assert_eq!(rows.join(" "), expected);
+    }
+    engine.broker.shutdown().await;
+}

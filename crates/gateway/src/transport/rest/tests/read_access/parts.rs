@@ -120,7 +120,10 @@ async fn a_task_worker_reads_its_task_with_form_and_variables_and_nothing_else()
             let found = client
                 .search(&format!("user-tasks/{own}/{list}"), json!({"name": "verdict"}))
                 .await;
-            assert_eq!(found["page"]["totalItems"], expected, "{list}");
+            assert_eq!(found["page"]["totalItems"], 0, "{list}");
+            let found =
+                client.search(&format!("user-tasks/{own}/{list}"), json!({"name": "a"})).await;
+            assert_eq!(found["page"]["totalItems"], 1, "{list}");
         }
         assert_eq!(matches("verdict", json!("1")).await, expected);
     }
