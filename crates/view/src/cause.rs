@@ -17,8 +17,8 @@ const DECISION_DETAILS: [&str; 2] = ["; inputs: ", "; warnings: "];
 /// Warnings that quote a name from the model, and no value.
 const NAME_WARNINGS: [&str; 2] = ["[NO_VARIABLE_FOUND]", "[NO_FUNCTION_FOUND]"];
 
-/// Words before `code` that make it business data, and no error code.
-const DATA_CODES: &str = "access activation area article bank bar booking branch confirmation country coupon currency customer discount item order post postal product promo reference security sort tax tracking verification voucher zip";
+/// Words that introduce the outcome of a call. Business data has any number of names, so it is what these are not.
+const OUTCOME_WORDS: &str = "answered error exit failure fault got grpc http reason received responded response result return returned sql status with";
 
 /// A message without the variable values that the engine puts into it.
 pub(crate) fn without_values(message: &str) -> Cow<'_, str> {
@@ -57,24 +57,77 @@ fn warning_kind(line: &str) -> Option<&str> {
     line.get(..kind.len() + 2).filter(|_| is_kind)
 }
 
-/// Like [`without_values`], and without the ids, amounts, times and addresses that job workers put into messages.
+/// Like [`without_values`], and without the ids, amounts, times, addresses and quoted names that job workers put into
+/// messages.
 fn cause(message: &str) -> String {
     let text = without_values(message);
     let end = text.char_indices().nth(CAUSE_CHARS_MAX).map(|(end, _)| end);
     let mut rest = end.and_then(|end| text.get(..end)).unwrap_or(&text);
-    let (mut cause, mut previous) = (String::with_capacity(rest.len()), "");
+    // The engine quotes names from the model.
+    let masks_names = !rest.starts_with("Expected ") && !rest.contains(WARNINGS);
+    let (mut cause, mut previous, mut expected) =
+        (String::with_capacity(rest.len()), "", Expected::Status);
     while let Some(start) = rest.find(char::is_alphanumeric) {
         let (gap, tail) = rest.split_at(start);
-        let word = first_word(tail);
-        cause.push_str(gap);
-        cause.push_str(if is_value(word, previous) { MASK } else { word });
-        let names_data = word.eq_ignore_ascii_case("code")
-            && DATA_CODES.split(' ').any(|it| it.eq_ignore_ascii_case(previous));
-        (previous, rest) = (if names_data { "" } else { word }, tail.split_at(word.len()).1);
+        let name = quoted_name(gap, tail).filter(|_| masks_names && expected == Expected::Data);
+        let word = name.unwrap_or_else(|| first_word(tail));
+        rest = tail.split_at(word.len()).1;
+        if name.is_none() && !is_value(word, expected, rest) {
+            cause.extend([gap, word]);
+            expected = Expected::after(if gap == " " { previous } else { "" }, word);
+            previous = word;
+            continue;
+        }
+        // A sign belongs to its number, and a list of any length is one value.
+        let gap = gap.strip_suffix('-').unwrap_or(gap);
+        if !(cause.ends_with(MASK) && matches!(gap, " " | "," | ", ")) {
+            cause.extend([gap, MASK]);
+        }
+        (previous, expected) = ("", Expected::Data);
     }
     cause.push_str(rest);
     cause.extend(end.map(|_| MASK));
     cause
+}
+
+/// What a word with digits stands for, judging by the words before it.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Expected {
+    Data,
+    /// An HTTP status, if it looks like one.
+    Status,
+    /// An error code, whatever it looks like.
+    Code,
+}
+
+impl Expected {
+    /// `qualifier` is the word directly before `word`, or empty.
+    fn after(qualifier: &str, word: &str) -> Self {
+        let is_in = |words: &str, word| words.split(' ').any(|it| it.eq_ignore_ascii_case(word));
+        let is_error_code =
+            is_in("code", word) && (qualifier.is_empty() || is_in(OUTCOME_WORDS, qualifier));
+        if is_error_code
+            || is_in("errno errorcode error_code http sqlstate status statuscode status_code", word)
+        {
+            Self::Code
+        } else if is_in(OUTCOME_WORDS, word) {
+            Self::Status
+        } else {
+            Self::Data
+        }
+    }
+}
+
+/// A proper name in quotes after a word, as in `customer 'Ada Lovelace'`. Identifiers and sentences are part of the cause.
+fn quoted_name<'a>(gap: &str, tail: &'a str) -> Option<&'a str> {
+    let quote = gap.strip_prefix(' ').filter(|it| matches!(*it, "'" | "\""))?;
+    let (name, _) = tail.split_once(quote)?;
+    name.split([' ', '-']).all(is_capitalized).then_some(name)
+}
+
+fn is_capitalized(word: &str) -> bool {
+    let mut letters = word.chars();
+    letters.next().is_some_and(char::is_uppercase) && letters.all(char::is_lowercase)
 }
 
 /// Inner punctuation belongs to a word, so a UUID, a timestamp and a decimal number are one each.
@@ -85,12 +138,16 @@ fn first_word(text: &str) -> &str {
 }
 
 /// A word with a digit or an `@` identifies one case, unless it is a status or error code.
-fn is_value(word: &str, previous: &str) -> bool {
-    let is_code = || {
+fn is_value(word: &str, expected: Expected, rest: &str) -> bool {
+    let is_status = || {
+        let has_reason_phrase =
+            rest.strip_prefix(' ').is_some_and(|it| is_capitalized(first_word(it)));
         (word.len() == 3 && word.parse().is_ok_and(|it: u16| (400..600).contains(&it)))
-            || ["code", "status", "http"].iter().any(|it| it.eq_ignore_ascii_case(previous))
+            && (expected == Expected::Status || has_reason_phrase)
     };
-    word.bytes().any(|it| it.is_ascii_digit() || it == b'@') && !is_code()
+    word.bytes().any(|it| it.is_ascii_digit() || it == b'@')
+        && expected != Expected::Code
+        && !is_status()
 }
 
 /// The most specific text that describes two messages of one cause.
@@ -129,6 +186,17 @@ mod tests {
                 "unknown postal code 10115, ZIP Code 94103 (code 7)",
                 "unknown postal code …, ZIP Code … (code 7)",
             ),
+            ("bad airline code 4U, voucher code X7", "bad airline code …, voucher code …"),
+            ("no stock for order 404, 450 missing", "no stock for order … missing"),
+            ("no route to SW1A 1AA for [1, 2, 3] at -4", "no route to … for […] at …"),
+            ("no account for 'Ada Lovelace' in \"Köln\"", "no account for '…' in \"…\""),
+            ("field 'amount' is 'NOT_SET': 'Timeout'", "field 'amount' is 'NOT_SET': 'Timeout'"),
+            ("Expected to find process 'Order'", "Expected to find process 'Order'"),
+            ("502 from /a: 503 Service Unavailable", "502 from /a: 503 Service Unavailable"),
+            (
+                "failed with code 7, exit code 2, errno 11",
+                "failed with code 7, exit code 2, errno 11",
+            ),
             ("HTTP 503 for order 17.", "HTTP 503 for order …."),
             ("Order 3f2b8c1e-abcd-4e6f-9b7a-1c2d3e4f5a6b: got 404", "Order …: got 404"),
             ("12.50 EUR of ada@example.org at 2026-01-31T13:00:00+01:00", "… EUR of … at …"),
@@ -136,6 +204,7 @@ mod tests {
             ("Überweisung №7 für Zoë", "Überweisung №… für Zoë"),
         ] {
             assert_eq!(cause(message), expected);
+            assert_eq!(cause(expected), expected, "partitions merge causes");
             assert_eq!(without_values(message), message);
         }
     }
