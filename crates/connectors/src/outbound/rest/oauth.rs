@@ -73,10 +73,11 @@ struct Session {
     failure: Option<(Failure, Instant)>,
 }
 
+type SharedSession = Arc<Mutex<Session>>;
 type StoredRotation = Rotation<(Arc<State>, TokenId)>;
 
 pub(super) struct Tokens {
-    sessions: parking_lot::Mutex<LruCache<(String, Grant), Arc<Mutex<Session>>>>,
+    sessions: parking_lot::Mutex<LruCache<(String, Grant), SharedSession>>,
     /// By capability.
     rotations: parking_lot::Mutex<LruCache<String, Arc<StoredRotation>>>,
 }
