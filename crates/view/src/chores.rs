@@ -137,7 +137,7 @@ impl Chores {
             Ok((is_more, removed + erase::sweep(transaction, rows_max)?))
         })?;
         self.has_removed = removed > 0;
-        database.change(|it| self.cleaner.run(it, removed))?;
+        database.change(|it| self.cleaner.run(it, removed + database.take_swept()))?;
         let is_removing = is_deleting || is_expiring || removed >= rows_max;
         let is_freeing = self.free_space(is_removing)?;
         let is_compacting = self.view.free_bytes() >= SPACE_LOW_BYTES

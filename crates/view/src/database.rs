@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::time::Duration;
 
 use parking_lot::Mutex;
@@ -36,6 +36,8 @@ pub(crate) struct Database {
     allows_rollback: AtomicBool,
     /// A search or a snapshot found damage.
     is_damaged: Arc<AtomicBool>,
+    /// See [`Self::take_swept`].
+    swept: AtomicUsize,
     pub(crate) catalog: CatalogCache,
 }
 
@@ -99,7 +101,7 @@ impl Database {
     }
 
     fn of(writer: Connection) -> Self {
-        let (readers, is_damaged, catalog) = Default::default();
+        let (readers, is_damaged, swept, catalog) = Default::default();
         Self {
             readers,
             writer: Mutex::new(writer),
@@ -107,6 +109,7 @@ impl Database {
             has_checksums: false,
             allows_rollback: AtomicBool::new(false),
             is_damaged,
+            swept,
             catalog,
         }
     }
@@ -191,7 +194,7 @@ impl Database {
 
     /// Writes a batch and how far the log is in it, both or nothing.
     pub(crate) fn write(&self, batch: &Batch, written: Written) -> Result<(), ViewError> {
-        self.change(|transaction| {
+        let swept = self.change(|transaction| {
             if batch.is_purge {
                 crate::purge::clear(transaction)?;
             }
@@ -210,12 +213,18 @@ impl Database {
             let Written { next_entry, position, is_seeding } = written;
             let (first, last) = batch.times.unzip();
             place.execute((next_entry, position, is_seeding, last, first, batch.entry_after))?;
-            Ok(())
+            batch.deleted.iter().map(|it| erase::sweep_one(transaction, *it)).sum()
         })?;
+        self.swept.fetch_add(swept, Ordering::Relaxed);
         if batch.changes_definitions() {
             self.catalog.invalidate();
         }
         Ok(())
+    }
+
+    /// The rows that deletion commands have removed since the last call.
+    pub(crate) fn take_swept(&self) -> usize {
+        self.swept.swap(0, Ordering::Relaxed)
     }
 
     /// Changes something, wholly or not at all.

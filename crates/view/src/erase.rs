@@ -1,7 +1,8 @@
 //! Deletion of history.
 //!
 //! Retention deletes an instance with those that it called; a delete command deletes it alone. Its row is removed at once.
-//! Its other rows are then reachable only by key, and are removed in small batches so that the log does not wait.
+//! Its other rows go with it after a command, which a search must see. Otherwise they are removed in small batches, so that the
+//! log does not wait.
 
 use rusqlite::{Connection, Transaction};
 use skep_protocol::Key;
@@ -26,7 +27,7 @@ const OF_INSTANCES: &[(&str, &str)] = &[
 /// Variables are found by their spans, and these go last.
 const VARIABLES: &str = "DELETE FROM variable_row WHERE key IN (SELECT v.key FROM doomed d
   CROSS JOIN variable_span s ON s.owner = d.instance CROSS JOIN variable_row v ON v.key BETWEEN s.first AND s.first + s.more
-  WHERE d.instance <= ?1 AND v.key - v.distance = d.instance LIMIT ?2)";
+  WHERE d.instance BETWEEN ?1 AND ?2 AND v.key - v.distance = d.instance LIMIT ?3)";
 
 /// Rows that belong to no process instance and have the default retention: batch operations with their items, and job
 /// counts. `?1` is the time in milliseconds, `?2` how many go at most.
@@ -173,25 +174,38 @@ pub(crate) fn sweep(transaction: &Transaction<'_>, rows_max: usize) -> rusqlite:
         let Some(last) = next.query_row([count], |row| row.get::<_, Option<Key>>(0))? else {
             break;
         };
-        let of_tables = OF_INSTANCES.iter().map(|(table, column)| {
-            format!(
-                "DELETE FROM {table} WHERE rowid IN (SELECT t.rowid FROM doomed d CROSS JOIN {table} t
-                   ON t.{column} = d.instance AND t.{column} != 0 WHERE d.instance <= ?1 LIMIT ?2)"
-            )
-        });
-        for sql in of_tables.chain([VARIABLES.to_owned()]) {
-            removed += transaction.prepare_cached(&sql)?.execute((last, rows_max - removed))?;
-            if removed >= rows_max {
-                return Ok(removed);
-            }
-        }
-        let spans = "DELETE FROM variable_span WHERE owner IN (SELECT instance FROM doomed WHERE instance <= ?)";
-        transaction.prepare_cached(spans)?.execute([last])?;
-        removed += transaction
-            .prepare_cached("DELETE FROM doomed WHERE instance <= ?")?
-            .execute([last])?;
+        removed += sweep_range(transaction, (0, last), rows_max - removed)?;
     }
     Ok(removed)
+}
+
+/// Removes all rows of one instance that is gone; gives how many.
+pub(crate) fn sweep_one(transaction: &Transaction<'_>, instance: Key) -> rusqlite::Result<usize> {
+    sweep_range(transaction, (instance, instance), u32::MAX as usize)
+}
+
+fn sweep_range(
+    transaction: &Transaction<'_>,
+    (first, last): (Key, Key),
+    rows_max: usize,
+) -> rusqlite::Result<usize> {
+    let mut removed = 0;
+    let of_tables = OF_INSTANCES.iter().map(|(table, column)| {
+        format!(
+            "DELETE FROM {table} WHERE rowid IN (SELECT t.rowid FROM doomed d CROSS JOIN {table} t
+               ON t.{column} = d.instance AND t.{column} != 0 WHERE d.instance BETWEEN ?1 AND ?2 LIMIT ?3)"
+        )
+    });
+    for sql in of_tables.chain([VARIABLES.to_owned()]) {
+        removed += transaction.prepare_cached(&sql)?.execute((first, last, rows_max - removed))?;
+        if removed >= rows_max {
+            return Ok(removed);
+        }
+    }
+    let spans = "DELETE FROM variable_span WHERE owner IN (SELECT instance FROM doomed WHERE instance BETWEEN ? AND ?)";
+    transaction.prepare_cached(spans)?.execute([first, last])?;
+    let done = "DELETE FROM doomed WHERE instance BETWEEN ? AND ?";
+    Ok(removed + transaction.prepare_cached(done)?.execute([first, last])?)
 }
 
 /// Whatever may have changed while nobody listened is gone: the state of the partition tells it anew. What has ended

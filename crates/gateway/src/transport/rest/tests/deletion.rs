@@ -50,6 +50,21 @@ async fn delete_with_history(engine: &Engine, key: &str) -> (u16, Value) {
     engine.post(&format!("/v2/resources/{key}/deletion"), json!({"deleteHistory": true})).await
 }
 
+#[tokio::test]
+async fn no_search_finds_the_rows_of_a_deleted_instance() {
+    let engine = Engine::with_partitions(1, WORK, &[]).await;
+    let entities = ["variables", "element-instances", "jobs"];
+    engine.create(json!({"variables": {"kept": 1}})).await;
+    let before = totals(&engine, entities).await;
+    let instance = engine.create(json!({"variables": {"deleted": 1}})).await;
+    for action in ["cancellation", "deletion"] {
+        assert_ne!(totals(&engine, entities).await, before);
+        assert_eq!(engine.post(&format!("{instance}/{action}"), json!({})).await.0, 204);
+    }
+    assert_eq!(totals(&engine, entities).await, before);
+    engine.broker.shutdown().await;
+}
+
 const OF_PROCESS: [&str; 2] = ["process-definitions", "process-instances"];
 
 #[tokio::test]
