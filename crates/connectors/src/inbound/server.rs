@@ -138,6 +138,11 @@ impl Server {
             tracing::warn!(%error, "webhooks cannot read the owner of a path");
             Rejection::unavailable()
         })?;
+        if owner.tenant_id.is_none() && !owner.is_stored && claimant.is_none() {
+            let detail = "Several tenants have this path, and none owns it; post to /inbound/@TENANT/CONTEXT, or have an \
+                          operator assign it with POST /v2/connectors/webhook-paths/assignment";
+            return Err(Rejection::new(StatusCode::NOT_FOUND, detail));
+        }
         Ok(owner.tenant_id.and_then(|it| routes.of_tenant(&it, path)))
     }
 
