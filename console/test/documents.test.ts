@@ -89,7 +89,7 @@ it("uploads a task's files once, although the first attempt fails halfway", asyn
     { kept, rows: [{ id: 1, bill: kept }] },
   );
   let uploads = 0;
-  await me.page.route("**/v2/documents", (route) =>
+  await me.page.route("**/v2/documents*", (route) =>
     ++uploads === 2
       ? route.fulfill({ status: 413, json: { detail: "Too large." } })
       : route.continue(),
