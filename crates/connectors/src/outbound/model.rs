@@ -1,4 +1,4 @@
-//! What a job needs to know about its process definition.
+//! Per-process data of outbound jobs: the secrets that each element may use, and the spellings of response headers.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, LazyLock};

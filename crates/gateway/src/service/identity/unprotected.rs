@@ -1,4 +1,4 @@
-//! What the identity data tells a node without authentication.
+//! Detects earlier use of authentication in the identity data, on a node that runs without it.
 
 use skep_protocol::EntityType;
 use skep_protocol::access::ADMIN_USERNAME;
