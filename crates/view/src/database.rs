@@ -18,7 +18,7 @@ use crate::coverage::Coverage;
 use crate::error::ViewError;
 use crate::limits::{
     BUSY_TIMEOUT, CACHE_KIB, INDEXED_AT_START_BYTES, LOG_PAGES, PAGES_GIVEN_BACK, ROWS_COUNTED,
-    SEARCH_TIME_MAX, STEPS_BETWEEN_LOOKS, WAL_BYTES_KEPT,
+    STEPS_BETWEEN_LOOKS, WAL_BYTES_KEPT,
 };
 use crate::snapshot::Snapshot;
 use crate::{bodies, checksum, erase, files, functions, indexes, rollback, schema, states};
@@ -285,21 +285,22 @@ impl Database {
         &self,
         search: impl FnOnce(&Connection) -> Result<T, ViewError>,
     ) -> Result<T, ViewError> {
-        self.read_counting(None, search)
+        self.read_counting(crate::limits::SEARCH_TIME_MAX, None, search)
     }
 
     /// Runs a search, and ends it when it takes too long; or adds the steps of SQLite's virtual machine to a counter.
     pub(crate) fn read_counting<T>(
         &self,
+        time_limit: Duration,
         steps: Option<Arc<AtomicU64>>,
         search: impl FnOnce(&Connection) -> Result<T, ViewError>,
     ) -> Result<T, ViewError> {
         let Some(path) = &self.path else {
-            return in_time(&self.writer.lock(), steps, search);
+            return in_time(&self.writer.lock(), time_limit, steps, search);
         };
         let kept = self.readers.lock().pop();
         let found = kept.map_or_else(|| open_reader(path), Ok).and_then(|connection| {
-            let found = in_time(&connection, steps, search);
+            let found = in_time(&connection, time_limit, steps, search);
             self.readers.lock().push(connection);
             found
         });
@@ -402,11 +403,12 @@ pub(crate) fn open_reader(path: &Path) -> Result<Connection, ViewError> {
 
 fn in_time<T>(
     connection: &Connection,
+    time_limit: Duration,
     steps: Option<Arc<AtomicU64>>,
     search: impl FnOnce(&Connection) -> Result<T, ViewError>,
 ) -> Result<T, ViewError> {
     let started = Instant::now();
-    let is_late = move || started.elapsed() > SEARCH_TIME_MAX;
+    let is_late = move || started.elapsed() > time_limit;
     match steps {
         None => connection.progress_handler(STEPS_BETWEEN_LOOKS, Some(is_late)),
         // Without a time limit, so that the count does not depend on the machine.
@@ -424,7 +426,7 @@ fn in_time<T>(
         ViewError::Database(rusqlite::Error::SqliteFailure(cause, _))
             if cause.code == rusqlite::ErrorCode::OperationInterrupted =>
         {
-            ViewError::TooWide { seconds: SEARCH_TIME_MAX.as_secs() }
+            ViewError::TooWide { seconds: time_limit.as_secs() }
         }
         ViewError::Database(rusqlite::Error::SqliteFailure(_, Some(message)))
             if SQLITE_LIMITS.iter().any(|words| message.contains(words)) =>

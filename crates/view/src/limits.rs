@@ -68,6 +68,10 @@ pub(crate) const INDEXED_AT_START_BYTES: u64 = 16 * 1024 * 1024;
 /// Longest time that one search may take on a partition.
 pub(crate) const SEARCH_TIME_MAX: Duration = Duration::from_secs(2);
 
+/// The same for selecting the items of a batch operation, which reads every match at low priority. It stays below the
+/// gateway's request timeout of 15 s.
+pub(crate) const SELECTION_TIME_MAX: Duration = Duration::from_secs(12);
+
 /// How long it is remembered what a root instance did, from its end on, unless somebody says otherwise.
 pub const HISTORY_DEFAULT: Duration = Duration::from_secs(30 * 24 * 60 * 60);
 

@@ -17,7 +17,7 @@ use crate::completeness::Sources;
 use crate::coverage::{Coverage, Gap, Inventory};
 use crate::database::{Database, Written};
 use crate::error::ViewError;
-use crate::limits::{SEARCHED_LATELY, SNAPSHOT_KEPT, WAL_BYTES_KEPT};
+use crate::limits::{SEARCH_TIME_MAX, SEARCHED_LATELY, SNAPSHOT_KEPT, WAL_BYTES_KEPT};
 use crate::question::{Answer, Asked, Copying, Question};
 use crate::report::{Phase, Progress, Report};
 use crate::sending::Sending;
@@ -382,9 +382,11 @@ impl Partition {
         steps: Option<Arc<AtomicU64>>,
     ) -> Result<Answer, ViewError> {
         let position = self.position();
+        let query = asked.question.as_ref();
+        let time_limit = query.map_or(SEARCH_TIME_MAX, Question::time_limit);
         let answer = self
             .database
-            .read_counting(steps, |connection| self.run(connection, asked.question.as_ref(), None));
+            .read_counting(time_limit, steps, |connection| self.run(connection, query, None));
         if self.is_closed() || self.database.is_damaged() || self.written.borrow().is_none() {
             return Err(ViewError::Seeding(self.number));
         }

@@ -89,6 +89,18 @@ impl Question {
         }
     }
 
+    /// The time after which the query is interrupted.
+    pub(crate) fn time_limit(&self) -> std::time::Duration {
+        match self {
+            Self::Keys(_) => crate::limits::SELECTION_TIME_MAX,
+            Self::Restricted(request) => request
+                .question
+                .as_ref()
+                .map_or(crate::limits::SEARCH_TIME_MAX, |it| it.time_limit()),
+            _ => crate::limits::SEARCH_TIME_MAX,
+        }
+    }
+
     /// The access rule of its rows; `None` if only Skep itself may send the query.
     #[must_use]
     pub fn access(&self) -> Option<Access> {
