@@ -5,10 +5,10 @@ on:
     paths:
       - .dockerignore
       - .github/workflows/**
-      - crates/xtask/src/dist.rs
-      - crates/xtask/src/package*
-      - crates/xtask/src/package/**
-      - crates/xtask/tests/packages/**
+      - crates/dev/xtask/src/dist.rs
+      - crates/dev/xtask/src/package*
+      - crates/dev/xtask/src/package/**
+      - crates/dev/xtask/tests/packages/**
       - deploy/debian/**
       - deploy/docker/**
   workflow_call:

@@ -19,7 +19,7 @@ RUN --mount=type=cache,target=/usr/local/cargo/registry \
     && mkdir /rootfs \
     && tar --extract --numeric-owner --file target/dist/work/layer.tar --directory /rootfs
 
-# A test checks that this stage has the configuration of crates/xtask/src/package/image.rs.
+# A test checks that this stage has the configuration of crates/dev/xtask/src/package/image.rs.
 FROM scratch
 COPY --from=build /rootfs/ /
 LABEL org.opencontainers.image.title="Skep"

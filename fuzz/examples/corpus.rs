@@ -41,7 +41,7 @@ fn expand() -> Outcome {
     write("dmn_xml", models("dmn", &["../models", "../crates/dmn/tests", "../../shared/tck"])?)?;
     write(
         "bpmn_xml",
-        models("bpmn", &["../models", "../crates/bpmn/tests", "../../shared/models"])?,
+        models("bpmn", &["../models", "../crates/pure/bpmn/tests", "../../shared/models"])?,
     )
 }
 

@@ -1,4 +1,4 @@
-//! Files hold every check of `crates/random/src/mutated/checks.rs`.
+//! Files hold every check of `crates/dev/random/src/mutated/checks.rs`.
 //!
 //! An input that begins with `<` is a file. The bytes of any other mutate a model of the repository.
 #![no_main]

@@ -1,4 +1,4 @@
-//! Files hold every check of `crates/random/src/dmn/checks.rs`, in both dialects.
+//! Files hold every check of `crates/dev/random/src/dmn/checks.rs`, in both dialects.
 //!
 //! An input that begins with `<` is a file, up to a byte 0; behind it stand the bytes that make the
 //! variables. In any other input the bytes make the file, one that it imports, and the variables.

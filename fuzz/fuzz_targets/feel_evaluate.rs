@@ -1,4 +1,4 @@
-//! Expressions over variables of all kinds hold every check of `crates/random/src/feel/checks.rs`.
+//! Expressions over variables of all kinds hold every check of `crates/dev/random/src/feel/checks.rs`.
 //!
 //! An input that begins with `=` or `?` is the text of an expression or of unary tests up to a byte 0,
 //! and behind it the bytes that make the variables. In any other input the bytes make both.

@@ -137,7 +137,7 @@ it("names the missing permission of a denial", () => {
 });
 
 it("has the server's permission types", () => {
-  const path = "../../../crates/protocol/src/access/permission.rs";
+  const path = "../../../crates/pure/protocol/src/access/permission.rs";
   const source = readFileSync(new URL(path, import.meta.url), "utf8");
   const constant = (name: string) => name.replace(/(?<=.)[A-Z]/g, "_$&").toUpperCase();
   const arms = [...source.matchAll(/Self::(\w+) => &\[([^\]]+)\]/g)];

@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { ERROR_TYPES } from "./filter.ts";
 
 it("offers the server's error types", () => {
-  const path = "../../../crates/protocol/src/value/incident.rs";
+  const path = "../../../crates/pure/protocol/src/value/incident.rs";
   const source = readFileSync(new URL(path, import.meta.url), "utf8");
   const names = /impl ErrorType \{.*?\n\}/s.exec(source)?.[0].match(/(?<==> ")\w+/g);
   expect(ERROR_TYPES).toEqual(names?.sort());

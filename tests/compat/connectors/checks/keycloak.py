@@ -12,7 +12,7 @@ from support.world import TOKEN
 
 from .webhook_security import bearer, jwt
 
-# As in crates/xtask/src/keycloak.rs, so that Maven downloads it once.
+# As in crates/dev/xtask/src/keycloak.rs, so that Maven downloads it once.
 VERSION = "26.7.3"
 START_SECONDS = 600
 CLIENT = {"secret": TOKEN, "serviceAccountsEnabled": True}

@@ -1,0 +1,123 @@
+//! The rows of a comparison.
+
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use super::contender::Contender;
+use crate::bench::Options;
+use crate::bench::brokers::Brokers;
+use crate::bench::load::{Load, Report, Run};
+use crate::package::files;
+use crate::{shell, workspace};
+
+/// A workload, and what it runs on.
+pub(super) struct Scenario {
+    pub(super) name: &'static str,
+    workload: &'static str,
+    payload: &'static str,
+    in_flight: u32,
+    setup: Setup,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Setup {
+    /// One server, over REST.
+    Single,
+    /// The same, with a delay added to every flush.
+    SlowFlush,
+    /// One server, over gRPC with job streaming.
+    Grpc,
+    /// Three brokers, three partitions, replication factor 3, over gRPC.
+    Cluster,
+}
+
+const DEFAULT: Scenario = Scenario {
+    name: "one task, 128 in flight",
+    workload: "one_task",
+    payload: "typical",
+    in_flight: 128,
+    setup: Setup::Single,
+};
+
+pub(super) const SCENARIOS: [Scenario; 10] = [
+    DEFAULT,
+    Scenario { name: "one task, 16 in flight", in_flight: 16, ..DEFAULT },
+    Scenario { name: "one task, 1 in flight", in_flight: 1, ..DEFAULT },
+    Scenario { name: "ten tasks", workload: "ten_tasks", ..DEFAULT },
+    Scenario { name: "46 KB in 770 variables", payload: "wide", ..DEFAULT },
+    Scenario { name: "46 KB nested", payload: "big", ..DEFAULT },
+    Scenario {
+        name: "realistic process",
+        workload: "realistic",
+        payload: "realistic",
+        in_flight: 8,
+        ..DEFAULT
+    },
+    Scenario { name: "2 ms flush", setup: Setup::SlowFlush, ..DEFAULT },
+    Scenario { name: "gRPC", setup: Setup::Grpc, ..DEFAULT },
+    Scenario { name: "cluster of three, gRPC", setup: Setup::Cluster, ..DEFAULT },
+];
+
+impl Scenario {
+    /// Nano is measured over REST alone, and it rejects the send tasks of the realistic process.
+    pub(super) fn suits(&self, contender: &Contender) -> bool {
+        (self.is_rest() && self.workload != "realistic") || contender.skep_binary().is_some()
+    }
+
+    fn is_rest(&self) -> bool {
+        matches!(self.setup, Setup::Single | Setup::SlowFlush)
+    }
+
+    /// Starts the contender with an empty data directory, loads it and kills it.
+    pub(super) fn run(
+        &self,
+        contender: &Contender,
+        load: &Load,
+        options: &Options,
+    ) -> Result<Report, String> {
+        let folder = load.folder.join("compare");
+        files::empty_folder(&folder)?;
+        // The previous server's dirty pages would be written back at this one's expense.
+        shell::run_quietly(&mut Command::new("sync"))?;
+        let mut run = Run {
+            workload: self.workload,
+            payload: self.payload,
+            in_flight: self.in_flight,
+            seconds: options.seconds,
+            rest: self.is_rest(),
+            ..Run::default()
+        };
+        match (self.setup, contender.skep_binary()) {
+            (Setup::Cluster, Some(binary)) => {
+                let brokers = Brokers::start(binary, &folder, options.sizing.first_port, 3)?;
+                brokers.balance()?;
+                run.more_process_ids = brokers.process_ids().skip(1).collect();
+                load.run(brokers.first(), &run)
+            }
+            (Setup::SlowFlush, _) => {
+                load.run(&contender.start(&folder, Some(&slow_flush(&load.folder)?))?, &run)
+            }
+            _ => load.run(&contender.start(&folder, None)?, &run),
+        }
+    }
+}
+
+/// Compiles the library that delays flushes. A tracer would stop the server's other system calls too.
+fn slow_flush(folder: &Path) -> Result<PathBuf, String> {
+    if !cfg!(target_os = "linux") {
+        return Err("delaying flushes needs Linux".to_owned());
+    }
+    let library = folder.join("slow_flush.so");
+    let mut rustc = Command::new("rustc");
+    rustc.current_dir(workspace::root()).args([
+        "--edition",
+        "2024",
+        "--crate-type",
+        "cdylib",
+        "-O",
+    ]);
+    shell::run_quietly(
+        rustc.args(["crates/dev/xtask/examples/slow_flush.rs", "-o"]).arg(&library),
+    )?;
+    Ok(library)
+}

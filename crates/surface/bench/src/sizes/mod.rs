@@ -1,0 +1,114 @@
+//! `skep bench --sizes`: does one very large thing at a time, and measures how long it takes and how long somebody else
+//! waits meanwhile.
+
+mod cases;
+mod neighbour;
+
+use std::fmt::Write as _;
+use std::time::Duration;
+
+use clap::ValueEnum;
+use serde::Serialize;
+use skep_client::Client;
+use skep_client::proto::DeployResourceRequest;
+
+use neighbour::{Neighbour, Waited};
+use skep_terminal::failure::Failure;
+use skep_terminal::print::note;
+
+/// How long the neighbour is measured while nothing else happens.
+const REST: Duration = Duration::from_secs(3);
+
+/// What there may be very many of.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+#[value(rename_all = "snake_case")]
+pub enum Size {
+    /// A multi-instance activity with 200,000 instances
+    MultiInstance,
+    /// Cancelling an instance with 100,000 sub-processes
+    Cancel,
+    /// A signal that 100,000 instances wait for
+    Signal,
+    /// 100,000 timers that are due at once
+    Timers,
+    /// 1,000,000 messages that expire at once
+    Messages,
+    /// Variables of nearly 4 MB
+    Variables,
+}
+
+impl Size {
+    fn items(self) -> u32 {
+        match self {
+            Self::MultiInstance => 200_000,
+            Self::Cancel | Self::Signal | Self::Timers => 100_000,
+            Self::Messages => 1_000_000,
+            Self::Variables => 20,
+        }
+    }
+
+    fn name(self) -> String {
+        self.to_possible_value().map(|value| value.get_name().to_owned()).unwrap_or_default()
+    }
+}
+
+/// How one of them went.
+#[derive(Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct Measured {
+    size: String,
+    items: u32,
+    seconds: f64,
+    /// What the neighbour waited for a new instance meanwhile.
+    neighbour: Waited,
+}
+
+/// All of them.
+#[derive(Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct SizeReport {
+    /// The neighbour while nothing else happened.
+    at_rest: Waited,
+    sizes: Vec<Measured>,
+}
+
+/// Measures one after the other; `items` in place of the usual number.
+pub async fn measure(
+    client: &Client,
+    sizes: &[Size],
+    items: Option<u32>,
+) -> Result<SizeReport, Failure> {
+    let model = include_bytes!("../../../../../models/bench/sizes.bpmn");
+    let request = DeployResourceRequest::new("sizes.bpmn", model.to_vec());
+    client.deploy_resource_everywhere(request).await?;
+    note!("measuring the baseline latency of instance creation ...");
+    let neighbour = Neighbour::start(client);
+    tokio::time::sleep(REST).await;
+    let at_rest = neighbour.stop().await?;
+    let mut measured = Vec::new();
+    for size in sizes {
+        let items = items.unwrap_or(size.items());
+        note!("{} with {items} items ...", size.name());
+        let (took, neighbour) = cases::run(client, *size, items).await?;
+        let seconds = took.as_secs_f64();
+        measured.push(Measured { size: size.name(), items, seconds, neighbour });
+    }
+    Ok(SizeReport { at_rest, sizes: measured })
+}
+
+impl SizeReport {
+    /// The report for people.
+    pub fn table(&self) -> String {
+        let mut text = format!(
+            "{:<16} {:>9} {:>10}   concurrent instance creation latency\n",
+            "size", "items", "took"
+        );
+        let _ = writeln!(text, "{:<16} {:>9} {:>10}   {}", "(idle)", "", "", self.at_rest);
+        for one in &self.sizes {
+            let took = format!("{:.2} s", one.seconds);
+            let _ =
+                writeln!(text, "{:<16} {:>9} {took:>10}   {}", one.size, one.items, one.neighbour);
+        }
+        text
+    }
+}

@@ -1,0 +1,160 @@
+//! Deletion of history: of an ended instance, and of a definition with all its instances.
+
+use super::engine::Engine;
+use super::incidents::{create, start};
+use super::*;
+use crate::proto;
+use crate::proto::gateway_server::Gateway as _;
+
+#[tokio::test]
+async fn an_instance_that_has_ended_is_deleted() {
+    let (router, broker) = start().await;
+    let path = |key: &Value| format!("/v2/process-instances/{}", key.as_str().unwrap());
+    let instance = create(&router).await;
+    let other = create(&router).await;
+    let deletion = format!("{}/deletion", path(&instance));
+    let (status, answer) = call(&router, "POST", &deletion, None).await;
+    assert_eq!(status, 409, "{answer}");
+    assert!(answer["detail"].as_str().unwrap().contains("cancel it first"), "{answer}");
+
+    let cancellation = format!("{}/cancellation", path(&instance));
+    assert_eq!(call(&router, "POST", &cancellation, Some(json!({}))).await.0, 204);
+    assert_eq!(call(&router, "POST", &deletion, None).await.0, 204);
+    assert_eq!(call(&router, "GET", &path(&instance), None).await.0, 404);
+    assert_eq!(call(&router, "POST", &deletion, None).await.0, 404);
+    assert_eq!(call(&router, "GET", &path(&other), None).await.0, 200);
+    broker.shutdown().await;
+}
+
+const WORK: &str = r#"<process id="p" isExecutable="true"><startEvent id="s"/><sequenceFlow id="f" sourceRef="s" targetRef="a"/>
+    <serviceTask id="a"><extensionElements><zeebe:taskDefinition type="a"/></extensionElements></serviceTask></process>"#;
+const GRAPH: &str = include_str!("../../../../../../../models/compat/decision.dmn");
+
+/// The number of rows of each entity, once the partitions are idle.
+async fn totals<const N: usize>(engine: &Engine, entities: [&str; N]) -> [u64; N] {
+    engine.broker.quiesce().await;
+    let mut totals = [0; N];
+    for (total, entity) in totals.iter_mut().zip(entities) {
+        let (_, found) = engine.post(&format!("/v2/{entity}/search"), json!({})).await;
+        *total = found["page"]["totalItems"].as_u64().unwrap();
+    }
+    totals
+}
+
+async fn first_key(engine: &Engine, entity: &str, field: &str) -> String {
+    let (_, found) = engine.post(&format!("/v2/{entity}/search"), json!({})).await;
+    found["items"][0][field].as_str().unwrap().to_owned()
+}
+
+async fn delete_with_history(engine: &Engine, key: &str) -> (u16, Value) {
+    engine.post(&format!("/v2/resources/{key}/deletion"), json!({"deleteHistory": true})).await
+}
+
+#[tokio::test]
+async fn no_search_finds_the_rows_of_a_deleted_instance() {
+    let engine = Engine::with_partitions(1, WORK, &[]).await;
+    let entities = ["variables", "element-instances", "jobs"];
+    engine.create(json!({"variables": {"kept": 1}})).await;
+    let before = totals(&engine, entities).await;
+    let instance = engine.create(json!({"variables": {"deleted": 1}})).await;
+    for action in ["cancellation", "deletion"] {
+        assert_ne!(totals(&engine, entities).await, before);
+        assert_eq!(engine.post(&format!("{instance}/{action}"), json!({})).await.0, 204);
+    }
+    assert_eq!(totals(&engine, entities).await, before);
+    engine.broker.shutdown().await;
+}
+
+const OF_PROCESS: [&str; 2] = ["process-definitions", "process-instances"];
+
+#[tokio::test]
+async fn the_history_of_a_draining_definition_goes_with_the_last_instance_of_any_partition() {
+    let engine = Engine::with_partitions(3, WORK, &[]).await;
+    let key = first_key(&engine, "process-definitions", "processDefinitionKey").await;
+    let mut instances = Vec::new();
+    for _ in 0..3 {
+        instances.push(engine.create(json!({})).await);
+    }
+    instances.sort();
+    for _ in 0..2 {
+        let response = json!({"resourceKey": key, "batchOperation": null});
+        assert_eq!(delete_with_history(&engine, &key).await, (200, response));
+    }
+    for instance in instances {
+        assert_eq!(totals(&engine, OF_PROCESS).await, [1, 3]);
+        assert_eq!(engine.post(&format!("{instance}/cancellation"), json!({})).await.0, 204);
+    }
+    assert_eq!(totals(&engine, OF_PROCESS).await, [0, 0]);
+    let xml = format!("/v2/process-definitions/{key}/xml");
+    assert_eq!(call(&engine.router, "GET", &xml, None).await.0, 404);
+    assert_eq!(delete_with_history(&engine, &key).await.0, 404);
+    engine.broker.shutdown().await;
+}
+
+#[tokio::test]
+async fn a_batch_operation_deletes_the_history_of_a_definition_that_was_deleted_before() {
+    let engine = Engine::with_partitions(3, WORK, &[]).await;
+    let key = first_key(&engine, "process-definitions", "processDefinitionKey").await;
+    for _ in 0..4 {
+        let instance = engine.create(json!({})).await;
+        assert_eq!(engine.post(&format!("{instance}/cancellation"), json!({})).await.0, 204);
+    }
+    assert_eq!(engine.post(&format!("/v2/resources/{key}/deletion"), json!({})).await.0, 200);
+    assert_eq!(totals(&engine, OF_PROCESS).await, [1, 4]);
+
+    let request = proto::DeleteResourceRequest {
+        resource_key: key.parse().unwrap(),
+        delete_history: Some(true),
+        ..Default::default()
+    };
+    let response = engine.grpc.delete_resource(tonic::Request::new(request)).await.unwrap();
+    let created = response.into_inner().batch_operation.unwrap();
+    assert_eq!(created.batch_operation_type(), proto::BatchOperationType::DeleteProcessInstance);
+    assert_eq!(totals(&engine, OF_PROCESS).await, [0, 0]);
+    let path = format!("/v2/batch-operations/{}", created.batch_operation_key);
+    let (_, operation) = call(&engine.router, "GET", &path, None).await;
+    assert_eq!(
+        (&operation["state"], &operation["operationsCompletedCount"]),
+        (&json!("COMPLETED"), &json!(4))
+    );
+    engine.broker.shutdown().await;
+}
+
+#[tokio::test]
+async fn a_decision_requirements_graph_goes_with_its_decisions_and_their_instances() {
+    let entities = ["decision-requirements", "decision-definitions", "decision-instances"];
+    for is_deleted_before in [false, true] {
+        let engine = Engine::with_partitions(2, WORK, &[("fees.dmn", GRAPH)]).await;
+        let evaluation =
+            json!({"decisionDefinitionId": "compat-fee", "variables": {"age": 30, "total": 50}});
+        for _ in 0..2 {
+            assert_eq!(
+                engine.post("/v2/decision-definitions/evaluation", evaluation.clone()).await.0,
+                200
+            );
+        }
+        let key = first_key(&engine, "decision-requirements", "decisionRequirementsKey").await;
+        if is_deleted_before {
+            assert_eq!(
+                engine.post(&format!("/v2/resources/{key}/deletion"), json!({})).await.0,
+                200
+            );
+        }
+        assert!(!totals(&engine, entities).await.contains(&0));
+        let (_, response) = delete_with_history(&engine, &key).await;
+        assert_eq!(response["batchOperation"]["batchOperationType"], "DELETE_DECISION_INSTANCE");
+        assert_eq!(totals(&engine, entities).await, [0; 3]);
+        assert_eq!(totals(&engine, OF_PROCESS).await, [1, 0]);
+        engine.broker.shutdown().await;
+    }
+}
+
+#[tokio::test]
+async fn another_file_has_no_history_to_delete() {
+    let engine = Engine::with_files(WORK, &[("notes.txt", "notes")]).await;
+    let key = first_key(&engine, "resources", "resourceKey").await;
+    let response = json!({"resourceKey": key, "batchOperation": null});
+    assert_eq!(delete_with_history(&engine, &key).await, (200, response));
+    assert_eq!(delete_with_history(&engine, &key).await.0, 404);
+    engine.broker.shutdown().await;
+}
