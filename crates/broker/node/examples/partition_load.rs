@@ -1,7 +1,7 @@
 //! What one partition does on this machine without a gateway: creates instances of a process with
 //! one task, and works on them, with so many callers in flight.
 //!
-//! `cargo run --release -p skep-broker --example partition_load -- FOLDER create|work SECONDS CALLERS...`
+//! `cargo run --release -p skep-node --example partition_load -- FOLDER create|work SECONDS CALLERS...`
 #![allow(clippy::unwrap_used, reason = "a tool for developers stops at the first surprise")]
 
 use std::sync::Arc;
@@ -9,8 +9,10 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
-use skep_broker::{BrokerConfig, Environment, JobStreamSpec, Response, RunningNode};
+use skep_broker_api::{Environment, Response};
 use skep_env::{Clock, SystemClock};
+use skep_node::{BrokerConfig, RunningNode};
+use skep_partition::JobStreamSpec;
 use skep_protocol::{
     Command, DeploymentIntent, DeploymentRecord, JobIntent, JobRecord, NO_KEY, Payload,
     ProcessInstanceCreationIntent, ProcessInstanceCreationRecord, ResourceRecord, key,

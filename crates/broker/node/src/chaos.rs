@@ -2,16 +2,11 @@
 
 use std::sync::Arc;
 
+use skep_broker_api::{Environment, NodeClock, NodeName};
+use skep_cluster::{BETWEEN_PARTITIONS, name_of};
 use skep_env::fault::{
     ChaosClock, ChaosDisk, CrashPoint, FaultKind, FaultParts, FaultPoints, Targets,
 };
-use skep_feed::{Reader, RunsOn};
-
-use crate::cluster::{BETWEEN_PARTITIONS, NodeName, name_of};
-use crate::config::{Environment, NodeClock};
-
-/// What the view is called among the readers of the log.
-const VIEW: &str = "view";
 
 /// The places of this crate at which a crash can be armed.
 const CRASH_POINTS: [CrashPoint; 7] = [
@@ -97,12 +92,4 @@ pub fn targets(
         nodes.push("gateway".to_owned());
     }
     Targets { nodes, partitions, readers }
-}
-
-/// The fault that cuts a reader off from the log.
-pub(crate) fn outage_of(reader: &dyn Reader) -> Option<FaultKind> {
-    match reader.runs_on() {
-        RunsOn::Leaders => reader.report().map(|_| FaultKind::ExporterOutage),
-        RunsOn::Replicas => (reader.name() == VIEW).then_some(FaultKind::ViewOutage),
-    }
 }

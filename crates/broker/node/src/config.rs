@@ -4,41 +4,17 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
+use skep_backup::{BackupSettings, FolderStore};
+use skep_broker_api::limits::STATE_CHECK_INTERVAL;
+use skep_broker_api::{BackupStore, ClusterSettings, Timeouts, Zone};
+use skep_data_folder::{DataLocation, FolderConfig, OpenState};
 use skep_engine::limits::RunawayLimits;
-use skep_env::fault::FaultPoints;
-use skep_env::{
-    Clock, ControlledClock, Disk, Network, OsDisk, OsRandom, OsTasks, Random, SystemClock, Tasks,
-    TcpNetwork,
-};
+use skep_env::Disk;
 use skep_feed::Readers;
 use skep_protocol::FeatureLevel;
-use skep_storage::StateStore;
 use skep_view::View;
 
-use crate::backup::BackupSettings;
-use crate::cluster::{ClusterSettings, SettingsError, check_address};
 use crate::limits;
-use crate::metadata::Zone;
-use crate::timeouts::Timeouts;
-
-/// Where state and log are kept.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum DataLocation {
-    /// Nowhere: everything is gone when the process ends. For tests and trying things out.
-    Memory,
-    /// In this folder; it is made if needed, and belongs to one process at a time.
-    Folder(PathBuf),
-}
-
-/// Opens the state store of a partition in place of the usual one.
-#[derive(Clone)]
-pub struct OpenState(pub Arc<dyn Fn(u32) -> Arc<dyn StateStore> + Send + Sync>);
-
-impl std::fmt::Debug for OpenState {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("OpenState")
-    }
-}
 
 /// Options of a node. The defaults are right for most.
 #[derive(Clone, Debug)]
@@ -90,19 +66,20 @@ pub struct BrokerConfig {
 
 impl Default for BrokerConfig {
     fn default() -> Self {
+        let folder = FolderConfig::new(DataLocation::Memory);
         Self {
-            data: DataLocation::Memory,
+            data: folder.data,
             node_id: 0,
             partitions: 1,
-            memory_bytes: 1024 * 1024 * 1024,
+            memory_bytes: folder.memory_bytes,
             runaway: RunawayLimits::default(),
-            journal_segment_bytes: 64 * 1024 * 1024,
+            journal_segment_bytes: folder.journal_segment_bytes,
             checkpoint_log_bytes: limits::CHECKPOINT_LOG_BYTES,
             checkpoint_interval_ms: limits::CHECKPOINT_INTERVAL_MS,
             cluster: None,
             zone: None,
             timeouts: Timeouts::default(),
-            state_check_interval: limits::STATE_CHECK_INTERVAL,
+            state_check_interval: STATE_CHECK_INTERVAL,
             max_feature_level: FeatureLevel::LATEST,
             client_address: String::new(),
             backup_dir: None,
@@ -120,99 +97,29 @@ impl BrokerConfig {
     pub fn in_folder(folder: impl Into<PathBuf>) -> Self {
         Self { data: DataLocation::Folder(folder.into()), ..Self::default() }
     }
-}
 
-/// Options of a standalone gateway.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct GatewayConfig {
-    /// Name of the cluster.
-    pub cluster_id: String,
-    /// Some of its brokers (`host:port`); the others are learned.
-    pub brokers: Vec<String>,
-    /// Where clients reach this node, `host:port`.
-    pub client_address: String,
-}
-
-impl GatewayConfig {
-    /// Whether what was said makes sense.
-    ///
-    /// # Errors
-    /// With what to do.
-    pub fn check(&self) -> Result<(), SettingsError> {
-        if self.brokers.is_empty() {
-            return Err(SettingsError::NoBrokers);
-        }
-        for address in &self.brokers {
-            check_address(address, || format!("--brokers {address}"))?;
-        }
-        if self.cluster_id.trim().is_empty() {
-            return Err(SettingsError::NoClusterName);
-        }
-        Ok(())
-    }
-}
-
-/// The clock that a node runs by.
-#[derive(Clone, Debug)]
-pub enum NodeClock {
-    /// A clock that nobody moves.
-    Free(Arc<dyn Clock>),
-    /// A clock that tests move: `serve --virtual-time`.
-    Controlled(Arc<ControlledClock>),
-}
-
-impl NodeClock {
-    pub(crate) fn clock(&self) -> Arc<dyn Clock> {
-        match self {
-            Self::Free(clock) => clock.clone(),
-            Self::Controlled(clock) => clock.clone(),
+    pub(crate) fn folder(&self) -> FolderConfig {
+        FolderConfig {
+            data: self.data.clone(),
+            journal_segment_bytes: self.journal_segment_bytes,
+            max_feature_level: self.max_feature_level,
+            memory_bytes: self.memory_bytes,
+            partitions: self.partitions,
+            state: self.state.clone(),
         }
     }
 }
 
-/// The machine that a node runs on.
-#[derive(Clone)]
-pub struct Environment {
-    /// The clock.
-    pub clock: NodeClock,
-    /// The disk.
-    pub disk: Arc<dyn Disk>,
-    /// The network between nodes.
-    pub network: Arc<dyn Network>,
-    /// Where work runs.
-    pub tasks: Arc<dyn Tasks>,
-    /// Random numbers.
-    pub random: Arc<dyn Random>,
-    /// Fault points, when the node was started for chaos.
-    pub faults: Option<Arc<FaultPoints>>,
-}
-
-impl Environment {
-    /// The machine itself.
-    #[must_use]
-    pub fn system() -> Self {
-        Self {
-            clock: NodeClock::Free(Arc::new(SystemClock)),
-            disk: Arc::new(OsDisk),
-            network: Arc::new(TcpNetwork),
-            tasks: Arc::new(OsTasks),
-            random: Arc::new(OsRandom),
-            faults: None,
-        }
-    }
-
-    /// The machine itself, with a clock that can be moved.
-    #[must_use]
-    pub fn virtual_time() -> Self {
-        Self {
-            clock: NodeClock::Controlled(Arc::new(ControlledClock::default())),
-            ..Self::system()
-        }
-    }
-}
-
-impl std::fmt::Debug for Environment {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Environment").field("clock", &self.clock).finish_non_exhaustive()
+/// Where backups go, if anywhere. What is kept in memory is not backed up.
+pub(crate) fn store_of(
+    config: &BrokerConfig,
+    disk: &Arc<dyn Disk>,
+) -> Option<Arc<dyn BackupStore>> {
+    let folder = || -> Option<Arc<dyn BackupStore>> {
+        Some(Arc::new(FolderStore::new(disk.clone(), config.backup_dir.clone()?)))
+    };
+    match config.data {
+        DataLocation::Memory => None,
+        DataLocation::Folder(_) => config.backups.store.clone().or_else(folder),
     }
 }

@@ -5,8 +5,7 @@
 
 use std::time::Duration;
 
-use skep_broker::metadata::ManageRequest;
-use skep_broker::{PartitionRole, Topology};
+use skep_broker_api::{ManageRequest, PartitionRole, Topology};
 use skep_sim::{ClusterConfig, Crash, NodeId, Options, SimCluster, World, simulate};
 
 /// Brokers and partitions; the replication factor is 3.

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
-use skep_broker::Response;
+use skep_broker_api::Response;
 use skep_gateway::Backend;
 use skep_protocol::{
     Caller, Command, DeploymentIntent, DeploymentRecord, JobBatchRecord, JobIntent, JobRecord,
@@ -101,7 +101,7 @@ async fn one(backend: &Arc<dyn Backend>, partition: PartitionId) -> Option<()> {
         ..JobBatchRecord::default()
     };
     let delivery =
-        backend.activate_jobs(Caller::default(), partition, request, TIMEOUT).await.ok()?;
+        backend.activate_jobs(Caller::default(), partition, request, TIMEOUT).await.ok()?.ok()?;
     let job = delivery.jobs().first()?.key;
     delivery.confirm();
     let command = Command::new(job, Payload::Job(JobIntent::Complete, JobRecord::default()));

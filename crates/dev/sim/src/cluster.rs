@@ -7,12 +7,11 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use skep_broker::metadata::Zone;
-use skep_broker::{
-    BrokerConfig, ClusterSettings, DataLocation, GatewayConfig, RunningNode, Timeouts,
-};
+use skep_broker_api::{ClusterSettings, GatewayConfig, Timeouts, Zone};
 use skep_feed::Reader;
 use skep_gateway::{Backend, Gateway};
+use skep_node::DataLocation;
+use skep_node::{BrokerConfig, RunningNode};
 use skep_view::View;
 use tokio::sync::oneshot;
 
@@ -72,7 +71,7 @@ impl Default for ClusterConfig {
             checkpoint_interval: Duration::from_secs(5),
             memory_bytes: 64 * 1024 * 1024,
             timeouts: Timeouts::default(),
-            state_check_interval: skep_broker::limits::STATE_CHECK_INTERVAL,
+            state_check_interval: skep_broker_api::limits::STATE_CHECK_INTERVAL,
             backups: false,
             lives: 0,
             view: false,
@@ -180,7 +179,7 @@ impl SimCluster {
                 allows_purge: false,
                 data: DataLocation::Folder("/data".into()),
                 node_id: id.0,
-                max_feature_level: skep_broker::FeatureLevel::LATEST,
+                max_feature_level: skep_broker_api::FeatureLevel::LATEST,
                 partitions: config.partitions,
                 memory_bytes: config.memory_bytes,
                 journal_segment_bytes: config.segment_bytes,
@@ -192,7 +191,7 @@ impl SimCluster {
                 client_address: format!("{}:{CLIENT_PORT}", name(id)),
                 state: Some(node.stores.open(life, &trace)),
                 backup_dir: config.backups.then(|| BACKUPS.into()),
-                backups: skep_broker::backup::BackupSettings::default(),
+                backups: skep_node::BackupSettings::default(),
                 readers: readers
                     .borrow()
                     .iter()

@@ -51,7 +51,7 @@ struct Arguments {
     /// Does not minimise failing seeds
     #[arg(long)]
     no_minimise: bool,
-    /// Prints what production code logs, with node and simulated time, e.g. `skep_broker=debug`
+    /// Prints what production code logs, with node and simulated time, e.g. `skep_raft=debug`
     #[arg(long)]
     log: Option<String>,
     /// Mutation testing: injects each bug that the checkers must find; needs a build with the

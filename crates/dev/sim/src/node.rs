@@ -8,9 +8,11 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::task::{Context, Poll, Waker};
 
-use skep_broker::{BrokerConfig, Environment, GatewayConfig, NodeClock, OpenState, RunningNode};
+use skep_broker_api::{Environment, GatewayConfig, NodeClock};
 use skep_env::{Disk, LocalTasks};
 use skep_gateway::{Address, Backend, Gateway};
+use skep_node::OpenState;
+use skep_node::{BrokerConfig, RunningNode};
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::LocalSet;
 

@@ -10,13 +10,14 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use parking_lot::Mutex;
-use skep_broker::metadata::{ManageRequest, Managed, Refusal, RefusalKind};
-use skep_broker::{Response, RunningNode, Topology};
-use skep_env::task::LocalFuture;
-use skep_gateway::{
-    Backend, BoxFuture, ClockControl, Delivery, ErrorKind, Gateway, GatewayError, JobStream,
-    JobSubscription, OpenStream, SubmitError,
+use skep_broker_api::{
+    Activation, Backend, BoxFuture, BrokerError, ClockControl, Delivery, JobStream,
+    JobSubscription, OpenStream,
 };
+use skep_broker_api::{ManageRequest, ManageResult, Refusal, RefusalKind, Response, Topology};
+use skep_env::task::LocalFuture;
+use skep_gateway::Gateway;
+use skep_node::RunningNode;
 use skep_protocol::{Caller, Command, JobBatchRecord, PartitionId};
 use tokio::sync::{mpsc, oneshot};
 
@@ -59,13 +60,13 @@ pub enum Lost {
 }
 
 impl Lost {
-    fn refused(self) -> SubmitError {
+    fn refused(self) -> BrokerError {
         let text = match self {
             Self::NeverArrived => "connection refused",
             Self::NoAnswer => "connection lost",
         };
-        SubmitError {
-            error: GatewayError::new(ErrorKind::Unavailable, text),
+        BrokerError::Unavailable {
+            reason: text.to_owned(),
             not_accepted: self == Self::NeverArrived,
         }
     }
@@ -205,7 +206,7 @@ impl Backend for RemoteBackend {
         partition: PartitionId,
         command: Command,
         timeout: Duration,
-    ) -> Result<Response, SubmitError> {
+    ) -> Result<Response, BrokerError> {
         let called = self.port.call(timeout, move |open| async move {
             Backend::submit(&open.node, partition, command, timeout).await
         });
@@ -218,7 +219,7 @@ impl Backend for RemoteBackend {
         partition: PartitionId,
         request: JobBatchRecord,
         timeout: Duration,
-    ) -> Result<Box<dyn Delivery>, SubmitError> {
+    ) -> Result<Activation, BrokerError> {
         let called = self.port.call(timeout, move |open| async move {
             Backend::activate_jobs(&open.node, caller, partition, request, timeout).await
         });
@@ -236,7 +237,7 @@ impl Backend for RemoteBackend {
         &self,
         caller: Caller,
         request: JobBatchRecord,
-    ) -> Result<Box<dyn JobStream>, SubmitError> {
+    ) -> Result<Box<dyn JobStream>, BrokerError> {
         let open = self.port.get().ok_or_else(|| Lost::NeverArrived.refused())?;
         let stream = Backend::open_job_stream(&open.node, caller, request)?;
         Ok(Box::new(RemoteStream { stream, life: open.life }))
@@ -250,12 +251,12 @@ impl Backend for RemoteBackend {
         self.port.get().map_or(0, |open| Backend::now_ms(&open.node))
     }
 
-    async fn manage(&self, request: ManageRequest) -> Managed {
+    async fn manage(&self, request: ManageRequest) -> ManageResult {
         let called = self.port.call(MANAGE_TIMEOUT, move |open| async move {
             Backend::manage(&open.node, request).await
         });
         called.await.unwrap_or_else(|lost| {
-            let reason = lost.refused().error.message;
+            let reason = lost.refused().to_string();
             Err(Refusal { kind: RefusalKind::Unavailable, reason })
         })
     }

@@ -12,7 +12,7 @@ use std::path::Path;
 use std::rc::Rc;
 use std::time::Duration;
 
-use skep_broker::backup::{FolderStore, Manifest, RestoreSettings, Restored, restore as fill};
+use skep_backup::{FolderStore, Manifest, RestoreSettings, Restored, restore as fill};
 use skep_check::backup::{Backup, BackupSaid, RestoredPart};
 use skep_check::evidence::{End, Evidence, Recorded};
 use skep_env::read_file;

@@ -82,7 +82,7 @@ pub fn run(scenario: &Scenario) -> Report {
         drive(&world, scenario).await
     });
     // Simulated segments are tiny, so that they roll often. The engine's limits assume production's smallest.
-    let production_bytes = u64::from(skep_broker::limits::SMALL_SEGMENT_BYTES);
+    let production_bytes = u64::from(skep_data_folder::limits::SMALL_SEGMENT_BYTES);
     if is_oversized.get() && scenario.shape.segment_bytes < production_bytes {
         let mut scenario = scenario.clone();
         scenario.shape.segment_bytes = production_bytes;

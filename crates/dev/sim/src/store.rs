@@ -6,7 +6,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use skep_broker::OpenState;
+use skep_node::OpenState;
 use skep_storage::MemoryStore;
 use skep_storage::state::{StateError, StateStore, StateView, Visit, WriteBatch};
 

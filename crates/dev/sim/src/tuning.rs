@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use skep_broker::Timeouts;
+use skep_broker_api::Timeouts;
 use skep_random::Chance;
 
 use crate::net::Link;

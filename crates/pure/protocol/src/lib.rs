@@ -24,6 +24,7 @@
 pub mod access;
 mod caller;
 pub mod codec;
+mod entry_id;
 mod feature_level;
 pub mod fields;
 pub mod fnv;
@@ -37,6 +38,7 @@ pub mod value;
 pub mod wire;
 
 pub use caller::Caller;
+pub use entry_id::EntryId;
 pub use feature_level::{Feature, FeatureLevel};
 pub use intent::*;
 pub use key::{Key, NO_KEY, PartitionId};

@@ -6,7 +6,7 @@
 use std::error::Error;
 use std::io::{self, ErrorKind};
 
-use skep_broker::backup::RemoteError;
+use skep_broker_api::RemoteError;
 use skep_http::tls::Tls;
 
 use crate::config::{Purpose, StoreConfig};

@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use skep_broker::metadata::Zone;
-use skep_broker::{
-    ClusterSettings, FeatureLevel, Remembered, SettingsError, Timeouts, keeps_history_by_default,
+use skep_broker_api::{
+    ClusterSettings, FeatureLevel, SettingsError, StoredNodeIdentity, Timeouts, Zone,
+    keeps_history_by_default,
 };
 use skep_engine::limits::RunawayLimits;
 use skep_env::OsDisk;
@@ -185,7 +185,7 @@ fn read_data_folder(resolver: &mut Resolver) {
     if resolver.get(&IN_MEMORY) {
         return;
     }
-    let Ok(Some(stored)) = Remembered::read(&OsDisk, &folder) else { return };
+    let Ok(Some(stored)) = StoredNodeIdentity::read(&OsDisk, &folder) else { return };
     resolver.fall_back(&CLUSTER_ID, Source::DataFolder, stored.cluster_id);
     resolver.fall_back(&NODE_ID, Source::DataFolder, stored.node_id);
     resolver.fall_back(&PARTITIONS, Source::DataFolder, stored.partitions);

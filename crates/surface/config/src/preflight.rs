@@ -4,8 +4,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use skep_broker::metadata::{ClusterConfig, Identity, IdentityError};
-use skep_broker::{GatewayConfig, Remembered};
+use skep_broker_api::{ClusterConfig, GatewayConfig, Identity, IdentityError, StoredNodeIdentity};
 use skep_env::OsDisk;
 
 use crate::broker::{ServerConfig, reject};
@@ -63,7 +62,7 @@ fn check_contact_points(resolver: &mut Resolver, brokers: Vec<String>, cluster_i
         GatewayConfig { cluster_id, brokers, client_address: String::new() }.check()
     };
     for broker in brokers {
-        reject(resolver, &[&BROKERS], check(broker, skep_broker::CLUSTER_ID_DEFAULT));
+        reject(resolver, &[&BROKERS], check(broker, skep_broker_api::CLUSTER_ID_DEFAULT));
     }
     reject(resolver, &[&CLUSTER_ID], check("localhost:26502".to_owned(), cluster_id));
 }
@@ -82,7 +81,7 @@ fn check_replication(resolver: &mut Resolver, config: &ServerConfig) {
 fn check_data_folder(resolver: &mut Resolver, config: &ServerConfig) {
     let folder = &config.data_dir;
     let read = Identity::of(&OsDisk, folder)
-        .and_then(|identity| Ok((identity, Remembered::read(&OsDisk, folder)?)));
+        .and_then(|identity| Ok((identity, StoredNodeIdentity::read(&OsDisk, folder)?)));
     let (identity, stored) = match read {
         Ok((Some(identity), stored)) => (identity, stored),
         Ok((None, _)) => return,

@@ -5,9 +5,7 @@ use std::num::NonZeroU32;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use skep_broker::CLUSTER_ID_DEFAULT;
-use skep_broker::backup::Retention;
-use skep_broker::metadata::Zone;
+use skep_broker_api::{CLUSTER_ID_DEFAULT, Retention, Zone};
 use skep_connectors::Allowlist;
 use skep_gateway::TenantRateLimits;
 use skep_gateway::authentication::{Claim, HttpUrl, RedirectUri, SignatureAlgorithm};
@@ -523,7 +521,7 @@ declare! {
 
         /// Highest feature level that the cluster may rise to; `1` keeps a rollback possible after the last
         /// node is upgraded
-        MAX_FEATURE_LEVEL: Option<skep_broker::FeatureLevel> =
+        MAX_FEATURE_LEVEL: Option<skep_broker_api::FeatureLevel> =
             broker("max-feature-level", "NUMBER").default_help("the latest");
 
         /// Join the existing cluster of --peers: wait until this broker is added to it

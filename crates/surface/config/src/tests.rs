@@ -2,7 +2,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use clap::{Args, Command, FromArgMatches};
-use skep_broker::{CLUSTER_ID_DEFAULT, Timeouts};
+use skep_broker_api::{CLUSTER_ID_DEFAULT, Timeouts};
 use skep_engine::limits::RunawayLimits;
 use skep_gateway::management::LogLevel;
 
@@ -43,7 +43,7 @@ fn the_defaults_are_the_documented_ones() {
     assert!(!config.virtual_time && !config.in_memory && config.cluster.is_none());
     assert_eq!((config.timeouts, config.runaway), Default::default());
     assert_eq!((config.history, config.is_history_set), Default::default());
-    assert_eq!(config.state_check_interval, skep_broker::limits::STATE_CHECK_INTERVAL);
+    assert_eq!(config.state_check_interval, skep_broker_api::limits::STATE_CHECK_INTERVAL);
 }
 
 /// The memory budget under a cgroup limit, and the number of warnings.

@@ -9,8 +9,7 @@ use std::path::PathBuf;
 use std::str::FromStr;
 use std::time::Duration;
 
-use skep_broker::FeatureLevel;
-use skep_broker::metadata::Zone;
+use skep_broker_api::{FeatureLevel, Zone};
 use skep_gateway::TenantRateLimits;
 use skep_gateway::management::LogLevel;
 use skep_gateway::server::{BasePath, CorsOrigins, TrustedHosts};

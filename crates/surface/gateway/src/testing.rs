@@ -8,12 +8,12 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use parking_lot::Mutex;
-use skep_broker::metadata::{ManageRequest, Managed, Refusal};
-use skep_broker::read::{Finding, Question};
-use skep_broker::{
-    ActivatedJob, BrokerStatus, ClockOffset, DistributionStatus, Inspection, PartitionHealth,
-    PartitionRole, PartitionStatus, ReplicaControl, ReplicaReport, Response, StateSummary,
-    Topology,
+use skep_broker_api::BrokerError;
+use skep_broker_api::read::{Finding, Question};
+use skep_broker_api::{
+    ActivatedJob, BrokerStatus, ClockOffset, DistributionStatus, Inspection, ManageRequest,
+    ManageResult, PartitionHealth, PartitionRole, PartitionStatus, Refusal, ReplicaControl,
+    ReplicaReport, Response, StateSummary, Topology,
 };
 use skep_env::SystemClock;
 use skep_protocol::{
@@ -35,10 +35,8 @@ pub(crate) use conformance::conforming;
 pub(crate) use identity::{FakeIdentity, user};
 pub(crate) use real::{real, real_with};
 
-use crate::backend::{
-    Backend, ClockControl, Delivery, JobStream, JobSubscription, OpenStream, SubmitError,
-};
-use crate::error::{ErrorKind, GatewayError};
+use crate::backend::{Backend, ClockControl, Delivery, JobStream, JobSubscription, OpenStream};
+use crate::error::ErrorKind;
 use crate::service::{Address, Call, Gateway, Operation, Protocol, Scope};
 
 /// The scope of an anonymous caller, for tests that bypass the transports.
@@ -47,10 +45,10 @@ pub(crate) fn scope(gateway: &Gateway) -> Scope {
     call.authorize(Operation::Deploy).unwrap()
 }
 
-type Script = Box<dyn Fn(PartitionId, &Command) -> Result<Response, SubmitError> + Send + Sync>;
+type Script = Box<dyn Fn(PartitionId, &Command) -> Result<Response, BrokerError> + Send + Sync>;
 
 /// The answer of one activation on one partition.
-type ScriptedJobs = (PartitionId, Result<Vec<ActivatedJob>, SubmitError>);
+type ScriptedJobs = (PartitionId, Result<Vec<ActivatedJob>, BrokerError>);
 
 /// The broker.
 pub(crate) struct FakeBroker {
@@ -73,15 +71,15 @@ pub(crate) struct FakeBroker {
     pub(crate) fate: Arc<Fate>,
     pub(crate) health: Mutex<PartitionHealth>,
     pub(crate) fatal_error: Mutex<Option<String>>,
-    pub(crate) protection: Mutex<skep_broker::Protection>,
-    pub(crate) divergence: Mutex<Option<skep_broker::Divergence>>,
+    pub(crate) protection: Mutex<skep_broker_api::Protection>,
+    pub(crate) divergence: Mutex<Option<skep_broker_api::Divergence>>,
     pub(crate) clock_offsets: Mutex<Vec<ClockOffset>>,
-    pub(crate) not_ready: Mutex<Vec<skep_broker::NotReady>>,
-    pub(crate) data_losses: Mutex<Vec<skep_broker::DataLoss>>,
+    pub(crate) not_ready: Mutex<Vec<skep_broker_api::NotReady>>,
+    pub(crate) data_losses: Mutex<Vec<skep_broker_api::DataLoss>>,
     pub(crate) clock: Option<Arc<FakeClock>>,
     /// Requests about the cluster, and what they are answered with.
     pub(crate) managed: Mutex<Vec<ManageRequest>>,
-    pub(crate) manage_answer: Mutex<Managed>,
+    pub(crate) manage_answer: Mutex<ManageResult>,
     /// What the replicas were told.
     pub(crate) controls: Mutex<Vec<ReplicaControl>>,
 }
@@ -95,7 +93,7 @@ pub(crate) struct Fate {
 impl FakeBroker {
     pub(crate) fn new(
         partitions: u32,
-        script: impl Fn(PartitionId, &Command) -> Result<Response, SubmitError> + Send + Sync + 'static,
+        script: impl Fn(PartitionId, &Command) -> Result<Response, BrokerError> + Send + Sync + 'static,
     ) -> Self {
         Self {
             partitions,
@@ -151,8 +149,14 @@ pub(crate) fn accepted(partition: PartitionId, payload: Payload) -> Response {
     Response::Accepted { key: key::compose(partition, 7), position: 1, payload: Box::new(payload) }
 }
 
-pub(crate) fn refused(kind: ErrorKind, not_accepted: bool) -> SubmitError {
-    SubmitError { error: GatewayError::new(kind, format!("{kind:?}")), not_accepted }
+pub(crate) fn refused(kind: ErrorKind, not_accepted: bool) -> BrokerError {
+    let reason = format!("{kind:?}");
+    match kind {
+        ErrorKind::ResourceExhausted => BrokerError::Exhausted { reason },
+        ErrorKind::Unavailable => BrokerError::Unavailable { reason, not_accepted },
+        ErrorKind::DeadlineExceeded => BrokerError::Timeout { timeout_ms: 1 },
+        _ => BrokerError::Internal { reason },
+    }
 }
 
 pub(crate) fn job(number: u64) -> ActivatedJob {
@@ -224,17 +228,17 @@ pub(crate) struct FakeClock {
 
 #[async_trait]
 impl ClockControl for FakeClock {
-    async fn pin(&self, now_ms: i64) -> Result<(), GatewayError> {
+    async fn pin(&self, now_ms: i64) -> Result<(), BrokerError> {
         *self.now_ms.lock() = now_ms;
         Ok(())
     }
 
-    async fn add(&self, offset_ms: i64) -> Result<(), GatewayError> {
+    async fn add(&self, offset_ms: i64) -> Result<(), BrokerError> {
         *self.now_ms.lock() += offset_ms;
         Ok(())
     }
 
-    async fn reset(&self) -> Result<(), GatewayError> {
+    async fn reset(&self) -> Result<(), BrokerError> {
         *self.now_ms.lock() = 0;
         Ok(())
     }
@@ -243,7 +247,7 @@ impl ClockControl for FakeClock {
 #[async_trait]
 impl Backend for FakeBroker {
     fn fault_targets(&self) -> skep_env::fault::Targets {
-        skep_broker::chaos::targets(Some(0), 0..3, self.partitions, Vec::new())
+        skep_node::chaos::targets(Some(0), 0..3, self.partitions, Vec::new())
     }
 
     fn distributions(&self) -> Vec<DistributionStatus> {
@@ -284,7 +288,7 @@ impl Backend for FakeBroker {
         partition: PartitionId,
         command: Command,
         _: Duration,
-    ) -> Result<Response, SubmitError> {
+    ) -> Result<Response, BrokerError> {
         let answer = (self.script)(partition, &command);
         self.sent.lock().push((partition, command));
         answer
@@ -295,11 +299,8 @@ impl Backend for FakeBroker {
         partition: PartitionId,
         _: Question,
         _: Duration,
-    ) -> Result<Finding, GatewayError> {
-        Err(GatewayError::new(
-            ErrorKind::Unavailable,
-            format!("nobody leads partition {partition}"),
-        ))
+    ) -> Result<Finding, BrokerError> {
+        Err(BrokerError::unavailable(format!("nobody leads partition {partition}")))
     }
 
     async fn search(
@@ -307,11 +308,9 @@ impl Backend for FakeBroker {
         partition: PartitionId,
         _: Asked,
         _: Duration,
-    ) -> Result<Answer, GatewayError> {
+    ) -> Result<Answer, BrokerError> {
         let found = self.found.lock().get(&partition).cloned();
-        found.ok_or_else(|| {
-            GatewayError::new(ErrorKind::Unavailable, format!("nobody has partition {partition}"))
-        })
+        found.ok_or_else(|| BrokerError::unavailable(format!("nobody has partition {partition}")))
     }
 
     async fn activate_jobs(
@@ -320,7 +319,7 @@ impl Backend for FakeBroker {
         partition: PartitionId,
         request: JobBatchRecord,
         _: Duration,
-    ) -> Result<Box<dyn Delivery>, SubmitError> {
+    ) -> Result<skep_broker_api::Activation, BrokerError> {
         self.activations.lock().push((partition, request));
         if self.activations_yield.load(Ordering::Relaxed) {
             tokio::task::yield_now().await;
@@ -330,7 +329,7 @@ impl Backend for FakeBroker {
             Some(at) => scripted.remove(at).expect("it is there").1?,
             None => Vec::new(),
         };
-        Ok(Box::new(FakeDelivery { jobs, fate: self.fate.clone() }))
+        Ok(Ok(Box::new(FakeDelivery { jobs, fate: self.fate.clone() })))
     }
 
     fn jobs_available(&self, _: &str) -> Box<dyn JobSubscription> {
@@ -345,7 +344,7 @@ impl Backend for FakeBroker {
         &self,
         _: Caller,
         _: JobBatchRecord,
-    ) -> Result<Box<dyn JobStream>, SubmitError> {
+    ) -> Result<Box<dyn JobStream>, BrokerError> {
         let mut deliveries: VecDeque<Box<dyn Delivery>> = VecDeque::new();
         for (_, jobs) in self.jobs.lock().drain(..) {
             deliveries.push_back(Box::new(FakeDelivery { jobs: jobs?, fate: self.fate.clone() }));
@@ -372,7 +371,7 @@ impl Backend for FakeBroker {
         self.clock.as_ref().map_or(0, |clock| *clock.now_ms.lock())
     }
 
-    async fn manage(&self, request: ManageRequest) -> Managed {
+    async fn manage(&self, request: ManageRequest) -> ManageResult {
         self.managed.lock().push(request);
         self.manage_answer.lock().clone()
     }
@@ -389,7 +388,7 @@ impl Backend for FakeBroker {
         self.topology().local().iter().map(report).collect()
     }
 
-    fn protection(&self) -> skep_broker::Protection {
+    fn protection(&self) -> skep_broker_api::Protection {
         *self.protection.lock()
     }
 
@@ -397,11 +396,11 @@ impl Backend for FakeBroker {
         self.fatal_error.lock().clone()
     }
 
-    fn not_ready(&self) -> Vec<skep_broker::NotReady> {
+    fn not_ready(&self) -> Vec<skep_broker_api::NotReady> {
         [self.topology().not_ready(), self.not_ready.lock().clone()].concat()
     }
 
-    fn data_losses(&self) -> Vec<skep_broker::DataLoss> {
+    fn data_losses(&self) -> Vec<skep_broker_api::DataLoss> {
         self.data_losses.lock().clone()
     }
 

@@ -3,8 +3,8 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use skep_broker::backup::BackupSettings;
 use skep_config::{BackupConfig, BackupLocation};
+use skep_node::BackupSettings;
 use skep_object_storage::Bucket;
 use skep_terminal::failure::Failure;
 

@@ -4,11 +4,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
-use skep_broker::metadata::ExportingState;
-use skep_broker::{RunningNode, Steering};
+use skep_broker_api::ExportingState;
 use skep_exporter::{Built, Records, Wish};
 use skep_feed::Reader;
 use skep_gateway::management::{PullRecords, Pulled};
+use skep_node::{ExporterControl, RunningNode};
 use skep_protocol::PartitionId;
 use tokio::runtime::Handle;
 
@@ -41,11 +41,11 @@ impl Exporters {
     pub(crate) async fn follow(self, node: RunningNode) {
         let mut known = None;
         while !self.0.is_empty() {
-            let steering = node.steering(known.as_ref()).await;
+            let control = node.exporter_control(known.as_ref()).await;
             for exporter in &self.0 {
-                exporter.control.want(wish(&steering, &exporter.name));
+                exporter.control.want(wish(&control, &exporter.name));
             }
-            known = Some(steering);
+            known = Some(control);
         }
     }
 }
@@ -85,8 +85,8 @@ impl PullRecords for Pull {
 }
 
 /// The desired state of one exporter.
-fn wish(steering: &Steering, name: &str) -> Wish {
-    let Steering { exporting, is_paused } = steering;
+fn wish(control: &ExporterControl, name: &str) -> Wish {
+    let ExporterControl { exporting, is_paused } = control;
     let own = exporting.exporters.get(name).cloned().unwrap_or_default();
     Wish {
         disabled: own.disabled,
@@ -100,18 +100,18 @@ fn wish(steering: &Steering, name: &str) -> Wish {
 
 #[cfg(test)]
 mod tests {
-    use skep_broker::metadata::{ExporterWish, Exporting};
+    use skep_broker_api::{DesiredExporterState, Exporting};
 
     use super::*;
 
     #[test]
     fn an_exporter_stands_still_when_anybody_wants_that() {
-        let steering = |state, is_paused| {
-            let own = ExporterWish { resets: 2, ..ExporterWish::default() };
+        let control = |state, is_paused| {
+            let own = DesiredExporterState { resets: 2, ..DesiredExporterState::default() };
             let exporters = [("audit".to_owned(), own)].into();
-            Steering { exporting: Exporting { state, exporters }, is_paused }
+            ExporterControl { exporting: Exporting { state, exporters }, is_paused }
         };
-        let wish = |state, is_paused| wish(&steering(state, is_paused), "audit");
+        let wish = |state, is_paused| wish(&control(state, is_paused), "audit");
         let goes = wish(ExportingState::Exporting, false);
         assert_eq!(goes, Wish { resets: 2, ..Wish::default() });
         assert!(wish(ExportingState::Exporting, true).paused);

@@ -4,10 +4,11 @@ use std::fs::{self, OpenOptions};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
-use skep_broker::{Protection, RunningNode};
+use skep_broker_api::Protection;
 use skep_config::{CommonConfig, IdentityConfig, ServerConfig};
 use skep_gateway::identity::{ADMIN_USERNAME, IdentityOptions, Password};
 use skep_gateway::{Gateway, GatewayError};
+use skep_node::RunningNode;
 use skep_terminal::failure::Failure;
 use skep_terminal::variables;
 use tokio::sync::watch;
@@ -212,8 +213,9 @@ fn write_private(folder: &Path, file: &Path, password: &Password) -> io::Result<
 mod tests {
     use std::sync::Arc;
 
-    use skep_broker::{BrokerConfig, Environment};
+    use skep_broker_api::Environment;
     use skep_gateway::{AccessPolicy, Address};
+    use skep_node::BrokerConfig;
 
     use super::*;
 

@@ -19,6 +19,8 @@ use tracing_subscriber::{Layer, reload};
 use skep_config::{CommonConfig, LogFormat};
 use skep_terminal::failure::Failure;
 
+use crate::logger_aliases::resolve_aliases;
+
 /// Installs the global subscriber, logs the configuration's warnings, and returns the handle that changes log levels.
 ///
 /// # Errors
@@ -49,7 +51,8 @@ pub fn install(level: LogLevel, format: LogFormat) -> Result<LogControl, Failure
         .map_err(|error| Failure::Local(format!("cannot initialise logging: {error}")))?;
     report_panics();
     let logs = LogControl::new(level, move |directives| {
-        let filter = EnvFilter::try_new(directives).map_err(|error| error.to_string())?;
+        let filter =
+            EnvFilter::try_new(resolve_aliases(directives)).map_err(|error| error.to_string())?;
         handle.reload(filter).map_err(|error| error.to_string())
     });
     // openraft is verbose above the error level, so it gets more only with debug or trace.

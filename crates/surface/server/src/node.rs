@@ -5,10 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use skep_broker::chaos;
-use skep_broker::{
-    BrokerConfig, BrokerError, DataLocation, Environment, GatewayConfig, RunningNode,
-};
+use skep_broker_api::{BrokerError, Environment, GatewayConfig};
 use skep_env::fault::crash::end_this_process;
 use skep_env::{Clock, SystemClock, descriptors};
 use skep_feed::{Reader, Readers};
@@ -17,6 +14,9 @@ use skep_gateway::server::{
     BoundAddresses, ListenAddresses, Listeners, RunningServers, TrustedHosts, scheme,
 };
 use skep_gateway::{AccessPolicy, Address, DocumentSettings, Gateway};
+use skep_node::DataLocation;
+use skep_node::chaos::with_faults;
+use skep_node::{BrokerConfig, RunningNode};
 use skep_view::{Keeping, Place, RetentionTime, VIEW_FOLDER, View};
 use tokio::task::JoinHandle;
 
@@ -91,7 +91,7 @@ impl Server {
         let node = RunningNode::start(broker, environment).await.map_err(start_failure)?;
         protection::admit(policy, &node).await?;
         let records = exporters.records();
-        let steering = tokio::spawn(exporters.follow(node.clone()));
+        let control = tokio::spawn(exporters.follow(node.clone()));
         let extras = Extras {
             chaos,
             documents,
@@ -99,7 +99,7 @@ impl Server {
             identity: Identity::of_broker(config),
         };
         let mut server = opened.serve(node, logs, extras)?;
-        server.tasks.push(steering);
+        server.tasks.push(control);
         if config.cluster.is_none() {
             let _ = tokio::time::timeout(IDENTITY_START_WAIT, server.admin_password_file()).await;
         }
@@ -309,7 +309,7 @@ fn with_chaos(
     has_disk: bool,
 ) -> (Environment, Option<Chaos>) {
     let Some(Secret(token)) = token else { return (machine, None) };
-    let machine = chaos::with_faults(machine, node, has_disk, Box::new(|_| end_this_process()));
+    let machine = with_faults(machine, node, has_disk, Box::new(|_| end_this_process()));
     let chaos = machine.faults.clone().map(|points| Chaos { points, token: token.clone() });
     tracing::warn!("fault injection is enabled: anyone with the chaos token can break this node");
     (machine, chaos)

@@ -2,9 +2,10 @@
 
 use std::path::Path;
 
-use skep_broker::{Protection, RunningNode};
+use skep_broker_api::Protection;
 use skep_env::OsDisk;
 use skep_gateway::AccessPolicy;
+use skep_node::RunningNode;
 use skep_terminal::failure::Failure;
 
 use crate::limits::PROTECTION_CHECK_INTERVAL;

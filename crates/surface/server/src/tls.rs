@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use skep_broker::Environment;
+use skep_broker_api::Environment;
 use skep_config::TlsConfig;
 use skep_gateway::server::{PerPort, PortsTls};
 use skep_terminal::failure::Failure;

@@ -4,25 +4,26 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use futures::future::join_all;
+use skep_backup::{
+    BackupSettings, Backups, ClusterFacts, ClusterSource, Driver, DriverSettings, LocalState,
+    Owner, PartFailures, ReadLocal, Recorder, Scheduler, Shipper, Submit, is_marker, record_starts,
+};
+use skep_broker_api::{
+    BackupCall, BackupError, BackupId, BackupStore, BrokerError, CLUSTER_ID_DEFAULT, Environment,
+    ManageResult, Refusal, RefusalKind,
+};
+use skep_data_folder::DataLocation;
 use skep_engine::checkpoint_order::{is_after, rank};
 use skep_env::Disk;
+use skep_partition::ReplicaHandle;
 use skep_protocol::{Command, FeatureLevel, PartitionId};
 use tokio::sync::oneshot;
 
-use crate::backup::{
-    BackupCall, BackupError, BackupId, BackupSettings, BackupStore, Backups, ClusterFacts,
-    ClusterSource, Driver, DriverSettings, FolderStore, LocalState, Owner, PartFailures, ReadLocal,
-    Recorder, Scheduler, Shipper, Submit, is_marker, record_starts,
-};
-use crate::cluster::CLUSTER_ID_DEFAULT;
-use crate::config::{BrokerConfig, DataLocation, Environment};
-use crate::error::BrokerError;
+use crate::config::{BrokerConfig, store_of};
 use crate::limits;
-use crate::metadata::{Managed, Refusal, RefusalKind};
-use crate::node::control::request::{NodeRequest, decode, encode};
-use crate::node::members::Member;
-use crate::node::replica::Replicas;
-use crate::node::{Inner, RunningNode};
+use crate::node::{NodeState, RunningNode};
+use crate::replica::Replicas;
+use crate::rpc::{NodeRequest, decode, encode};
 
 /// The task that takes backups; dropping this ends it.
 pub(super) struct RunningBackups {
@@ -34,20 +35,6 @@ pub(super) struct RunningBackups {
 impl Drop for RunningBackups {
     fn drop(&mut self) {
         self.store.close();
-    }
-}
-
-/// Where backups go, if anywhere. What is kept in memory is not backed up.
-pub(super) fn store_of(
-    config: &BrokerConfig,
-    disk: &Arc<dyn Disk>,
-) -> Option<Arc<dyn BackupStore>> {
-    let folder = || -> Option<Arc<dyn BackupStore>> {
-        Some(Arc::new(FolderStore::new(disk.clone(), config.backup_dir.clone()?)))
-    };
-    match config.data {
-        DataLocation::Memory => None,
-        DataLocation::Folder(_) => config.backups.store.clone().or_else(folder),
     }
 }
 
@@ -74,7 +61,7 @@ pub(super) fn prepare(
 }
 
 /// The way to the partitions that does not keep the node alive.
-fn submit(node: Weak<Inner>) -> Submit {
+fn submit(node: Weak<NodeState>) -> Submit {
     Box::new(move |partition: PartitionId, command: Command| {
         let node = node.clone();
         Box::pin(async move {
@@ -177,8 +164,8 @@ impl RunningNode {
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// Collects from all connected brokers the failures that they cannot write to the store.
-async fn part_failures(node: Weak<Inner>, id: BackupId, url: Option<String>) -> PartFailures {
-    let here = |node: Arc<Inner>| {
+async fn part_failures(node: Weak<NodeState>, id: BackupId, url: Option<String>) -> PartFailures {
+    let here = |node: Arc<NodeState>| {
         (node.part_failures_here(id, url.as_deref()), node.cluster.clone(), node.shape.node_id)
     };
     let Some((mut failures, cluster, own)) = node.upgrade().map(here) else { return Vec::new() };
@@ -193,7 +180,7 @@ async fn part_failures(node: Weak<Inner>, id: BackupId, url: Option<String>) -> 
     failures
 }
 
-impl Inner {
+impl NodeState {
     /// The partitions that this broker cannot back up into the coordinator's store, each with the cause. `id` is the
     /// backup's checkpoint.
     pub(super) fn part_failures_here(&self, id: BackupId, url: Option<&str>) -> PartFailures {
@@ -218,7 +205,7 @@ impl Inner {
             format!("its backup store is {own}, but the coordinator's is {other}; give all brokers the same store")
         });
         let node = self.shape.node_id.unwrap_or(0);
-        let failure = |member: Arc<Member>| {
+        let failure = |member: Arc<ReplicaHandle>| {
             let mismatch = || mismatch.clone().filter(|_| member.status.is_leader());
             let missed = || {
                 let is_past =
@@ -248,7 +235,7 @@ impl Inner {
     }
 
     /// Answers a request about backups: here, or where there is a store.
-    pub(super) async fn manage_backups(&self, call: BackupCall) -> Managed {
+    pub(super) async fn manage_backups(&self, call: BackupCall) -> ManageResult {
         let here = self.backups.lock().as_ref().map(|it| it.handle.clone());
         if let Some(backups) = here {
             return backups.manage(call).await;
@@ -260,7 +247,7 @@ impl Inner {
             let request = encode(&NodeRequest::Backups(call))?;
             // Whether it was done is not known when no answer comes: nobody else is asked then.
             let answer = cluster.manage(node, request, ANSWER_TIMEOUT).await?;
-            match decode::<Managed>(&answer)? {
+            match decode::<ManageResult>(&answer)? {
                 Err(other) if other.kind == RefusalKind::Unsupported => refusal = other,
                 answer => return answer,
             }
@@ -269,7 +256,7 @@ impl Inner {
     }
 
     /// Answers another node, which has no store.
-    pub(super) async fn answer_backups(&self, call: BackupCall) -> Managed {
+    pub(super) async fn answer_backups(&self, call: BackupCall) -> ManageResult {
         let here = self.backups.lock().as_ref().map(|it| it.handle.clone());
         match here {
             Some(backups) => backups.manage(call).await,

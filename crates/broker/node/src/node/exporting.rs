@@ -6,11 +6,14 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use serde_json::{Value, json};
+use skep_broker_api::{
+    DesiredExporterState, ExporterChange, Exporting, ManageRequest, ManageResult, Refusal,
+    exporter_state_json,
+};
 use skep_env::{read_file, replace_file, watch};
 
-use crate::metadata::{ExporterChange, ExporterWish, Exporting, ManageRequest, Managed, Refusal};
-use crate::node::control::request::{NodeRequest, decode, encode};
-use crate::node::{Inner, RunningNode};
+use crate::node::{NodeState, RunningNode};
+use crate::rpc::{NodeRequest, decode, encode};
 
 /// Name of the file with the wishes of a node that is alone, in its data folder.
 const FILE_NAME: &str = "exporting.json";
@@ -20,7 +23,7 @@ const ANSWER_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// What is not in the configuration of a cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Here {
+pub(super) struct LocalExporting {
     /// The exporters of this node are paused.
     pub(super) is_paused: bool,
     /// The wishes of a node that is alone.
@@ -29,7 +32,7 @@ pub(super) struct Here {
 
 /// What the exporters of this node shall do.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Steering {
+pub struct ExporterControl {
     /// What holds on all brokers.
     pub exporting: Exporting,
     /// Those of this broker stand still.
@@ -38,15 +41,15 @@ pub struct Steering {
 
 impl RunningNode {
     /// What the exporters of this node shall do, as soon as it is something else than `known`.
-    pub async fn steering(&self, known: Option<&Steering>) -> Steering {
+    pub async fn exporter_control(&self, known: Option<&ExporterControl>) -> ExporterControl {
         let mut here = self.0.exporting.subscribe();
         let configs = self.0.cluster.as_ref().map(|cluster| cluster.parts.known.subscribe());
         let Some(mut configs) = configs else {
             loop {
-                let Here { is_paused, alone } = here.borrow_and_update().clone();
-                let steering = Steering { exporting: alone, is_paused };
-                if known != Some(&steering) {
-                    return steering;
+                let LocalExporting { is_paused, alone } = here.borrow_and_update().clone();
+                let control = ExporterControl { exporting: alone, is_paused };
+                if known != Some(&control) {
+                    return control;
                 }
                 let _ = here.changed().await;
             }
@@ -55,9 +58,9 @@ impl RunningNode {
             let is_paused = here.borrow_and_update().is_paused;
             let config = configs.borrow_and_update().clone();
             if let Some(config) = config {
-                let steering = Steering { exporting: config.exporting(), is_paused };
-                if known != Some(&steering) {
-                    return steering;
+                let control = ExporterControl { exporting: config.exporting(), is_paused };
+                if known != Some(&control) {
+                    return control;
                 }
             }
             tokio::select! {
@@ -68,7 +71,7 @@ impl RunningNode {
     }
 }
 
-impl Inner {
+impl NodeState {
     /// Reads the wishes of a node that is alone.
     pub(super) fn remember_exporting(&self) -> std::io::Result<()> {
         let replicas = self.replicas.lock();
@@ -106,7 +109,7 @@ impl Inner {
     }
 
     /// Answers what a node that is alone can answer.
-    pub(super) fn manage_alone(&self, request: ManageRequest) -> Managed {
+    pub(super) fn manage_alone(&self, request: ManageRequest) -> ManageResult {
         match request {
             ManageRequest::Exporting { state } => {
                 let wishes =
@@ -118,7 +121,7 @@ impl Inner {
                     let wish = wishes.exporters.entry(name.clone()).or_default();
                     *wish = wish.after(&change);
                 })?;
-                Ok(shown_wish(wishes.exporters.get(&name)))
+                Ok(exporter_state_json(wishes.exporters.get(&name)))
             }
             ManageRequest::Cluster
             | ManageRequest::Change { .. }
@@ -169,7 +172,7 @@ impl Inner {
         self: &std::sync::Arc<Self>,
         name: &str,
         change: ExporterChange,
-    ) -> Managed {
+    ) -> ManageResult {
         let exporters = self.exporters().await;
         let Some(exporter) = exporters.get(name) else {
             return Err(unknown_exporter(name, &exporters));
@@ -211,7 +214,7 @@ fn stuck(exporter: &Value) -> BTreeMap<u32, u64> {
 /// One entry for each exporter, with its partitions wherever they are led.
 fn merge(
     told: Vec<(Option<u32>, Vec<Value>)>,
-    wishes: &BTreeMap<String, ExporterWish>,
+    wishes: &BTreeMap<String, DesiredExporterState>,
 ) -> BTreeMap<String, Value> {
     let mut exporters: BTreeMap<String, Value> = BTreeMap::new();
     for (node, told) in told {
@@ -219,7 +222,7 @@ fn merge(
             let Some(name) = exporter["exporterId"].as_str().map(str::to_owned) else { continue };
             let partitions = exporter["partitions"].take();
             let shown = exporters.entry(name.clone()).or_insert_with(|| {
-                let mut shown = shown_wish(wishes.get(&name));
+                let mut shown = exporter_state_json(wishes.get(&name));
                 shown["exporterId"] = json!(name);
                 shown["partitions"] = json!([]);
                 shown
@@ -236,17 +239,7 @@ fn merge(
     exporters
 }
 
-/// What operators want of an exporter, for them.
-pub(crate) fn shown_wish(wish: Option<&ExporterWish>) -> Value {
-    let wish = wish.cloned().unwrap_or_default();
-    json!({
-        "status": if wish.disabled { "DISABLED" } else { "ENABLED" },
-        "paused": wish.paused,
-        "pausedUntil": wish.paused_until_ms,
-    })
-}
-
-pub(super) type Exporters = watch::Sender<Here>;
+pub(super) type Exporters = watch::Sender<LocalExporting>;
 
 #[cfg(test)]
 mod tests {
@@ -264,7 +257,7 @@ mod tests {
             (Some(1), vec![of(1, "EXPORTING")]),
             (None, vec![]),
         ];
-        let wish = ExporterWish { disabled: true, ..ExporterWish::default() };
+        let wish = DesiredExporterState { disabled: true, ..DesiredExporterState::default() };
         let merged = merge(told, &[("audit".to_owned(), wish)].into());
         let audit = &merged["audit"];
         assert_eq!((&audit["status"], &audit["exporterId"]), (&json!("DISABLED"), &json!("audit")));

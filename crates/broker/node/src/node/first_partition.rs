@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
+use skep_cluster::HostError;
 use skep_engine::Response;
 use skep_protocol::{Command, NO_KEY, Payload};
 
-use crate::metadata::HostError;
 use crate::node::RunningNode;
 
 impl RunningNode {

@@ -3,13 +3,13 @@
 use std::collections::BTreeSet;
 
 use metrics::{counter, gauge};
+use skep_broker_api::{LossKind, PartitionHealth, PartitionRole, Topology};
+use skep_partition::metrics::{COMMANDS_REFUSED, figure, seconds};
 use skep_protocol::PartitionId;
 use skep_view::Phase;
 
-use crate::metrics::{COMMANDS_REFUSED, figure, seconds};
+use crate::node::RunningNode;
 use crate::node::pause::Activity;
-use crate::node::{LossKind, RunningNode};
-use crate::topology::{PartitionHealth, PartitionRole, Topology};
 
 impl RunningNode {
     /// Samples the metrics that no event updates; call it about once a second.
@@ -18,7 +18,8 @@ impl RunningNode {
         publish_cluster(&topology);
         self.publish_clock_offsets();
         metrics::gauge!("skep_feature_level").set(self.0.features.effective().number());
-        metrics::gauge!("skep_feature_level_supported").set(crate::FeatureLevel::LATEST.number());
+        metrics::gauge!("skep_feature_level_supported")
+            .set(skep_protocol::FeatureLevel::LATEST.number());
         if topology.node_id.is_some() {
             self.publish_replicas();
             self.publish_storage();

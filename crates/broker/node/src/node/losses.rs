@@ -1,45 +1,11 @@
 //! History and unexported records that no connected replica has. Health reports them; readiness does not wait for them.
 
-use serde::{Deserialize, Serialize};
+use skep_broker_api::{DataLoss, LossKind};
+use skep_partition::{BacklogState, FeedStatus, ReplicaHandle};
 use skep_protocol::PartitionId;
 use skep_view::{Completeness, MissingHistory};
 
-use crate::feed::{BacklogState, FeedStatus};
-use crate::node::members::Member;
-use crate::node::{Inner, RunningNode};
-
-/// What a [`DataLoss`] is about.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum LossKind {
-    /// Ended instances, and other rows of the view.
-    History,
-    /// Records that an exporter has not sent.
-    Export,
-}
-
-impl LossKind {
-    /// Its name in health components and metrics.
-    #[must_use]
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::History => "history",
-            Self::Export => "export",
-        }
-    }
-}
-
-/// Acknowledged data of a partition that this broker neither has nor can fetch.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct DataLoss {
-    /// The partition.
-    pub partition: PartitionId,
-    /// What is missing.
-    pub kind: LossKind,
-    /// The details, and the remedy.
-    pub reason: String,
-    /// An operator has chosen the loss, or has restarted the broker since.
-    pub is_accepted: bool,
-}
+use crate::node::{NodeState, RunningNode};
 
 const HOW_TO_ACCEPT: &str = "; restart this broker to acknowledge the loss";
 
@@ -63,9 +29,9 @@ impl RunningNode {
     }
 }
 
-impl Inner {
+impl NodeState {
     /// The data that this broker's replica lacks, and that other replicas may have.
-    pub(super) fn not_yet_copied(&self, member: &Member) -> Vec<LossKind> {
+    pub(super) fn not_yet_copied(&self, member: &ReplicaHandle) -> Vec<LossKind> {
         let Some(Some(feeds)) = member.feeds.get() else { return Vec::new() };
         let history = self.view.as_ref().map(|it| it.completeness(member.id, feeds.log_start()));
         let lacks_history =
@@ -123,7 +89,7 @@ impl Inner {
         let (mut reasons, mut is_accepted) = (Vec::new(), true);
         for (reader, lost) in feeds.lost() {
             // A full backup closes a gap in the log archive.
-            if reader == crate::backup::Shipper::NAME {
+            if reader == skep_backup::Shipper::NAME {
                 continue;
             }
             is_accepted &= lost.is_before_restore || Some(lost.after) < accepted_before;

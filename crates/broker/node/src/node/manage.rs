@@ -1,6 +1,8 @@
 //! Requests of operators about the cluster.
 
-use crate::metadata::{ManageRequest, Managed, Refusal, change_view, cluster_view};
+use skep_broker_api::{ManageRequest, ManageResult, Refusal};
+use skep_cluster::{change_view, cluster_view};
+
 use crate::node::RunningNode;
 
 impl RunningNode {
@@ -9,7 +11,7 @@ impl RunningNode {
     ///
     /// # Errors
     /// Why it is not done.
-    pub async fn manage(&self, request: ManageRequest) -> Managed {
+    pub async fn manage(&self, request: ManageRequest) -> ManageResult {
         match request {
             ManageRequest::Backups(call) => self.0.manage_backups(call).await,
             ManageRequest::Exporters => Ok(self.0.exporters().await.into_values().collect()),

@@ -1,32 +1,25 @@
 //! A node: opens the data folder, runs the replicas, and is the handle that others hold.
 
 mod backups;
-mod checkpoint_writer;
 mod control;
-mod data;
 mod exporting;
 mod first_partition;
 mod force;
 mod gauges;
 mod history;
-mod local;
+mod inspection;
 mod losses;
 mod manage;
-mod members;
 mod operate;
 mod outage;
 mod pause;
-mod portrait;
 mod protection;
 mod purge;
 mod read;
 mod readiness;
-mod remembered;
-mod replica;
+mod report;
 mod resync;
 mod search;
-mod slots;
-mod space;
 mod start;
 mod state_check;
 mod time;
@@ -37,53 +30,41 @@ use std::sync::atomic::AtomicU64;
 use std::time::Duration;
 
 use parking_lot::Mutex;
+use skep_broker_api::{
+    BrokerError, BrokerStatus, CLUSTER_ID_DEFAULT, ClusterConfig, DistributionStatus, Environment,
+    GatewayConfig, NodeClock, Topology,
+};
+use skep_cluster::{
+    Cluster, Features, LeaderWaitTimeout, LocalIncarnation, ProtectionRecord, replicas_of,
+};
 use skep_engine::Response;
 use skep_env::Clock;
 use skep_env::fault::{FaultPoints, Targets};
 use skep_env::task::Dedicated;
+use skep_partition::{
+    ActivatedJobs, CommandResult, Findings, Inbox, JobHub, JobStream, JobStreamSpec,
+    JobStreamStatus, JobsAvailable, ReplicaRegistry, Transport, outage_of,
+};
 use skep_protocol::{
     Caller, Command, JobBatchIntent, JobBatchRecord, NO_KEY, PartitionId, Payload,
 };
 use skep_view::View;
 
 use crate::chaos;
-use crate::cluster::{CLUSTER_ID_DEFAULT, Cluster, Patience};
-use crate::config::{BrokerConfig, Environment, GatewayConfig, NodeClock};
-use crate::divergence::Findings;
-use crate::error::BrokerError;
-use crate::features::Features;
-use crate::incarnation::LocalIncarnation;
-use crate::jobs::{
-    ActivatedJobs, JobHub, JobStream, JobStreamSpec, JobStreamStatus, JobsAvailable,
-};
-use crate::metadata::{ClusterConfig, replicas_of};
+use crate::config::BrokerConfig;
 use crate::node::backups::RunningBackups;
 use crate::node::control::ControlPlane;
-use crate::node::replica::Replicas;
-use crate::partition::{Answer, Inbox};
-use crate::protection::ProtectionRecord;
-use crate::topology::{BrokerStatus, DistributionStatus, Topology};
-use crate::transport::Transport;
+use crate::replica::Replicas;
 
-pub(crate) use data::{CLUSTER_FOLDER, Data, journal_name, write_partitions};
-pub use exporting::Steering;
-pub(crate) use exporting::shown_wish;
-pub(crate) use history::keep_history_by_default;
-pub use history::keeps_history_by_default;
-pub use losses::{DataLoss, LossKind};
-pub(crate) use members::Members;
-pub use operate::{ReplicaControl, ReplicaReport};
-pub use portrait::{DiskRoom, Portrait, ViewState};
-pub use readiness::NotReady;
-pub use remembered::Remembered;
+pub use exporting::ExporterControl;
 
 /// A broker or a standalone gateway at work. Clones are the same node; it is stopped by [`RunningNode::shutdown`], or when the
 /// last clone is dropped.
 #[derive(Clone)]
-pub struct RunningNode(Arc<Inner>);
+pub struct RunningNode(Arc<NodeState>);
 
 /// What a node was started as.
-struct Shape {
+struct NodeLayout {
     /// None for a gateway.
     node_id: Option<u32>,
     /// Number of partitions of a node that is alone.
@@ -91,10 +72,10 @@ struct Shape {
     client_address: String,
 }
 
-struct Inner {
-    shape: Shape,
+struct NodeState {
+    shape: NodeLayout,
     clock: NodeClock,
-    members: Arc<Members>,
+    members: Arc<ReplicaRegistry>,
     hub: Arc<JobHub>,
     transport: Arc<dyn Transport>,
     /// The others, when this node is not alone.
@@ -234,7 +215,7 @@ impl RunningNode {
         let brokers = config.iter().flat_map(|config| config.brokers.keys().copied());
         let replicas = self.0.replicas.lock();
         let readers = replicas.iter().flat_map(|replicas| &replicas.parts.config.readers);
-        let readers = readers.filter_map(|reader| chaos::outage_of(&**reader)).collect();
+        let readers = readers.filter_map(|reader| outage_of(&**reader)).collect();
         chaos::targets(self.0.shape.node_id, brokers, self.partitions(), readers)
     }
 
@@ -284,7 +265,7 @@ impl RunningNode {
         command: Command,
         timeout: Duration,
     ) -> Result<Response, BrokerError> {
-        response(self.ask(partition, command, timeout, Patience::Wait).await?)
+        response(self.ask(partition, command, timeout, LeaderWaitTimeout::Wait).await?)
     }
 
     /// [`RunningNode::submit`] without patience: when nobody is known to lead the partition it is refused
@@ -298,7 +279,7 @@ impl RunningNode {
         command: Command,
         timeout: Duration,
     ) -> Result<Response, BrokerError> {
-        response(self.ask(partition, command, timeout, Patience::None).await?)
+        response(self.ask(partition, command, timeout, LeaderWaitTimeout::None).await?)
     }
 
     /// Activates jobs of one partition. When the future is dropped, or what it gives is dropped
@@ -329,10 +310,10 @@ impl RunningNode {
         let command = Command::new(NO_KEY, Payload::JobBatch(JobBatchIntent::Activate, request));
         let command = Command { caller, ..command };
         // Other partitions may have jobs: nothing is gained by waiting for this one's leader.
-        match self.ask(partition, command, timeout, Patience::None).await? {
-            Answer::Jobs(jobs) => Ok(Ok(jobs)),
-            Answer::Response(refused) => Ok(Err(refused)),
-            Answer::Returned(_) => Err(not_leading()),
+        match self.ask(partition, command, timeout, LeaderWaitTimeout::None).await? {
+            CommandResult::Jobs(jobs) => Ok(Ok(jobs)),
+            CommandResult::Response(refused) => Ok(Err(refused)),
+            CommandResult::Returned(_) => Err(not_leading()),
         }
     }
 
@@ -341,8 +322,8 @@ impl RunningNode {
         partition: PartitionId,
         command: Command,
         timeout: Duration,
-        patience: Patience,
-    ) -> Result<Answer, BrokerError> {
+        patience: LeaderWaitTimeout,
+    ) -> Result<CommandResult, BrokerError> {
         if let Some(cluster) = &self.0.cluster {
             return cluster.ask(partition, command, timeout, patience).await;
         }
@@ -430,14 +411,14 @@ fn assigned((config, node): (&ClusterConfig, u32)) -> Vec<PartitionId> {
     replicas_of(config, node).into_keys().collect()
 }
 
-fn response(answer: Answer) -> Result<Response, BrokerError> {
+fn response(answer: CommandResult) -> Result<Response, BrokerError> {
     match answer {
-        Answer::Response(response) => Ok(response),
-        Answer::Jobs(jobs) => {
+        CommandResult::Response(response) => Ok(response),
+        CommandResult::Jobs(jobs) => {
             let truncated = jobs.truncated();
             Ok(Response::Jobs { jobs: jobs.confirm(), truncated })
         }
-        Answer::Returned(_) => Err(not_leading()),
+        CommandResult::Returned(_) => Err(not_leading()),
     }
 }
 
@@ -445,7 +426,7 @@ fn not_leading() -> BrokerError {
     BrokerError::unavailable("this node is no longer the leader of the partition")
 }
 
-impl Drop for Inner {
+impl Drop for NodeState {
     fn drop(&mut self) {
         self.hub.close();
         self.members.stop();

@@ -1,49 +1,17 @@
 //! Administrative operations on the replicas of this node.
 
+use skep_broker_api::{Refusal, ReplicaControl, ReplicaReport};
 use skep_protocol::PartitionId;
 use skep_storage::journal::JournalHealth;
 
-use crate::divergence::Divergence;
-use crate::metadata::Refusal;
 use crate::node::RunningNode;
 use crate::node::pause::Activity;
-use crate::topology::PartitionStatus;
-
-/// A replica of this node, for operators.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ReplicaReport {
-    /// Role, health and position.
-    pub status: PartitionStatus,
-    /// Its last divergence from the other replicas.
-    pub divergence: Option<Divergence>,
-    /// Commands are refused.
-    pub processing_paused: bool,
-    /// Exporters stand still.
-    pub exporting_paused: bool,
-    /// Requests that were accepted and are not committed yet.
-    pub requests: usize,
-    /// How many there may be.
-    pub requests_limit: usize,
-}
-
-/// What the replicas of this node shall do.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ReplicaControl {
-    /// Refuse commands and let due dates wait, or not. It survives a restart.
-    PauseProcessing(bool),
-    /// Let exporters stand still, or not. It survives a restart.
-    PauseExporting(bool),
-    /// Write a checkpoint of what is new.
-    TakeSnapshot,
-    /// Accept so many requests at a time; None: as many as are answered in time.
-    LimitRequests(Option<u32>),
-}
 
 impl RunningNode {
     /// The replicas of this node.
     #[must_use]
     pub fn replicas(&self) -> Vec<ReplicaReport> {
-        let report = |member: &std::sync::Arc<crate::node::members::Member>| {
+        let report = |member: &std::sync::Arc<skep_partition::ReplicaHandle>| {
             let (requests, requests_limit) = member.limiter.usage();
             ReplicaReport {
                 status: member.status.read(),

@@ -1,10 +1,10 @@
 //! Explains why the cluster does not serve its data, and names the way back.
 
+use skep_broker_api::ClusterConfig;
+use skep_cluster::Cluster;
 use skep_protocol::PartitionId;
 
-use crate::cluster::Cluster;
-use crate::metadata::ClusterConfig;
-use crate::node::{Inner, RunningNode};
+use crate::node::{NodeState, RunningNode};
 
 impl RunningNode {
     /// Identifies the cluster's incarnation; `None` until this node has one. Log positions of different incarnations are
@@ -31,7 +31,7 @@ impl RunningNode {
     }
 }
 
-impl Inner {
+impl NodeState {
     /// Why this broker runs no replicas.
     pub(super) fn inactive_because(&self) -> Option<String> {
         let (cluster, node) = (self.cluster.as_ref()?, self.shape.node_id?);

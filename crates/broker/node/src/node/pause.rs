@@ -4,12 +4,11 @@
 
 use std::io;
 
+use skep_broker_api::{BrokerError, Refusal};
+use skep_data_folder::DataFolder;
 use skep_env::{read_file, replace_file};
 
-use crate::error::BrokerError;
-use crate::metadata::Refusal;
-use crate::node::Inner;
-use crate::node::data::Data;
+use crate::node::NodeState;
 
 /// What can be paused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -39,7 +38,7 @@ impl Activity {
         }
     }
 
-    fn store(self, data: &Data, is_paused: bool) -> io::Result<()> {
+    fn store(self, data: &DataFolder, is_paused: bool) -> io::Result<()> {
         if is_paused {
             return replace_file(&*data.disk, &data.folder, &self.marker(), &[]);
         }
@@ -50,9 +49,9 @@ impl Activity {
     }
 }
 
-impl Inner {
+impl NodeState {
     /// Applies the stored pauses. Call it before the first replica starts.
-    pub(super) fn restore_pauses(&self, data: &Data) -> Result<(), BrokerError> {
+    pub(super) fn restore_pauses(&self, data: &DataFolder) -> Result<(), BrokerError> {
         for activity in Activity::ALL {
             let path = data.folder.join(activity.marker());
             let marker = read_file(&*data.disk, &path).map_err(|error| {

@@ -1,8 +1,8 @@
 //! Reads and raises the access control that the cluster has run with.
 
-use crate::error::BrokerError;
+use skep_broker_api::{BrokerError, Protection};
+
 use crate::node::RunningNode;
-use crate::protection::Protection;
 
 impl RunningNode {
     /// The access control that the cluster has run with, as this node knows it.

@@ -6,16 +6,17 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use parking_lot::Mutex;
+use skep_broker_api::{
+    CLUSTER_ID_DEFAULT, ChangeStatus, ClusterConfig, FinishedChange, ManageRequest, ManageResult,
+    Refusal,
+};
+use skep_cluster::planned_view;
+use skep_cluster::{HostError, plan_purge};
 use skep_protocol::{Feature, Payload, PurgeIntent, PurgeRecord};
 
-use crate::cluster::CLUSTER_ID_DEFAULT;
 use crate::limits::{PURGE_CONSENT_TIMEOUT, PURGE_TIMEOUT};
-use crate::metadata::{
-    ChangeStatus, ClusterConfig, FinishedChange, HostError, ManageRequest, Managed, Refusal,
-    plan_purge, planned_view,
-};
 use crate::node::first_partition::unexpected_response;
-use crate::node::{Inner, RunningNode};
+use crate::node::{NodeState, RunningNode};
 
 /// A standalone node has no metadata group. Its only changes are purges, and they have the purge's number.
 #[derive(Default)]
@@ -32,7 +33,7 @@ impl Standalone {
     }
 }
 
-impl Inner {
+impl NodeState {
     pub(super) fn allows_purge(&self) -> bool {
         self.replicas.lock().as_ref().is_some_and(|replicas| replicas.parts.config.allows_purge)
     }
@@ -59,7 +60,7 @@ fn forbidden_by(node: u32) -> Refusal {
 
 impl RunningNode {
     /// Purges a standalone node, or asks the coordinator if every broker that responds allows it.
-    pub(super) async fn purge(&self, dry_run: bool) -> Managed {
+    pub(super) async fn purge(&self, dry_run: bool) -> ManageResult {
         self.0.check_purge_allowed()?;
         if let Some(reason) = Feature::PURGE.unavailable_at(self.0.features.effective()) {
             return Err(Refusal::conflict(reason));
@@ -67,7 +68,7 @@ impl RunningNode {
         if self.0.cluster.is_none() {
             return self.purge_alone(dry_run).await;
         }
-        for (node, portrait) in self.portraits(PURGE_CONSENT_TIMEOUT).await {
+        for (node, portrait) in self.broker_reports(PURGE_CONSENT_TIMEOUT).await {
             if portrait.is_some_and(|it| !it.allows_purge) {
                 return Err(forbidden_by(node));
             }
@@ -117,7 +118,7 @@ impl RunningNode {
     }
 
     /// Responds when all partitions have purged.
-    async fn purge_alone(&self, dry_run: bool) -> Managed {
+    async fn purge_alone(&self, dry_run: bool) -> ManageResult {
         let _running = self.0.purges.running.lock().await;
         let last = self.submit_purge(PurgeIntent::Status, 0, PURGE_TIMEOUT).await;
         let last =

@@ -5,17 +5,17 @@
 use std::time::Duration;
 
 use bytes::Bytes;
+use skep_broker_api::{BrokerError, RpcError};
+use skep_cluster::Cluster;
+use skep_cluster::limits::{LEADER_WAIT_MAX, RETRY_PAUSE};
 use skep_engine::read::{Finding, Question};
+use skep_partition::Control;
 use skep_protocol::PartitionId;
 use tokio::sync::oneshot;
 use tokio::time::{Instant, timeout_at};
 
-use crate::cluster::limits::{LEADER_WAIT_MAX, RETRY_PAUSE};
-use crate::cluster::{Cluster, NoAnswer};
-use crate::error::BrokerError;
-use crate::node::control::request::{NodeRequest, encode};
-use crate::node::{Inner, RunningNode};
-use crate::partition::Control;
+use crate::node::{NodeState, RunningNode};
+use crate::rpc::{NodeRequest, encode};
 
 impl RunningNode {
     /// Asks a partition something about its state. The answer has everything that was acknowledged before.
@@ -66,7 +66,7 @@ impl RunningNode {
     }
 }
 
-impl Inner {
+impl NodeState {
     async fn read_once(
         &self,
         cluster: &Cluster,
@@ -125,9 +125,9 @@ impl Inner {
         &self,
         partition: PartitionId,
         question: &[u8],
-    ) -> Result<Bytes, NoAnswer> {
+    ) -> Result<Bytes, RpcError> {
         let question = Question::from_bytes(question).ok_or_else(|| {
-            NoAnswer::refused(format!(
+            RpcError::refused(format!(
                 "this node runs Skep {}, which does not support the query; upgrade it",
                 env!("CARGO_PKG_VERSION")
             ))
@@ -135,6 +135,6 @@ impl Inner {
         let finding = self.read_here(partition, question).await;
         finding
             .map(|finding| finding.into_bytes().into())
-            .map_err(|error| NoAnswer::refused(error.to_string()))
+            .map_err(|error| RpcError::refused(error.to_string()))
     }
 }

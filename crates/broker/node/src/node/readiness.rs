@@ -4,86 +4,16 @@
 //! connected replica has. Lag under load and a blocked exporter do not count: they affect all brokers at once. Neither
 //! does data that no connected replica has: waiting would not bring it back, and `losses` reports it.
 
-use std::fmt;
 use std::sync::atomic::Ordering;
 
+use skep_broker_api::{ClusterConfig, METADATA_PARTITION, MemberState, NotReady, Topology};
+use skep_cluster::Cluster;
+use skep_partition::{BacklogState, ReplicaHandle};
 use skep_protocol::PartitionId;
+use skep_raft::RaftReplication;
 use skep_view::Completeness;
 
-use crate::cluster::Cluster;
-use crate::feed::BacklogState;
-use crate::metadata::{ClusterConfig, METADATA_PARTITION, MemberState};
-use crate::node::members::Member;
-use crate::node::{Inner, RunningNode};
-use crate::replication::RaftReplication;
-use crate::topology::{PartitionHealth, Topology};
-
-/// One reason why a node is not ready.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct NotReady {
-    /// The partition whose replica it concerns.
-    pub partition: Option<PartitionId>,
-    /// The cause, and the remedy if there is one.
-    pub reason: String,
-}
-
-impl fmt::Display for NotReady {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.partition {
-            Some(partition) => write!(f, "partition {partition}: {}", self.reason),
-            None => f.write_str(&self.reason),
-        }
-    }
-}
-
-impl NotReady {
-    fn node(reason: impl Into<String>) -> Self {
-        Self { partition: None, reason: reason.into() }
-    }
-
-    fn replica(partition: PartitionId, reason: impl Into<String>) -> Self {
-        Self { partition: Some(partition), reason: reason.into() }
-    }
-}
-
-/// Whether a replica has reached its leader since its start.
-#[derive(Default)]
-pub(super) struct CatchUp {
-    is_done: bool,
-    /// The leader's position at the previous check: under load, a follower never has the current one.
-    target: Option<u64>,
-}
-
-impl CatchUp {
-    fn check(&mut self, position: u64, leader_position: u64) -> bool {
-        let previous = self.target.replace(leader_position).unwrap_or(leader_position);
-        self.is_done |= position >= previous.min(leader_position);
-        self.is_done
-    }
-}
-
-impl Topology {
-    /// Why this node cannot serve requests; at most one reason for each partition.
-    #[must_use]
-    pub fn not_ready(&self) -> Vec<NotReady> {
-        if self.node_id.is_none() {
-            let is_led = (1..=self.partition_count).any(|id| self.leader(id).is_some());
-            let reason = (!is_led).then(|| NotReady::node("no partition has a known leader"));
-            return reason.into_iter().collect();
-        }
-        let local = self.local().iter().filter_map(|replica| match &replica.health {
-            PartitionHealth::Unhealthy { reason } | PartitionHealth::Dead { reason } => {
-                Some(NotReady::replica(replica.id, reason))
-            }
-            PartitionHealth::Healthy if self.leader(replica.id).is_none() => {
-                Some(NotReady::replica(replica.id, "the partition has no known leader"))
-            }
-            PartitionHealth::Healthy => None,
-        });
-        let missing = "the replica has not started yet";
-        local.chain(self.missing().map(|id| NotReady::replica(id, missing))).collect()
-    }
-}
+use crate::node::{NodeState, RunningNode};
 
 impl RunningNode {
     /// Why this node is not ready, with at most one reason for each partition. When no broker has any, one of them may
@@ -122,7 +52,7 @@ impl RunningNode {
     }
 }
 
-impl Inner {
+impl NodeState {
     /// Whether this broker knows its replicas, and takes part in the metadata group.
     fn membership_obstacle(
         &self,
@@ -157,7 +87,7 @@ impl Inner {
 
     fn replica_obstacle(
         &self,
-        member: &Member,
+        member: &ReplicaHandle,
         topology: &Topology,
         config: &ClusterConfig,
         node: u32,
@@ -218,20 +148,4 @@ impl Inner {
 
 fn votes(raft: &RaftReplication, node: u32) -> bool {
     raft.may_vote() && raft.look().voters.contains(&u64::from(node))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_follower_has_to_reach_a_recent_position_of_its_leader_once() {
-        let mut catch_up = CatchUp::default();
-        assert!(!catch_up.check(10, 500));
-        assert!(!catch_up.check(400, 600));
-        assert!(!catch_up.check(550, 700));
-        assert!(catch_up.check(700, 800));
-        assert!(catch_up.check(700, 9_000));
-        assert!(CatchUp::default().check(500, 500));
-    }
 }

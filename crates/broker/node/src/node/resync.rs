@@ -4,17 +4,17 @@ use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use skep_partition::limits::STATE_CHECK_DELAY;
+use skep_partition::{Control, ReplicaHandle};
 use skep_protocol::PartitionId;
 use tokio::time::sleep;
 
 use crate::limits;
-use crate::node::Inner;
-use crate::node::members::Member;
-use crate::partition::Control;
+use crate::node::NodeState;
 
-impl Inner {
+impl NodeState {
     /// Ends when the replica has caught up, or cannot.
-    pub(super) async fn resync(self: Arc<Self>, member: Arc<Member>, difference: String) {
+    pub(super) async fn resync(self: Arc<Self>, member: Arc<ReplicaHandle>, difference: String) {
         let partition = member.id;
         let diverged = format!("this replica has diverged: {difference}");
         let Some(kept) = self.quarantine(&member, &diverged).await else { return };
@@ -37,7 +37,7 @@ impl Inner {
     }
 
     /// Stops the replica and sets its files aside; returns where. Without that it stays stopped until the next comparison.
-    async fn quarantine(&self, member: &Arc<Member>, diverged: &str) -> Option<PathBuf> {
+    async fn quarantine(&self, member: &Arc<ReplicaHandle>, diverged: &str) -> Option<PathBuf> {
         let partition = member.id;
         let _exclusive = self.control.replica_changes.lock().await;
         self.members.get(partition).filter(|it| Arc::ptr_eq(it, member))?;
@@ -78,13 +78,13 @@ impl Inner {
     }
 
     /// Starts the replica without data; `None` when this node is not to have it any more.
-    async fn restart(self: &Arc<Self>, partition: PartitionId) -> Option<Arc<Member>> {
+    async fn restart(self: &Arc<Self>, partition: PartitionId) -> Option<Arc<ReplicaHandle>> {
         loop {
             let followed = self.follow_config().await;
             match (self.members.get(partition), followed) {
                 (None, Err(error)) if self.members.is_accepting() => {
                     tracing::warn!(partition, %error, "a diverged replica cannot be started yet");
-                    sleep(limits::STATE_CHECK_DELAY).await;
+                    sleep(STATE_CHECK_DELAY).await;
                 }
                 (member, _) => return member,
             }

@@ -1,22 +1,20 @@
 //! Questions to the views of partitions. Every replica has one: this node asks its own, and else the leader's.
 
-use std::sync::Weak;
 use std::time::Duration;
 
-use async_trait::async_trait;
 use bytes::Bytes;
 use prost::Message;
+use skep_broker_api::{BrokerError, RpcError};
+use skep_cluster::limits::{LEADER_WAIT_MAX, RETRY_PAUSE};
+use skep_cluster::{Cluster, ReplicaHistory};
 use skep_protocol::PartitionId;
-use skep_view::{Answer, Asked, Others, Problem, ProblemKind, Question, Report, View};
+use skep_view::{Answer, Asked, Problem, ProblemKind, Question, Report, View};
 use tokio::time::{Instant, timeout_at};
 
-use crate::cluster::limits::{LEADER_WAIT_MAX, RETRY_PAUSE};
-use crate::cluster::{Cluster, NoAnswer, NodeName};
-use crate::error::BrokerError;
-use crate::limits::{COMMITTED_PATIENCE, VIEW_PATIENCE};
-use crate::metadata::ReplicaHistory;
-use crate::node::control::request::{NodeRequest, decode, encode};
-use crate::node::{Inner, RunningNode};
+use crate::limits::{COMMIT_POSITION_TIMEOUT, VIEW_WAIT_TIMEOUT};
+use crate::node::{NodeState, RunningNode};
+use crate::remote_views::{remote_replicas, search_at};
+use crate::rpc::{NodeRequest, decode, encode};
 
 impl RunningNode {
     /// How the views of this node are; none without a view.
@@ -54,7 +52,7 @@ impl RunningNode {
     }
 }
 
-impl Inner {
+impl NodeState {
     /// The last position that a partition has committed; 0 when nobody knows.
     async fn committed(&self, partition: PartitionId) -> u64 {
         if let Some(position) = self.committed_here(partition) {
@@ -63,7 +61,7 @@ impl Inner {
         let Some(cluster) = &self.cluster else { return 0 };
         let Some(leader) = cluster.view.leader(partition) else { return 0 };
         let Ok(document) = encode(&NodeRequest::Committed { partition }) else { return 0 };
-        let answer = cluster.manage(leader, document, COMMITTED_PATIENCE).await;
+        let answer = cluster.manage(leader, document, COMMIT_POSITION_TIMEOUT).await;
         // A leader of a release that does not know the question refuses.
         answer.and_then(|bytes| decode(&bytes)).unwrap_or_default()
     }
@@ -112,8 +110,8 @@ impl Inner {
     fn replicas(&self, cluster: &Cluster, partition: PartitionId) -> Vec<u32> {
         let here = self.view.as_ref().is_some_and(|view| view.has(partition));
         let here = self.shape.node_id.filter(|_| here);
-        let others = others(cluster, partition).into_iter().rev();
-        here.into_iter().chain(others.filter(|node| cluster.is_linked(*node))).collect()
+        let remote_replicas = remote_replicas(cluster, partition).into_iter().rev();
+        here.into_iter().chain(remote_replicas.filter(|node| cluster.is_linked(*node))).collect()
     }
 
     /// Asks this node's view.
@@ -134,7 +132,7 @@ impl Inner {
             Some(view) => {
                 let status = self.members.get(partition).map(|member| member.status.read());
                 let committed = status.map_or(0, |status| status.last_position);
-                view.ask(partition, asked, committed, VIEW_PATIENCE).await
+                view.ask(partition, asked, committed, VIEW_WAIT_TIMEOUT).await
             }
             None => {
                 let reason =
@@ -153,7 +151,7 @@ impl Inner {
         position: u64,
     ) -> ReplicaHistory {
         let asked = Asked { position, question: Some(Question::Inventory(())) };
-        let deadline = Instant::now() + 2 * VIEW_PATIENCE;
+        let deadline = Instant::now() + 2 * VIEW_WAIT_TIMEOUT;
         let answer = match self.cluster.as_ref().filter(|_| Some(node) != self.shape.node_id) {
             Some(cluster) => search_at(cluster, node, partition, &asked, deadline).await,
             None => Ok(self.search_here(partition, asked).await),
@@ -180,9 +178,9 @@ impl Inner {
         &self,
         partition: PartitionId,
         question: &[u8],
-    ) -> Result<Bytes, NoAnswer> {
+    ) -> Result<Bytes, RpcError> {
         let asked =
-            Asked::decode(question).map_err(|error| NoAnswer::refused(error.to_string()))?;
+            Asked::decode(question).map_err(|error| RpcError::refused(error.to_string()))?;
         Ok(self.search_here(partition, asked).await.encode_to_vec().into())
     }
 }
@@ -195,61 +193,4 @@ fn wants_another(answer: &Result<Answer, BrokerError>) -> bool {
         }
         Err(error) => matches!(error, BrokerError::Unavailable { .. }),
     }
-}
-
-/// The other nodes that are to have a replica of a partition, the leader last: it has most to do.
-fn others(cluster: &Cluster, partition: PartitionId) -> Vec<u32> {
-    let config = cluster.config();
-    let members = config.iter().flat_map(|config| config.members(partition));
-    let mut nodes: Vec<u32> = members.map(|member| member.node).collect();
-    nodes.retain(|node| cluster.parts.name != NodeName::Broker(*node));
-    let leader = cluster.view.leader(partition);
-    nodes.sort_by_key(|node| Some(*node) == leader);
-    nodes
-}
-
-/// What the view of this node knows of the others.
-#[derive(Debug)]
-pub(super) struct OtherViews(pub(super) Weak<Cluster>);
-
-#[async_trait]
-impl Others for OtherViews {
-    fn nodes(&self, partition: PartitionId) -> Vec<u32> {
-        #[cfg(feature = "mutation")]
-        if skep_engine::mutation::is("view does not fetch missing history") {
-            return Vec::new();
-        }
-        self.0.upgrade().map_or_else(Vec::new, |cluster| others(&cluster, partition))
-    }
-
-    fn is_leader(&self, partition: PartitionId) -> bool {
-        self.0.upgrade().is_some_and(|cluster| cluster.parts.members.leads(partition))
-    }
-
-    async fn ask(
-        &self,
-        node: u32,
-        partition: PartitionId,
-        asked: Asked,
-        patience: Duration,
-    ) -> Option<Answer> {
-        let cluster = self.0.upgrade()?;
-        search_at(&cluster, node, partition, &asked, Instant::now() + patience).await.ok()
-    }
-}
-
-async fn search_at(
-    cluster: &Cluster,
-    node: u32,
-    partition: PartitionId,
-    asked: &Asked,
-    deadline: Instant,
-) -> Result<Answer, BrokerError> {
-    let left = deadline.saturating_duration_since(Instant::now());
-    let request = NodeRequest::Search { partition, question: asked.encode_to_vec() };
-    let document = encode(&request).map_err(|error| BrokerError::internal(error.to_string()))?;
-    let answer = cluster.manage(node, document, left).await;
-    let bytes = answer.map_err(|error| BrokerError::unavailable(error.to_string()))?;
-    Answer::decode(bytes)
-        .map_err(|_| BrokerError::internal(format!("cannot decode the response of node {node}")))
 }

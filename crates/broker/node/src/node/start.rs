@@ -5,32 +5,32 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 
 use parking_lot::Mutex;
+use skep_broker_api::limits::SILENCE_MAX;
+use skep_broker_api::{
+    BrokerError, CLUSTER_ID_DEFAULT, ClusterConfig, ClusterSettings, Environment, GatewayConfig,
+    Identity, NodeClock, NodeName,
+};
+use skep_cluster::start_network;
+use skep_cluster::{
+    ClaimStatus, Cluster, ClusterParts, ClusterTransport, Features, Incarnation, KnownConfig,
+    LocalIncarnation, ProtectionRecord, bind, replicas_of,
+};
+use skep_data_folder::DataFolder;
 use skep_env::net::Listener;
+use skep_partition::{Control, Findings, JobHub, ReplicaRegistry, Transport};
 use skep_protocol::PartitionId;
 use skep_protocol::limits::PARTITIONS_MAX;
 
-use crate::cluster::limits::SILENCE_MAX;
-use crate::cluster::{
-    self, CLUSTER_ID_DEFAULT, Cluster, ClusterParts, ClusterSettings, ClusterTransport, NodeName,
-};
-use crate::config::{BrokerConfig, Environment, GatewayConfig, NodeClock};
-use crate::divergence::Findings;
-use crate::error::BrokerError;
-use crate::features::Features;
-use crate::incarnation::{Incarnation, LocalIncarnation, Status};
-use crate::jobs::JobHub;
-use crate::metadata::{ClusterConfig, Identity, KnownConfig, replicas_of};
+use crate::config::BrokerConfig;
+use crate::local_transport::LocalTransport;
 use crate::node::control::ControlPlane;
-use crate::node::data::Data;
-use crate::node::local::LocalTransport;
-use crate::node::members::Members;
-use crate::node::replica::{Beginning, Replicas, ReplicasParts};
-use crate::node::{Inner, Shape, exporting, history};
-use crate::partition::Control;
-use crate::protection::ProtectionRecord;
-use crate::transport::Transport;
+use crate::node::{NodeLayout, NodeState, exporting, history};
+use crate::replica::{InitialMembership, Replicas, ReplicasParts};
 
-pub(super) async fn start(config: BrokerConfig, env: Environment) -> Result<Inner, BrokerError> {
+pub(super) async fn start(
+    config: BrokerConfig,
+    env: Environment,
+) -> Result<NodeState, BrokerError> {
     if config.partitions == 0 || config.partitions > PARTITIONS_MAX {
         return Err(BrokerError::internal(format!(
             "a broker cannot have {} partitions; choose 1 to {PARTITIONS_MAX}",
@@ -38,7 +38,7 @@ pub(super) async fn start(config: BrokerConfig, env: Environment) -> Result<Inne
         )));
     }
     config.timeouts.check()?;
-    let members = Members::new(env.clock.clock());
+    let members = ReplicaRegistry::new(env.clock.clock());
     let hub = hub(&members);
     let view = config.view.clone();
     let started = match config.cluster.clone() {
@@ -50,7 +50,7 @@ pub(super) async fn start(config: BrokerConfig, env: Environment) -> Result<Inne
     Ok(inner)
 }
 
-fn hub(members: &Arc<Members>) -> Arc<JobHub> {
+fn hub(members: &Arc<ReplicaRegistry>) -> Arc<JobHub> {
     let members = Arc::downgrade(members);
     JobHub::new(Box::new(move |job_type| {
         if let Some(members) = members.upgrade() {
@@ -62,15 +62,15 @@ fn hub(members: &Arc<Members>) -> Arc<JobHub> {
 
 /// A node that runs nothing yet.
 fn idle(
-    shape: Shape,
+    shape: NodeLayout,
     env: &Environment,
-    members: Arc<Members>,
+    members: Arc<ReplicaRegistry>,
     hub: Arc<JobHub>,
     transport: Arc<dyn Transport>,
     cluster: Option<Arc<Cluster>>,
     (features, protection, local): (Arc<Features>, Arc<ProtectionRecord>, Arc<LocalIncarnation>),
-) -> Inner {
-    Inner {
+) -> NodeState {
+    NodeState {
         shape,
         clock: env.clock.clone(),
         members,
@@ -88,7 +88,7 @@ fn idle(
         exporting: exporting::Exporters::default(),
         control: ControlPlane::default(),
         findings: Findings::default(),
-        purges: super::purge::Standalone::default(),
+        purges: crate::node::purge::Standalone::default(),
         faults: env.faults.clone(),
     }
 }
@@ -97,23 +97,23 @@ fn idle(
 fn start_alone(
     config: BrokerConfig,
     env: Environment,
-    members: Arc<Members>,
+    members: Arc<ReplicaRegistry>,
     hub: Arc<JobHub>,
-) -> Result<Inner, BrokerError> {
+) -> Result<NodeState, BrokerError> {
     let identity = Identity { cluster_id: CLUSTER_ID_DEFAULT.to_owned(), node_id: config.node_id };
-    let data = Data::open(&config, &env, &identity)?;
+    let data = DataFolder::open(config.folder(), &env, &identity)?;
     data.keep_partitions(config.partitions)?;
     form_alone(&data, config.node_id, &env)?;
     let shared = (data.features.clone(), data.protection.clone(), data.incarnation.clone());
     let partitions = config.partitions;
-    let shape = Shape {
+    let shape = NodeLayout {
         node_id: Some(config.node_id),
         partitions,
         client_address: config.client_address.clone(),
     };
     let transport: Arc<dyn Transport> = Arc::new(LocalTransport(members.clone()));
     let inner = idle(shape, &env, members, hub, transport, None, shared);
-    let beginnings = (1..=partitions).map(|id| (id, Beginning::alone(config.node_id)));
+    let beginnings = (1..=partitions).map(|id| (id, InitialMembership::alone(config.node_id)));
     start_replicas(&inner, config.clone(), &env, data, partitions, beginnings.collect())?;
     inner.remember_exporting().map_err(|error| {
         BrokerError::internal(format!("cannot read the stored exporting state: {error}"))
@@ -122,7 +122,7 @@ fn start_alone(
 }
 
 /// Gives a new or restored standalone broker its incarnation.
-fn form_alone(data: &Data, node_id: u32, env: &Environment) -> Result<(), BrokerError> {
+fn form_alone(data: &DataFolder, node_id: u32, env: &Environment) -> Result<(), BrokerError> {
     let before = data.incarnation.stored();
     if before.claim.incarnation().is_some() {
         return Ok(());
@@ -143,20 +143,20 @@ async fn start_member(
     config: BrokerConfig,
     settings: ClusterSettings,
     env: Environment,
-    members: Arc<Members>,
+    members: Arc<ReplicaRegistry>,
     hub: Arc<JobHub>,
-) -> Result<Inner, BrokerError> {
+) -> Result<NodeState, BrokerError> {
     let node_id = config.node_id;
     settings.check(node_id)?;
     // First the port: one that is taken must not cost a recovery.
     let listener = match settings.listens_at(node_id) {
-        Some(address) => Some(cluster::bind(&*env.network, &address).await?),
+        Some(address) => Some(bind(&*env.network, &address).await?),
         None => None,
     };
     let address = address(&settings, node_id, listener.as_deref());
     let first = first_config(&config, &settings, &address)?;
     let identity = Identity { cluster_id: settings.cluster_id.clone(), node_id };
-    let data = Data::open(&config, &env, &identity)?;
+    let data = DataFolder::open(config.folder(), &env, &identity)?;
     let known = known_config(&data, first, &config, &settings)?;
     let cluster = Cluster::new(ClusterParts {
         name: NodeName::Broker(node_id),
@@ -182,7 +182,7 @@ async fn start_member(
     let others =
         settings.peers.iter().filter(|(id, _)| **id != node_id || settings.peers.len() == 1);
     let contacts = others.filter(|_| settings.join).map(|(_, address)| address.clone()).collect();
-    cluster::start(&cluster, listener, contacts).await?;
+    start_network(&cluster, listener, contacts).await?;
     let transport: Arc<dyn Transport> =
         Arc::new(ClusterTransport { members: members.clone(), cluster: Arc::downgrade(&cluster) });
     let document = cluster.config();
@@ -196,12 +196,15 @@ async fn start_member(
         .filter(|_| is_active)
         .flat_map(|document| {
             let replicas = replicas_of(document, node_id).into_iter();
-            replicas.map(|(id, start)| (id, Beginning::of(document, id, node_id, start)))
+            replicas.map(|(id, start)| (id, InitialMembership::of(document, id, node_id, start)))
         })
         .collect();
     let partitions = document.map_or(config.partitions, |document| document.partition_count);
-    let shape =
-        Shape { node_id: Some(node_id), partitions, client_address: config.client_address.clone() };
+    let shape = NodeLayout {
+        node_id: Some(node_id),
+        partitions,
+        client_address: config.client_address.clone(),
+    };
     let shared = (data.features.clone(), data.protection.clone(), data.incarnation.clone());
     let inner = idle(shape, &env, members, hub, transport, Some(cluster), shared);
     start_replicas(&inner, config, &env, data, partitions, mine)?;
@@ -233,7 +236,7 @@ fn first_config(
 
 /// What this node knew before, or what flags say when it is new.
 fn known_config(
-    data: &Data,
+    data: &DataFolder,
     first: Option<ClusterConfig>,
     config: &BrokerConfig,
     settings: &ClusterSettings,
@@ -252,7 +255,8 @@ fn known_config(
     let known = KnownConfig::new(Some(store));
     let incarnation = data.incarnation.stored();
     // Until the cluster has formed, the operator can correct --peers.
-    let stored = stored.filter(|_| first.is_none() || incarnation.claim.status != Status::Empty);
+    let stored =
+        stored.filter(|_| first.is_none() || incarnation.claim.status != ClaimStatus::Empty);
     let founding = stored.is_none();
     if let Some(newest) = stored.or(first) {
         if founding || newest.version == 1 {
@@ -295,12 +299,12 @@ fn check_flags(
 }
 
 fn start_replicas(
-    inner: &Inner,
+    inner: &NodeState,
     config: BrokerConfig,
     env: &Environment,
-    data: Data,
+    data: DataFolder,
     partitions: u32,
-    beginnings: Vec<(PartitionId, Beginning)>,
+    beginnings: Vec<(PartitionId, InitialMembership)>,
 ) -> Result<(), BrokerError> {
     inner.restore_pauses(&data)?;
     let replica = |(id, beginning)| (inner.members.add(id), beginning);
@@ -308,7 +312,7 @@ fn start_replicas(
     let planned = inner.cluster.as_ref().and_then(|cluster| cluster.config());
     let planned = planned.map_or(members.len(), |it| it.partitions_of(config.node_id).count());
     let (replicas, writer) = Replicas::new(ReplicasParts {
-        memory: crate::partition::MemoryShare::new(config.memory_bytes / planned.max(1)),
+        memory: skep_partition::MemoryShare::new(config.memory_bytes / planned.max(1)),
         config,
         clock: env.clock.clock(),
         tasks: env.tasks.clone(),
@@ -333,12 +337,12 @@ fn start_replicas(
 pub(super) async fn start_gateway(
     config: GatewayConfig,
     env: Environment,
-) -> Result<Inner, BrokerError> {
+) -> Result<NodeState, BrokerError> {
     config.check()?;
     if matches!(env.clock, NodeClock::Controlled(_)) {
         return Err(BrokerError::internal("a standalone gateway does not support virtual time"));
     }
-    let members = Members::new(env.clock.clock());
+    let members = ReplicaRegistry::new(env.clock.clock());
     let hub = hub(&members);
     let incarnation = env.random.next_u64();
     let (features, local) = (Features::of_gateway(), LocalIncarnation::of_gateway());
@@ -363,9 +367,9 @@ pub(super) async fn start_gateway(
         hub: hub.clone(),
         faults: env.faults.clone(),
     });
-    cluster::start(&cluster, None, config.brokers).await?;
+    start_network(&cluster, None, config.brokers).await?;
     let transport: Arc<dyn Transport> =
         Arc::new(ClusterTransport { members: members.clone(), cluster: Arc::downgrade(&cluster) });
-    let shape = Shape { node_id: None, partitions: 0, client_address: config.client_address };
+    let shape = NodeLayout { node_id: None, partitions: 0, client_address: config.client_address };
     Ok(idle(shape, &env, members, hub, transport, Some(cluster), (features, protection, local)))
 }

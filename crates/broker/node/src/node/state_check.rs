@@ -1,28 +1,28 @@
-//! The comparison of replicas between nodes: the leader's loop, and each replica's responses. See [`crate::divergence`].
+//! The comparison of replicas between nodes: the leader's loop, and each replica's responses. See `divergence`.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use futures::future::join_all;
+use skep_broker_api::{RpcError, StateSummary};
 use skep_engine::Settings;
 use skep_engine::state::DIGEST_VERSION;
 use skep_env::task::MakeBody;
-use skep_protocol::PartitionId;
+use skep_partition::limits::STATE_CHECK_DELAY;
+use skep_partition::{
+    Comparison, Group, PinnedState, ReplicaDigest, ReplicaHandle, Schedule, Verdict,
+};
+use skep_protocol::{EntryId, PartitionId};
 use tokio::sync::oneshot;
 use tokio::time::{Instant, sleep, timeout};
 
-use crate::cluster::NoAnswer;
-use crate::divergence::{Comparison, Group, PinnedState, ReplicaDigest, Schedule, Verdict};
-use crate::inspection::StateSummary;
 use crate::limits;
-use crate::node::control::request::{NodeRequest, decode, encode};
-use crate::node::members::Member;
-use crate::node::{Inner, RunningNode};
-use crate::replication::EntryId;
+use crate::node::{NodeState, RunningNode};
+use crate::rpc::{NodeRequest, decode, encode};
 
 /// Compares the replicas of the partitions that this node leads, one partition at a time.
-pub(super) async fn run(inner: Weak<Inner>, interval: Duration) {
+pub(super) async fn run(inner: Weak<NodeState>, interval: Duration) {
     let mut schedules: BTreeMap<PartitionId, Schedule> = BTreeMap::new();
     let mut pause = limits::STATE_CHECK_POLL;
     let mut routine_from = Instant::now();
@@ -50,9 +50,9 @@ pub(super) async fn run(inner: Weak<Inner>, interval: Duration) {
     }
 }
 
-impl Inner {
+impl NodeState {
     /// The group of a replica that leads and is connected to others.
-    fn led_group(&self, member: &Member) -> Option<Group> {
+    fn led_group(&self, member: &ReplicaHandle) -> Option<Group> {
         let (cluster, status) = (self.cluster.as_ref()?, member.raft()?.look());
         let nodes =
             status.voters.union(&status.learners).filter_map(|node| u32::try_from(*node).ok());
@@ -100,8 +100,7 @@ impl Inner {
         let result =
             encode(&NodeRequest::Compared { partition, comparison: comparison.clone() }).ok()?;
         let informed = others.iter().filter(|other| comparison.digests.contains_key(other));
-        let sent =
-            informed.map(|other| cluster.manage(*other, result.clone(), limits::STATE_CHECK_DELAY));
+        let sent = informed.map(|other| cluster.manage(*other, result.clone(), STATE_CHECK_DELAY));
         let delivered = join_all(sent).await.into_iter().flatten().count();
         self.judge(partition, &comparison);
         Some((delivered + usize::from(comparison.digests.contains_key(&node)), cost))
@@ -113,9 +112,9 @@ impl Inner {
         partition: PartitionId,
         entry: EntryId,
         version: u32,
-    ) -> Result<ReplicaDigest, NoAnswer> {
+    ) -> Result<ReplicaDigest, RpcError> {
         if version != DIGEST_VERSION {
-            return Err(NoAnswer::refused(format!(
+            return Err(RpcError::refused(format!(
                 "this node computes digests of version {DIGEST_VERSION}"
             )));
         }
@@ -130,9 +129,9 @@ impl Inner {
 
     async fn compute_digest(
         &self,
-        member: &Member,
+        member: &ReplicaHandle,
         entry: EntryId,
-    ) -> Result<ReplicaDigest, NoAnswer> {
+    ) -> Result<ReplicaDigest, RpcError> {
         // One that is still recovering holds no quorum up, so it must not outvote another.
         let (raft, store) =
             member.parts().filter(|(raft, _)| raft.may_vote()).ok_or_else(not_running)?;
@@ -142,8 +141,8 @@ impl Inner {
                 sleep(limits::STATE_CHECK_CATCH_UP_POLL).await;
             }
         };
-        let waited = timeout(limits::STATE_CHECK_DELAY, committed).await;
-        waited.map_err(|_| NoAnswer::refused("this replica lags"))?;
+        let waited = timeout(STATE_CHECK_DELAY, committed).await;
+        waited.map_err(|_| RpcError::refused("this replica lags"))?;
         self.scan_in_background(member, move |settings| pinned.digest(settings)).await?
     }
 
@@ -162,9 +161,9 @@ impl Inner {
     /// Runs a scan on a thread of low priority.
     async fn scan_in_background<T: Send + 'static>(
         &self,
-        member: &Member,
+        member: &ReplicaHandle,
         scan: impl FnOnce(Settings) -> T + Send + 'static,
-    ) -> Result<T, NoAnswer> {
+    ) -> Result<T, RpcError> {
         let (tasks, partitions) = {
             let replicas = self.replicas.lock();
             let replicas = replicas.as_ref().ok_or_else(not_running)?;
@@ -180,7 +179,7 @@ impl Inner {
         });
         tasks
             .dedicated("skep-digest", body)
-            .map_err(|error| NoAnswer::refused(error.to_string()))?;
+            .map_err(|error| RpcError::refused(error.to_string()))?;
         digest.await.map_err(|_| not_running())
     }
 
@@ -235,6 +234,6 @@ impl RunningNode {
     }
 }
 
-fn not_running() -> NoAnswer {
-    NoAnswer::refused("this node has no running replica of the partition")
+fn not_running() -> RpcError {
+    RpcError::refused("this node has no running replica of the partition")
 }

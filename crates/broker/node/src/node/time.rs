@@ -1,11 +1,10 @@
 //! Virtual time: the clock is moved, and what became due is done before the mover goes on.
 
+use skep_broker_api::{BrokerError, NodeClock};
+use skep_partition::Control;
 use tokio::sync::oneshot;
 
-use crate::config::NodeClock;
-use crate::error::BrokerError;
 use crate::node::RunningNode;
-use crate::partition::Control;
 
 impl RunningNode {
     /// Whether the clock may be moved.

@@ -3,14 +3,12 @@
 use std::collections::BTreeMap;
 use std::sync::Weak;
 
+use skep_broker_api::{NodeName, PartitionHealth, PartitionRole, UpgradeStatus};
+use skep_cluster::{Cluster, ConnectedNode, Hello, Purpose};
 use skep_protocol::FeatureLevel;
 
-use crate::cluster::frame::{Hello, Purpose};
-use crate::cluster::{Cluster, NodeName};
-use crate::features::{Observed, UpgradeStatus};
 use crate::limits::FEATURE_LEVEL_POLL_INTERVAL;
-use crate::node::{Inner, RunningNode};
-use crate::topology::{PartitionHealth, PartitionRole};
+use crate::node::{NodeState, RunningNode};
 
 impl RunningNode {
     /// The feature level, the releases of the nodes, and what a rolling upgrade waits for.
@@ -20,10 +18,10 @@ impl RunningNode {
     }
 }
 
-impl Inner {
+impl NodeState {
     fn upgrade_status(&self) -> UpgradeStatus {
         let alone = || {
-            let node = Observed {
+            let node = ConnectedNode {
                 address: self.shape.client_address.clone(),
                 version: env!("CARGO_PKG_VERSION").to_owned(),
                 levels: self.features.levels(),
@@ -32,7 +30,7 @@ impl Inner {
             vec![(NodeName::Broker(self.shape.node_id.unwrap_or_default()), Some(node))]
         };
         let nodes = self.cluster.as_deref().map_or_else(alone, observe);
-        UpgradeStatus::new(self.features.effective(), &nodes)
+        skep_cluster::upgrade_status(self.features.effective(), &nodes)
     }
 
     /// On the coordinator or a standalone broker: raises the level as far as all nodes allow.
@@ -56,7 +54,7 @@ impl Inner {
 }
 
 /// The brokers of the configuration, and every other node that is connected.
-fn observe(cluster: &Cluster) -> Vec<(NodeName, Option<Observed>)> {
+fn observe(cluster: &Cluster) -> Vec<(NodeName, Option<ConnectedNode>)> {
     let (config, brokers) = (cluster.config(), cluster.view.brokers());
     let is_healthy = |node: u32| {
         let replicas = brokers.iter().filter(|it| it.node_id == node).flat_map(|it| &it.partitions);
@@ -70,7 +68,7 @@ fn observe(cluster: &Cluster) -> Vec<(NodeName, Option<Observed>)> {
         })
     };
     let observed = |hello: &Hello| {
-        let node = Observed {
+        let node = ConnectedNode {
             address: hello.client_address.clone(),
             version: hello.version.clone(),
             levels: hello.levels,
@@ -86,7 +84,7 @@ fn observe(cluster: &Cluster) -> Vec<(NodeName, Option<Observed>)> {
 }
 
 /// Runs on every broker of a cluster, until it has stored the latest level.
-pub(super) async fn run(inner: Weak<Inner>) {
+pub(super) async fn run(inner: Weak<NodeState>) {
     loop {
         let Some(node) = inner.upgrade() else { return };
         if node.control.group().is_some_and(|group| group.is_leading()) {

@@ -4,13 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
 
-use skep_broker::backup::{
-    BackupCall, BackupState, BackupStatus, FolderStore, RestoreSettings, StoppedSettings,
-    back_up_stopped, restore,
+use skep_backup::{FolderStore, RestoreSettings, StoppedSettings, back_up_stopped, restore};
+use skep_broker_api::{
+    BackupCall, BackupState, BackupStatus, Environment, ManageRequest, Refusal, RefusalKind,
+    Topology,
 };
-use skep_broker::metadata::{ManageRequest, Refusal, RefusalKind};
-use skep_broker::{BrokerConfig, DataLocation, Environment, RunningNode, Topology};
+use skep_data_folder::DataLocation;
 use skep_env::OsDisk;
+use skep_node::{BrokerConfig, RunningNode};
 use skep_protocol::Key;
 
 use crate::support::*;
@@ -94,7 +95,7 @@ async fn create_many(gateway: &RunningNode, count: u32) -> BTreeSet<Key> {
         let partition = number % PARTITIONS + 1;
         loop {
             let Ok(response) = create(gateway, partition).await else { continue };
-            if let skep_broker::Response::Accepted { .. } = response {
+            if let skep_broker_api::Response::Accepted { .. } = response {
                 created.insert(instance_of(response));
                 break;
             }

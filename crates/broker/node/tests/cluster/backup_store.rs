@@ -7,12 +7,14 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use skep_broker::backup::{
-    BackupId, BackupSettings, BackupState, BackupStore, FolderStore, NewFile, Offline, REQUEST,
-    RemoteError, Retention, Schedule,
+use skep_backup::{BackupSettings, FolderStore, OfflineStore};
+use skep_broker_api::{
+    BackupId, BackupState, BackupStore, Environment, NewFile, NodeClock, REQUEST, RemoteError,
+    Retention, Schedule, Topology,
 };
-use skep_broker::{BrokerConfig, DataLocation, Environment, NodeClock, RunningNode, Topology};
+use skep_data_folder::DataLocation;
 use skep_env::{ControlledClock, MemoryDisk};
+use skep_node::{BrokerConfig, RunningNode};
 
 use crate::backup::ended;
 use crate::support::*;
@@ -45,7 +47,7 @@ impl Remote {
 
     /// What another node would find in the store.
     fn states(&self) -> Vec<(BackupId, BackupState)> {
-        let backups = Offline { store: &self.files, now_ms: 0 }.list().unwrap();
+        let backups = OfflineStore { store: &self.files, now_ms: 0 }.list().unwrap();
         backups.iter().map(|it| (it.backup_id, it.state)).collect()
     }
 }

@@ -2,8 +2,9 @@
 
 use std::sync::Arc;
 
-use skep_broker::{ClockOffset, Environment, NodeClock, RunningNode};
+use skep_broker_api::{ClockOffset, Environment, NodeClock};
 use skep_env::{ControlledClock, SystemClock};
+use skep_node::RunningNode;
 
 use crate::support::*;
 

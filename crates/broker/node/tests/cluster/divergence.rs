@@ -4,10 +4,10 @@ use std::ops::ControlFlow;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use skep_broker::{
-    BrokerConfig, DataLocation, Divergence, Environment, PartitionRole, RunningNode, Topology,
-};
+use skep_broker_api::{Divergence, Environment, PartitionRole, Topology};
+use skep_data_folder::DataLocation;
 use skep_env::OsDisk;
+use skep_node::{BrokerConfig, RunningNode};
 use skep_protocol::Key;
 use skep_storage::state::{DiskStore, DiskStoreOptions};
 use skep_storage::{StateStore, StateView, WriteBatch};

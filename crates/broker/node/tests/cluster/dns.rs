@@ -6,9 +6,10 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use parking_lot::Mutex;
-use skep_broker::{Environment, RunningNode, Topology};
+use skep_broker_api::{Environment, Topology};
 use skep_env::net::{Connection, Listener};
 use skep_env::{Network, TcpNetwork};
+use skep_node::RunningNode;
 use tokio::sync::watch;
 
 use crate::support::*;

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use skep_broker::metadata::{DeadLetterAction, DeadLetterRequest, ManageRequest};
+use skep_broker_api::{DeadLetterAction, DeadLetterRequest, ManageRequest};
 use skep_exporter::{Argument, Arguments, Kind, Wish, build};
 use skep_protocol::Key;
 use tokio::runtime::Handle;

@@ -3,9 +3,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use skep_broker::{BrokerConfig, Environment, Response, RunningNode, Topology, chaos};
+use skep_broker_api::{Environment, Response, Topology};
 use skep_env::fault::{FaultKind, FaultPoints, FaultSpec, FaultStatus, MessageKind};
 use skep_feed::{Feed, Reader, Readers, Reading, RunsOn};
+use skep_node::chaos::with_faults;
+use skep_node::{BrokerConfig, RunningNode};
 use skep_protocol::{
     Command, CommandDistributionIntent, DecisionIntent, DeploymentIntent, DeploymentRecord, NO_KEY,
     PartitionId, Payload, Record, RecordType, RejectionType, ResourceRecord,
@@ -69,7 +71,7 @@ impl Troubled {
         let (mut brokers, mut points) = (Vec::new(), Vec::new());
         let (mut logs, mut views) = (Vec::new(), Vec::new());
         for id in 0..3 {
-            let machine = chaos::with_faults(
+            let machine = with_faults(
                 Environment::system(),
                 Some(id),
                 false,

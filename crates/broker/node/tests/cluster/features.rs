@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use skep_broker::{Environment, FeatureLevel, Response, RunningNode, Topology, UpgradeStatus};
+use skep_broker_api::{Environment, FeatureLevel, Response, Topology, UpgradeStatus};
+use skep_node::RunningNode;
 use skep_protocol::{AuditIntent, Command, NO_KEY, Payload};
 
 use crate::support::{TIMEOUT, TestCluster, config, free_addresses, until};

@@ -6,8 +6,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use serde_json::Value;
-use skep_broker::metadata::{ManageRequest, Wanted, WantedBrokers};
-use skep_broker::{BrokerConfig, DataLocation, Environment, OpenState, Response, RunningNode};
+use skep_broker_api::{BrokerSelection, Environment, ManageRequest, Response, TopologyChange};
+use skep_data_folder::{DataLocation, OpenState};
+use skep_node::{BrokerConfig, RunningNode};
 use skep_protocol::Key;
 use skep_storage::state::Visit;
 use skep_storage::{MemoryStore, StateError, StateStore, StateView, WriteBatch};
@@ -21,8 +22,8 @@ async fn create_when_deployed(node: &RunningNode, partition: u32) -> Key {
 }
 
 async fn force(node: &RunningNode, stays: BTreeSet<u32>) -> Value {
-    let brokers = Some(WantedBrokers::Exactly(stays));
-    let wanted = Wanted::Shape { brokers, partition_count: None, replication_factor: None };
+    let brokers = Some(BrokerSelection::Exactly(stays));
+    let wanted = TopologyChange::Shape { brokers, partition_count: None, replication_factor: None };
     let request = ManageRequest::Change { wanted, dry_run: false, force: true };
     eventually(async || node.manage(request.clone()).await, Result::is_ok).await.unwrap()
 }

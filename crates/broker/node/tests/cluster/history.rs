@@ -5,9 +5,10 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use serde_json::Value;
-use skep_broker::metadata::{ManageRequest, Wanted};
-use skep_broker::{BrokerConfig, DataLocation, Environment, RunningNode, Topology};
+use skep_broker_api::{Environment, ManageRequest, Topology, TopologyChange};
+use skep_data_folder::DataLocation;
 use skep_feed::RunsOn;
+use skep_node::{BrokerConfig, RunningNode};
 use skep_protocol::Key;
 use skep_search::{Order, Search};
 use skep_view::{Asked, Place, Question, Searched, VIEW_FOLDER, Values, View, database_name};
@@ -80,7 +81,7 @@ impl Cluster {
     }
 
     /// Changes the cluster, and waits for the end of the change.
-    async fn change(&self, wanted: Wanted) {
+    async fn change(&self, wanted: TopologyChange) {
         let is_idle = async || {
             let cluster = self.gateway.manage(ManageRequest::Cluster).await;
             cluster.is_ok_and(|it| it["pendingChange"].is_null())
@@ -182,12 +183,12 @@ async fn a_replica_that_lost_its_view_gets_the_history_from_another_one() {
 
     // The only replica moves: its history goes with it, and nothing stays behind.
     for broker in [1, 2] {
-        cluster.change(Wanted::Leave { broker, partition: PARTITION }).await;
+        cluster.change(TopologyChange::Leave { broker, partition: PARTITION }).await;
         let file = cluster.data(broker).join(VIEW_FOLDER).join(database_name(PARTITION));
         eventually(async || !file.exists()).await;
     }
-    cluster.change(Wanted::Join { broker: 2, partition: PARTITION, priority: 1 }).await;
-    cluster.change(Wanted::Leave { broker: 0, partition: PARTITION }).await;
+    cluster.change(TopologyChange::Join { broker: 2, partition: PARTITION, priority: 1 }).await;
+    cluster.change(TopologyChange::Leave { broker: 0, partition: PARTITION }).await;
     assert_eq!(cluster.found(2).await, ended);
     cluster.gateway.shutdown().await;
     for broker in &cluster.brokers {

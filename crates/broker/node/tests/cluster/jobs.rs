@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use skep_broker::JobStream;
+use skep_partition::JobStream;
 
 use crate::support::*;
 
-async fn next(stream: &mut JobStream) -> skep_broker::ActivatedJobs {
+async fn next(stream: &mut JobStream) -> skep_partition::ActivatedJobs {
     tokio::time::timeout(TIMEOUT, stream.recv()).await.unwrap().unwrap()
 }
 
@@ -73,7 +73,7 @@ async fn jobs_of_a_gateway_that_goes_away_are_offered_to_others() {
     let cluster = TestCluster::start().await;
     cluster.deploy().await;
     let other = start_gateway(&cluster.peers[&0]).await;
-    until(&other, skep_broker::Topology::is_led).await;
+    until(&other, skep_broker_api::Topology::is_led).await;
     let mut stream = other.open_job_stream(stream_spec()).unwrap();
     for broker in cluster.brokers.values() {
         until(broker, |_| !broker.job_streams().is_empty()).await;

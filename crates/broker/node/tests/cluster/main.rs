@@ -4,6 +4,7 @@
 
 mod backup;
 mod backup_store;
+mod broker_reports;
 mod clocks;
 mod divergence;
 mod dns;
@@ -15,7 +16,6 @@ mod history;
 mod jobs;
 #[path = "../support/noting.rs"]
 mod noting;
-mod portraits;
 mod purge;
 mod readers;
 mod readiness;

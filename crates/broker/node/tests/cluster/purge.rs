@@ -4,8 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use serde_json::Value;
-use skep_broker::metadata::{ManageRequest, Managed, RefusalKind, Wanted};
-use skep_broker::{BrokerConfig, DataLocation, Environment, Response, RunningNode, Topology};
+use skep_broker_api::{
+    Environment, ManageRequest, ManageResult, RefusalKind, Response, Topology, TopologyChange,
+};
+use skep_data_folder::DataLocation;
+use skep_node::{BrokerConfig, RunningNode};
 use skep_protocol::Key;
 use skep_search::{Order, Search};
 use skep_view::{Asked, Place, Question, Searched, VIEW_FOLDER, Values, View};
@@ -55,7 +58,7 @@ impl Cluster {
     }
 
     /// Waits for a coordinator, as an operator would.
-    async fn manage(&self, request: ManageRequest) -> Managed {
+    async fn manage(&self, request: ManageRequest) -> ManageResult {
         poll(async || {
             let answer = self.gateway.manage(request.clone()).await;
             let is_early = answer.as_ref().is_err_and(|it| it.kind == RefusalKind::Unavailable);
@@ -165,7 +168,7 @@ async fn a_purge_holds_for_a_broker_that_was_down_and_across_scaling() {
     cluster.assert_everywhere(&new).await;
 
     let wanted =
-        Wanted::Shape { brokers: None, partition_count: Some(4), replication_factor: None };
+        TopologyChange::Shape { brokers: None, partition_count: Some(4), replication_factor: None };
     cluster.change(ManageRequest::Change { wanted, dry_run: false, force: false }).await;
     new.extend(cluster.work().await);
     cluster.assert_everywhere(&new).await;
@@ -181,7 +184,7 @@ async fn a_purge_holds_for_a_broker_that_was_down_and_across_scaling() {
 async fn a_purge_waits_for_a_partition_and_blocks_other_changes() {
     let mut cluster = Cluster::start([true; 3]).await;
     for broker in [0, 1] {
-        let wanted = Wanted::Leave { broker, partition: 3 };
+        let wanted = TopologyChange::Leave { broker, partition: 3 };
         cluster.change(ManageRequest::Change { wanted, dry_run: false, force: false }).await;
     }
     cluster.work().await;

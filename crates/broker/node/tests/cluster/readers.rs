@@ -4,8 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use skep_broker::metadata::ManageRequest;
-use skep_broker::{PartitionRole, ReplicaControl, Topology};
+use skep_broker_api::{ManageRequest, PartitionRole, ReplicaControl, Topology};
 use skep_feed::{Place, RunsOn};
 use skep_protocol::{Payload, ReaderIntent};
 
@@ -13,7 +12,7 @@ use crate::noting::Noting;
 use crate::support::*;
 
 pub(crate) fn leader(topology: &Topology) -> Option<u32> {
-    let leads = |broker: &&skep_broker::BrokerStatus| {
+    let leads = |broker: &&skep_broker_api::BrokerStatus| {
         broker.partitions.iter().any(|it| it.id == 1 && it.role == PartitionRole::Leader)
     };
     topology.brokers.iter().find(leads).map(|broker| broker.node_id)

@@ -6,9 +6,10 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 use serde_json::Value;
-use skep_broker::metadata::{ManageRequest, Wanted};
-use skep_broker::{BrokerConfig, DataLocation, Environment, LossKind, ReplicaControl, RunningNode};
+use skep_broker_api::{Environment, LossKind, ManageRequest, ReplicaControl, TopologyChange};
+use skep_data_folder::DataLocation;
 use skep_feed::{Feed, News, Reader, Reading, RunsOn};
+use skep_node::{BrokerConfig, RunningNode};
 use skep_protocol::{Key, Payload, codec};
 use skep_view::{Place, VIEW_FOLDER, View, database_name};
 use tokio::sync::watch;
@@ -163,7 +164,7 @@ impl Cluster {
 
     /// Requests that broker 2 gives up its replica; returns the id of the change.
     async fn remove_replica(&self, force: bool) -> u64 {
-        let wanted = Wanted::Leave { broker: 2, partition: PARTITION };
+        let wanted = TopologyChange::Leave { broker: 2, partition: PARTITION };
         let request = ManageRequest::Change { wanted, dry_run: false, force };
         let accepted =
             eventually(async || self.gateway.manage(request.clone()).await, Result::is_ok);

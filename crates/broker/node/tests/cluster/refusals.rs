@@ -3,7 +3,9 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use skep_broker::{BrokerConfig, ClusterSettings, DataLocation, Environment, RunningNode};
+use skep_broker_api::{ClusterSettings, Environment};
+use skep_data_folder::DataLocation;
+use skep_node::{BrokerConfig, RunningNode};
 
 use crate::support::*;
 
@@ -56,7 +58,7 @@ async fn two_nodes_with_one_number_cannot_be() {
     let peers = free_addresses(2);
     let first = RunningNode::start(config(0, &peers, 1), Environment::system()).await.unwrap();
     let second = RunningNode::start(config(1, &peers, 1), Environment::system()).await.unwrap();
-    until(&first, skep_broker::Topology::is_led).await;
+    until(&first, skep_broker_api::Topology::is_led).await;
     let elsewhere = free_addresses(1)[&0].clone();
     let bind = elsewhere.clone();
     let refused = refusal(with(1, &peers, |it| it.bind = Some(bind))).await;

@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use skep_broker::{BrokerError, PartitionRole, Response, RunningNode, Topology};
+use skep_broker_api::{BrokerError, PartitionRole, Response, Topology};
+use skep_node::RunningNode;
 
 use crate::support::*;
 
@@ -74,7 +75,7 @@ async fn a_request_waits_for_the_next_leader() {
     all_see_leaders(&cluster).await;
     cluster.deploy().await;
     let leader = |topology: &Topology| {
-        let leads = |broker: &&skep_broker::BrokerStatus| {
+        let leads = |broker: &&skep_broker_api::BrokerStatus| {
             broker.partitions.iter().any(|it| it.id == 1 && it.role == PartitionRole::Leader)
         };
         topology.brokers.iter().find(leads).map(|broker| broker.node_id)

@@ -1,6 +1,7 @@
 //! Requests find the leader of their partition, wherever they come in.
 
-use skep_broker::{BrokerError, Environment, PartitionRole, Response, RunningNode, Topology};
+use skep_broker_api::{BrokerError, Environment, PartitionRole, Response, Topology};
+use skep_node::RunningNode;
 
 use crate::support::*;
 

@@ -6,11 +6,13 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
-use skep_broker::{
-    BrokerConfig, BrokerError, ClusterSettings, DataLocation, Environment, FeatureLevel,
-    GatewayConfig, JobStreamSpec, Response, RunningNode, Topology,
+use skep_broker_api::{
+    BrokerError, ClusterSettings, Environment, FeatureLevel, GatewayConfig, Response, Topology,
 };
+use skep_data_folder::DataLocation;
 use skep_feed::Readers;
+use skep_node::{BrokerConfig, RunningNode};
+use skep_partition::JobStreamSpec;
 use skep_protocol::{
     Command, DeploymentIntent, DeploymentRecord, JobBatchRecord, JobIntent, JobRecord, Key, NO_KEY,
     Payload, ProcessInstanceCreationIntent, ProcessInstanceCreationRecord, ResourceRecord, key,

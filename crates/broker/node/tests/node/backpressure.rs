@@ -1,14 +1,15 @@
 //! Too much is refused early, with a reason; a full disk refuses and recovers by itself.
 
-use skep_broker::{BrokerConfig, BrokerError, Environment, RunningNode};
+use skep_broker_api::{BrokerError, Environment};
 use skep_env::MemoryDisk;
+use skep_node::{BrokerConfig, RunningNode};
 
 use crate::support::*;
 
 #[tokio::test]
 async fn more_requests_than_the_limit_are_refused_and_the_rest_is_done() {
     let broker = in_memory().await;
-    let count = skep_broker::limits::REQUESTS_MAX * 2;
+    let count = skep_partition::limits::REQUESTS_MAX * 2;
     // All are submitted before the partition can have committed the first thousand.
     let mut creations = Vec::new();
     for _ in 0..count {

@@ -3,8 +3,10 @@
 
 use std::path::{Path, PathBuf};
 
-use skep_broker::{BrokerConfig, DataLocation, PartitionHealth, RunningNode};
+use skep_broker_api::PartitionHealth;
+use skep_data_folder::DataLocation;
 use skep_env::{Disk, MemoryDisk, OpenMode, remove_tree};
+use skep_node::{BrokerConfig, RunningNode};
 
 use crate::support::*;
 

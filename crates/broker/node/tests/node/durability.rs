@@ -2,8 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use skep_broker::{BrokerConfig, Environment, RunningNode};
+use skep_broker_api::Environment;
 use skep_env::MemoryDisk;
+use skep_node::{BrokerConfig, RunningNode};
 
 use crate::support::*;
 

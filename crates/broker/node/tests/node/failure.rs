@@ -3,8 +3,9 @@
 use std::io;
 use std::sync::Arc;
 
-use skep_broker::{BrokerError, PartitionHealth, RunningNode};
+use skep_broker_api::{BrokerError, PartitionHealth};
 use skep_env::{DiskOperation, FaultyDisk, MemoryDisk};
+use skep_node::RunningNode;
 
 use crate::support::*;
 

@@ -3,9 +3,10 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use skep_broker::{BrokerConfig, BrokerError, PartitionHealth, RunningNode};
+use skep_broker_api::{BrokerError, PartitionHealth};
 use skep_env::{FaultyDisk, MemoryDisk};
 use skep_feed::{Feed, News, Reader, Reading, RunsOn};
+use skep_node::{BrokerConfig, RunningNode};
 use tokio::sync::Notify;
 
 use crate::support::*;

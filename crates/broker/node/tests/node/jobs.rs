@@ -1,6 +1,8 @@
 //! Jobs reach workers, and come back when nobody takes them.
 
-use skep_broker::{JobStreamSpec, Response, RunningNode};
+use skep_broker_api::Response;
+use skep_node::RunningNode;
+use skep_partition::JobStreamSpec;
 
 use crate::support::*;
 
@@ -77,7 +79,7 @@ async fn an_announcement_between_asking_and_waiting_is_not_lost() {
     broker.shutdown().await;
 }
 
-async fn next(stream: &mut skep_broker::JobStream) -> skep_broker::ActivatedJobs {
+async fn next(stream: &mut skep_partition::JobStream) -> skep_partition::ActivatedJobs {
     tokio::time::timeout(TIMEOUT, stream.recv()).await.unwrap().unwrap()
 }
 
@@ -117,7 +119,7 @@ async fn a_dropped_stream_gives_back_what_it_holds() {
 async fn a_stream_without_room_gets_the_rest_when_it_has_some() {
     let broker = in_memory().await;
     let mut stream = broker.open_job_stream(spec()).unwrap();
-    let jobs_max = skep_broker::limits::STREAM_JOBS_MAX as usize;
+    let jobs_max = skep_partition::limits::STREAM_JOBS_MAX as usize;
     let total = jobs_max + 20;
     create_many(&broker, total).await;
     assert_eq!(broker.job_streams()[0].jobs_in_flight as usize, jobs_max);
@@ -168,7 +170,7 @@ async fn jobs_given_back_too_late_stay_with_their_new_worker() {
     broker.shutdown().await;
 }
 
-fn parked(broker: &RunningNode, worker: &str) -> skep_broker::JobsAvailable {
+fn parked(broker: &RunningNode, worker: &str) -> skep_partition::JobsAvailable {
     let request = skep_protocol::JobBatchRecord {
         job_type: JOB_TYPE.to_owned(),
         worker: worker.to_owned(),

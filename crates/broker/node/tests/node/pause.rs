@@ -3,9 +3,10 @@
 use std::io::ErrorKind;
 use std::sync::Arc;
 
-use skep_broker::ReplicaControl::{PauseExporting, PauseProcessing};
-use skep_broker::{BrokerConfig, Environment, RunningNode};
+use skep_broker_api::Environment;
+use skep_broker_api::ReplicaControl::{PauseExporting, PauseProcessing};
 use skep_env::{DiskOperation, FaultyDisk, MemoryDisk};
+use skep_node::{BrokerConfig, RunningNode};
 
 use crate::support::*;
 
@@ -53,7 +54,7 @@ async fn a_pause_and_its_end_survive_a_crash_right_after_the_response() {
         disk = disk.crash(1);
         broker.shutdown().await;
         let broker = start(&on_disk(), &disk).await;
-        assert_eq!(broker.steering(None).await.is_paused, is_paused);
+        assert_eq!(broker.exporter_control(None).await.is_paused, is_paused);
         assert_eq!(broker.replicas()[0].exporting_paused, is_paused);
         assert!(!broker.replicas()[0].processing_paused);
         broker.shutdown().await;

@@ -3,11 +3,11 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use skep_broker::backup::{BackupState, FolderStore, restore};
-use skep_broker::metadata::{ManageRequest, RefusalKind};
-use skep_broker::{BrokerConfig, Environment, Response, RunningNode};
+use skep_backup::{FolderStore, restore};
+use skep_broker_api::{BackupState, Environment, ManageRequest, RefusalKind, Response};
 use skep_env::OsDisk;
 use skep_feed::RunsOn;
+use skep_node::{BrokerConfig, RunningNode};
 use skep_protocol::{Payload, PurgeIntent};
 
 use crate::noting::Noting;

@@ -2,9 +2,10 @@
 
 use std::sync::Arc;
 
-use skep_broker::{BrokerConfig, Environment, RunningNode};
+use skep_broker_api::Environment;
 use skep_env::MemoryDisk;
 use skep_feed::{Feed, Place, Reader, Reading, RunsOn};
+use skep_node::{BrokerConfig, RunningNode};
 
 use crate::noting::Noting;
 use crate::support::*;

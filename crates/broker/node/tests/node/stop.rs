@@ -1,6 +1,7 @@
 //! A node that stops does not wait for results that may come in an hour.
 
-use skep_broker::{BrokerConfig, Environment, RunningNode};
+use skep_broker_api::Environment;
+use skep_node::{BrokerConfig, RunningNode};
 use skep_protocol::{Payload, ProcessInstanceCreationIntent};
 
 use crate::support::*;

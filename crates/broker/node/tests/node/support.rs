@@ -7,11 +7,11 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use parking_lot::Mutex;
-use skep_broker::{
-    ActivatedJobs, BrokerConfig, BrokerError, DataLocation, Environment, OpenState, Response,
-    RunningNode,
-};
+use skep_broker_api::{BrokerError, Environment, Response};
+use skep_data_folder::{DataLocation, OpenState};
 use skep_env::Disk;
+use skep_node::{BrokerConfig, RunningNode};
+use skep_partition::ActivatedJobs;
 use skep_protocol::{
     Command, DeploymentIntent, DeploymentRecord, JobBatchRecord, JobIntent, JobRecord, Key, NO_KEY,
     Payload, ProcessInstanceCreationIntent, ProcessInstanceCreationRecord, ResourceRecord,

@@ -1,6 +1,7 @@
 //! Virtual time: moving the clock returns when what became due is done.
 
-use skep_broker::{BrokerConfig, Environment, RunningNode};
+use skep_broker_api::Environment;
+use skep_node::{BrokerConfig, RunningNode};
 
 use crate::support::*;
 

@@ -5,11 +5,11 @@ use std::path::Path;
 use std::sync::Arc;
 
 use serde_json::Value;
-use skep_broker::backup::{BackupState, FolderStore, RestoreSettings, restore, verify};
-use skep_broker::{
-    BrokerConfig, DataLocation, Environment, Response, RunningNode, keeps_history_by_default,
-};
+use skep_backup::{FolderStore, RestoreSettings, restore, verify};
+use skep_broker_api::{BackupState, Environment, Response, keeps_history_by_default};
+use skep_data_folder::DataLocation;
 use skep_env::{MemoryDisk, OsDisk};
+use skep_node::{BrokerConfig, RunningNode};
 use skep_protocol::{
     Command, JobIntent, JobRecord, Key, Payload, ProcessInstanceIntent, ProcessInstanceRecord,
     VariableDocumentIntent, VariableDocumentRecord,

@@ -1,14 +1,14 @@
 use std::collections::BTreeSet;
 
 use serde_json::Value;
-use skep_broker::metadata::{ManageRequest, RefusalKind, Wanted, WantedBrokers};
+use skep_broker_api::{BrokerSelection, ManageRequest, RefusalKind, TopologyChange};
 
 use crate::load::Load;
 use crate::support::{Cluster, manage, until};
 
-fn brokers(ids: &[u32]) -> Wanted {
-    Wanted::Shape {
-        brokers: Some(WantedBrokers::Exactly(ids.iter().copied().collect())),
+fn brokers(ids: &[u32]) -> TopologyChange {
+    TopologyChange::Shape {
+        brokers: Some(BrokerSelection::Exactly(ids.iter().copied().collect())),
         partition_count: None,
         replication_factor: None,
     }
@@ -56,13 +56,13 @@ async fn replicas_move_and_come_back() {
     cluster.deploy().await;
     let load = Load::start(&cluster.brokers[&0], 2);
     load.wait_for(20).await;
-    let moved = cluster.change(Wanted::Join { broker: 2, partition: 1, priority: 3 }).await;
+    let moved = cluster.change(TopologyChange::Join { broker: 2, partition: 1, priority: 3 }).await;
     assert_eq!(moved["status"], "COMPLETED", "{moved:#}");
     for broker in [0, 0, 2] {
-        let leave = cluster.change(Wanted::Leave { broker, partition: 1 }).await;
+        let leave = cluster.change(TopologyChange::Leave { broker, partition: 1 }).await;
         assert_eq!(leave["status"], "COMPLETED", "{leave:#}");
         load.wait_for(10).await;
-        let join = cluster.change(Wanted::Join { broker, partition: 1, priority: 1 }).await;
+        let join = cluster.change(TopologyChange::Join { broker, partition: 1, priority: 1 }).await;
         assert_eq!(join["status"], "COMPLETED", "{join:#}");
         load.wait_for(10).await;
     }
@@ -80,7 +80,7 @@ async fn leaders_go_where_their_priorities_want_them() {
         let topology = cluster.any().topology();
         let leads = |id: u32| {
             topology.brokers.iter().any(|broker| {
-                let leader = skep_broker::PartitionRole::Leader;
+                let leader = skep_broker_api::PartitionRole::Leader;
                 broker.node_id == id
                     && broker.partitions.iter().any(|it| it.id == 1 && it.role == leader)
             })
@@ -133,7 +133,7 @@ async fn requests_reach_the_coordinator_from_everywhere() {
         let purged = manage(broker, ManageRequest::Purge { dry_run: false }).await.unwrap_err();
         assert_eq!(purged.kind, RefusalKind::Forbidden);
     }
-    let state = Some(skep_broker::metadata::ExportingState::Paused);
+    let state = Some(skep_broker_api::ExportingState::Paused);
     manage(cluster.any(), ManageRequest::Exporting { state }).await.unwrap();
     for id in 0..3 {
         cluster.stop(id).await;
@@ -152,8 +152,11 @@ async fn partitions_are_added_under_load() {
     cluster.deploy().await;
     let load = Load::start(&cluster.brokers[&0], 2);
     load.wait_for(20).await;
-    let wanted =
-        Wanted::Shape { brokers: None, partition_count: Some(4), replication_factor: Some(2) };
+    let wanted = TopologyChange::Shape {
+        brokers: None,
+        partition_count: Some(4),
+        replication_factor: Some(2),
+    };
     let grown = cluster.change(wanted).await;
     assert_eq!(grown["status"], "COMPLETED", "{grown:#}");
     let shown = cluster.describe().await;

@@ -6,7 +6,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use skep_broker::{Response, RunningNode};
+use skep_broker_api::Response;
+use skep_node::RunningNode;
 use skep_protocol::{
     Command, JobBatchRecord, Key, NO_KEY, Payload, ProcessInstanceCreationIntent,
     ProcessInstanceCreationRecord,

@@ -9,11 +9,12 @@ use std::time::Duration;
 use bytes::Bytes;
 use parking_lot::Mutex;
 use serde_json::Value;
-use skep_broker::metadata::{ManageRequest, Refusal, Wanted};
-use skep_broker::{
-    BrokerConfig, ClusterSettings, DataLocation, Environment, OpenState, Response, RunningNode,
+use skep_broker_api::{
+    ClusterSettings, Environment, ManageRequest, Refusal, Response, TopologyChange,
 };
+use skep_data_folder::{DataLocation, OpenState};
 use skep_env::MemoryDisk;
+use skep_node::{BrokerConfig, RunningNode};
 use skep_protocol::{Command, DeploymentIntent, DeploymentRecord, NO_KEY, Payload, ResourceRecord};
 use skep_storage::{MemoryStore, StateStore};
 
@@ -144,7 +145,7 @@ impl Cluster {
     }
 
     /// Asks for a change and waits for its end.
-    pub(crate) async fn change(&self, wanted: Wanted) -> Value {
+    pub(crate) async fn change(&self, wanted: TopologyChange) -> Value {
         let request = ManageRequest::Change { wanted, dry_run: false, force: false };
         let planned = manage(self.any(), request).await.unwrap();
         let id = planned["changeId"].as_u64().unwrap();
@@ -175,7 +176,7 @@ pub(crate) async fn manage(broker: &RunningNode, request: ManageRequest) -> Resu
     loop {
         let answer = broker.manage(request.clone()).await;
         let unavailable =
-            |refusal: &Refusal| refusal.kind == skep_broker::metadata::RefusalKind::Unavailable;
+            |refusal: &Refusal| refusal.kind == skep_broker_api::RefusalKind::Unavailable;
         match answer {
             Err(refusal) if unavailable(&refusal) && tries < 100 => {
                 tries += 1;

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use serde_json::Value;
-use skep_broker::metadata::{ManageRequest, Wanted, WantedBrokers};
+use skep_broker_api::{BrokerSelection, ManageRequest, TopologyChange};
 use skep_protocol::{PartitionId, Record};
 use skep_random::Chance;
 use tokio::time::{Instant, sleep};
@@ -52,9 +52,12 @@ pub(super) async fn run(
     }
     let remove = if disaster == Disaster::LoseRegion { lost.clone() } else { BTreeSet::new() };
     let stays: Vec<NodeId> = members.brokers.difference(&remove).copied().map(NodeId).collect();
-    let brokers = WantedBrokers::Other { add: BTreeSet::new(), remove: remove.clone() };
-    let wanted =
-        Wanted::Shape { brokers: Some(brokers), partition_count: None, replication_factor: None };
+    let brokers = BrokerSelection::Other { add: BTreeSet::new(), remove: remove.clone() };
+    let wanted = TopologyChange::Shape {
+        brokers: Some(brokers),
+        partition_count: None,
+        replication_factor: None,
+    };
     let planned = request(cluster, &stays, (&wanted, true, true), chance, || false).await?;
     let Some(losses) = planned["forced"]["partitions"].as_array() else {
         // Groups of two recover from one empty replica by themselves.
@@ -187,7 +190,7 @@ async fn watch_reports(
 async fn request(
     cluster: &SimCluster,
     brokers: &[NodeId],
-    (wanted, dry_run, force): (&Wanted, bool, bool),
+    (wanted, dry_run, force): (&TopologyChange, bool, bool),
     chance: &mut Chance,
     is_done: impl Fn() -> bool,
 ) -> Result<Value, String> {
@@ -210,7 +213,7 @@ async fn force(
     run: &Run<'_>,
     members: &Membership,
     stays: &[NodeId],
-    wanted: &Wanted,
+    wanted: &TopologyChange,
     chance: &mut Chance,
 ) -> Result<(), String> {
     let cluster = &run.cluster;
@@ -269,8 +272,8 @@ async fn add_again(
         run.outages.damage(id);
         run.outages.end(id);
     }
-    let wanted = Wanted::Shape {
-        brokers: Some(WantedBrokers::Exactly(members.brokers.clone())),
+    let wanted = TopologyChange::Shape {
+        brokers: Some(BrokerSelection::Exactly(members.brokers.clone())),
         partition_count: None,
         replication_factor: Some(members.replication_factor),
     };

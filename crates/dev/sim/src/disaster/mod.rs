@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use skep_broker::metadata::ManageRequest;
+use skep_broker_api::ManageRequest;
 use skep_protocol::PartitionId;
 use skep_random::Chance;
 

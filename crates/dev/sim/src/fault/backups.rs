@@ -5,8 +5,7 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::time::Duration;
 
-use skep_broker::backup::{BackupCall, BackupState, BackupStatus};
-use skep_broker::metadata::{ManageRequest, RefusalKind};
+use skep_broker_api::{BackupCall, BackupState, BackupStatus, ManageRequest, RefusalKind};
 use skep_check::backup::{Backup, BackupSaid, Said};
 use skep_random::Chance;
 

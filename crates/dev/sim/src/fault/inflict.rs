@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use skep_broker::PartitionRole;
+use skep_broker_api::PartitionRole;
 use skep_env::DiskOperation;
 use tokio::time::Instant;
 

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::time::Duration;
 
-use skep_broker::PartitionHealth;
+use skep_broker_api::PartitionHealth;
 use tokio::sync::oneshot;
 use tokio::time::Instant;
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use skep_broker::metadata::{ManageRequest, RefusalKind, Wanted, WantedBrokers};
+use skep_broker_api::{BrokerSelection, ManageRequest, RefusalKind, TopologyChange};
 
 use super::Fault;
 use crate::cluster::SimCluster;
@@ -19,11 +19,11 @@ pub(super) fn request_of(fault: &Fault) -> Option<ManageRequest> {
         Fault::Rebalance => return Some(ManageRequest::Rebalance),
         Fault::Replace { add, remove } => {
             let (add, remove) = (BTreeSet::from([add]), remove.into_iter().collect());
-            brokers = Some(WantedBrokers::Other { add, remove });
+            brokers = Some(BrokerSelection::Other { add, remove });
         }
         Fault::RemoveBroker { node } => {
             let (add, remove) = (BTreeSet::new(), BTreeSet::from([node]));
-            brokers = Some(WantedBrokers::Other { add, remove });
+            brokers = Some(BrokerSelection::Other { add, remove });
         }
         Fault::AddPartitions { partitions } => partition_count = Some(partitions),
         Fault::AddCopies { replication_factor } | Fault::RemoveCopies { replication_factor } => {
@@ -31,7 +31,7 @@ pub(super) fn request_of(fault: &Fault) -> Option<ManageRequest> {
         }
         _ => return None,
     }
-    let wanted = Wanted::Shape { brokers, partition_count, replication_factor: factor };
+    let wanted = TopologyChange::Shape { brokers, partition_count, replication_factor: factor };
     Some(ManageRequest::Change { wanted, dry_run: false, force: false })
 }
 

@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use skep_broker::read::{Finding, IdentityQuery, IdentityVersion, Question};
+use skep_broker_api::read::{Finding, IdentityQuery, IdentityVersion, Question};
 use skep_check::check::Violation;
 use skep_protocol::{IdentityIntent, IdentityKey, IdentityRecord, RecordType};
 

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use skep_broker::RunningNode;
 use skep_check::check::Violation;
+use skep_node::RunningNode;
 use skep_protocol::{Key, PartitionId};
 use skep_random::Chance;
 use skep_search::{Cell, Condition, Field, FieldKind, Order, Search, Test, Value, compare};

@@ -5,8 +5,8 @@ use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 use std::time::Duration;
 
-use skep_broker::Response;
-use skep_gateway::ErrorKind;
+use skep_broker_api::BrokerError;
+use skep_broker_api::Response;
 use skep_protocol::{Command, Key, PartitionId, Payload};
 use skep_random::Chance;
 
@@ -125,11 +125,11 @@ impl Client {
             Ok(Response::Jobs { jobs, .. }) => {
                 Reply::Jobs(jobs.iter().map(|job| job.key).collect())
             }
-            Err(refused) if refused.not_accepted => Reply::NotTaken(refused.error.message),
-            Err(refused) if refused.error.kind == ErrorKind::Internal => {
-                Reply::Unknown(format!("internal: {}", refused.error.message))
+            Err(refused) if refused.not_accepted() => Reply::NotTaken(refused.to_string()),
+            Err(refused @ BrokerError::Internal { .. }) => {
+                Reply::Unknown(format!("internal: {refused}"))
             }
-            Err(refused) => Reply::Unknown(refused.error.message),
+            Err(refused) => Reply::Unknown(refused.to_string()),
         };
         self.note(Call {
             partition: ask.partition,

@@ -69,7 +69,8 @@ async fn activate(
     let answer = backend.activate_jobs(Caller::default(), partition, request, TIMEOUT).await;
     let mut jobs = Vec::new();
     let reply = match answer {
-        Ok(delivery) => {
+        Ok(Err(response)) => Reply::Unknown(format!("{response:?}")),
+        Ok(Ok(delivery)) => {
             jobs = delivery.jobs().iter().map(|job| job.key).collect();
             if manner == Manner::Careful || chance.percent(95) {
                 delivery.confirm();
@@ -80,8 +81,8 @@ async fn activate(
             }
             Reply::Jobs(jobs.clone())
         }
-        Err(refused) if refused.not_accepted => Reply::NotTaken(refused.error.message),
-        Err(refused) => Reply::Unknown(refused.error.message),
+        Err(refused) if refused.not_accepted() => Reply::NotTaken(refused.to_string()),
+        Err(refused) => Reply::Unknown(refused.to_string()),
     };
     client.note(Call {
         partition,

@@ -47,7 +47,7 @@ fn leader(cluster: &SimCluster, partition: u32) -> Option<NodeId> {
     let topology = cluster.backend(NodeId::gateway(0)).topology();
     let led = topology.brokers.iter().find(|broker| {
         broker.partitions.iter().any(|replica| {
-            replica.id == partition && replica.role == skep_broker::PartitionRole::Leader
+            replica.id == partition && replica.role == skep_broker_api::PartitionRole::Leader
         })
     });
     led.map(|broker| NodeId(broker.node_id))

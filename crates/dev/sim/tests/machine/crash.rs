@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use skep_gateway::SubmitError;
+use skep_broker_api::BrokerError;
 use skep_protocol::Key;
 use skep_sim::{ClusterConfig, Crash, NodeId, Options, SimCluster, World, simulate};
 
@@ -36,7 +36,7 @@ impl Known {
             match client.create(1).await {
                 Ok(_) => self.created += 1,
                 Err(error) => {
-                    self.unclear += u32::from(!error.not_accepted);
+                    self.unclear += u32::from(!error.not_accepted());
                     return None;
                 }
             }
@@ -49,10 +49,10 @@ impl Known {
     }
 
     /// Completes a job. It may be gone only when a completion before this was not answered.
-    async fn complete(&mut self, client: &Client, job: Key) -> Result<(), SubmitError> {
+    async fn complete(&mut self, client: &Client, job: Key) -> Result<(), BrokerError> {
         let is_in_doubt = !self.asked.insert(job);
         let found = client.complete(job).await.inspect_err(|error| {
-            if error.not_accepted && !is_in_doubt {
+            if error.not_accepted() && !is_in_doubt {
                 self.asked.remove(&job);
             }
         })?;

@@ -4,8 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use skep_broker::Response;
-use skep_gateway::{Backend, SubmitError};
+use skep_broker_api::Response;
+use skep_broker_api::{Backend, BrokerError};
 use skep_protocol::{
     Caller, Command, DeploymentIntent, DeploymentRecord, JobBatchRecord, JobIntent, JobRecord, Key,
     NO_KEY, PartitionId, Payload, ProcessInstanceCreationIntent, ProcessInstanceCreationRecord,
@@ -34,14 +34,14 @@ impl Client {
         &self,
         partition: PartitionId,
         command: Command,
-    ) -> Result<Payload, SubmitError> {
+    ) -> Result<Payload, BrokerError> {
         match self.0.submit(partition, command, TIMEOUT).await? {
             Response::Accepted { payload, .. } => Ok(*payload),
             other => panic!("{other:?}"),
         }
     }
 
-    pub(crate) async fn deploy(&self) -> Result<(), SubmitError> {
+    pub(crate) async fn deploy(&self) -> Result<(), BrokerError> {
         let content = Bytes::from_static(MODEL.as_bytes());
         let resource = ResourceRecord { name: "one.bpmn".to_owned(), content };
         let value = DeploymentRecord { resources: vec![resource], ..DeploymentRecord::default() };
@@ -49,7 +49,7 @@ impl Client {
         self.submit(1, Command::new(NO_KEY, payload)).await.map(drop)
     }
 
-    pub(crate) async fn create(&self, partition: PartitionId) -> Result<Key, SubmitError> {
+    pub(crate) async fn create(&self, partition: PartitionId) -> Result<Key, BrokerError> {
         let payload = creation();
         match self.submit(partition, Command::new(NO_KEY, payload)).await? {
             Payload::ProcessInstanceCreation(_, value) => Ok(value.process_instance_key),
@@ -67,7 +67,7 @@ impl Client {
         }
     }
 
-    pub(crate) async fn activate(&self, partition: PartitionId) -> Result<Vec<Key>, SubmitError> {
+    pub(crate) async fn activate(&self, partition: PartitionId) -> Result<Vec<Key>, BrokerError> {
         let request = JobBatchRecord {
             job_type: "work".to_owned(),
             worker: "tester".to_owned(),
@@ -76,13 +76,14 @@ impl Client {
             ..JobBatchRecord::default()
         };
         let delivery = self.0.activate_jobs(Caller::default(), partition, request, TIMEOUT).await?;
+        let delivery = delivery.unwrap();
         let keys = delivery.jobs().iter().map(|job| job.key).collect();
         delivery.confirm();
         Ok(keys)
     }
 
     /// Completes a job; false when there is no such job.
-    pub(crate) async fn complete(&self, job: Key) -> Result<bool, SubmitError> {
+    pub(crate) async fn complete(&self, job: Key) -> Result<bool, BrokerError> {
         let command = Command::new(job, Payload::Job(JobIntent::Complete, JobRecord::default()));
         match self.0.submit(key::partition_of(job), command, TIMEOUT).await? {
             Response::Accepted { .. } => Ok(true),

@@ -3,8 +3,7 @@
 use std::time::Duration;
 
 use serde_json::{Value, json};
-use skep_broker::PartitionRole;
-use skep_broker::metadata::{ManageRequest, Wanted};
+use skep_broker_api::{ManageRequest, PartitionRole, TopologyChange};
 use skep_sim::{ClusterConfig, Crash, NodeId, Options, SimCluster, World, simulate};
 
 use crate::cluster::{check, deployed, ready};
@@ -115,8 +114,11 @@ fn zones_that_come_later_move_nothing_until_an_operator_asks() {
         until(&cluster, NodeId(0), ManageRequest::Zones, is_known).await;
         cluster.start_all().await.expect("it starts");
 
-        let spread =
-            ManageRequest::Change { wanted: Wanted::SAME_SHAPE, dry_run: false, force: false };
+        let spread = ManageRequest::Change {
+            wanted: TopologyChange::SAME_SHAPE,
+            dry_run: false,
+            force: false,
+        };
         until(&cluster, gateway, spread, |_| true).await;
         until_spread(&cluster).await;
         ready(&cluster, &client).await;

@@ -4,7 +4,7 @@ use std::io::{self, Read};
 
 use futures::TryStreamExt;
 use object_store::path::Path;
-use skep_broker::backup::{ARCHIVE, ArchiveStore, NewFile};
+use skep_broker_api::{ARCHIVE, ArchiveStore, NewFile};
 
 use super::Bucket;
 use super::download::Download;

@@ -13,7 +13,7 @@ use futures::StreamExt;
 use object_store::path::Path;
 use object_store::{Attribute, ObjectMeta, ObjectStoreExt, PutMode, PutOptions, UpdateVersion};
 use ring::digest::{SHA256, digest};
-use skep_broker::backup::NewFile;
+use skep_broker_api::NewFile;
 use skep_documents::limits::CHUNK_BYTES;
 use skep_documents::{Objects, VersionVisitor, Visitor};
 

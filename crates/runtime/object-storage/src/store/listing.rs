@@ -7,7 +7,7 @@ use bytes::Bytes;
 use futures::{StreamExt, TryStreamExt, stream};
 use object_store::ObjectMeta;
 use object_store::path::Path;
-use skep_broker::backup::{
+use skep_broker_api::{
     BackupId, BackupStore, DOCUMENTS, Listing, MANIFEST, REQUEST, SUCCESSOR, id_of,
 };
 

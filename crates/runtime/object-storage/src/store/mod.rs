@@ -16,7 +16,7 @@ use futures::{StreamExt, stream};
 use object_store::path::Path;
 use object_store::{ObjectStore, ObjectStoreExt, PutMode};
 use parking_lot::Mutex;
-use skep_broker::backup::{ArchiveStore, BackupId, BackupStore, Listing, NewFile, REQUEST};
+use skep_broker_api::{ArchiveStore, BackupId, BackupStore, Listing, NewFile, REQUEST};
 use tokio::sync::Semaphore;
 
 use crate::config::StoreConfig;
@@ -107,7 +107,7 @@ impl BackupStore for Bucket {
         let found =
             self.executor.run(async move { client.list_with_delimiter(Some(&prefix)).await })?;
         let folders = found.common_prefixes.iter().filter_map(Path::filename);
-        let mut ids: Vec<_> = folders.filter_map(skep_broker::backup::id_of).collect();
+        let mut ids: Vec<_> = folders.filter_map(skep_broker_api::id_of).collect();
         ids.sort_unstable();
         ids.dedup();
         self.cache.lock().retain(|id, _| ids.binary_search(&id).is_ok());

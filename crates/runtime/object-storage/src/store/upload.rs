@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use object_store::path::Path;
 use object_store::{MultipartUpload, ObjectStore, ObjectStoreExt};
-use skep_broker::backup::NewFile;
+use skep_broker_api::NewFile;
 use tokio::sync::{Mutex, OwnedSemaphorePermit, Semaphore};
 
 use super::{Bucket, unless_missing};

@@ -6,7 +6,8 @@ use std::time::{Duration, Instant};
 
 use clap::{Args, Subcommand};
 use serde_json::{Value, json};
-use skep_broker::backup::{BackupError, BackupStatus, Offline};
+use skep_backup::OfflineStore;
+use skep_broker_api::{BackupError, BackupStatus};
 use skep_env::{Clock, SystemClock};
 use skep_gateway::management::{backup_json, ranges_json};
 use skep_terminal::http;
@@ -163,7 +164,7 @@ impl TargetArgs {
     fn offline<T>(
         &self,
         store: &StoreArgs,
-        request: impl FnOnce(Offline<'_>) -> Result<T, BackupError>,
+        request: impl FnOnce(OfflineStore<'_>) -> Result<T, BackupError>,
     ) -> Result<T, Failure> {
         let implicit = std::env::var("SKEP_MANAGEMENT");
         if self.management != implicit.as_deref().unwrap_or(MANAGEMENT_DEFAULT) {
@@ -181,7 +182,7 @@ impl TargetArgs {
                 advice,
             ));
         }
-        request(Offline { store: &*store, now_ms: SystemClock.now_ms() }).map_err(refused)
+        request(OfflineStore { store: &*store, now_ms: SystemClock.now_ms() }).map_err(refused)
     }
 }
 

@@ -3,8 +3,8 @@
 use std::path::PathBuf;
 
 use clap::Args;
-use skep_broker::Environment;
-use skep_broker::backup::{BackupError, Offline, StoppedSettings, back_up_stopped};
+use skep_backup::{OfflineStore, StoppedSettings, back_up_stopped};
+use skep_broker_api::{BackupError, Environment};
 use skep_config::{DocumentLocation, DocumentOptions};
 use skep_server as server;
 
@@ -81,7 +81,8 @@ impl StoppedArgs {
             )
         })?;
         let (id, partitions) = (taken.manifest.backup_id, taken.manifest.partition_count);
-        let shown = reported(&Offline { store: &*store, now_ms: 0 }.get(id).map_err(refused)?)?;
+        let shown =
+            reported(&OfflineStore { store: &*store, now_ms: 0 }.get(id).map_err(refused)?)?;
         if !taken.lacking_history.is_empty() && !self.without_history {
             eprintln!(
                 "warning: the history of partition(s) {:?} is missing or has gaps",

@@ -3,7 +3,8 @@
 use std::sync::Arc;
 
 use clap::Args;
-use skep_broker::backup::{BackupError, BackupStore, FolderStore};
+use skep_backup::FolderStore;
+use skep_broker_api::{BackupError, BackupStore};
 use skep_config::settings::BACKUP_URL;
 use skep_config::{BackupLocation, StoreOptions};
 use skep_env::OsDisk;

@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use clap::Args;
 use serde_json::{Value, json};
-use skep_broker::Environment;
-use skep_broker::backup::{BackupError, BackupStore, FolderStore, Restored, verify};
+use skep_backup::{FolderStore, Restored, verify};
+use skep_broker_api::{BackupError, BackupStore, Environment};
 use skep_env::OsDisk;
 
 use super::backup::TargetArgs;

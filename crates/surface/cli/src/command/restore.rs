@@ -4,11 +4,12 @@ use std::path::PathBuf;
 
 use clap::Args;
 use serde_json::json;
-use skep_broker::backup::{
-    BackupError, BackupStore, DocumentTarget, Manifest, PointQuery, RestoreSettings, Restored,
-    find_restore_point, read_manifest, restore_manifest, verify_files,
+use skep_backup::{
+    DocumentTarget, Manifest, PointQuery, RestoreSettings, Restored, find_restore_point,
+    read_manifest, restore_manifest, verify_files,
 };
-use skep_broker::{BrokerConfig, Environment, Protection};
+use skep_broker_api::{BackupError, BackupStore, Environment, Protection};
+use skep_node::BrokerConfig;
 
 use skep_env::rfc3339;
 

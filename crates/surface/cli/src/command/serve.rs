@@ -66,7 +66,7 @@ impl ServeArgs {
                 mistake,
                 "this build has deliberate bugs for mutation testing; never deploy it"
             );
-            skep_broker::mutation::make_everywhere(mistake.clone());
+            skep_node::mutation::make_everywhere(mistake.clone());
         }
         server::broker_runtime(&config)?.block_on(async {
             let mut stop = StopSignals::new()?;

@@ -190,7 +190,7 @@ fn only_an_explicit_setting_lowers_the_protection() {
         ("SKEP_AUTH=basic SKEP_MULTI_TENANCY=false", true),
     ] {
         let policy = resolve(variables).unwrap().access.policy;
-        let refusal = policy.refusal(skep_broker::Protection::MultiTenancy);
+        let refusal = policy.refusal(skep_broker_api::Protection::MultiTenancy);
         assert_eq!(refusal.is_none(), is_explicit, "{variables}");
     }
 }

@@ -8,7 +8,7 @@ mod zeebe;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use skep_broker::backup::{Archiving, Retention, Schedule};
+use skep_broker_api::{Archiving, Retention, Schedule};
 use skep_object_storage::{Provider, Purpose, StoreConfig};
 use skep_terminal::failure::Failure;
 

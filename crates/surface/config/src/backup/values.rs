@@ -3,8 +3,8 @@
 use std::num::NonZeroU32;
 use std::time::Duration;
 
-use skep_broker::backup::{Retention, Schedule};
-use skep_broker::limits::BACKUP_SCHEDULE_POLL;
+use skep_broker_api::limits::BACKUP_SCHEDULE_POLL;
+use skep_broker_api::{Retention, Schedule};
 use skep_object_storage::StoreUrl;
 
 use crate::values::Value;

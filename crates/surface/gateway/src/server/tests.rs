@@ -12,7 +12,7 @@ mod wire;
 use std::net::Ipv4Addr;
 use std::sync::Arc;
 
-use skep_broker::RunningNode;
+use skep_node::RunningNode;
 use skep_protocol::{ProcessInstanceCreationRecord, RejectionType};
 use tonic::Code;
 use tonic::client::Grpc;
@@ -562,7 +562,7 @@ async fn a_job_whose_stream_dies_goes_to_the_next_worker() {
         timeout: 3_600_000,
         ..proto::StreamActivatedJobsRequest::default()
     };
-    let spec = skep_broker::JobStreamSpec {
+    let spec = skep_node::JobStreamSpec {
         job_type: request.r#type.clone(),
         worker: request.worker.clone(),
         timeout_ms: request.timeout,

@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use futures::{StreamExt, stream};
 use parking_lot::Mutex;
-use skep_broker::Response;
+use skep_broker_api::Response;
 use skep_protocol::{AuditRecord, Caller};
 use tokio::sync::Notify;
 

@@ -1,7 +1,7 @@
 //! Which distributions between partitions are overdue.
 
-use skep_broker::DistributionStatus;
-use skep_broker::limits::DISTRIBUTION_LATE_MS;
+use skep_broker_api::DistributionStatus;
+use skep_broker_api::limits::DISTRIBUTION_LATE_MS;
 
 use crate::service::Gateway;
 

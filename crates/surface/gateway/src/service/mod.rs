@@ -22,7 +22,7 @@ use std::sync::{Arc, OnceLock};
 
 use futures::future::BoxFuture;
 use parking_lot::{Mutex, MutexGuard};
-use skep_broker::BrokerStatus;
+use skep_broker_api::BrokerStatus;
 use skep_env::Clock;
 use skep_protocol::{Key, PartitionId, key};
 use tokio_util::sync::CancellationToken;

@@ -2,8 +2,9 @@
 
 use std::sync::Arc;
 
-use skep_broker::{BrokerConfig, Environment, RunningNode};
+use skep_broker_api::Environment;
 use skep_env::SystemClock;
+use skep_node::{BrokerConfig, RunningNode};
 use skep_view::{Place, View};
 
 use crate::service::{Address, Gateway};

@@ -10,7 +10,7 @@ use std::io::{ErrorKind, Write};
 use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
-use skep_broker::Remembered;
+use skep_broker_api::StoredNodeIdentity;
 use skep_env::OsDisk;
 use skep_env::process::{ProcessIdentity, ProcessState};
 use skep_terminal::failure::Failure;
@@ -200,7 +200,8 @@ impl ClusterState {
     /// How many partitions there are: a cluster that has grown says so in the folders of its brokers.
     pub fn partitions_now(&self) -> u32 {
         let folders = self.nodes.iter().filter_map(|node| node.data_dir.as_deref());
-        let known = folders.filter_map(|folder| Remembered::read(&OsDisk, folder).ok().flatten());
+        let known =
+            folders.filter_map(|folder| StoredNodeIdentity::read(&OsDisk, folder).ok().flatten());
         known.map(|known| known.partitions).fold(self.partitions, u32::max)
     }
 

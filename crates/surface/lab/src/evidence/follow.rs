@@ -1,6 +1,6 @@
 //! What the log of a partition makes of an empty state, as far as it goes, against what replicas have.
 
-use skep_broker::Inspection;
+use skep_broker_api::Inspection;
 use skep_check::Replay;
 use skep_protocol::Record;
 

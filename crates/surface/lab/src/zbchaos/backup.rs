@@ -5,7 +5,7 @@ use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
 use clap::{Args, Subcommand};
-use skep_broker::Remembered;
+use skep_broker_api::StoredNodeIdentity;
 use skep_env::{Clock, OsDisk, SystemClock};
 use skep_terminal::failure::Failure;
 
@@ -173,7 +173,9 @@ async fn restore(context: &Context, id: u64) -> Result<(), Failure> {
     context.memory()?.change(|run| run.note_restore(id))?;
     // The cluster may have been scaled, and the brokers' flags have to match the backup.
     let mut folders = admin.state.nodes.iter().filter_map(|node| node.data_dir.as_deref());
-    if let Some(restored) = folders.find_map(|it| Remembered::read(&OsDisk, it).ok().flatten()) {
+    if let Some(restored) =
+        folders.find_map(|it| StoredNodeIdentity::read(&OsDisk, it).ok().flatten())
+    {
         admin.state.partitions = restored.partitions;
     }
     for name in &brokers {

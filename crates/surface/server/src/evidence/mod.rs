@@ -10,7 +10,7 @@ pub(crate) use write::Writer;
 #[cfg(target_os = "linux")]
 mod tests {
     use bytes::Bytes;
-    use skep_broker::Inspection;
+    use skep_broker_api::Inspection;
     use skep_check::check::{Calm, Violation};
     use skep_lab::evidence::{Gathered, States};
     use skep_protocol::key::compose;

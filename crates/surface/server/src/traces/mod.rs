@@ -10,7 +10,7 @@ use opentelemetry_sdk::resource::TelemetryResourceDetector;
 use opentelemetry_sdk::trace::{
     IdGenerator, RandomIdGenerator, Sampler, SdkTracer, SdkTracerProvider, SpanLimits,
 };
-use skep_broker::Topology;
+use skep_broker_api::Topology;
 use skep_config::TraceConfig;
 use skep_terminal::failure::Failure;
 

@@ -2,9 +2,10 @@
 
 use std::sync::Weak;
 
-use crate::cluster::{Cluster, NodeName};
+use skep_broker_api::{ClusterConfig, NodeName};
+use skep_cluster::{Cluster, MetadataGroup};
+
 use crate::limits::ADDRESS_UPDATE_POLL;
-use crate::metadata::{ClusterConfig, MetadataGroup};
 
 /// Runs beside a replica of the metadata group, until the configuration has the addresses of this broker's `--peers`.
 pub(super) async fn run(group: MetadataGroup, cluster: Weak<Cluster>) {

@@ -5,15 +5,15 @@ use std::sync::{Arc, Weak};
 
 use metrics::gauge;
 use parking_lot::Mutex;
+use skep_broker_api::ClockOffset;
+use skep_cluster::{ClockFilter, Cluster, Exchange};
 use skep_env::Clock;
+use skep_partition::metrics::figure;
 use skep_protocol::FeatureLevel;
 
-use super::request::{NodeRequest, decode, encode};
-use crate::clock_skew::{ClockFilter, ClockOffset, Exchange};
-use crate::cluster::Cluster;
 use crate::limits::{CLOCK_POLL_INTERVAL, CLOCK_POLL_TIMEOUT};
-use crate::metrics::figure;
-use crate::node::{Inner, RunningNode};
+use crate::node::{NodeState, RunningNode};
+use crate::rpc::{NodeRequest, decode, encode};
 
 /// What this node knows of the brokers' clocks.
 #[derive(Default)]
@@ -30,7 +30,7 @@ impl RunningNode {
         self.0.control.clocks.filter.lock().offsets()
     }
 
-    pub(in crate::node) fn publish_clock_offsets(&self) {
+    pub(crate) fn publish_clock_offsets(&self) {
         let offsets = self.clock_offsets();
         let skew_ms = offsets.iter().map(ClockOffset::skew_ms).max().unwrap_or(0);
         gauge!("skep_clock_skew_seconds").set(figure(skew_ms) / 1e3);
@@ -47,7 +47,7 @@ impl RunningNode {
 }
 
 /// Runs for as long as the node does.
-pub(super) async fn poll(node: Weak<Inner>) {
+pub(super) async fn poll(node: Weak<NodeState>) {
     loop {
         tokio::time::sleep(CLOCK_POLL_INTERVAL).await;
         let parts = node.upgrade().and_then(|it| Some((it.cluster.clone()?, it.clock.clock())));

@@ -5,15 +5,15 @@
 
 use std::collections::BTreeSet;
 
+use skep_broker_api::RpcError;
+use skep_cluster::{BacklogReport, Obstacle};
+use skep_partition::BacklogState;
 use skep_protocol::PartitionId;
+use skep_raft::RaftReplication;
 
-use crate::cluster::NoAnswer;
-use crate::feed::BacklogState;
-use crate::metadata::{BacklogReport, Obstacle};
-use crate::node::Inner;
-use crate::replication::RaftReplication;
+use crate::node::NodeState;
 
-impl Inner {
+impl NodeState {
     /// On the leader: whether it holds the log after the exporters' committed positions.
     pub(super) fn backlog_report(&self, partition: PartitionId) -> BacklogReport {
         let Some(member) = self.members.get(partition) else { return BacklogReport::default() };
@@ -46,7 +46,7 @@ impl Inner {
         partition: PartitionId,
         raft: &RaftReplication,
         voters: &BTreeSet<u64>,
-    ) -> Result<(), NoAnswer> {
+    ) -> Result<(), RpcError> {
         let config = self.cluster.as_ref().and_then(|cluster| cluster.config());
         let is_given_up = |node: &u64| {
             let node = u32::try_from(*node).ok();
@@ -61,7 +61,7 @@ impl Inner {
             None => Ok(()),
             Some(
                 Obstacle::Copying(reason) | Obstacle::Redundancy(reason) | Obstacle::Stuck(reason),
-            ) => Err(NoAnswer::refused(reason)),
+            ) => Err(RpcError::refused(reason)),
         }
     }
 }

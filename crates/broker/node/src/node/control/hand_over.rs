@@ -4,17 +4,18 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::metadata::METADATA_PARTITION;
-use crate::node::Inner;
-use crate::replication::{RaftReplication, Replication};
+use skep_broker_api::METADATA_PARTITION;
+use skep_raft::{RaftReplication, Replication};
+
+use crate::node::NodeState;
 
 /// Longest wait for others to lead: when all brokers are stopped at once nobody will. A replica that
 /// began without data, as most do in a cluster that has just been started, may vote after a second.
 const HAND_OVER_MAX: Duration = Duration::from_millis(2_500);
 
-impl Inner {
+impl NodeState {
     /// Hands every partition that this node leads to another broker that is connected and close.
-    pub(in crate::node) async fn hand_over(&self) {
+    pub(crate) async fn hand_over(&self) {
         let members = self.members.all();
         let replicas = members.iter().filter_map(|member| member.raft());
         let replicas = replicas.chain(self.raft(METADATA_PARTITION));

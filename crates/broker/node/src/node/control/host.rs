@@ -7,15 +7,15 @@ use std::time::Duration;
 use async_trait::async_trait;
 use bytes::Bytes;
 use parking_lot::Mutex;
-use skep_protocol::{FeatureLevel, PartitionId, Payload, PurgeIntent, ScaleIntent, ScaleRecord};
-
-use super::request::{NodeRequest, decode, encode};
-use crate::cluster::NodeName;
-use crate::metadata::{
+use skep_broker_api::NodeName;
+use skep_cluster::{
     BacklogReport, GroupStatus, HostError, Reconfiguration, ReplicaHistory, ReplicaHost, Zones,
 };
+use skep_protocol::{FeatureLevel, PartitionId, Payload, PurgeIntent, ScaleIntent, ScaleRecord};
+
 use crate::node::first_partition::unexpected_response;
-use crate::node::{Inner, RunningNode};
+use crate::node::{NodeState, RunningNode};
+use crate::rpc::{NodeRequest, decode, encode};
 
 /// Longest wait for a leader's answer: a hand-over lets the other side catch up first.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(15);
@@ -24,14 +24,14 @@ const ANSWER_TIMEOUT: Duration = Duration::from_secs(15);
 const COMMAND_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// See the module.
-pub(super) struct Nodes {
-    inner: Weak<Inner>,
+pub(super) struct ClusterHost {
+    inner: Weak<NodeState>,
     /// A configuration, and the position that views have to reach for it. Under load they would never reach a moving one.
     history_target: Mutex<Option<(u64, u64)>>,
 }
 
-impl Nodes {
-    pub(super) fn new(inner: Weak<Inner>) -> Self {
+impl ClusterHost {
+    pub(super) fn new(inner: Weak<NodeState>) -> Self {
         Self { inner, history_target: Mutex::default() }
     }
 
@@ -45,7 +45,7 @@ impl Nodes {
         Ok(position)
     }
 
-    fn inner(&self) -> Result<Arc<Inner>, HostError> {
+    fn inner(&self) -> Result<Arc<NodeState>, HostError> {
         self.inner.upgrade().ok_or_else(|| HostError("this node is stopping".to_owned()))
     }
 
@@ -65,7 +65,7 @@ impl Nodes {
     }
 }
 
-impl Nodes {
+impl ClusterHost {
     /// Asks partition 1, which decides about the number of partitions.
     async fn command(
         &self,
@@ -81,7 +81,7 @@ impl Nodes {
 }
 
 #[async_trait]
-impl ReplicaHost for Nodes {
+impl ReplicaHost for ClusterHost {
     fn broker_address(&self, node: u32) -> Option<String> {
         let inner = self.inner.upgrade()?;
         let cluster = inner.cluster.as_ref()?;

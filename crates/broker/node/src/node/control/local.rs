@@ -4,17 +4,17 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use async_trait::async_trait;
+use skep_broker_api::ClusterConfig;
+use skep_cluster::{HostError, LocalReplicas, ReplicaStart};
+use skep_partition::{Control, ReplicaHandle};
 use skep_protocol::PartitionId;
 
-use crate::metadata::{ClusterConfig, HostError, LocalReplicas, ReplicaStart};
-use crate::node::members::Member;
-use crate::node::replica::Beginning;
-use crate::node::{Inner, history};
-use crate::partition::Control;
+use crate::node::{NodeState, history};
+use crate::replica::InitialMembership;
 
 /// This node, following a configuration.
-pub(super) struct Hosted<'a> {
-    pub(super) inner: &'a Inner,
+pub(super) struct LocalHost<'a> {
+    pub(super) inner: &'a NodeState,
     pub(super) config: &'a Arc<ClusterConfig>,
 }
 
@@ -22,9 +22,9 @@ fn failed(error: impl std::fmt::Display) -> HostError {
     HostError(error.to_string())
 }
 
-impl Inner {
+impl NodeState {
     /// Ends a replica by this control, and waits for its thread.
-    pub(in crate::node) async fn stop_replica(&self, member: &Member, control: Control) {
+    pub(crate) async fn stop_replica(&self, member: &ReplicaHandle, control: Control) {
         member.inbox.control(control);
         let bodies: Vec<_> = {
             let mut bodies = self.bodies.lock();
@@ -39,7 +39,7 @@ impl Inner {
 }
 
 #[async_trait]
-impl LocalReplicas for Hosted<'_> {
+impl LocalReplicas for LocalHost<'_> {
     fn running(&self) -> BTreeSet<PartitionId> {
         self.inner.members.all().iter().map(|member| member.id).collect()
     }
@@ -51,7 +51,7 @@ impl LocalReplicas for Hosted<'_> {
         };
         let member = self.inner.members.add(partition);
         let node = replicas.parts.config.node_id;
-        match replicas.start(&member, Beginning::of(self.config, partition, node, start)) {
+        match replicas.start(&member, InitialMembership::of(self.config, partition, node, start)) {
             Ok(body) => {
                 self.inner.bodies.lock().push((Some(partition), body));
                 Ok(())

@@ -7,7 +7,6 @@ mod export_backlog;
 mod hand_over;
 mod host;
 mod local;
-pub(super) mod request;
 mod zones;
 
 use std::collections::BTreeMap;
@@ -17,23 +16,27 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures::future::BoxFuture;
 use parking_lot::Mutex;
-use skep_env::task::{self, Dedicated};
+use skep_broker_api::{
+    ClusterConfig, METADATA_PARTITION, ManageRequest, ManageResult, Member, PartitionHealth,
+    PartitionRole, PartitionStatus, Refusal, RpcError,
+};
+use skep_cluster::{
+    Cluster, Coordinator, GroupStatus, HostError, MetadataGroup, MetadataSettings, Reconfiguration,
+    ReplicaState, follow, start_of,
+};
+use skep_env::task;
+use skep_env::task::Dedicated;
+use skep_partition::ReplicaRegistry;
 use skep_protocol::PartitionId;
+use skep_raft::{RaftReplication, Replication};
 use tokio::task::AbortHandle;
 
-use crate::cluster::{Cluster, NoAnswer, ReplicaState};
-use crate::metadata::{
-    ClusterConfig, Coordinator, GroupStatus, HostError, METADATA_PARTITION, ManageRequest, Managed,
-    Member, MetadataGroup, MetadataSettings, Reconfiguration, Refusal, follow, start_of,
-};
+use crate::node::NodeState;
+use crate::node::control::host::ClusterHost;
+use crate::node::control::local::LocalHost;
 use crate::node::force::BrokerLogs;
-use crate::node::replica::{Beginning, Receiver, priorities};
-use crate::node::{Inner, Members};
-use crate::replication::{RaftReplication, Replication};
-use crate::topology::{PartitionHealth, PartitionRole, PartitionStatus};
-use host::Nodes;
-use local::Hosted;
-use request::{NodeRequest, decode, encode};
+use crate::replica::{InitialMembership, Receiver, priorities};
+use crate::rpc::{NodeRequest, decode, encode};
 
 /// Pause before what could not be done (a full disk) is tried again.
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
@@ -43,6 +46,7 @@ const TAKEOVER_RETRY_PAUSE: Duration = Duration::from_millis(100);
 
 /// Longest wait for a coordinator to be found, and for its answer.
 const COORDINATOR_PATIENCE: Duration = Duration::from_secs(5);
+
 const COORDINATOR_TIMEOUT: Duration = Duration::from_secs(12);
 
 /// The replica of the metadata group and what works on it.
@@ -92,7 +96,7 @@ impl ControlPlane {
 }
 
 /// Begins to follow the configuration, and to answer other nodes.
-pub(super) fn start(inner: &Arc<Inner>) {
+pub(super) fn start(inner: &Arc<NodeState>) {
     let Some(cluster) = &inner.cluster else { return };
     let weak = Arc::downgrade(inner);
     let (serve, tell) = (weak.clone(), weak.clone());
@@ -106,15 +110,15 @@ pub(super) fn start(inner: &Arc<Inner>) {
 }
 
 fn answer_node(
-    inner: &Weak<Inner>,
+    inner: &Weak<NodeState>,
     document: &Bytes,
-) -> BoxFuture<'static, Result<Bytes, NoAnswer>> {
+) -> BoxFuture<'static, Result<Bytes, RpcError>> {
     let request = decode::<NodeRequest>(document);
-    let inner = inner.upgrade().ok_or_else(|| NoAnswer::refused("this node is stopping"));
+    let inner = inner.upgrade().ok_or_else(|| RpcError::refused("this node is stopping"));
     Box::pin(async move { inner?.answer(request?).await })
 }
 
-async fn follow_configs(inner: Weak<Inner>) {
+async fn follow_configs(inner: Weak<NodeState>) {
     let Some(cluster) = inner.upgrade().and_then(|inner| inner.cluster.clone()) else { return };
     let (mut known, mut stored) =
         (cluster.parts.known.subscribe(), cluster.parts.local.subscribe());
@@ -140,7 +144,7 @@ async fn follow_configs(inner: Weak<Inner>) {
     }
 }
 
-impl Inner {
+impl NodeState {
     /// Makes the replicas of this node, and the priorities in them, those of the configuration.
     pub(super) async fn follow_config(self: &Arc<Self>) -> Result<(), HostError> {
         let _exclusive = self.control.replica_changes.lock().await;
@@ -154,7 +158,7 @@ impl Inner {
         let config = cluster.config().filter(|_| self.local.stored().is_active(node));
         let Some(config) = &config else { return Ok(()) };
         let metadata = self.follow_metadata(config, node).await;
-        let replicas = follow(config, node, &Hosted { inner: self, config }).await;
+        let replicas = follow(config, node, &LocalHost { inner: self, config }).await;
         self.members.each(|member| {
             if let Some(raft) = member.raft() {
                 raft.set_priorities(priorities(config, member.id));
@@ -205,8 +209,8 @@ impl Inner {
         let replicas = self.replicas.lock();
         let Some(replicas) = replicas.as_ref() else { return Ok(()) };
         let start = start_of(config, METADATA_PARTITION, member);
-        let beginning = Beginning::of(config, METADATA_PARTITION, member.node, start);
-        let Beginning { members, joins } = replicas.restrict(METADATA_PARTITION, beginning);
+        let beginning = InitialMembership::of(config, METADATA_PARTITION, member.node, start);
+        let InitialMembership { members, joins } = replicas.restrict(METADATA_PARTITION, beginning);
         let settings = MetadataSettings {
             node_id: member.node,
             stream: replicas.parts.data.stream(METADATA_PARTITION),
@@ -220,7 +224,7 @@ impl Inner {
             random: replicas.parts.random.clone(),
         };
         let (group, body) = MetadataGroup::start(settings).map_err(failed)?;
-        let host = Arc::new(Nodes::new(Arc::downgrade(self)));
+        let host = Arc::new(ClusterHost::new(Arc::downgrade(self)));
         let coordinator = Coordinator::new(group.clone(), host, self.clock.clock());
         let tasks = vec![
             task::spawn(addresses::run(group.clone(), Arc::downgrade(cluster))).abort_handle(),
@@ -246,7 +250,7 @@ impl Inner {
     }
 
     /// Answers a question of another node.
-    async fn answer(self: &Arc<Self>, request: NodeRequest) -> Result<Bytes, NoAnswer> {
+    async fn answer(self: &Arc<Self>, request: NodeRequest) -> Result<Bytes, RpcError> {
         match request {
             NodeRequest::Manage(request) => encode(&self.coordinate(request).await),
             NodeRequest::Backups(call) => encode(&self.answer_backups(call).await),
@@ -261,14 +265,14 @@ impl Inner {
             NodeRequest::Takeover => encode(&self.takeover_progress()?),
             NodeRequest::Exporters => encode(&self.exporters_here()),
             NodeRequest::DeadLetters(request) => encode(&self.dead_letters_here(&request)),
-            NodeRequest::Portrait => encode(&self.portrait()),
+            NodeRequest::Portrait => encode(&self.report()),
             NodeRequest::Status { partition } => encode(&self.group_status(partition)?),
             NodeRequest::Read { partition, question } => {
                 self.read_for_node(partition, &question).await
             }
             NodeRequest::Committed { partition } => {
                 let position = self.committed_here(partition);
-                let refusal = || NoAnswer::refused("this node is not the leader of the partition");
+                let refusal = || RpcError::refused("this node is not the leader of the partition");
                 encode(&position.ok_or_else(refusal)?)
             }
             NodeRequest::Search { partition, question } => {
@@ -291,7 +295,7 @@ impl Inner {
         }
     }
 
-    async fn coordinate(&self, request: ManageRequest) -> Managed {
+    async fn coordinate(&self, request: ManageRequest) -> ManageResult {
         if matches!(request, ManageRequest::Purge { .. }) {
             self.check_purge_allowed()?;
         }
@@ -308,18 +312,18 @@ impl Inner {
         }
     }
 
-    fn leading_raft(&self, partition: PartitionId) -> Result<Arc<RaftReplication>, NoAnswer> {
+    fn leading_raft(&self, partition: PartitionId) -> Result<Arc<RaftReplication>, RpcError> {
         let raft = self.raft(partition).filter(|raft| raft.look().is_leader);
         raft.ok_or_else(|| {
-            NoAnswer::refused(format!("this node is not the leader of partition {partition}"))
+            RpcError::refused(format!("this node is not the leader of partition {partition}"))
         })
     }
 
-    fn group_status(&self, partition: PartitionId) -> Result<GroupStatus, NoAnswer> {
+    fn group_status(&self, partition: PartitionId) -> Result<GroupStatus, RpcError> {
         let status = self.leading_raft(partition)?.look();
         let leader = self.shape.node_id;
         let leader = leader
-            .ok_or_else(|| NoAnswer::refused("a gateway is not the leader of any partition"))?;
+            .ok_or_else(|| RpcError::refused("a gateway is not the leader of any partition"))?;
         let heard = |node: &u32| self.cluster.as_ref().is_some_and(|it| it.is_linked(*node));
         let lag = status.lag.iter().map(|(node, lag)| (narrow(*node), *lag));
         Ok(GroupStatus {
@@ -336,7 +340,7 @@ impl Inner {
         as_of: u64,
         partition: PartitionId,
         change: Reconfiguration,
-    ) -> Result<(), NoAnswer> {
+    ) -> Result<(), RpcError> {
         self.check_newest(as_of, partition)?;
         let raft = self.leading_raft(partition)?;
         let done = match change {
@@ -349,11 +353,11 @@ impl Inner {
             }
             Reconfiguration::TransferLeader(node) => raft.transfer_leader(u64::from(node)).await,
         };
-        done.map_err(|error| NoAnswer::refused(error.to_string()))
+        done.map_err(|error| RpcError::refused(error.to_string()))
     }
 
     /// What follows from an older configuration than one that asked before is of the past.
-    fn check_newest(&self, as_of: u64, partition: PartitionId) -> Result<(), NoAnswer> {
+    fn check_newest(&self, as_of: u64, partition: PartitionId) -> Result<(), RpcError> {
         let known = self.cluster.as_ref().and_then(|cluster| cluster.config());
         let known = known.map_or(0, |config| config.version);
         let mut seen = self.control.seen.lock();
@@ -361,14 +365,14 @@ impl Inner {
         *newest = (*newest).max(known);
         if as_of < *newest {
             let reason = format!("configuration version {as_of} is stale; the newest is {newest}");
-            return Err(NoAnswer::refused(reason));
+            return Err(RpcError::refused(reason));
         }
         *newest = as_of;
         Ok(())
     }
 
     /// Brings an operator's request to the coordinator.
-    pub(super) async fn manage(self: &Arc<Self>, request: ManageRequest) -> Managed {
+    pub(super) async fn manage(self: &Arc<Self>, request: ManageRequest) -> ManageResult {
         let Some(cluster) = &self.cluster else { return self.manage_alone(request) };
         let mut leaders = cluster.view.leaders();
         let found = async {
@@ -393,12 +397,10 @@ impl Inner {
     }
 
     /// What is known without a coordinator.
-    fn without_coordinator(&self, request: &ManageRequest) -> Managed {
+    fn without_coordinator(&self, request: &ManageRequest) -> ManageResult {
         let config = self.cluster.as_ref().and_then(|cluster| cluster.config());
         match (request, config) {
-            (ManageRequest::Cluster, Some(config)) => {
-                Ok(crate::metadata::cluster_view(&config, None))
-            }
+            (ManageRequest::Cluster, Some(config)) => Ok(skep_cluster::cluster_view(&config, None)),
             _ => Err(Refusal::unavailable(
                 "the metadata group has no leader: a quorum of its brokers is not connected; \
                  bring one back, or see `skep recover --dry-run` if they are lost for good",
@@ -421,7 +423,7 @@ async fn attach(group: MetadataGroup, cluster: Weak<Cluster>) {
 }
 
 /// Lets the other nodes hear when this node begins or ends to coordinate.
-async fn tell_leading(group: MetadataGroup, members: Weak<Members>) {
+async fn tell_leading(group: MetadataGroup, members: Weak<ReplicaRegistry>) {
     let mut leading = group.leading();
     while leading.changed().await.is_ok() {
         let Some(members) = members.upgrade() else { return };

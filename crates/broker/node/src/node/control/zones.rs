@@ -11,21 +11,22 @@ use std::sync::{Arc, Weak};
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+use skep_broker_api::{
+    CLUSTER_FOLDER, ClusterConfig, METADATA_PARTITION, ManageRequest, TopologyChange,
+};
+use skep_cluster::{Cluster, Spread, Zones, plan};
 use skep_env::{Disk, read_file, replace_file};
+use skep_partition::metrics::figure;
 
-use crate::cluster::Cluster;
 use crate::limits::ZONE_BOOTSTRAP_POLL;
-use crate::metadata::placement::Spread;
-use crate::metadata::{ClusterConfig, METADATA_PARTITION, ManageRequest, Wanted, Zones, plan};
-use crate::metrics::figure;
-use crate::node::{CLUSTER_FOLDER, Inner};
+use crate::node::NodeState;
 
 /// Name of the file in the cluster folder. It exists only once a broker has named a zone.
 const FILE_NAME: &str = "zones.json";
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-struct Stored {
+struct StoredZones {
     brokers: Zones,
     /// The cluster is new, and its replicas may still have to be spread.
     is_bootstrapping: bool,
@@ -34,7 +35,7 @@ struct Stored {
 struct Watcher {
     disk: Arc<dyn Disk>,
     folder: PathBuf,
-    stored: Stored,
+    stored: StoredZones,
     is_bootstrapping: bool,
     /// The change that this node has started to spread the replicas.
     change: Option<u64>,
@@ -43,18 +44,18 @@ struct Watcher {
 
 /// Restores the known zones of a broker and starts to watch them. It must precede the replica of the metadata group,
 /// whose empty log marks a new cluster.
-pub(super) fn start(inner: &Arc<Inner>, cluster: &Cluster) {
+pub(super) fn start(inner: &Arc<NodeState>, cluster: &Cluster) {
     let replicas = inner.replicas.lock();
     let (Some(replicas), Some(node)) = (replicas.as_ref(), inner.shape.node_id) else { return };
     let data = &replicas.parts.data;
     let (disk, folder) = (data.disk.clone(), data.folder.join(CLUSTER_FOLDER));
     let stored = read_file(&*disk, &folder.join(FILE_NAME)).and_then(|bytes| match bytes {
         Some(bytes) => Ok(serde_json::from_slice(&bytes)?),
-        None => Ok(Stored::default()),
+        None => Ok(StoredZones::default()),
     });
     let stored = stored.unwrap_or_else(|error| {
         tracing::warn!(%error, file = FILE_NAME, "cannot read the stored zones; brokers name them again when they connect");
-        Stored::default()
+        StoredZones::default()
     });
     cluster.zones.send_modify(|zones| {
         for (node, zone) in &stored.brokers.0 {
@@ -71,7 +72,7 @@ pub(super) fn start(inner: &Arc<Inner>, cluster: &Cluster) {
 }
 
 impl Watcher {
-    async fn run(mut self, inner: Weak<Inner>) {
+    async fn run(mut self, inner: Weak<NodeState>) {
         let Some(cluster) = inner.upgrade().and_then(|inner| inner.cluster.clone()) else { return };
         let (mut configs, mut named) = (cluster.parts.known.subscribe(), cluster.zones.subscribe());
         loop {
@@ -81,7 +82,7 @@ impl Watcher {
             if let Some(config) = config {
                 let Some(inner) = inner.upgrade() else { return };
                 self.bootstrap(&inner, &cluster, &config, &zones).await;
-                if zones.are_used() || self.stored != Stored::default() {
+                if zones.are_used() || self.stored != StoredZones::default() {
                     self.report(inner.shape.node_id, &config, &zones);
                     self.store(&zones);
                 }
@@ -99,7 +100,7 @@ impl Watcher {
     /// Takes the next step of spreading a new cluster.
     async fn bootstrap(
         &mut self,
-        inner: &Arc<Inner>,
+        inner: &Arc<NodeState>,
         cluster: &Cluster,
         config: &ClusterConfig,
         zones: &Zones,
@@ -120,7 +121,7 @@ impl Watcher {
         if !self.is_bootstrapping || !nodes.iter().all(is_up) {
             return;
         }
-        let wanted = Wanted::SAME_SHAPE;
+        let wanted = TopologyChange::SAME_SHAPE;
         self.is_bootstrapping = Spread::new(zones, &nodes, 1).is_constraining()
             && plan(config, &wanted, zones).is_ok_and(|plan| !plan.operations.is_empty());
         // Only the coordinator: a request that is passed on could reach a release that ignores zones.
@@ -152,7 +153,7 @@ impl Watcher {
     }
 
     fn store(&mut self, zones: &Zones) {
-        let next = Stored { brokers: zones.clone(), is_bootstrapping: self.is_bootstrapping };
+        let next = StoredZones { brokers: zones.clone(), is_bootstrapping: self.is_bootstrapping };
         if next == self.stored {
             return;
         }
@@ -164,14 +165,14 @@ impl Watcher {
     }
 }
 
-impl Inner {
+impl NodeState {
     /// The zones as this node knows them; none outside a cluster.
-    pub(in crate::node) fn zones(&self) -> Zones {
+    pub(crate) fn zones(&self) -> Zones {
         self.cluster.as_ref().map(|cluster| cluster.known_zones()).unwrap_or_default()
     }
 
     /// The response of `GET /actuator/zones`. It needs no coordinator, which may be lost with a zone.
-    pub(in crate::node) fn zone_report(&self) -> Value {
+    pub(crate) fn zone_report(&self) -> Value {
         match self.cluster.as_ref().and_then(|cluster| cluster.config()) {
             Some(config) => self.zones().report(&config),
             None => json!({ "zones": [], "warnings": [] }),

@@ -4,37 +4,37 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+use skep_broker_api::{ManageResult, Refusal};
 use skep_feed::{DeadLetterAction, DeadLetterRequest};
 use skep_protocol::PartitionId;
 
-use super::{ANSWER_TIMEOUT, unknown_exporter};
-use crate::metadata::{Managed, Refusal};
-use crate::node::Inner;
-use crate::node::control::request::{NodeRequest, decode, encode};
+use crate::node::NodeState;
+use crate::node::exporting::{ANSWER_TIMEOUT, unknown_exporter};
+use crate::rpc::{NodeRequest, decode, encode};
 
 /// The response of one partition's leader.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub(in crate::node) struct Served {
+pub(crate) struct Served {
     partition_id: PartitionId,
     count: u64,
     items: Vec<Value>,
 }
 
-impl Inner {
+impl NodeState {
     /// Serves a request on the partitions that this node leads.
-    pub(in crate::node) fn dead_letters_here(&self, request: &DeadLetterRequest) -> Vec<Served> {
+    pub(crate) fn dead_letters_here(&self, request: &DeadLetterRequest) -> Vec<Served> {
         let readers = self.replicas.lock().as_ref().map(|it| it.parts.config.readers.clone());
         let served = readers.into_iter().flatten().find_map(|reader| reader.dead_letters(request));
         served.and_then(|text| serde_json::from_str(&text).ok()).unwrap_or_default()
     }
 
     /// Serves a request on all of the cluster's partitions.
-    pub(in crate::node) async fn dead_letters(
+    pub(crate) async fn dead_letters(
         &self,
         request: &DeadLetterRequest,
         partition_count: u32,
-    ) -> Managed {
+    ) -> ManageResult {
         if let Some(partition) = request.partition.filter(|it| !(1..=partition_count).contains(it))
         {
             return Err(Refusal::not_found(format!(
@@ -65,7 +65,7 @@ impl Inner {
 }
 
 /// Partitions without a response are named: their dead letters must not look like none.
-fn merge(request: &DeadLetterRequest, served: Vec<Served>, partition_count: u32) -> Managed {
+fn merge(request: &DeadLetterRequest, served: Vec<Served>, partition_count: u32) -> ManageResult {
     let served: BTreeMap<_, _> = served.into_iter().map(|it| (it.partition_id, it)).collect();
     if served.is_empty() {
         return Err(Refusal::unavailable(
@@ -96,7 +96,7 @@ fn merge(request: &DeadLetterRequest, served: Vec<Served>, partition_count: u32)
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::metadata::RefusalKind;
+    use skep_broker_api::RefusalKind;
 
     #[test]
     fn a_partition_without_a_response_is_named() {

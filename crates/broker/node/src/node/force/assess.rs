@@ -3,14 +3,13 @@
 use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
+use skep_broker_api::{ClusterConfig, LossKind, MemberState};
+use skep_cluster::{PossibleLoss, Takeover, TakeoverPlan};
 use skep_env::rfc3339;
 use skep_protocol::PartitionId;
+use skep_raft::{Authorship, LogTail, quorum};
 
-use crate::incarnation::{PossibleLoss, Takeover, TakeoverPlan};
-use crate::metadata::{ClusterConfig, MemberState};
 use crate::node::force::{BrokerLogs, ReplicaLog};
-use crate::node::losses::LossKind;
-use crate::replication::{Authorship, LogTail, quorum};
 
 /// The logs of the survivors, by broker.
 pub(super) type Reports = BTreeMap<u32, BrokerLogs>;
@@ -165,7 +164,7 @@ pub(super) fn plan(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::replication::EntryId;
+    use skep_protocol::EntryId;
 
     fn config(brokers: u32) -> ClusterConfig {
         let addresses = (0..brokers).map(|id| (id, format!("b{id}:1"))).collect();

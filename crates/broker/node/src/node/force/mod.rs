@@ -12,13 +12,12 @@ use std::collections::BTreeMap;
 use std::io;
 
 use serde::{Deserialize, Serialize};
+use skep_broker_api::LossKind;
+use skep_cluster::TakeoverPlan;
+use skep_partition::Store;
 use skep_protocol::{PartitionId, codec};
+use skep_raft::{LogTail, read_tail};
 use skep_storage::StreamHandle;
-
-use crate::incarnation::TakeoverPlan;
-use crate::node::losses::LossKind;
-use crate::partition::Store;
-use crate::replication::{LogTail, read_tail};
 
 /// What one replica has.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -5,26 +5,29 @@ use std::sync::Arc;
 
 use futures::future::join_all;
 use serde_json::{Value, json};
-use skep_protocol::{Feature, FeatureLevel};
-
-use crate::cluster::{Cluster, NoAnswer, NodeName};
-use crate::incarnation::{Claim, FolderId, Incarnation, PossibleLoss, Status, Stored};
-use crate::limits::FORCE_REPORT_TIMEOUT;
-use crate::metadata::{
-    ClusterConfig, METADATA_PARTITION, Plan, Refusal, Wanted, forced_config, planned_view,
+use skep_broker_api::{
+    ClusterConfig, METADATA_PARTITION, NodeName, Refusal, RpcError, TopologyChange,
 };
-use crate::node::Inner;
-use crate::node::control::request::{NodeRequest, decode, encode};
-use crate::node::force::assess::{self, Reports};
-use crate::node::force::{BrokerLogs, ReplicaLog};
-use crate::replication::LogTail;
+use skep_cluster::planned_view;
+use skep_cluster::{
+    Claim, ClaimStatus, Cluster, FolderId, Incarnation, Plan, PossibleLoss, StoredIncarnation,
+    forced_config,
+};
+use skep_protocol::{Feature, FeatureLevel};
+use skep_raft::LogTail;
+
+use crate::limits::FORCE_REPORT_TIMEOUT;
+use crate::node::NodeState;
+use crate::node::force::assess::Reports;
+use crate::node::force::{BrokerLogs, ReplicaLog, assess};
+use crate::rpc::{NodeRequest, decode, encode};
 
 /// The response to a forced request; `None` if an ordinary change can do it.
-pub(in crate::node) type Forced = Result<Option<Value>, Refusal>;
+pub(crate) type Forced = Result<Option<Value>, Refusal>;
 
-impl Inner {
+impl NodeState {
     /// Passes the request to the lowest connected broker, so that concurrent requests meet there.
-    pub(in crate::node) async fn force(&self, wanted: &Wanted, dry_run: bool) -> Forced {
+    pub(crate) async fn force(&self, wanted: &TopologyChange, dry_run: bool) -> Forced {
         let Some(cluster) = &self.cluster else { return Ok(None) };
         if let Some(reason) = cluster.waiting_for_formation() {
             return Err(Refusal::unavailable(format!("there is nothing to reconfigure: {reason}")));
@@ -67,7 +70,7 @@ impl Inner {
     }
 
     /// Handles the request on one of the survivors.
-    pub(in crate::node) async fn force_here(&self, wanted: &Wanted, dry_run: bool) -> Forced {
+    pub(crate) async fn force_here(&self, wanted: &TopologyChange, dry_run: bool) -> Forced {
         let Some(cluster) = &self.cluster else { return Ok(None) };
         let before = cluster.parts.local.stored();
         let Some(config) = cluster.config() else { return Ok(None) };
@@ -121,7 +124,7 @@ impl Inner {
     fn begin_force(
         &self,
         cluster: &Cluster,
-        before: &Arc<Stored>,
+        before: &Arc<StoredIncarnation>,
         (mut possible_losses, config): (Vec<PossibleLoss>, ClusterConfig),
         stays: &BTreeSet<u32>,
     ) -> Result<(), Refusal> {
@@ -153,9 +156,9 @@ impl Inner {
             possible_losses.extend(&own.possible_losses);
         }
         let forced = own.forced(folders, config.version, now_ms, random);
-        let status = Status::Member(Incarnation { possible_losses, ..forced });
+        let status = ClaimStatus::Member(Incarnation { possible_losses, ..forced });
         let claim = Claim { folder: before.claim.folder, status };
-        let next = Stored { config: Some(config), ..Stored::of(claim) };
+        let next = StoredIncarnation { config: Some(config), ..StoredIncarnation::of(claim) };
         cluster.switch(before, next).map_err(failed)?.then_some(()).ok_or_else(changed)
     }
 
@@ -171,7 +174,7 @@ impl Inner {
                 return self.running_logs();
             }
             if !supports_force(cluster, id) {
-                return Err(NoAnswer::refused("it runs an earlier release; upgrade it"));
+                return Err(RpcError::refused("it runs an earlier release; upgrade it"));
             }
             decode(&cluster.manage(id, encode(&NodeRequest::Logs)?, FORCE_REPORT_TIMEOUT).await?)
         };
@@ -195,7 +198,7 @@ impl Inner {
     }
 
     /// This broker's logs, without stopping its replicas.
-    pub(in crate::node) fn running_logs(&self) -> Result<BrokerLogs, NoAnswer> {
+    pub(crate) fn running_logs(&self) -> Result<BrokerLogs, RpcError> {
         if let Some(logs) = self.stopped_logs() {
             return Ok(logs);
         }
@@ -207,13 +210,13 @@ impl Inner {
                 if member.status.death().is_some() {
                     continue;
                 }
-                return Err(NoAnswer::refused(format!(
+                return Err(RpcError::refused(format!(
                     "partition {} is starting; try again",
                     member.id
                 )));
             };
             let log = ReplicaLog::read(&stream, &store).map_err(|error| {
-                NoAnswer::refused(format!("partition {}: {error}; try again", member.id))
+                RpcError::refused(format!("partition {}: {error}; try again", member.id))
             })?;
             logs.insert(member.id, ReplicaLog { lacks: self.not_yet_copied(&member), ..log });
         }
@@ -243,18 +246,18 @@ fn is_led(cluster: &Cluster, config: &ClusterConfig) -> bool {
 }
 
 /// The brokers that the request keeps or adds.
-fn survivors(config: &ClusterConfig, wanted: &Wanted) -> Result<BTreeSet<u32>, Refusal> {
+fn survivors(config: &ClusterConfig, wanted: &TopologyChange) -> Result<BTreeSet<u32>, Refusal> {
     let all = config.brokers.keys().copied();
     match wanted {
-        Wanted::Shape { brokers: Some(brokers), .. } => brokers.resolve(config),
-        Wanted::RemoveBroker(removed) => Ok(all.filter(|id| id != removed).collect()),
+        TopologyChange::Shape { brokers: Some(brokers), .. } => brokers.resolve(config),
+        TopologyChange::RemoveBroker(removed) => Ok(all.filter(|id| id != removed).collect()),
         _ => Ok(all.collect()),
     }
 }
 
-fn replication_factor(wanted: &Wanted) -> Option<u32> {
+fn replication_factor(wanted: &TopologyChange) -> Option<u32> {
     match wanted {
-        Wanted::Shape { replication_factor, .. } => *replication_factor,
+        TopologyChange::Shape { replication_factor, .. } => *replication_factor,
         _ => None,
     }
 }
@@ -262,18 +265,20 @@ fn replication_factor(wanted: &Wanted) -> Option<u32> {
 /// Without a quorum, brokers can only be removed.
 fn check_shape(
     config: &ClusterConfig,
-    wanted: &Wanted,
+    wanted: &TopologyChange,
     stays: &BTreeSet<u32>,
 ) -> Result<(), Refusal> {
     let only_removes = stays.iter().all(|id| config.brokers.contains_key(id))
         && match wanted {
-            Wanted::Shape { partition_count, replication_factor, .. } => {
+            TopologyChange::Shape { partition_count, replication_factor, .. } => {
                 partition_count.is_none_or(|count| count == config.partition_count)
                     && replication_factor
                         .is_none_or(|it| (1..=stays.len()).contains(&(it as usize)))
             }
-            Wanted::RemoveBroker(broker) => config.brokers.contains_key(broker),
-            Wanted::AddBroker(_) | Wanted::Join { .. } | Wanted::Leave { .. } => false,
+            TopologyChange::RemoveBroker(broker) => config.brokers.contains_key(broker),
+            TopologyChange::AddBroker(_)
+            | TopologyChange::Join { .. }
+            | TopologyChange::Leave { .. } => false,
         };
     only_removes.then_some(()).ok_or_else(|| {
         Refusal::invalid(

@@ -6,29 +6,29 @@
 use std::io;
 use std::sync::Arc;
 
-use crate::cluster::{Cluster, NoAnswer, NodeName};
-use crate::incarnation::{Incarnation, Stored, TakeoverPlan};
+use skep_broker_api::{ClusterConfig, METADATA_PARTITION, NodeName, RpcError};
+use skep_cluster::{Cluster, HostError, Incarnation, StoredIncarnation, TakeoverPlan};
+use skep_data_folder::DataFolder;
+use skep_partition::Control;
+use skep_raft::flush;
+
 use crate::limits::FORCE_REPORT_TIMEOUT;
-use crate::metadata::{ClusterConfig, HostError, METADATA_PARTITION};
-use crate::node::Inner;
-use crate::node::control::request::{NodeRequest, decode, encode};
-use crate::node::data::Data;
-use crate::node::force::assess::{self, Reports};
-use crate::node::force::{BrokerLogs, Progress, ReplicaLog};
-use crate::partition::Control;
-use crate::replication::flush;
+use crate::node::NodeState;
+use crate::node::force::assess::Reports;
+use crate::node::force::{BrokerLogs, Progress, ReplicaLog, assess};
+use crate::rpc::{NodeRequest, decode, encode};
 
 fn failed(error: impl std::fmt::Display) -> HostError {
     HostError(error.to_string())
 }
 
-impl Inner {
+impl NodeState {
     /// Takes the next steps, and succeeds once the plan is stored. The caller holds `replica_changes`.
-    pub(in crate::node) async fn take_over(
+    pub(crate) async fn take_over(
         &self,
         cluster: &Cluster,
         node: u32,
-        stored: &Arc<Stored>,
+        stored: &Arc<StoredIncarnation>,
     ) -> Result<(), HostError> {
         let incarnation =
             stored.claim.incarnation().ok_or_else(|| failed("it has no incarnation"))?;
@@ -60,14 +60,18 @@ impl Inner {
         self.with_data(|data| data.forget(METADATA_PARTITION))?;
         let slots = self.with_data(|data| Ok(plan.keys().map(|it| data.slot(*it)).collect()))?;
         tracing::warn!(?plan, "the forced reconfiguration continues from these logs");
-        let next = Stored { plan: Some(plan), slots, ..Stored::clone(stored) };
+        let next =
+            StoredIncarnation { plan: Some(plan), slots, ..StoredIncarnation::clone(stored) };
         match cluster.parts.local.replace(stored, next).map_err(failed)? {
             true => Ok(()),
             false => Err(failed("another forced reconfiguration has begun")),
         }
     }
 
-    fn with_data<T>(&self, with: impl FnOnce(&Data) -> io::Result<T>) -> Result<T, HostError> {
+    fn with_data<T>(
+        &self,
+        with: impl FnOnce(&DataFolder) -> io::Result<T>,
+    ) -> Result<T, HostError> {
         let replicas = self.replicas.lock();
         let replicas = replicas.as_ref().ok_or_else(|| failed("this node is stopping"))?;
         with(&replicas.parts.data).map_err(failed)
@@ -84,10 +88,7 @@ impl Inner {
                 let replicas = self.replicas.lock();
                 let parts =
                     &replicas.as_ref().ok_or_else(|| failed("this node is stopping"))?.parts;
-                (
-                    parts.data.stream(partition),
-                    parts.data.store(&parts.config, partition).map_err(failed)?,
-                )
+                (parts.data.stream(partition), parts.data.store(partition).map_err(failed)?)
             };
             store.recover().map_err(failed)?;
             flush(&stream).await.map_err(failed)?;
@@ -100,7 +101,7 @@ impl Inner {
         &self,
         cluster: &Cluster,
         (node, logs): (u32, BrokerLogs),
-        stored: &Stored,
+        stored: &StoredIncarnation,
         config: &ClusterConfig,
     ) -> Result<TakeoverPlan, HostError> {
         let Incarnation { founders: survivors, possible_losses, .. } =
@@ -113,7 +114,7 @@ impl Inner {
                 Some(_) => {
                     cluster.manage(id, encode(&NodeRequest::Takeover)?, FORCE_REPORT_TIMEOUT).await
                 }
-                None => Err(NoAnswer::NotConnected(id)),
+                None => Err(RpcError::NotConnected(id)),
             };
             match progress.and_then(|bytes| decode(&bytes)) {
                 Ok(Progress::Planned(plan)) => return Ok(plan),
@@ -142,9 +143,9 @@ impl Inner {
     }
 
     /// The response to [`NodeRequest::Takeover`].
-    pub(in crate::node) fn takeover_progress(&self) -> Result<Progress, NoAnswer> {
+    pub(crate) fn takeover_progress(&self) -> Result<Progress, RpcError> {
         let planned = self.local.stored().plan.clone().map(Progress::Planned);
         let progress = planned.or_else(|| self.stopped_logs().map(Progress::Stopped));
-        progress.ok_or_else(|| NoAnswer::refused("this broker's replicas have not stopped yet"))
+        progress.ok_or_else(|| RpcError::refused("this broker's replicas have not stopped yet"))
     }
 }

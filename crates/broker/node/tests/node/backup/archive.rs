@@ -3,11 +3,11 @@
 use std::path::Path;
 use std::time::Duration;
 
-use skep_broker::Environment;
-use skep_broker::backup::{
-    ARCHIVE, Archiving, BackupSettings, PointQuery, StoppedSettings, back_up_stopped,
-    find_restore_point, restore_manifest, verify,
+use skep_backup::{
+    BackupSettings, PointQuery, StoppedSettings, back_up_stopped, find_restore_point,
+    restore_manifest, verify,
 };
+use skep_broker_api::{ARCHIVE, Archiving, Environment};
 use skep_env::{Clock, OsDisk, SystemClock};
 
 use super::*;
@@ -114,7 +114,7 @@ async fn an_incremental_backup_is_small_and_restores_with_its_history() {
     restored.shutdown().await;
     broker.shutdown().await;
 
-    let offline = skep_broker::backup::Offline { store: &site.store, now_ms: 0 };
+    let offline = skep_backup::OfflineStore { store: &site.store, now_ms: 0 };
     [3, 1].into_iter().for_each(|id| offline.delete(id).unwrap());
     assert_eq!(files(&site.path("backups")), [] as [PathBuf; 0]);
 }

@@ -5,8 +5,8 @@ use std::path::Path;
 use std::time::Duration;
 
 use serde_json::Value;
-use skep_broker::backup::{BackupStore, SUCCESSOR};
-use skep_broker::{DataLocation, Environment, NodeClock};
+use skep_broker_api::{BackupStore, Environment, NodeClock, SUCCESSOR};
+use skep_data_folder::DataLocation;
 use skep_env::{ControlledClock, SystemClock};
 use skep_exporter::{Argument, Arguments, Kind, Wish, build};
 use tokio::runtime::Handle;

@@ -10,11 +10,10 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use skep_broker::backup::{
-    BackupError, BackupState, BackupStatus, FolderStore, RestoreSettings, Restored, restore,
-};
-use skep_broker::{BrokerConfig, RunningNode};
+use skep_backup::{FolderStore, RestoreSettings, Restored, restore};
+use skep_broker_api::{BackupError, BackupState, BackupStatus};
 use skep_env::MemoryDisk;
+use skep_node::{BrokerConfig, RunningNode};
 
 use crate::support::*;
 

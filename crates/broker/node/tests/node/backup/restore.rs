@@ -4,9 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use skep_broker::backup::{BackupError, BackupState, FolderStore, RestoreSettings, restore};
-use skep_broker::{BrokerConfig, RunningNode};
+use skep_backup::{FolderStore, RestoreSettings, restore};
+use skep_broker_api::{BackupError, BackupState};
 use skep_env::{Disk, DiskOperation, FaultyDisk, MemoryDisk, OpenMode};
+use skep_node::{BrokerConfig, RunningNode};
 
 use super::*;
 use crate::support::*;
@@ -45,7 +46,7 @@ fn files_of(disk: &MemoryDisk, folder: &Path) -> Vec<PathBuf> {
 
 async fn open_jobs(disk: &MemoryDisk, stores: &Stores) -> BTreeSet<u64> {
     let config = BrokerConfig {
-        data: skep_broker::DataLocation::Folder(PathBuf::from(RESTORED)),
+        data: skep_data_folder::DataLocation::Folder(PathBuf::from(RESTORED)),
         ..small(stores)
     };
     let stranger = BrokerConfig { node_id: 1, ..config.clone() };
@@ -187,7 +188,7 @@ async fn a_restore_that_is_interrupted_anywhere_leaves_nothing_half() {
             // The power fails too, right then.
             let memory = memory.fork().crash(nth);
             let config = BrokerConfig {
-                data: skep_broker::DataLocation::Folder(PathBuf::from(RESTORED)),
+                data: skep_data_folder::DataLocation::Folder(PathBuf::from(RESTORED)),
                 ..small(&stores)
             };
             let complete =

@@ -3,8 +3,8 @@
 use std::path::Path;
 use std::process::{Command as Program, Stdio};
 
-use skep_broker::Environment;
-use skep_broker::backup::{BackupStore, REQUEST, read_manifest};
+use skep_backup::read_manifest;
+use skep_broker_api::{BackupStore, Environment, REQUEST};
 use skep_env::OsDisk;
 
 use super::*;

@@ -6,9 +6,10 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use skep_broker::backup::{BackupError, BackupState, FolderStore, restore};
-use skep_broker::{BrokerConfig, Environment, Response, RunningNode};
+use skep_backup::{FolderStore, restore};
+use skep_broker_api::{BackupError, BackupState, Environment, Response};
 use skep_env::{Disk, MemoryDisk, OpenMode};
+use skep_node::{BrokerConfig, RunningNode};
 use skep_protocol::{
     Command, MessageIntent, MessageRecord, NO_KEY, Payload, ProcessInstanceCreationIntent,
     ProcessInstanceCreationRecord,
@@ -275,11 +276,11 @@ async fn a_crash_in_the_middle_of_a_backup_leaves_none_that_could_be_restored() 
         // The state stores are ahead of the crashed disk, so the same cluster continues in another folder.
         let (other, other_stores) = (Path::new("/other"), Stores::default());
         let restarted = || BrokerConfig {
-            data: skep_broker::DataLocation::Folder(PathBuf::from(other)),
+            data: skep_data_folder::DataLocation::Folder(PathBuf::from(other)),
             ..small(&other_stores)
         };
         RunningNode::start(restarted(), on(after.clone())).await.unwrap().shutdown().await;
-        let skep_broker::DataLocation::Folder(first) = small(&stores).data else { panic!() };
+        let skep_data_folder::DataLocation::Folder(first) = small(&stores).data else { panic!() };
         let incarnation = skep_env::read_file(&after, &first.join("incarnation.json")).unwrap();
         skep_env::replace_file(&after, other, "incarnation.json", &incarnation.unwrap()).unwrap();
         let broker = RunningNode::start(restarted(), on(after.clone())).await.unwrap();

@@ -22,12 +22,14 @@ use std::process::{Command as Program, Stdio};
 use std::sync::Arc;
 
 use bytes::Bytes;
-use skep_broker::backup::{FolderStore, RestoreSettings, restore};
-use skep_broker::{BrokerConfig, DataLocation, Environment, NodeClock, Response, RunningNode};
+use skep_backup::{FolderStore, RestoreSettings, restore};
+use skep_broker_api::{Environment, NodeClock, Response};
+use skep_data_folder::DataLocation;
 use skep_engine::state::table_name;
 use skep_env::{
     ControlledClock, Disk, DiskOperation, FaultyDisk, MemoryDisk, OpenMode, SystemClock,
 };
+use skep_node::{BrokerConfig, RunningNode};
 use skep_protocol::key::{partition_of, partition_of_correlation_key};
 use skep_protocol::{
     Command, IncidentIntent, IncidentRecord, JobBatchRecord, JobIntent, JobRecord, Key,

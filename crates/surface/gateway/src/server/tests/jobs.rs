@@ -17,7 +17,7 @@ async fn create_large(broker: &RunningNode) {
     };
     let payload = Payload::ProcessInstanceCreation(ProcessInstanceCreationIntent::Create, record);
     let created = broker.submit(1, Command::new(NO_KEY, payload), DRAIN_TIMEOUT).await.unwrap();
-    assert!(matches!(created, skep_broker::Response::Accepted { .. }), "{created:?}");
+    assert!(matches!(created, skep_broker_api::Response::Accepted { .. }), "{created:?}");
 }
 
 async fn create_small(running: &Running) -> i64 {

@@ -4,12 +4,13 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use skep_broker::metadata::{ManageRequest, Managed, Refusal};
-use skep_broker::read::{Finding as StateResult, Question as StateQuery};
-use skep_broker::read::{IdentityPage, IdentityQuery};
-use skep_broker::{
-    ClockOffset, DistributionStatus, Portrait, ReplicaControl, ReplicaReport, Response,
-    StateSummary, Topology, UpgradeStatus,
+use futures::TryFutureExt;
+use skep_broker_api::read::{
+    Finding as StateResult, IdentityPage, IdentityQuery, Question as StateQuery,
+};
+use skep_broker_api::{
+    BrokerReport, ClockOffset, DistributionStatus, ManageRequest, ManageResult, Refusal,
+    ReplicaControl, ReplicaReport, Response, StateSummary, Topology, UpgradeStatus,
 };
 use skep_env::fault::Targets;
 use skep_protocol::{
@@ -56,19 +57,19 @@ impl Node {
         fn distributions() -> Vec<DistributionStatus>;
         fn upgrade_status() -> UpgradeStatus;
         fn incarnation() -> Option<u64>;
-        fn protection() -> skep_broker::Protection;
+        fn protection() -> skep_broker_api::Protection;
         fn outages() -> Vec<String>;
         fn fatal_error() -> Option<String>;
         fn views() -> Vec<skep_view::Report>;
-        fn not_ready() -> Vec<skep_broker::NotReady>;
-        fn data_losses() -> Vec<skep_broker::DataLoss>;
+        fn not_ready() -> Vec<skep_broker_api::NotReady>;
+        fn data_losses() -> Vec<skep_broker_api::DataLoss>;
         fn fault_targets() -> Targets;
         fn replicas() -> Vec<ReplicaReport>;
         fn control_replicas(control: ReplicaControl) -> Result<(), Refusal>;
         fn clock_offsets() -> Vec<ClockOffset>;
         fn summarize(partition: PartitionId) -> BoxFuture<'_, Option<StateSummary>>;
-        fn manage(request: ManageRequest) -> BoxFuture<'_, Managed>;
-        fn portraits(timeout: Duration) -> BoxFuture<'_, BTreeMap<u32, Option<Portrait>>>;
+        fn manage(request: ManageRequest) -> BoxFuture<'_, ManageResult>;
+        fn broker_reports(timeout: Duration) -> BoxFuture<'_, BTreeMap<u32, Option<BrokerReport>>>;
     }
 
     /// A page of identity data. Access checks depend on it, so this read has no scope.
@@ -88,9 +89,9 @@ impl Node {
         &self,
         partition: PartitionId,
         entry: AuditRecord,
-    ) -> BoxFuture<'_, Result<Response, SubmitError>> {
+    ) -> impl Future<Output = Result<Response, SubmitError>> + Send {
         let command = Command::new(NO_KEY, Payload::Audit(AuditIntent::Record, Box::new(entry)));
-        self.0.offer(partition, command, REQUEST_TIMEOUT_DEFAULT)
+        self.0.offer(partition, command, REQUEST_TIMEOUT_DEFAULT).err_into()
     }
 
     /// Submits configured identity data or the first administrator, which precede every login.
@@ -98,9 +99,9 @@ impl Node {
         &self,
         intent: IdentitySetupIntent,
         record: IdentitySetupRecord,
-    ) -> BoxFuture<'_, Result<Response, SubmitError>> {
+    ) -> impl Future<Output = Result<Response, SubmitError>> + Send {
         let command = Command::new(NO_KEY, Payload::IdentitySetup(intent, record));
-        self.0.submit(FIRST_PARTITION, command, REQUEST_TIMEOUT_DEFAULT)
+        self.0.submit(FIRST_PARTITION, command, REQUEST_TIMEOUT_DEFAULT).err_into()
     }
 
     /// The keys that changed after a position, and the view's current position.
@@ -130,8 +131,10 @@ impl Scope {
         partition: PartitionId,
         command: Command,
         timeout: Duration,
-    ) -> BoxFuture<'_, Result<Response, SubmitError>> {
-        self.backend().submit(partition, Command { caller: self.caller(), ..command }, timeout)
+    ) -> impl Future<Output = Result<Response, SubmitError>> + Send {
+        self.backend()
+            .submit(partition, Command { caller: self.caller(), ..command }, timeout)
+            .err_into()
     }
 
     /// Like [`Scope::submit`], but fails at once if the partition has no known leader.
@@ -140,16 +143,32 @@ impl Scope {
         partition: PartitionId,
         command: Command,
         timeout: Duration,
-    ) -> BoxFuture<'_, Result<Response, SubmitError>> {
-        self.backend().offer(partition, Command { caller: self.caller(), ..command }, timeout)
+    ) -> impl Future<Output = Result<Response, SubmitError>> + Send {
+        self.backend()
+            .offer(partition, Command { caller: self.caller(), ..command }, timeout)
+            .err_into()
     }
 
-    pub(in crate::service) fn activate_jobs(
+    pub(in crate::service) async fn activate_jobs(
         &self,
         partition: PartitionId,
         request: JobBatchRecord,
-    ) -> BoxFuture<'_, Result<Box<dyn Delivery>, SubmitError>> {
-        self.backend().activate_jobs(self.caller(), partition, request, REQUEST_TIMEOUT_DEFAULT)
+    ) -> Result<Box<dyn Delivery>, SubmitError> {
+        let activation = self.backend().activate_jobs(
+            self.caller(),
+            partition,
+            request,
+            REQUEST_TIMEOUT_DEFAULT,
+        );
+        activation.await?.map_err(|response| {
+            let error = match response {
+                Response::Rejected { intent, rejection } => {
+                    GatewayError::rejected(intent, &rejection)
+                }
+                _ => GatewayError::unexpected_response("JOB_BATCH ACTIVATE"),
+            };
+            SubmitError { error, not_accepted: false }
+        })
     }
 
     /// [`JobSubscription::park`] in the caller's name.
@@ -174,7 +193,9 @@ impl Scope {
         &self,
         request: JobBatchRecord,
     ) -> Result<Box<dyn JobStream>, GatewayError> {
-        self.backend().open_job_stream(self.caller(), request).map_err(|refused| refused.error)
+        self.backend()
+            .open_job_stream(self.caller(), request)
+            .map_err(|error| SubmitError::from(error).error)
     }
 
     /// Queries the engine state of a partition, with the caller's rights.

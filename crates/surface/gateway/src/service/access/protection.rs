@@ -4,7 +4,7 @@ use std::future::poll_fn;
 use std::pin::pin;
 use std::task::Poll;
 
-use skep_broker::Protection;
+use skep_broker_api::Protection;
 use skep_protocol::access::ResourceType;
 
 use super::{AccessPolicy, Operation};

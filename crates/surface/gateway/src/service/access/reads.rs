@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use skep_broker::read::{Question as StateQuery, Restricted as RestrictedState};
+use skep_broker_api::read::{Question as StateQuery, Restricted as RestrictedState};
 use skep_protocol::access::{Ids, Permission, Rights};
 use skep_protocol::permission;
 use skep_view::{Access, Question as ViewQuery, Restricted as RestrictedView};

@@ -1,6 +1,6 @@
 //! Commands on cluster variables.
 
-use skep_broker::read::ClusterVariable;
+use skep_broker_api::read::ClusterVariable;
 use skep_protocol::limits::CLUSTER_VARIABLE_NAME_CHARS_MAX;
 use skep_protocol::{
     ClusterVariableIntent, ClusterVariableRecord, DEFAULT_TENANT, EntityType, Payload, permission,

@@ -1,6 +1,6 @@
 //! Commands on global task listeners.
 
-use skep_broker::read::GlobalListener;
+use skep_broker_api::read::GlobalListener;
 use skep_protocol::{GlobalListenerIntent, GlobalListenerRecord, Payload};
 
 use super::FIRST_PARTITION;

@@ -20,7 +20,7 @@ mod user_tasks;
 
 use std::time::Duration;
 
-use skep_broker::Response;
+use skep_broker_api::Response;
 use skep_protocol::{Command, Key, NO_KEY, PartitionId, Payload};
 
 pub(crate) use self::evaluation::{Evaluated, value_out};

@@ -35,7 +35,7 @@ pub(in crate::service) fn not_applied() {
 mod tests {
     use std::sync::Arc;
 
-    use skep_broker::Response;
+    use skep_broker_api::Response;
     use skep_protocol::{JobIntent, JobRecord, Payload, Rejection, RejectionType};
 
     use super::*;

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
-use skep_broker::read::{Awaited, Finding, Question};
+use skep_broker_api::read::{Awaited, Finding, Question};
 use skep_protocol::access::Rights;
 use skep_protocol::{NO_KEY, permission};
 

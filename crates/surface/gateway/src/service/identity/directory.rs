@@ -5,7 +5,7 @@ use std::sync::{Arc, OnceLock};
 
 use serde_json::Value;
 use serde_json_path::JsonPath;
-use skep_broker::read::IdentityPage;
+use skep_broker_api::read::IdentityPage;
 use skep_protocol::access::{
     Ids, Permission, PermissionType, ResourceType, WILDCARD, built_in_rows, is_revocable,
 };

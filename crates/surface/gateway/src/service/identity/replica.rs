@@ -8,7 +8,7 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use parking_lot::{Mutex, RwLock, RwLockReadGuard};
-use skep_broker::read::{IdentityPage, IdentityQuery, IdentityVersion};
+use skep_broker_api::read::{IdentityPage, IdentityQuery, IdentityVersion};
 use skep_env::Clock;
 use skep_protocol::access::Rights;
 use skep_protocol::{DEFAULT_TENANT, EntityType, IdentityRecord};

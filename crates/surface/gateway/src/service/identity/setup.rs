@@ -7,7 +7,7 @@ use std::sync::atomic::Ordering;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use ring::rand::{SecureRandom, SystemRandom};
-use skep_broker::Response;
+use skep_broker_api::Response;
 use skep_protocol::access::{ADMIN_ROLE, ADMIN_USERNAME};
 use skep_protocol::{
     EntityType, Feature, FeatureLevel, IdentityRecord, IdentitySetupIntent, IdentitySetupRecord,

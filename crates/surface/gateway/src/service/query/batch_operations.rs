@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde::Deserialize;
-use skep_broker::read::{BatchOperation, BatchOperationField};
+use skep_broker_api::read::{BatchOperation, BatchOperationField};
 use skep_env::rfc3339;
 use skep_protocol::Key;
 use skep_search::{Condition, Field, FieldKind as Kind, Test, Value};

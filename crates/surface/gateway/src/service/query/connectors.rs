@@ -35,7 +35,7 @@ impl Scope {
         let brokers = if usages.is_empty() {
             Default::default()
         } else {
-            self.gateway().node().portraits(CONSOLE_QUERY_TIMEOUT).await
+            self.gateway().node().broker_reports(CONSOLE_QUERY_TIMEOUT).await
         };
         let has_inbound = usages.iter().any(|it| it.inbound.is_some());
         let workers = connected(brokers.values().flatten());

@@ -3,7 +3,7 @@
 use serde::Deserialize;
 use serde_json::{Value, json};
 use skep_bpmn::job_types::JobTypes;
-use skep_broker::read::GlobalListener;
+use skep_broker_api::read::GlobalListener;
 use skep_protocol::access::Ids;
 use skep_protocol::permission;
 use skep_view::entity::PROCESS_DEFINITIONS;

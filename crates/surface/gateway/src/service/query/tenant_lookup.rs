@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
-use skep_broker::read::Element;
+use skep_broker_api::read::Element;
 use skep_protocol::access::Ids;
 use skep_protocol::permission;
 use skep_view::entity::{PROCESS_DEFINITIONS, PROCESS_INSTANCES};

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use serde_json::{Value, json};
-use skep_broker::Portrait;
+use skep_broker_api::BrokerReport;
 use skep_protocol::access::{Ids, Rights};
 use skep_protocol::permission;
 use skep_view::statistic;
@@ -79,7 +79,7 @@ impl Scope {
         }
         let (jobs, brokers) = tokio::join!(
             self.open_jobs(json!({"jobType": {"$in": types}})),
-            self.gateway().node().portraits(CONSOLE_QUERY_TIMEOUT)
+            self.gateway().node().broker_reports(CONSOLE_QUERY_TIMEOUT)
         );
         let (jobs, connected) = (jobs?, connected(brokers.values().flatten()));
         // A worker may serve other tenants. Without SYSTEM READ the caller learns only whether there is one.
@@ -107,10 +107,10 @@ impl Scope {
 /// The number of workers by job type. Several brokers report the same worker, so each worker name
 /// counts with the maximum over the brokers.
 pub(crate) fn connected<'a>(
-    portraits: impl Iterator<Item = &'a Portrait>,
+    broker_reports: impl Iterator<Item = &'a BrokerReport>,
 ) -> BTreeMap<&'a str, i64> {
     let mut named: BTreeMap<(&str, &str), u32> = BTreeMap::new();
-    for (job_type, workers) in portraits.flat_map(|portrait| &portrait.workers) {
+    for (job_type, workers) in broker_reports.flat_map(|portrait| &portrait.workers) {
         for (name, count) in workers {
             let known = named.entry((job_type, name)).or_default();
             *known = (*known).max(*count);
@@ -130,7 +130,7 @@ mod tests {
     #[test]
     fn a_worker_that_several_brokers_know_is_one() {
         let portrait = |workers: &[(&str, &str, u32)]| {
-            let mut portrait = Portrait::default();
+            let mut portrait = BrokerReport::default();
             for (job_type, name, count) in workers {
                 let of_type = portrait.workers.entry((*job_type).to_owned()).or_default();
                 of_type.insert((*name).to_owned(), *count);

@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use axum::Extension;
 use serde_json::{Value, json};
-use skep_broker::metadata::ManageRequest;
-use skep_broker::{
-    BrokerStatus, PartitionHealth, PartitionRole, PartitionStatus, Portrait, Topology,
+use skep_broker_api::{
+    BrokerReport, BrokerStatus, ManageRequest, PartitionHealth, PartitionRole, PartitionStatus,
+    Topology,
 };
 
 use crate::error::GatewayError;
@@ -29,15 +29,15 @@ async fn read(scope: &Scope, cache: &OpenJobsCache) -> Result<Json, GatewayError
     let exporters =
         tokio::time::timeout(CONSOLE_QUERY_TIMEOUT, node.manage(ManageRequest::Exporters));
     let open_jobs = tokio::time::timeout(CONSOLE_QUERY_TIMEOUT, scope.all_open_jobs(cache));
-    let (portraits, exporters, open_jobs) =
-        tokio::join!(node.portraits(CONSOLE_QUERY_TIMEOUT), exporters, open_jobs);
+    let (broker_reports, exporters, open_jobs) =
+        tokio::join!(node.broker_reports(CONSOLE_QUERY_TIMEOUT), exporters, open_jobs);
     let topology = node.topology();
     let mut json = Json::object();
     json.string("version", SKEP_VERSION);
     json.integer("clusterSize", topology.cluster_size.into());
     json.integer("partitionsCount", topology.partition_count.into());
-    json.list("brokers", brokers(&topology, &portraits).iter().map(Value::to_string));
-    let mut missing = unknown_parts(&topology, &portraits);
+    json.list("brokers", brokers(&topology, &broker_reports).iter().map(Value::to_string));
+    let mut missing = unknown_parts(&topology, &broker_reports);
     let exporters = exporters.ok().and_then(Result::ok).unwrap_or_else(|| {
         missing.insert("exporters");
         Value::Null
@@ -47,7 +47,7 @@ async fn read(scope: &Scope, cache: &OpenJobsCache) -> Result<Json, GatewayError
         missing.insert("jobs");
         BTreeMap::new()
     });
-    json.raw("workers", &all(scope, work, &portraits).to_string());
+    json.raw("workers", &all(scope, work, &broker_reports).to_string());
     if let Some(late) = distributions::late(scope.gateway()) {
         json.string("lateDistributions", &late);
     }
@@ -58,14 +58,14 @@ async fn read(scope: &Scope, cache: &OpenJobsCache) -> Result<Json, GatewayError
 /// The parts that an outage makes partial or stale, although their queries succeed.
 fn unknown_parts(
     topology: &Topology,
-    portraits: &BTreeMap<u32, Option<Portrait>>,
+    broker_reports: &BTreeMap<u32, Option<BrokerReport>>,
 ) -> BTreeSet<&'static str> {
     let responded =
-        |broker: &&BrokerStatus| matches!(portraits.get(&broker.node_id), Some(Some(_)));
+        |broker: &&BrokerStatus| matches!(broker_reports.get(&broker.node_id), Some(Some(_)));
     let reachable: Vec<&BrokerStatus> = topology.brokers.iter().filter(responded).collect();
     let mut unknown = BTreeSet::new();
     // A broker reports its own disk, its faults and the workers that are connected to it.
-    if reachable.len() < portraits.len().max(topology.cluster_size as usize).max(1) {
+    if reachable.len() < broker_reports.len().max(topology.cluster_size as usize).max(1) {
         unknown.extend(["brokers", "workers"]);
     }
     // Only a leader runs exporters, and without one a follower's view may lack committed jobs.
@@ -79,13 +79,16 @@ fn unknown_parts(
 }
 
 /// All brokers, including unreachable ones.
-fn brokers(topology: &Topology, portraits: &BTreeMap<u32, Option<Portrait>>) -> Vec<Value> {
+fn brokers(
+    topology: &Topology,
+    broker_reports: &BTreeMap<u32, Option<BrokerReport>>,
+) -> Vec<Value> {
     let known = topology.brokers.iter().map(|broker| (broker.node_id, Some(broker)));
     let mut brokers: BTreeMap<u32, Option<&BrokerStatus>> =
-        portraits.keys().map(|node| (*node, None)).collect();
+        broker_reports.keys().map(|node| (*node, None)).collect();
     brokers.extend(known);
     let shown = brokers.into_iter().map(|(node, status)| {
-        let portrait = portraits.get(&node).and_then(Option::as_ref);
+        let portrait = broker_reports.get(&node).and_then(Option::as_ref);
         let disk = portrait.and_then(|portrait| portrait.disk);
         let partitions = status.map_or(&[][..], |status| &status.partitions);
         json!({
@@ -100,7 +103,7 @@ fn brokers(topology: &Topology, portraits: &BTreeMap<u32, Option<Portrait>>) -> 
     shown.collect()
 }
 
-fn replica(status: &PartitionStatus, portrait: Option<&Portrait>) -> Value {
+fn replica(status: &PartitionStatus, portrait: Option<&BrokerReport>) -> Value {
     let view = portrait.and_then(|it| it.views.iter().find(|view| view.partition == status.id));
     json!({
         "partitionId": status.id,
@@ -154,15 +157,21 @@ fn phase(exporter: &Value, partitions: &[Value]) -> &'static str {
 }
 
 /// Job types that have open jobs or workers. A restricted caller gets only the types of the jobs that it may read.
-fn all(scope: &Scope, mut work: Workloads, portraits: &BTreeMap<u32, Option<Portrait>>) -> Value {
+fn all(
+    scope: &Scope,
+    mut work: Workloads,
+    broker_reports: &BTreeMap<u32, Option<BrokerReport>>,
+) -> Value {
     let reads_all = scope.reads_all_jobs();
-    for (job_type, connected) in workers::connected(portraits.values().flatten()) {
+    for (job_type, connected) in workers::connected(broker_reports.values().flatten()) {
         if reads_all || work.contains_key(job_type) {
             work.entry(job_type.to_owned()).or_default().connected = connected;
         }
     }
     let mut unauthorized: BTreeMap<&String, BTreeSet<&String>> = BTreeMap::new();
-    for (job_type, names) in portraits.values().flatten().flat_map(|it| &it.unauthorized_workers) {
+    for (job_type, names) in
+        broker_reports.values().flatten().flat_map(|it| &it.unauthorized_workers)
+    {
         work.entry(job_type.clone()).or_default();
         unauthorized.entry(job_type).or_default().extend(names);
     }
@@ -219,8 +228,9 @@ mod tests {
             .collect();
         let topology =
             Topology { cluster_size: 3, partition_count: 1, brokers, ..Topology::unknown(Some(0)) };
-        let portraits = (0..3).map(|it| (it, responding.contains(&it).then(Portrait::default)));
-        unknown_parts(&topology, &portraits.collect()).into_iter().collect()
+        let broker_reports =
+            (0..3).map(|it| (it, responding.contains(&it).then(BrokerReport::default)));
+        unknown_parts(&topology, &broker_reports.collect()).into_iter().collect()
     }
 
     #[test]

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use futures::future::try_join_all;
 use serde_json::{Value, json};
-use skep_broker::read::WaitState;
+use skep_broker_api::read::WaitState;
 use skep_view::{Entity, Values, entity};
 
 use crate::error::GatewayError;

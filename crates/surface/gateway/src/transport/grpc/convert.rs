@@ -1,6 +1,6 @@
 //! Conversions between protobuf messages and records.
 
-use skep_broker::{BrokerStatus, PartitionHealth, PartitionRole, PartitionStatus, Topology};
+use skep_broker_api::{BrokerStatus, PartitionHealth, PartitionRole, PartitionStatus, Topology};
 use skep_protocol::{DEFAULT_TENANT, Key, NO_KEY, ProcessInstanceCreationRecord};
 
 use crate::error::{ErrorKind, GatewayError};

@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 
 use prost::Message;
-use skep_broker::ActivatedJob;
+use skep_broker_api::ActivatedJob;
 use skep_protocol::{
     ActivateElement, JobKind, JobRecord, JobResultRecord, Key, ListenerEvent, NO_KEY,
     UserTaskRecord,

@@ -1,7 +1,7 @@
 //! The gRPC search service: the searches of the REST API, plus searches of the engine's state.
 
 use serde_json::Value;
-use skep_broker::read::{Element, Incident, UserTask, WaitState};
+use skep_broker_api::read::{Element, Incident, UserTask, WaitState};
 use skep_view::{Entity, Values};
 use tonic::{Request, Response, Status, async_trait};
 

@@ -7,8 +7,9 @@ use axum::response::{IntoResponse, Response};
 use http::StatusCode;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
-use skep_broker::backup::{BackupCall, BackupState, BackupStatus, PartStatus, RestoreRange};
-use skep_broker::metadata::ManageRequest;
+use skep_broker_api::{
+    BackupCall, BackupState, BackupStatus, ManageRequest, PartStatus, RestoreRange,
+};
 use skep_env::rfc3339;
 
 use super::Management;

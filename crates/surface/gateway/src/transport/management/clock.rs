@@ -50,6 +50,6 @@ pub(super) async fn add(
 }
 
 pub(super) async fn reset(State(management): State<Management>) -> Result<Response, Problem> {
-    management.gateway().virtual_clock()?.reset().await?;
+    management.gateway().reset_clock().await?;
     Ok(answer(&management))
 }

@@ -9,8 +9,8 @@ use axum::extract::{Path, State};
 use axum::response::{IntoResponse, Response};
 use http::{StatusCode, header};
 use serde::Deserialize;
-use skep_broker::metadata::{
-    ExportingState, ManageRequest, Refusal, RefusalKind, Wanted, WantedBrokers,
+use skep_broker_api::{
+    BrokerSelection, ExportingState, ManageRequest, Refusal, RefusalKind, TopologyChange,
 };
 
 use super::Management;
@@ -54,7 +54,7 @@ struct Flags {
     replication_factor: Option<u32>,
 }
 
-async fn change(management: &Management, wanted: Wanted, flags: &Flags) -> Reply {
+async fn change(management: &Management, wanted: TopologyChange, flags: &Flags) -> Reply {
     let Flags { dry_run, force, .. } = *flags;
     let request = ManageRequest::Change { wanted, dry_run, force };
     ask(management, StatusCode::ACCEPTED, request).await
@@ -97,11 +97,11 @@ struct ClusterChange {
 }
 
 impl BrokersChange {
-    fn wanted(self) -> Result<Option<WantedBrokers>, Problem> {
+    fn wanted(self) -> Result<Option<BrokerSelection>, Problem> {
         match (self.count, self.add, self.remove) {
             (None, None, None) => Ok(None),
-            (Some(count), None, None) => Ok(Some(WantedBrokers::Count(count))),
-            (None, add, remove) => Ok(Some(WantedBrokers::Other {
+            (Some(count), None, None) => Ok(Some(BrokerSelection::Count(count))),
+            (None, add, remove) => Ok(Some(BrokerSelection::Other {
                 add: add.unwrap_or_default(),
                 remove: remove.unwrap_or_default(),
             })),
@@ -118,7 +118,7 @@ async fn patch(
     Body(asked): Body<ClusterChange>,
 ) -> Reply {
     let partitions = asked.partitions.unwrap_or_default();
-    let wanted = Wanted::Shape {
+    let wanted = TopologyChange::Shape {
         brokers: asked.brokers.map_or(Ok(None), BrokersChange::wanted)?,
         partition_count: partitions.count,
         replication_factor: partitions.replication_factor.or(flags.replication_factor),
@@ -131,8 +131,8 @@ async fn set_brokers(
     Query(flags): Query<Flags>,
     Body(brokers): Body<BTreeSet<u32>>,
 ) -> Reply {
-    let wanted = Wanted::Shape {
-        brokers: Some(WantedBrokers::Exactly(brokers)),
+    let wanted = TopologyChange::Shape {
+        brokers: Some(BrokerSelection::Exactly(brokers)),
         partition_count: None,
         replication_factor: flags.replication_factor,
     };
@@ -145,7 +145,7 @@ async fn add_broker(
     Query(flags): Query<Flags>,
 ) -> Reply {
     refuse_factor(&flags)?;
-    change(&management, Wanted::AddBroker(number("a broker", &broker)?), &flags).await
+    change(&management, TopologyChange::AddBroker(number("a broker", &broker)?), &flags).await
 }
 
 async fn remove_broker(
@@ -155,9 +155,9 @@ async fn remove_broker(
 ) -> Reply {
     let broker = number("a broker", &broker)?;
     let wanted = match flags.replication_factor {
-        None => Wanted::RemoveBroker(broker),
-        factor => Wanted::Shape {
-            brokers: Some(WantedBrokers::Other {
+        None => TopologyChange::RemoveBroker(broker),
+        factor => TopologyChange::Shape {
+            brokers: Some(BrokerSelection::Other {
                 add: BTreeSet::new(),
                 remove: BTreeSet::from([broker]),
             }),
@@ -181,7 +181,7 @@ async fn join(
     OptionalBody(asked): OptionalBody<Join>,
 ) -> Reply {
     refuse_factor(&flags)?;
-    let wanted = Wanted::Join {
+    let wanted = TopologyChange::Join {
         broker: number("a broker", &broker)?,
         partition: number("a partition", &partition)?,
         priority: asked.priority.unwrap_or(1),
@@ -195,7 +195,7 @@ async fn leave(
     Query(flags): Query<Flags>,
 ) -> Reply {
     refuse_factor(&flags)?;
-    let wanted = Wanted::Leave {
+    let wanted = TopologyChange::Leave {
         broker: number("a broker", &broker)?,
         partition: number("a partition", &partition)?,
     };

@@ -8,7 +8,7 @@ use axum::extract::{Path, State};
 use axum::response::{IntoResponse, Response};
 use http::{StatusCode, header};
 use serde::Deserialize;
-use skep_broker::metadata::{ExporterChange, ManageRequest};
+use skep_broker_api::{ExporterChange, ManageRequest};
 use skep_protocol::PartitionId;
 
 use super::Management;

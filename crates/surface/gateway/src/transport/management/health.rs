@@ -12,7 +12,7 @@ use std::collections::BTreeSet;
 use axum::extract::State;
 use axum::response::{IntoResponse, Response};
 use http::{Extensions, StatusCode};
-use skep_broker::{PartitionHealth, PartitionStatus, Topology};
+use skep_broker_api::{PartitionHealth, PartitionStatus, Topology};
 
 use super::Management;
 use crate::json::Json;

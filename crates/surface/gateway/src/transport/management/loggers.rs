@@ -105,7 +105,7 @@ impl LogControl {
             && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_:".contains(&byte));
         if !valid {
             return Err(format!(
-                "Expected a logger name such as ROOT or skep_broker::partition, but found '{name}'"
+                "Expected a logger name such as ROOT or skep_partition::feed, but found '{name}'"
             ));
         }
         let mut levels = self.inner.levels.lock();

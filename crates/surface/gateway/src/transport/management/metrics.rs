@@ -4,7 +4,7 @@ use axum::extract::State;
 use axum::response::{IntoResponse, Response};
 use http::header;
 use metrics_exporter_prometheus::{Matcher, PrometheusBuilder, PrometheusHandle};
-use skep_broker::metrics::BUCKETS;
+use skep_broker_api::metrics::BUCKETS;
 
 use super::Management;
 use crate::service::metrics::SECONDS_BUCKETS;

@@ -8,7 +8,7 @@ use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
 use http::{StatusCode, header};
 use serde::Deserialize;
-use skep_broker::PartitionRole;
+use skep_broker_api::PartitionRole;
 use skep_protocol::PartitionId;
 
 use super::Management;
@@ -84,7 +84,7 @@ pub(super) async fn after(
 fn elsewhere(management: &Management, partition: PartitionId) -> Problem {
     let topology = management.gateway().node().topology();
     let leader = topology.brokers.iter().find(|broker| {
-        let leads = |it: &skep_broker::PartitionStatus| {
+        let leads = |it: &skep_broker_api::PartitionStatus| {
             it.id == partition && it.role == PartitionRole::Leader
         };
         broker.partitions.iter().any(leads)

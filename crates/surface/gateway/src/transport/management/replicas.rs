@@ -4,8 +4,9 @@ use axum::extract::{Path, State};
 use axum::response::{IntoResponse, Response};
 use http::StatusCode;
 use serde::Deserialize;
-use skep_broker::metadata::{ExportingState, ManageRequest};
-use skep_broker::{PartitionHealth, PartitionRole, ReplicaControl, ReplicaReport};
+use skep_broker_api::{
+    ExportingState, ManageRequest, PartitionHealth, PartitionRole, ReplicaControl, ReplicaReport,
+};
 
 use super::Management;
 use super::route::{READ, Route, Rule, route};

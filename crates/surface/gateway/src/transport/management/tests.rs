@@ -5,7 +5,7 @@ use http::{Request, StatusCode};
 use http_body_util::BodyExt;
 use parking_lot::Mutex;
 use serde_json::json;
-use skep_broker::PartitionHealth;
+use skep_broker_api::PartitionHealth;
 use tower::ServiceExt;
 
 use super::*;
@@ -82,7 +82,7 @@ async fn probes_tell_starting_unhealthy_and_dead_apart() {
 async fn missing_data_fails_readiness_while_it_is_fetched_and_health_while_it_is_lost() {
     let Fixture { broker, management, router, .. } = fixture(FakeBroker::echo(1));
     management.set_started();
-    let fetching = skep_broker::NotReady { partition: Some(1), reason: "fetching".to_owned() };
+    let fetching = skep_broker_api::NotReady { partition: Some(1), reason: "fetching".to_owned() };
     *broker.not_ready.lock() = vec![fetching];
     for path in ["/ready", "/health"] {
         let (status, body) = call(&router, "GET", path, "").await;
@@ -91,9 +91,9 @@ async fn missing_data_fails_readiness_while_it_is_fetched_and_health_while_it_is
     }
     broker.not_ready.lock().clear();
     for (is_accepted, expected, shown) in [(false, 503, "DOWN"), (true, 200, "UP")] {
-        let (kind, reason) = (skep_broker::LossKind::History, "lost".to_owned());
+        let (kind, reason) = (skep_broker_api::LossKind::History, "lost".to_owned());
         *broker.data_losses.lock() =
-            vec![skep_broker::DataLoss { partition: 1, kind, reason, is_accepted }];
+            vec![skep_broker_api::DataLoss { partition: 1, kind, reason, is_accepted }];
         assert_eq!(call(&router, "GET", "/ready", "").await.0, 200);
         let (status, body) = call(&router, "GET", "/health", "").await;
         assert_eq!(status, expected);
@@ -188,7 +188,7 @@ async fn pending_distributions_are_shown_and_late_ones_named() {
     let (_, body) = call(&router, "GET", "/actuator/distributions", "").await;
     assert_eq!(body, r#"{"distributions":[]}"#);
     let now_ms = broker.now_ms();
-    let one = |receiver, oldest_since_ms| skep_broker::DistributionStatus {
+    let one = |receiver, oldest_since_ms| skep_broker_api::DistributionStatus {
         partition: 1,
         receiver,
         count: 5,
@@ -219,7 +219,7 @@ async fn a_divergence_fails_the_overall_health_until_it_is_repaired() {
     management.set_started();
     for (is_repaired, status, component) in [(false, 503, "DOWN"), (true, 200, "UP")] {
         let reason = "jobs differ".to_owned();
-        *broker.divergence.lock() = Some(skep_broker::Divergence { reason, is_repaired });
+        *broker.divergence.lock() = Some(skep_broker_api::Divergence { reason, is_repaired });
         let (overall, body) = call(&router, "GET", "/health", "").await;
         let body: serde_json::Value = serde_json::from_str(&body).unwrap();
         assert_eq!(overall, status);

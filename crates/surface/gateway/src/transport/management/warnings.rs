@@ -2,7 +2,7 @@
 //!
 //! Each is present only while its condition holds, and leaves the status UP.
 
-use skep_broker::ClockOffset;
+use skep_broker_api::ClockOffset;
 
 use super::Management;
 use crate::json::Json;

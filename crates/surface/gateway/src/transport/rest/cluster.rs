@@ -4,7 +4,7 @@ use axum::extract::State;
 use http::StatusCode;
 use schemars::JsonSchema;
 use serde::Deserialize;
-use skep_broker::{BrokerStatus, PartitionHealth, PartitionRole};
+use skep_broker_api::{BrokerStatus, PartitionHealth, PartitionRole};
 use skep_protocol::DEFAULT_TENANT;
 
 use crate::error::{ErrorKind, GatewayError};
@@ -153,7 +153,6 @@ pub(super) async fn pin_clock(
 }
 
 pub(super) async fn reset_clock(call: Call) -> Result<StatusCode, GatewayError> {
-    call.run(Operation::ChangeClock, async |scope| scope.gateway().virtual_clock()?.reset().await)
-        .await?;
+    call.run(Operation::ChangeClock, async |scope| scope.gateway().reset_clock().await).await?;
     Ok(StatusCode::NO_CONTENT)
 }

@@ -11,7 +11,7 @@ use hyper::body::Frame;
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::value::RawValue;
-use skep_broker::ActivatedJob;
+use skep_broker_api::ActivatedJob;
 use skep_protocol::{JobIntent, JobRecord, NO_KEY, UserTaskRecord};
 
 use super::job_result::JobResult;

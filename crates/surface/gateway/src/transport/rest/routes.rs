@@ -1,6 +1,6 @@
 //! Every route of the REST API. The router and the OpenAPI document are both built from this table.
 
-use skep_broker::read::{ClusterVariable, GlobalListener, WaitState};
+use skep_broker_api::read::{ClusterVariable, GlobalListener, WaitState};
 use skep_view::{Values, entity};
 
 use super::search::{listing, lookup, search, xml};

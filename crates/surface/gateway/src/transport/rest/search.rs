@@ -6,7 +6,7 @@ use http::header;
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::Value;
-use skep_broker::read::WaitState;
+use skep_broker_api::read::WaitState;
 use skep_view::{Entity, Values, entity};
 
 use crate::error::{ErrorKind, GatewayError};

@@ -177,7 +177,7 @@ async fn the_status_tells_whether_anybody_leads() {
     let (broker, router) = echo(1);
     assert_eq!(call(&router, "GET", "/v2/status", None).await.0, 204);
     *broker.health.lock() =
-        skep_broker::PartitionHealth::Unhealthy { reason: "disk full".to_owned() };
+        skep_broker_api::PartitionHealth::Unhealthy { reason: "disk full".to_owned() };
     assert_eq!(call(&router, "GET", "/v2/status", None).await.0, 503);
 }
 

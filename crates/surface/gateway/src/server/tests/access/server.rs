@@ -10,9 +10,9 @@ use std::time::Duration;
 use async_trait::async_trait;
 use axum::Router;
 use parking_lot::Mutex;
-use skep_broker::RunningNode;
 use skep_env::SystemClock;
 use skep_env::fault::{FaultParts, FaultPoints};
+use skep_node::RunningNode;
 use skep_protocol::PartitionId;
 use skep_protocol::access::Rights;
 

@@ -3,7 +3,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 
 use futures::StreamExt;
 use futures::task::noop_waker;
-use skep_broker::ActivatedJob;
+use skep_broker_api::ActivatedJob;
 
 use super::*;
 

@@ -1,8 +1,9 @@
 //! Cluster variables. Only the engine's state has them.
 
 use serde_json::{Value, json};
-use skep_broker::read::{
-    self, Cell, ClusterVariable, ClusterVariableField as Of, Finding, Question, Search,
+use skep_broker_api::read;
+use skep_broker_api::read::{
+    Cell, ClusterVariable, ClusterVariableField as Of, Finding, Question, Search,
 };
 use skep_protocol::{ClusterVariableRecord, permission};
 use skep_search::{Field, FieldKind as Kind};

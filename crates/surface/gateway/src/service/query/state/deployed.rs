@@ -1,7 +1,7 @@
 //! Forms and other deployed resources, which every partition has.
 
 use serde::Deserialize;
-use skep_broker::read::{Finding, Question};
+use skep_broker_api::read::{Finding, Question};
 use skep_protocol::access::Ids;
 use skep_protocol::{DeployedResourceRecord, FormRecord, Key, key::partition_of, permission};
 use skep_view::entity::USER_TASKS;

@@ -1,6 +1,6 @@
 //! Active element instances.
 
-use skep_broker::read::{
+use skep_broker_api::read::{
     Cell, Element, ElementField, Finding, Page, Question, Search, Wait, WaitKind,
 };
 use skep_env::rfc3339;

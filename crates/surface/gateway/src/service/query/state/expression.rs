@@ -1,7 +1,7 @@
 //! Evaluation of FEEL expressions against the variables of a scope.
 
 use bytes::Bytes;
-use skep_broker::read::{Evaluated, Evaluation, Finding, Question};
+use skep_broker_api::read::{Evaluated, Evaluation, Finding, Question};
 use skep_protocol::NO_KEY;
 
 use crate::error::GatewayError;

@@ -1,9 +1,8 @@
 //! Global task listeners. Only the engine's state has them.
 
 use serde_json::{Value, json};
-use skep_broker::read::{
-    self, Cell, Finding, GlobalListener, GlobalListenerField, Question, Search,
-};
+use skep_broker_api::read;
+use skep_broker_api::read::{Cell, Finding, GlobalListener, GlobalListenerField, Question, Search};
 use skep_search::{Field, FieldKind as Kind};
 
 use super::StateEntity;

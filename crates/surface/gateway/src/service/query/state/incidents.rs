@@ -1,6 +1,6 @@
 //! Open incidents.
 
-use skep_broker::read::{Cell, Finding, Incident, IncidentField, Page, Question, Search};
+use skep_broker_api::read::{Cell, Finding, Incident, IncidentField, Page, Question, Search};
 use skep_env::rfc3339;
 use skep_search::Field;
 use skep_view::entity::INCIDENTS;

@@ -13,7 +13,8 @@ use std::fmt::Debug;
 
 use prost::Message;
 use serde_json::Value;
-use skep_broker::read::{self, Finding, Question};
+use skep_broker_api::read;
+use skep_broker_api::read::{Finding, Question};
 use skep_protocol::PartitionId;
 use skep_search::{Alternative, Cell, Condition, Field, FieldKind, Row, Search, Test};
 use skep_view::Entity;
@@ -162,7 +163,7 @@ impl Scope {
 mod tests {
     use std::collections::BTreeSet;
 
-    use skep_broker::read::{Element, Incident, UserTask};
+    use skep_broker_api::read::{Element, Incident, UserTask};
     use skep_view::entity::{ELEMENT_INSTANCES, INCIDENTS, USER_TASKS};
 
     use super::*;

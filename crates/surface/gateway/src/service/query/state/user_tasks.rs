@@ -1,6 +1,6 @@
 //! Open user tasks.
 
-use skep_broker::read::{Cell, Finding, Page, Question, Search, UserTask, UserTaskField};
+use skep_broker_api::read::{Cell, Finding, Page, Question, Search, UserTask, UserTaskField};
 use skep_env::rfc3339;
 use skep_search::Field;
 use skep_view::entity::USER_TASKS;

@@ -1,6 +1,6 @@
 //! Wait states of element instances. Only the engine's state has them.
 
-use skep_broker::read::{
+use skep_broker_api::read::{
     Finding, Page, Question, Search, Wait, WaitCounts, WaitKind, WaitState, WaitStateField,
 };
 use skep_protocol::ListenerEvent;

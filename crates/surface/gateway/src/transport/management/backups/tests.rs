@@ -1,6 +1,5 @@
 use serde_json::{Value, json};
-use skep_broker::backup::{Part, StoredFile};
-use skep_broker::metadata::{Refusal, RefusalKind};
+use skep_broker_api::{Part, Refusal, RefusalKind, StoredFile};
 
 use super::*;
 use crate::testing::FakeBroker;

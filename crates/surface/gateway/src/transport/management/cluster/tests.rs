@@ -15,14 +15,14 @@ async fn asked(method: &str, path: &str, body: &str) -> ManageRequest {
 }
 
 fn shape(
-    brokers: Option<WantedBrokers>,
+    brokers: Option<BrokerSelection>,
     partition_count: Option<u32>,
     replication_factor: Option<u32>,
-) -> Wanted {
-    Wanted::Shape { brokers, partition_count, replication_factor }
+) -> TopologyChange {
+    TopologyChange::Shape { brokers, partition_count, replication_factor }
 }
 
-fn planned(wanted: Wanted, dry_run: bool, force: bool) -> ManageRequest {
+fn planned(wanted: TopologyChange, dry_run: bool, force: bool) -> ManageRequest {
     ManageRequest::Change { wanted, dry_run, force }
 }
 
@@ -33,24 +33,24 @@ async fn changes_of_the_cluster_are_asked_for() {
         "/actuator/cluster?dryRun=true&force=false",
         r#"{"brokers":{"count":4},"partitions":{"count":5,"replicationFactor":null}}"#,
     );
-    let wanted = shape(Some(WantedBrokers::Count(4)), Some(5), None);
+    let wanted = shape(Some(BrokerSelection::Count(4)), Some(5), None);
     assert_eq!(patched.await, planned(wanted, true, false));
     let removing = asked("PATCH", "/actuator/cluster", r#"{"brokers":{"remove":[2]}}"#).await;
-    let other = WantedBrokers::Other { add: BTreeSet::new(), remove: BTreeSet::from([2]) };
+    let other = BrokerSelection::Other { add: BTreeSet::new(), remove: BTreeSet::from([2]) };
     assert_eq!(removing, planned(shape(Some(other), None, None), false, false));
     let exactly =
         asked("POST", "/actuator/cluster/brokers?force=true&replicationFactor=2", "[0,1]");
-    let brokers = WantedBrokers::Exactly(BTreeSet::from([0, 1]));
+    let brokers = BrokerSelection::Exactly(BTreeSet::from([0, 1]));
     assert_eq!(exactly.await, planned(shape(Some(brokers), None, Some(2)), false, true));
     let added = asked("POST", "/actuator/cluster/brokers/3", "").await;
-    assert_eq!(added, planned(Wanted::AddBroker(3), false, false));
+    assert_eq!(added, planned(TopologyChange::AddBroker(3), false, false));
     let removed = asked("DELETE", "/actuator/cluster/brokers/3", "").await;
-    assert_eq!(removed, planned(Wanted::RemoveBroker(3), false, false));
+    assert_eq!(removed, planned(TopologyChange::RemoveBroker(3), false, false));
     let joined = asked("POST", "/actuator/cluster/brokers/3/partitions/2", r#"{"priority":4}"#);
-    let wanted = Wanted::Join { broker: 3, partition: 2, priority: 4 };
+    let wanted = TopologyChange::Join { broker: 3, partition: 2, priority: 4 };
     assert_eq!(joined.await, planned(wanted, false, false));
     let left = asked("DELETE", "/actuator/cluster/brokers/3/partitions/2", "").await;
-    assert_eq!(left, planned(Wanted::Leave { broker: 3, partition: 2 }, false, false));
+    assert_eq!(left, planned(TopologyChange::Leave { broker: 3, partition: 2 }, false, false));
 }
 
 #[tokio::test]

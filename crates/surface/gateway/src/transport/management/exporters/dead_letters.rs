@@ -3,7 +3,7 @@
 use axum::extract::{Path, State};
 use http::StatusCode;
 use serde::Deserialize;
-use skep_broker::metadata::{DeadLetterAction, DeadLetterRequest, ManageRequest};
+use skep_broker_api::{DeadLetterAction, DeadLetterRequest, ManageRequest};
 use skep_protocol::PartitionId;
 
 use super::{Management, Reply, ask};

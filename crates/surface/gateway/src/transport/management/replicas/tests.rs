@@ -2,8 +2,7 @@ use serde_json::Value;
 
 use crate::testing::FakeBroker;
 use crate::transport::management::tests::{Fixture, call, fixture};
-use skep_broker::ReplicaControl;
-use skep_broker::metadata::ManageRequest;
+use skep_broker_api::{ManageRequest, ReplicaControl};
 
 #[tokio::test]
 async fn replicas_show_what_they_do() {

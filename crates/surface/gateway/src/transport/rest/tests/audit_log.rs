@@ -26,7 +26,7 @@ struct Server {
     identity: Arc<FakeIdentity>,
     gateway: Gateway,
     router: Router,
-    broker: skep_broker::RunningNode,
+    broker: skep_node::RunningNode,
 }
 
 impl Server {

@@ -90,7 +90,8 @@ async fn an_activation_selects_by_process_and_tenant() {
     };
     let assigned = r#","tenantFilter":"ASSIGNED""#;
     assert_eq!(activate(rights(&[]), "").await, (200, String::new()));
-    let portrait = server.broker.portraits(TIMEOUT).await.into_values().flatten().next().unwrap();
+    let portrait =
+        server.broker.broker_reports(TIMEOUT).await.into_values().flatten().next().unwrap();
     assert!(portrait.workers.is_empty() && portrait.unauthorized_workers["work"].contains("w"));
 
     assert_eq!(activate(member(&[]), assigned).await, (200, String::new()));

@@ -1,7 +1,7 @@
 //! Both protocols over a real engine, for tests that need what it decides.
 
 use futures::StreamExt;
-use skep_broker::RunningNode;
+use skep_node::RunningNode;
 use skep_view::{Place, View};
 
 use super::*;

@@ -5,8 +5,9 @@ mod replica;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use skep_broker::{BrokerConfig, Environment, RunningNode};
+use skep_broker_api::Environment;
 use skep_env::{Clock, SystemClock};
+use skep_node::{BrokerConfig, RunningNode};
 use skep_protocol::access::{Ids, Rights};
 use skep_protocol::{EntityType, IdentityRecord, permission};
 
@@ -546,7 +547,7 @@ async fn configured_rows_are_applied_once_and_survive_a_purge() {
     api.gateway.initialize_identity(&data).await.unwrap();
     api.ok("DELETE /roles/deleted", Value::Null).await;
     api.create("role", "late").await;
-    node.manage(skep_broker::metadata::ManageRequest::Purge { dry_run: false }).await.unwrap();
+    node.manage(skep_broker_api::ManageRequest::Purge { dry_run: false }).await.unwrap();
     api.gateway.initialize_identity(&data).await.unwrap();
 
     let api = Protected::start(node).await;

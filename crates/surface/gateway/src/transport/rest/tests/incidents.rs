@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use skep_broker::RunningNode;
+use skep_node::RunningNode;
 use skep_protocol::ResourceRecord;
 use skep_view::{Answer, Found};
 

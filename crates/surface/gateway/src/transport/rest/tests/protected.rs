@@ -1,6 +1,6 @@
 //! A protected gateway over a real engine, with a model for every kind of command.
 
-use skep_broker::RunningNode;
+use skep_node::RunningNode;
 use skep_protocol::DEFAULT_TENANT;
 use skep_protocol::access::{Ids, Permission, Rights};
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use skep_broker::RunningNode;
+use skep_node::RunningNode;
 use skep_protocol::access::Rights;
 
 use super::engine::model;

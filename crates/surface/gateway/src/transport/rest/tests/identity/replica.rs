@@ -2,13 +2,14 @@
 
 use async_trait::async_trait;
 use parking_lot::Mutex;
-use skep_broker::read::{Finding, Question};
-use skep_broker::{Response, Topology};
+use skep_broker_api::BrokerError;
+use skep_broker_api::read::{Finding, Question};
+use skep_broker_api::{Response, Topology};
 use skep_engine::limits::{IDENTITY_CHANGES_KEPT, IDENTITY_PAGE_ROWS};
 use skep_protocol::{Command, JobBatchRecord, PartitionId};
 
 use super::*;
-use crate::backend::{ClockControl, Delivery, JobStream, OpenStream, SubmitError};
+use crate::backend::{ClockControl, JobStream, OpenStream};
 use crate::error::GatewayError;
 
 /// Forwards to a broker that the test can swap, and reports its quorum as old as the test says.
@@ -44,7 +45,7 @@ impl Backend for Switch {
         partition: PartitionId,
         command: Command,
         timeout: Duration,
-    ) -> Result<Response, SubmitError> {
+    ) -> Result<Response, BrokerError> {
         Ok(self.node().submit(partition, command, timeout).await?)
     }
 
@@ -53,7 +54,7 @@ impl Backend for Switch {
         partition: PartitionId,
         question: Question,
         timeout: Duration,
-    ) -> Result<Finding, GatewayError> {
+    ) -> Result<Finding, BrokerError> {
         let (node, quorum_age) = self.0.lock().clone();
         let question = Question::from_bytes(&question.to_bytes()).unwrap();
         let found = node.read(partition, question, timeout).await?;
@@ -70,7 +71,7 @@ impl Backend for Switch {
         partition: PartitionId,
         request: JobBatchRecord,
         timeout: Duration,
-    ) -> Result<Box<dyn Delivery>, SubmitError> {
+    ) -> Result<skep_broker_api::Activation, BrokerError> {
         Backend::activate_jobs(&self.node(), caller, partition, request, timeout).await
     }
 
@@ -82,7 +83,7 @@ impl Backend for Switch {
         &self,
         caller: skep_protocol::Caller,
         request: JobBatchRecord,
-    ) -> Result<Box<dyn JobStream>, SubmitError> {
+    ) -> Result<Box<dyn JobStream>, BrokerError> {
         Backend::open_job_stream(&self.node(), caller, request)
     }
 

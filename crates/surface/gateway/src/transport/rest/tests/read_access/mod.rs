@@ -129,7 +129,7 @@ async fn add_red_tenant(engine: &Engine) -> String {
     let submit = async |payload| {
         let response =
             engine.broker.submit(1, Command::new(NO_KEY, payload), REQUEST_TIMEOUT_DEFAULT).await;
-        assert!(matches!(response, Ok(skep_broker::Response::Accepted { .. })), "{response:?}");
+        assert!(matches!(response, Ok(skep_broker_api::Response::Accepted { .. })), "{response:?}");
         engine.broker.quiesce().await;
     };
     let mut files = vec![

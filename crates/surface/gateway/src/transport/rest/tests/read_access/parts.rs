@@ -1,7 +1,7 @@
 //! Callers who may read a part of an instance: one process of a call hierarchy, or one task.
 
 use prost::Message;
-use skep_broker::read::{Question, Restricted};
+use skep_broker_api::read::{Question, Restricted};
 
 use super::*;
 use crate::search_proto::SearchRequest;

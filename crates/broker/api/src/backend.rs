@@ -1,0 +1,213 @@
+//! The interface that a gateway needs from a node. Tests and the simulator implement it too.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use async_trait::async_trait;
+use skep_engine::Response;
+use skep_engine::read::{Finding, Question};
+use skep_env::fault::Targets;
+use skep_protocol::{Caller, Command, JobBatchRecord, PartitionId};
+use skep_view::{Answer, Asked};
+
+use crate::clock_offset::ClockOffset;
+use crate::error::BrokerError;
+use crate::inspection::StateSummary;
+use crate::jobs::{Activation, JobStream, JobSubscription, OpenStream};
+use crate::management::{ManageRequest, ManageResult, ReplicaControl};
+use crate::protection::Protection;
+use crate::refusal::{Refusal, RefusalKind};
+use crate::reports::{BrokerReport, DataLoss, ReplicaReport, UpgradeStatus};
+use crate::topology::{DistributionStatus, NotReady, Topology};
+
+/// A broker, or a test double.
+#[async_trait]
+pub trait Backend: Send + Sync + 'static {
+    /// The partition count; 0 until a broker has been reached.
+    fn partitions(&self) -> u32;
+
+    /// The number of partitions that correlation keys are hashed over. Unlike
+    /// [`Backend::partitions`], it never changes.
+    fn message_partitions(&self) -> u32 {
+        self.partitions()
+    }
+
+    /// The partitions and their state.
+    fn topology(&self) -> Topology;
+
+    /// Submits a command to a partition and awaits the response.
+    async fn submit(
+        &self,
+        partition: PartitionId,
+        command: Command,
+        timeout: Duration,
+    ) -> Result<Response, BrokerError>;
+
+    /// Like [`Backend::submit`], but fails at once if the partition has no known leader.
+    async fn offer(
+        &self,
+        partition: PartitionId,
+        command: Command,
+        timeout: Duration,
+    ) -> Result<Response, BrokerError> {
+        self.submit(partition, command, timeout).await
+    }
+
+    /// Queries the engine state of a partition.
+    async fn read(
+        &self,
+        partition: PartitionId,
+        question: Question,
+        timeout: Duration,
+    ) -> Result<Finding, BrokerError> {
+        let _ = (partition, question, timeout);
+        Err(BrokerError::internal("this backend does not support state queries"))
+    }
+
+    /// Queries the view of a partition.
+    async fn search(
+        &self,
+        partition: PartitionId,
+        asked: Asked,
+        timeout: Duration,
+    ) -> Result<Answer, BrokerError> {
+        let _ = (partition, asked, timeout);
+        Err(BrokerError::internal("this backend does not support view queries"))
+    }
+
+    /// A unique id for an awaited result, which [`Question::Awaited`] can look up; 0 if that is not
+    /// supported.
+    fn next_awaited(&self) -> u64 {
+        0
+    }
+
+    /// Activates jobs of one partition, within the caller's rights.
+    async fn activate_jobs(
+        &self,
+        caller: Caller,
+        partition: PartitionId,
+        request: JobBatchRecord,
+        timeout: Duration,
+    ) -> Result<Activation, BrokerError>;
+
+    /// Resolves when jobs of this type are announced after this call.
+    fn jobs_available(&self, job_type: &str) -> Box<dyn JobSubscription>;
+
+    /// Opens a stream of pushed jobs over all partitions, within the caller's rights.
+    fn open_job_stream(
+        &self,
+        caller: Caller,
+        request: JobBatchRecord,
+    ) -> Result<Box<dyn JobStream>, BrokerError>;
+
+    /// Open job streams.
+    fn job_streams(&self) -> Vec<OpenStream>;
+
+    /// Distributed commands that their target partitions have not acknowledged.
+    fn distributions(&self) -> Vec<DistributionStatus> {
+        Vec::new()
+    }
+
+    /// The feature level, and the progress of a rolling upgrade.
+    fn upgrade_status(&self) -> UpgradeStatus {
+        UpgradeStatus::default()
+    }
+
+    /// Identifies the cluster's incarnation. Log positions of different incarnations are not comparable.
+    fn incarnation(&self) -> Option<u64> {
+        None
+    }
+
+    /// The access control that the cluster has run with.
+    fn protection(&self) -> Protection {
+        Protection::Open
+    }
+
+    /// Why acknowledged data may not be served; empty if all of it is.
+    fn outages(&self) -> Vec<String> {
+        Vec::new()
+    }
+
+    /// A failure of this node that requires a restart.
+    fn fatal_error(&self) -> Option<String> {
+        None
+    }
+
+    /// Why this node is not ready.
+    fn not_ready(&self) -> Vec<NotReady> {
+        self.topology().not_ready()
+    }
+
+    /// History and unexported records that this node neither has nor can fetch.
+    fn data_losses(&self) -> Vec<DataLoss> {
+        Vec::new()
+    }
+
+    /// The status of this node's views; empty if the view is off.
+    fn views(&self) -> Vec<skep_view::Report> {
+        Vec::new()
+    }
+
+    /// The status that each broker reports; `None` for one that does not respond in time.
+    async fn broker_reports(&self, timeout: Duration) -> BTreeMap<u32, Option<BrokerReport>> {
+        let _ = timeout;
+        BTreeMap::new()
+    }
+
+    /// The targets that injected network faults can name.
+    fn fault_targets(&self) -> Targets {
+        Targets::default()
+    }
+
+    /// The engine's time, epoch milliseconds.
+    fn now_ms(&self) -> i64;
+
+    /// Handles a cluster management request.
+    async fn manage(&self, request: ManageRequest) -> ManageResult {
+        let _ = request;
+        let reason = "this backend does not support cluster management".to_owned();
+        Err(Refusal { kind: RefusalKind::Unsupported, reason })
+    }
+
+    /// The replicas of this node; a standalone gateway has none.
+    fn replicas(&self) -> Vec<ReplicaReport> {
+        Vec::new()
+    }
+
+    /// Sends a control command to this node's replicas.
+    ///
+    /// # Errors
+    /// When a pause or its end cannot be stored.
+    fn control_replicas(&self, control: ReplicaControl) -> Result<(), Refusal> {
+        let _ = control;
+        Ok(())
+    }
+
+    /// The offsets of the connected brokers' clocks from this node's.
+    fn clock_offsets(&self) -> Vec<ClockOffset> {
+        Vec::new()
+    }
+
+    /// A summary of the state of this node's replica of a partition, if it has one.
+    async fn summarize(&self, partition: PartitionId) -> Option<StateSummary> {
+        let _ = partition;
+        None
+    }
+
+    /// The virtual clock, if the node has one.
+    fn clock(&self) -> Option<Arc<dyn ClockControl>>;
+}
+
+/// A virtual clock. Each change returns after the engine has processed what became due.
+#[async_trait]
+pub trait ClockControl: Send + Sync {
+    /// Pins the clock to this time.
+    async fn pin(&self, now_ms: i64) -> Result<(), BrokerError>;
+
+    /// Moves the clock.
+    async fn add(&self, offset_ms: i64) -> Result<(), BrokerError>;
+
+    /// Returns to the wall clock.
+    async fn reset(&self) -> Result<(), BrokerError>;
+}

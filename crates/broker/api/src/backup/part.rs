@@ -1,0 +1,75 @@
+//! The description of one partition's files in a backup manifest.
+
+use serde::{Deserialize, Serialize};
+use skep_protocol::PartitionId;
+
+/// A file of a backup.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct StoredFile {
+    /// Its name in the folder of the backup.
+    pub name: String,
+    /// Its size, in bytes.
+    pub bytes: u64,
+    /// crc32c of its content, in hexadecimal.
+    pub checksum: String,
+}
+
+/// What a backup has of one partition.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Part {
+    /// The partition.
+    pub partition_id: PartitionId,
+    /// The node that wrote it.
+    pub node_id: u32,
+    /// The cut. Before format 4 it is the id of the backup.
+    pub checkpoint_id: u64,
+    /// Position of CHECKPOINT CREATED: the part holds everything up to it.
+    pub checkpoint_position: u64,
+    /// Term of the last entry of the log file.
+    pub entry_term: u64,
+    /// Index of the last entry of the log file.
+    pub entry_index: u64,
+    /// The state before the entries of the log file; none in a partition without a checkpoint.
+    pub snapshot: Option<StoredFile>,
+    /// The entries from there on.
+    pub log: StoredFile,
+    /// What the view had at the cut; none without a view. Earlier releases also left it out after a failure.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub history: Option<StoredFile>,
+    /// When it was complete, epoch milliseconds.
+    pub created_at_ms: i64,
+    /// If set, the files are those of the base, and the archived log leads from there to the cut.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub increment: Option<Increment>,
+}
+
+/// The archived log between a base and a later cut.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Increment {
+    /// The checkpoint of the base.
+    pub base_checkpoint_id: u64,
+    /// Its position.
+    pub base_position: u64,
+    /// The segment that ends with the cut. Each segment names its predecessor.
+    pub last_segment: String,
+    /// The number of segments.
+    pub segments: u64,
+    /// Their size, in bytes.
+    pub bytes: u64,
+}
+
+impl Part {
+    /// Its files in the directory of the full backup.
+    pub fn files(&self) -> impl Iterator<Item = &StoredFile> {
+        self.snapshot.iter().chain([&self.log]).chain(&self.history)
+    }
+
+    /// The size of its files, or of the log that it adds to its base, in bytes.
+    #[must_use]
+    pub fn bytes(&self) -> u64 {
+        self.increment.as_ref().map_or_else(|| self.files().map(|it| it.bytes).sum(), |it| it.bytes)
+    }
+}

@@ -1,0 +1,73 @@
+//! The files of a data folder that say which node and cluster it belongs to.
+//!
+//! Settings and tools read them without opening the folder, also while a broker runs.
+
+mod identity;
+mod stored_node;
+
+use std::io;
+use std::path::Path;
+
+use skep_env::{Disk, OpenMode, read_file, replace_file};
+
+use crate::cluster_config::ClusterConfig;
+
+pub use identity::{Identity, IdentityError};
+pub use stored_node::StoredNodeIdentity;
+
+/// Name of the file with the newest document.
+pub const KNOWN_NAME: &str = "cluster.json";
+
+/// Decodes a stored cluster configuration.
+///
+/// # Errors
+/// When it is damaged, or of another format.
+pub fn decode_config(bytes: &[u8]) -> io::Result<ClusterConfig> {
+    ClusterConfig::decode(bytes).map_err(|refusal| io::Error::other(refusal.reason))
+}
+
+/// The newest document that a node has learned, from the folder of its [`MetadataStore`].
+///
+/// # Errors
+/// When the disk fails, or the document is of another release.
+pub fn stored_config(disk: &dyn Disk, folder: &Path) -> io::Result<Option<ClusterConfig>> {
+    read_file(disk, &folder.join(KNOWN_NAME))?.map(|bytes| decode_config(&bytes)).transpose()
+}
+
+/// Name of the folder, inside the data folder, of what a node knows of its cluster.
+pub const CLUSTER_FOLDER: &str = "cluster";
+
+/// Name of the file that says how many partitions a data folder has.
+pub const PARTITIONS_NAME: &str = "partitions";
+
+/// Writes how many partitions a data folder has.
+pub fn write_partitions(disk: &dyn Disk, folder: &Path, partitions: u32) -> io::Result<()> {
+    replace_file(disk, folder, PARTITIONS_NAME, &partitions.to_le_bytes())
+}
+
+/// How many partitions a data folder has; none when nobody has said so yet.
+pub fn read_partitions(disk: &dyn Disk, folder: &Path) -> io::Result<Option<u32>> {
+    let mut bytes = [0; 4];
+    match disk.open(&folder.join(PARTITIONS_NAME), OpenMode::Read) {
+        Ok(file) => file.read_exact_at(0, &mut bytes)?,
+        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
+        Err(error) => return Err(error),
+    }
+    Ok(Some(u32::from_le_bytes(bytes)))
+}
+
+/// Marks a data folder whose default is `--history-when-full keep`.
+const KEEP_NAME: &str = "history-kept";
+
+/// Marks a new data folder.
+pub fn keep_history_by_default(disk: &dyn Disk, folder: &Path) -> io::Result<()> {
+    replace_file(disk, folder, KEEP_NAME, b"The default of --history-when-full is keep.\n")
+}
+
+/// Whether a data folder keeps its history on a full disk by default. Those that earlier releases created do not.
+#[must_use]
+pub fn keeps_history_by_default(disk: &dyn Disk, folder: &Path) -> bool {
+    let names = disk.list(folder).unwrap_or_default();
+    names.iter().any(|name| name == KEEP_NAME)
+        || !names.iter().any(|name| name.starts_with("partition-"))
+}

@@ -1,0 +1,56 @@
+//! What a data folder knows of its node, so that a start need not say it again.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::path::Path;
+
+use skep_env::Disk;
+
+use crate::folder::identity::Identity;
+use crate::folder::{CLUSTER_FOLDER, read_partitions, stored_config};
+
+/// The node that a data folder belongs to, and the cluster as that node knows it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct StoredNodeIdentity {
+    /// The cluster.
+    pub cluster_id: String,
+    /// The node.
+    pub node_id: u32,
+    /// Partitions that requests go to.
+    pub partitions: u32,
+    /// Copies of each partition.
+    pub replication_factor: u32,
+    /// The brokers of the cluster and where they are dialled; none of a node that is alone.
+    pub brokers: BTreeMap<u32, String>,
+}
+
+impl StoredNodeIdentity {
+    /// Reads it, also while another process uses the folder. None of a folder that is new, or whose node was
+    /// never part of a cluster that works.
+    ///
+    /// # Errors
+    /// When the disk fails, or a file is damaged: a start on this folder says so too.
+    pub fn read(disk: &dyn Disk, folder: &Path) -> io::Result<Option<Self>> {
+        let Some(Identity { cluster_id, node_id }) = Identity::of(disk, folder)? else {
+            return Ok(None);
+        };
+        if let Some(config) = stored_config(disk, &folder.join(CLUSTER_FOLDER))? {
+            let dialled = config.brokers.into_iter().map(|(id, broker)| (id, broker.address));
+            return Ok(Some(Self {
+                cluster_id,
+                node_id,
+                partitions: config.partition_count,
+                replication_factor: config.replication_factor,
+                brokers: dialled.filter(|(_, address)| !address.is_empty()).collect(),
+            }));
+        }
+        let partitions = read_partitions(disk, folder)?;
+        Ok(partitions.map(|partitions| Self {
+            cluster_id,
+            node_id,
+            partitions,
+            replication_factor: 1,
+            brokers: BTreeMap::new(),
+        }))
+    }
+}

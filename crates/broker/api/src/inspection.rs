@@ -1,0 +1,99 @@
+//! A look at the state of a replica: whole, or as a number that replicas can be compared by.
+
+use std::collections::BTreeMap;
+
+use skep_protocol::{EntryId, fnv};
+
+/// The state of a replica, byte for byte.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Inspection {
+    /// The last entry in it.
+    pub entry: Option<EntryId>,
+    /// The last position in it.
+    pub position: u64,
+    /// Rows: table, key, value.
+    pub rows: Vec<(u8, Vec<u8>, Vec<u8>)>,
+}
+
+impl Inspection {
+    /// Its row counts and digest.
+    #[must_use]
+    pub fn summary(&self) -> StateSummary {
+        let mut summary = StateSummary::of(self.entry, self.position);
+        for (table, key, value) in &self.rows {
+            summary.add(*table, key, value);
+        }
+        summary
+    }
+
+    /// A number that two replicas of a partition at one position have in common.
+    #[must_use]
+    pub fn digest(&self) -> u64 {
+        self.summary().digest
+    }
+}
+
+/// What can be said of the state of a replica without holding it: enough to compare replicas.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct StateSummary {
+    /// The last entry in it.
+    pub entry: Option<EntryId>,
+    /// The last position in it.
+    pub position: u64,
+    /// How many rows it has.
+    pub rows: usize,
+    /// A number that two replicas of a partition at one position have in common: FNV-1a over every row,
+    /// with its lengths.
+    pub digest: u64,
+    /// How many rows each table has that has any, by name.
+    pub tables: BTreeMap<&'static str, usize>,
+}
+
+impl StateSummary {
+    /// Of a state that has no rows.
+    #[must_use]
+    pub fn of(entry: Option<EntryId>, position: u64) -> Self {
+        Self { entry, position, rows: 0, digest: fnv::EMPTY, tables: BTreeMap::new() }
+    }
+
+    /// Adds the next row, in their order.
+    pub fn add(&mut self, table: u8, key: &[u8], value: &[u8]) {
+        self.digest = fnv::add(self.digest, &[table]);
+        for part in [key, value] {
+            self.digest = fnv::add(self.digest, &(part.len() as u64).to_le_bytes());
+            self.digest = fnv::add(self.digest, part);
+        }
+        self.rows += 1;
+        *self.tables.entry(skep_engine::state::table_name(table)).or_insert(0) += 1;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn inspection(rows: Vec<(u8, Vec<u8>, Vec<u8>)>) -> Inspection {
+        Inspection { entry: None, position: 1, rows }
+    }
+
+    #[test]
+    fn a_digest_sees_every_byte_and_where_it_stands() {
+        let one = inspection(vec![(28, vec![1, 2], vec![3])]);
+        assert_eq!(one.digest(), inspection(one.rows.clone()).digest());
+        for other in [
+            vec![(28, vec![1], vec![2, 3])],
+            vec![(29, vec![1, 2], vec![3])],
+            vec![(28, vec![1, 2], vec![4])],
+            vec![],
+        ] {
+            assert_ne!(one.digest(), inspection(other).digest());
+        }
+    }
+
+    #[test]
+    fn rows_are_counted_by_the_names_of_their_tables() {
+        let row = |table| (table, Vec::new(), Vec::new());
+        let tables = inspection(vec![row(0), row(28), row(28), row(10)]).summary().tables;
+        assert_eq!(tables, BTreeMap::from([("incidents", 2), ("meta", 1), ("processes", 1)]));
+    }
+}

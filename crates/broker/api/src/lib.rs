@@ -1,0 +1,84 @@
+//! The interface of a broker, for the crates that use one without running it.
+//!
+//! | module | contents |
+//! |---|---|
+//! | `backend`, `jobs`, `error` | [`Backend`]: commands, queries and job delivery, as the gateway needs them |
+//! | `topology`, `reports`, `inspection`, `clock_offset` | status of the cluster, a broker and a replica |
+//! | `management`, `exporting`, `refusal` | management requests and their errors |
+//! | `cluster_config` | [`ClusterConfig`], the replicated document with brokers, replicas and the change in progress |
+//! | `backup` | [`BackupStore`], and the status of backups |
+//! | `settings`, `timeouts`, `zone`, `environment` | what a node is started with |
+//! | `folder`, `protection` | the files of a data folder that are read without opening it |
+//!
+//! It starts no task and opens no connection. Types that derive `Serialize` are stored or sent between nodes, so their
+//! field and variant names are released formats.
+
+mod backend;
+mod backup;
+mod clock_offset;
+mod cluster_config;
+mod environment;
+mod error;
+mod exporting;
+mod folder;
+mod inspection;
+mod jobs;
+pub mod limits;
+mod management;
+pub mod metrics;
+mod protection;
+mod refusal;
+mod reports;
+mod rpc_error;
+mod settings;
+mod timeouts;
+mod topology;
+mod zone;
+
+pub use backend::{Backend, ClockControl};
+pub use backup::{
+    ARCHIVE, ArchiveStore, Archiving, BackupError, BackupId, BackupState, BackupStatus,
+    BackupStore, DOCUMENTS, Increment, Lineage, Listing, MANIFEST, NewFile, Part, PartStatus,
+    Period, REQUEST, RemoteError, RestoreRange, Retention, SUCCESSOR, Schedule, StoredFile, id_of,
+};
+pub use clock_offset::ClockOffset;
+pub use cluster_config::{
+    AbandonedData, BrokerEntry, Change, ChangeStatus, ClusterConfig, CompletedOperation,
+    FinishedChange, METADATA_PARTITION, Member, MemberState, Operation, Placement, active_members,
+    check_counts, round_robin,
+};
+pub use environment::{Environment, NodeClock};
+pub use error::BrokerError;
+pub use exporting::{
+    DesiredExporterState, ExporterChange, Exporting, ExportingState, exporter_state_json,
+};
+pub use folder::{
+    CLUSTER_FOLDER, Identity, IdentityError, KNOWN_NAME, PARTITIONS_NAME, StoredNodeIdentity,
+    decode_config, keep_history_by_default, keeps_history_by_default, read_partitions,
+    stored_config, write_partitions,
+};
+pub use inspection::{Inspection, StateSummary};
+pub use jobs::{Activation, BoxFuture, Delivery, JobStream, JobSubscription, OpenStream};
+pub use management::{
+    BackupCall, BrokerSelection, ManageRequest, ManageResult, ReplicaControl, TopologyChange,
+    no_broker,
+};
+pub use protection::{FILE_NAME, Protection};
+pub use refusal::{Refusal, RefusalKind};
+pub use reports::{
+    BrokerReport, DataLoss, DiskSpace, Divergence, LossKind, NodeVersion, ReplicaReport,
+    UpgradeStatus, ViewState,
+};
+pub use rpc_error::RpcError;
+pub use settings::{
+    CLUSTER_ID_DEFAULT, ClusterSettings, GatewayConfig, SettingsError, check_address,
+};
+pub use skep_engine::{ActivatedJob, Response, read};
+pub use skep_feed::{DeadLetterAction, DeadLetterRequest};
+pub use skep_protocol::FeatureLevel;
+pub use timeouts::Timeouts;
+pub use topology::{
+    BrokerStatus, DistributionStatus, NodeName, NotReady, PartitionHealth, PartitionRole,
+    PartitionStatus, Topology,
+};
+pub use zone::Zone;

@@ -1,0 +1,36 @@
+//! Limits, each with its unit and its reason.
+
+use std::time::Duration;
+
+/// An idle link says that it lives this often: a tenth of the silence that breaks it.
+pub const HEARTBEAT: Duration = Duration::from_millis(100);
+
+/// A link that hears nothing for this long is broken, unless a long election timeout extends it. A stopped process must be noticed before clients
+/// notice; a busy machine must not be taken for a stopped one.
+pub const SILENCE_MAX: Duration = Duration::from_secs(1);
+
+/// Clocks of two nodes that differ by more are reported, in milliseconds. NTP keeps them within tens of milliseconds,
+/// and a timer can fire this much early after a failover.
+pub const CLOCK_SKEW_MAX_MS: u64 = 500;
+
+/// A distribution that is pending for longer than this is told as a warning, in milliseconds: a
+/// partition has another leader after one or two seconds.
+pub const DISTRIBUTION_LATE_MS: u64 = 30_000;
+
+/// Interval at which the backup scheduler reads the clock: the resolution of cron.
+pub const BACKUP_SCHEDULE_POLL: Duration = Duration::from_secs(1);
+
+/// Periods of a schedule in which the retention looks for the longest: a week of hourly backups.
+pub const BACKUP_PERIODS_SAMPLED: usize = 168;
+
+/// Brokers of a cluster: each pair has a connection, and the configuration names every replica.
+pub const CLUSTER_BROKERS_MAX: usize = 64;
+
+/// Voters of the metadata group: five survive the loss of two, more would only make it slower.
+pub const METADATA_VOTERS_MAX: usize = 5;
+
+/// Bytes of a zone's name: those of a Kubernetes label value, where most names come from.
+pub(crate) const ZONE_NAME_BYTES_MAX: usize = 63;
+
+/// Time between two comparisons of a partition's replicas, unless operators set another.
+pub const STATE_CHECK_INTERVAL: Duration = Duration::from_secs(60);

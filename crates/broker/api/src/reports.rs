@@ -1,0 +1,139 @@
+//! Status reports of brokers and replicas, for the management API and the console.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+use skep_protocol::PartitionId;
+
+use crate::topology::PartitionStatus;
+
+/// The last divergence of a replica since its node started.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Divergence {
+    /// What differs, and what is being done or has to be done.
+    pub reason: String,
+    /// The replica has the state of the majority again.
+    pub is_repaired: bool,
+}
+
+/// A rolling upgrade, as one node sees it.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct UpgradeStatus {
+    /// The level that this node works at.
+    pub feature_level: u8,
+    /// The highest level that this node's release supports.
+    pub supported_feature_level: u8,
+    /// Why the level does not rise; empty at the supported level.
+    pub waiting_for: Vec<String>,
+    /// All brokers, and the gateways that are connected to this node.
+    pub nodes: Vec<NodeVersion>,
+}
+
+/// The release of a node. The optional fields are unknown while it is not connected.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct NodeVersion {
+    /// `node 2` or `gateway 1f…`.
+    pub node: String,
+    /// Where clients reach it.
+    pub address: Option<String>,
+    /// Its version.
+    pub version: Option<String>,
+    /// The highest level that its release supports.
+    pub supported_feature_level: Option<u8>,
+    /// Its `--max-feature-level`.
+    pub max_feature_level: Option<u8>,
+}
+
+/// What a [`DataLoss`] is about.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum LossKind {
+    /// Ended instances, and other rows of the view.
+    History,
+    /// Records that an exporter has not sent.
+    Export,
+}
+
+impl LossKind {
+    /// Its name in health components and metrics.
+    #[must_use]
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::History => "history",
+            Self::Export => "export",
+        }
+    }
+}
+
+/// Acknowledged data of a partition that this broker neither has nor can fetch.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct DataLoss {
+    /// The partition.
+    pub partition: PartitionId,
+    /// What is missing.
+    pub kind: LossKind,
+    /// The details, and the remedy.
+    pub reason: String,
+    /// An operator has chosen the loss, or has restarted the broker since.
+    pub is_accepted: bool,
+}
+
+/// A replica of this node, for operators.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ReplicaReport {
+    /// Role, health and position.
+    pub status: PartitionStatus,
+    /// Its last divergence from the other replicas.
+    pub divergence: Option<Divergence>,
+    /// Commands are refused.
+    pub processing_paused: bool,
+    /// Exporters stand still.
+    pub exporting_paused: bool,
+    /// Requests that were accepted and are not committed yet.
+    pub requests: usize,
+    /// How many there may be.
+    pub requests_limit: usize,
+}
+
+/// What a broker knows of itself that the others do not. What an older one does not tell is missing.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct BrokerReport {
+    /// The disk with its data; none when that is in memory.
+    pub disk: Option<DiskSpace>,
+    /// Faults that are armed in it, in words.
+    pub faults: Vec<String>,
+    /// How its views are.
+    pub views: Vec<ViewState>,
+    /// By job type and name, the workers that ask it for jobs or have streams, and how many there are of this name.
+    pub workers: BTreeMap<String, BTreeMap<String, u32>>,
+    /// By job type, the workers that lack the right to get any job. They are not among `workers`.
+    pub unauthorized_workers: BTreeMap<String, BTreeSet<String>>,
+    /// It can purge, and its settings allow that.
+    pub allows_purge: bool,
+}
+
+/// How much room a disk has, in bytes.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct DiskSpace {
+    /// What the broker may still write.
+    pub free: u64,
+    /// All of it.
+    pub total: u64,
+}
+
+/// How the view of a partition is.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct ViewState {
+    /// The partition.
+    pub partition: PartitionId,
+    /// `searchable`, `seeding` or `stopped`.
+    pub state: String,
+    /// How many records it is behind.
+    pub lag_records: u64,
+    /// How long ago those were committed, milliseconds.
+    pub lag_ms: u64,
+}

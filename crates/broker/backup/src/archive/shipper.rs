@@ -1,0 +1,221 @@
+//! Ships the committed log of each partition to the archive.
+//!
+//! It is a log reader on leaders, like an exporter: its position is replicated, the log is retained until it is shipped,
+//! and a new leader resumes at the end of a stored segment.
+
+use std::sync::Arc;
+use std::time::Duration;
+use std::{fmt, io};
+
+use bytes::Bytes;
+use skep_broker_api::BackupStore;
+use skep_feed::{Entry, Feed, News, Place, Reader, Reading, RunsOn};
+use skep_protocol::codec::Unread;
+use skep_protocol::{CheckpointIntent, EntryId, Payload, ValueType};
+use tokio::time::Instant;
+
+use crate::archive::Archive;
+use crate::archive::segment::Segment;
+use crate::format::log_file;
+use crate::format::part_folder;
+use crate::limits;
+use crate::owner::ClusterSource;
+
+/// The log reader of a node that archives.
+#[derive(Clone)]
+pub struct Shipper {
+    /// The backup store.
+    pub store: Arc<dyn BackupStore>,
+    /// The cluster's identity and size, once it has formed.
+    pub cluster: ClusterSource,
+    /// The longest time that a record waits for its segment.
+    pub interval: Duration,
+    /// Free space on the data disk, in bytes.
+    pub free_bytes: Arc<dyn Fn() -> u64 + Send + Sync>,
+}
+
+impl Shipper {
+    /// Its name as a log reader.
+    pub const NAME: &str = "backup-archive";
+}
+
+impl fmt::Debug for Shipper {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Shipper").field("store", &self.store).finish_non_exhaustive()
+    }
+}
+
+impl Reader for Shipper {
+    fn name(&self) -> &str {
+        Self::NAME
+    }
+
+    fn runs_on(&self) -> RunsOn {
+        RunsOn::Leaders
+    }
+
+    fn read(&self, feed: Box<dyn Feed>) -> Reading {
+        let previous = <[u8; 4]>::try_from(&feed.noted()[..]).map_or(0, u32::from_le_bytes);
+        let open = OpenSegment::at(feed.acknowledged(), previous);
+        let shipping = Shipping { shipper: self.clone(), feed, open };
+        Box::pin(async move { _ = shipping.run().await })
+    }
+}
+
+/// The entries that are not shipped yet.
+struct OpenSegment {
+    after: u64,
+    previous: u32,
+    end: Place,
+    last_entry: EntryId,
+    bytes: Vec<u8>,
+    entries: u64,
+    /// When it got its first record.
+    since: Option<Instant>,
+}
+
+impl OpenSegment {
+    fn at(place: Place, previous: u32) -> Self {
+        Self {
+            after: place.position,
+            previous,
+            end: place,
+            last_entry: EntryId { term: 0, index: 0 },
+            bytes: log_file::header(),
+            entries: 0,
+            since: None,
+        }
+    }
+
+    fn add(&mut self, entry: &Entry) {
+        self.last_entry = EntryId { term: entry.term, index: entry.index };
+        self.bytes.extend(log_file::entry(self.last_entry, &entry.batch));
+        (self.end, self.entries) = (entry.end(), self.entries + 1);
+        if entry.position > self.after {
+            self.since.get_or_insert_with(Instant::now);
+        }
+    }
+}
+
+/// Id and position of the last checkpoint in a batch.
+fn checkpoint_in(batch: &Bytes) -> Option<(u64, u64)> {
+    let (mut unread, mut found) = (Unread::of(batch.clone()), None);
+    while let Ok(Some(record)) = unread.next(|it| it.value_type == ValueType::Checkpoint as u8) {
+        if let Payload::Checkpoint(CheckpointIntent::Created, value) = &record.payload {
+            found = Some((value.checkpoint_id, record.position));
+        }
+    }
+    found
+}
+
+/// One leadership. Its methods return `None` when that has ended.
+struct Shipping {
+    shipper: Shipper,
+    feed: Box<dyn Feed>,
+    open: OpenSegment,
+}
+
+impl Shipping {
+    async fn run(mut self) -> Option<()> {
+        loop {
+            let due = self.open.since.and_then(|it| it.checked_add(self.shipper.interval));
+            let news = tokio::select! {
+                biased;
+                () = tokio::time::sleep_until(due.unwrap_or_else(Instant::now)), if due.is_some() => None,
+                news = self.feed.next(self.open.end) => Some(news?),
+            };
+            match news {
+                None => self.ship((0, 0)).await?,
+                Some(News::Entries(entries)) => self.take(&entries).await?,
+                // Only entries without records are gone.
+                Some(News::Gap(place)) if place.position == self.open.end.position => {
+                    self.open.end = place;
+                }
+                Some(News::Gap(place)) => {
+                    if self.open.end.position > 0 {
+                        let partition = self.feed.partition();
+                        tracing::warn!(
+                            partition,
+                            "the archived log has a gap; the next backup is a full one"
+                        );
+                    }
+                    self.restart_at(place);
+                }
+            }
+        }
+    }
+
+    async fn take(&mut self, entries: &[Entry]) -> Option<()> {
+        for entry in entries {
+            if entry.index < self.open.end.next {
+                continue;
+            }
+            self.open.add(entry);
+            let checkpoint = checkpoint_in(&entry.batch);
+            let is_full = self.open.bytes.len() >= limits::ARCHIVE_SEGMENT_BYTES;
+            if checkpoint.is_some() || (is_full && self.open.since.is_some()) {
+                self.ship(checkpoint.unwrap_or_default()).await?;
+            }
+        }
+        Some(())
+    }
+
+    /// Breaks the chain. The next backup is a full one.
+    fn restart_at(&mut self, place: Place) {
+        self.open = OpenSegment::at(place, 0);
+        self.feed.acknowledge_noting(place, Bytes::new());
+    }
+
+    async fn ship(&mut self, checkpoint: (u64, u64)) -> Option<()> {
+        let (partition, open) = (self.feed.partition(), &mut self.open);
+        open.bytes.extend(log_file::footer(open.entries));
+        let segment = Segment {
+            after: open.after,
+            position: open.end.position,
+            last_entry: open.last_entry,
+            checkpoint,
+            bytes: open.bytes.len() as u64,
+            previous: open.previous,
+            checksum: crc32c::crc32c_append(open.previous, &open.bytes),
+            started_ms: 0,
+        };
+        let mut has_warned = false;
+        loop {
+            match self.upload(&segment) {
+                Some(Ok(())) => break,
+                Some(Err(error)) if !std::mem::replace(&mut has_warned, true) => {
+                    tracing::warn!(partition, %error, "cannot archive the log; it is retained, and the upload is retried");
+                }
+                _ => {}
+            }
+            let retained = self.feed.retained_bytes();
+            if retained > (self.shipper.free_bytes)() {
+                tracing::error!(
+                    partition,
+                    retained,
+                    "the unarchived log would fill the disk and is released; restore points resume after the next full backup"
+                );
+                self.restart_at(self.feed.committed());
+                return Some(());
+            }
+            if tokio::time::timeout(limits::ARCHIVE_RETRY_PAUSE, self.feed.ended()).await.is_ok() {
+                return None;
+            }
+        }
+        let note = Bytes::copy_from_slice(&segment.checksum.to_le_bytes());
+        self.feed.acknowledge_noting(self.open.end, note);
+        self.open = OpenSegment::at(self.open.end, segment.checksum);
+        // The position is replicated by a task on this thread.
+        tokio::task::yield_now().await;
+        Some(())
+    }
+
+    /// `None` until the cluster has formed.
+    fn upload(&self, segment: &Segment) -> Option<io::Result<()>> {
+        let owner = self.shipper.cluster.facts()?.owner;
+        let segment = Segment { started_ms: owner.lineage.started_ms.cast_unsigned(), ..*segment };
+        let archive = Archive::of(&*self.shipper.store, &owner);
+        let folder = part_folder(self.feed.partition());
+        Some(archive.and_then(|it| it.put(&folder, &segment.name(), &self.open.bytes)))
+    }
+}

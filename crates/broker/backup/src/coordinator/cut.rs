@@ -1,0 +1,141 @@
+//! Commands that make a consistent cut across partitions.
+
+use std::time::Duration;
+
+use futures::future::try_join_all;
+use skep_broker_api::{BackupError, Lineage, Protection};
+use skep_engine::Response;
+use skep_engine::checkpoint_order::is_after;
+use skep_protocol::{
+    CheckpointIntent, CheckpointRecord, Command, NO_KEY, PartitionId, Payload, ScaleIntent,
+    ScaleRecord,
+};
+
+use crate::coordinator::driver::DriverSettings;
+use crate::ids::next_checkpoint;
+use crate::limits;
+use crate::owner::ClusterFacts;
+
+/// A marker that every partition has committed.
+#[derive(Clone, Debug)]
+pub(crate) struct Cut {
+    pub(crate) checkpoint: u64,
+    /// Its position in each partition, from partition 1.
+    pub(crate) positions: Vec<u64>,
+    /// When the last partition confirmed it, in epoch milliseconds: it holds nothing later.
+    pub(crate) at_ms: i64,
+    pub(crate) lineage: Lineage,
+    pub(crate) protection: Protection,
+}
+
+/// CHECKPOINT CREATE.
+pub(crate) fn create_command(checkpoint_id: u64) -> Command {
+    let value = CheckpointRecord { checkpoint_id, ..CheckpointRecord::default() };
+    Command::new(NO_KEY, Payload::Checkpoint(CheckpointIntent::Create, value))
+}
+
+fn unavailable<T>(reason: String) -> Result<T, BackupError> {
+    Err(BackupError::Unavailable { reason })
+}
+
+impl DriverSettings {
+    /// Requests a checkpoint. Returns whether it is new, and the partition's last checkpoint.
+    pub(crate) async fn create_checkpoint(
+        &self,
+        partition: PartitionId,
+        id: u64,
+    ) -> Result<(bool, CheckpointRecord), BackupError> {
+        match (self.submit)(partition, create_command(id)).await {
+            Ok(Response::Accepted { payload, .. }) => match *payload {
+                Payload::Checkpoint(intent, it) => Ok((intent == CheckpointIntent::Created, it)),
+                other => unavailable(format!(
+                    "unexpected response from partition {partition}: {other:?}"
+                )),
+            },
+            Ok(other) => {
+                unavailable(format!("unexpected response from partition {partition}: {other:?}"))
+            }
+            Err(error) => {
+                unavailable(format!("partition {partition} did not create the checkpoint: {error}"))
+            }
+        }
+    }
+
+    /// The cluster's last checkpoint id. Partition 1 creates each one first, and ignores id 0.
+    pub(crate) async fn last_checkpoint(&self) -> Result<u64, BackupError> {
+        Ok(self.create_checkpoint(1, 0).await?.1.checkpoint_id)
+    }
+
+    /// Sets the marker that follows checkpoint `last`. It is a conflict if another checkpoint interferes.
+    pub(crate) async fn cut(&self, cluster: &ClusterFacts, last: u64) -> Result<Cut, BackupError> {
+        let checkpoint = next_checkpoint(last, true);
+        let position = async |partition: PartitionId| {
+            let (is_new, found) = self.create_checkpoint(partition, checkpoint).await?;
+            // Other partitions may have received it with a command.
+            if found.checkpoint_id == checkpoint && (is_new || partition != 1) {
+                return Ok(found.checkpoint_position);
+            }
+            if partition != 1 && is_after(found.checkpoint_id, self.last_checkpoint().await?) {
+                // Partition 1 has lost it in a forced reconfiguration.
+                self.create_checkpoint(1, next_checkpoint(found.checkpoint_id, true)).await?;
+            }
+            let reason = format!("checkpoint {} has superseded the cut", found.checkpoint_id);
+            Err(BackupError::Conflict { reason })
+        };
+        let mut positions = vec![position(1).await?];
+        positions.extend(try_join_all((2..=cluster.partition_count).map(&position)).await?);
+        let at_ms = self.clock.now_ms();
+        self.check_partitions(cluster).await?;
+        // It may have risen since the facts were read.
+        let protection = self.cluster.facts().map_or(cluster.protection, |it| it.protection);
+        Ok(Cut { checkpoint, positions, at_ms, lineage: cluster.owner.lineage, protection })
+    }
+
+    /// Repeats [`Self::cut`] through leader changes.
+    pub(crate) async fn cut_with_retries(
+        &self,
+        cluster: &ClusterFacts,
+    ) -> Result<Cut, BackupError> {
+        let started_us = self.clock.monotonic_us();
+        loop {
+            let cut = async { self.cut(cluster, self.last_checkpoint().await?).await }.await;
+            let waited_us = self.clock.monotonic_us().saturating_sub(started_us);
+            if cut.is_ok() || waited_us > limits::BACKUP_SILENCE_US_MAX {
+                return cut;
+            }
+            tokio::time::sleep(Duration::from_millis(limits::BACKUP_REMOTE_POLL_MS)).await;
+        }
+    }
+
+    /// Whether the partitions that this node knows of are all. Partition 1 is the first that knows of
+    /// more, and distributes to them before they are in use: a cut then would have its side of that,
+    /// and nothing of theirs.
+    pub(crate) async fn check_partitions(&self, cluster: &ClusterFacts) -> Result<(), BackupError> {
+        let status = Payload::Scale(ScaleIntent::Status, ScaleRecord::default());
+        let payload = match (self.submit)(1, Command::new(NO_KEY, status)).await {
+            Ok(Response::Accepted { payload, .. }) => *payload,
+            Ok(other) => {
+                return unavailable(format!("unexpected response from partition 1: {other:?}"));
+            }
+            Err(error) => {
+                let reason = format!("cannot get the partition count from partition 1: {error}");
+                return unavailable(reason);
+            }
+        };
+        match payload {
+            Payload::Scale(_, record)
+                if record.desired_partition_count == cluster.partition_count =>
+            {
+                Ok(())
+            }
+            Payload::Scale(_, record) => Err(BackupError::Conflict {
+                reason: format!(
+                    "the cluster is scaling from {} to {} partitions; take the backup when \
+                     scaling has completed (`skep cluster changes`)",
+                    cluster.partition_count, record.desired_partition_count
+                ),
+            }),
+            other => unavailable(format!("unexpected response from partition 1: {other:?}")),
+        }
+    }
+}

@@ -1,0 +1,119 @@
+//! What others hold of the backups of a node.
+
+use skep_broker_api::{BackupError, BackupId, BackupStatus, RestoreRange};
+use tokio::sync::{mpsc, oneshot};
+
+use crate::coordinator::catalog::Summary;
+use crate::limits;
+
+type Reply<T> = oneshot::Sender<Result<T, BackupError>>;
+
+/// A backup to take.
+#[derive(Clone, Copy, Debug)]
+pub struct TakeRequest {
+    pub(crate) id: BackupId,
+    /// The id is only the lowest that it may have.
+    pub(crate) is_automatic: bool,
+    pub(crate) is_full: bool,
+}
+
+/// What the driver is asked.
+pub enum DriverRequest {
+    /// Start a backup.
+    Take(TakeRequest, Reply<BackupId>),
+    /// List the recovery windows.
+    Ranges(Reply<Vec<RestoreRange>>),
+    /// List all backups of the store.
+    List(Reply<Vec<BackupStatus>>),
+    /// List the outcomes of this cluster's backups.
+    Summaries(Reply<Vec<Summary>>),
+    /// Get the status of one backup.
+    Get(BackupId, Reply<BackupStatus>),
+    /// Delete a backup.
+    Delete(BackupId, Reply<()>),
+}
+
+/// The backups in the store of a node.
+#[derive(Clone, Debug)]
+pub struct Backups {
+    asks: mpsc::Sender<DriverRequest>,
+}
+
+impl Backups {
+    /// The handle, and what comes through it.
+    pub fn new() -> (Self, mpsc::Receiver<DriverRequest>) {
+        let (asks, receiver) = mpsc::channel(limits::BACKUP_ASKS_MAX);
+        (Self { asks }, receiver)
+    }
+
+    async fn ask<T>(&self, ask: impl FnOnce(Reply<T>) -> DriverRequest) -> Result<T, BackupError> {
+        let (reply, answer) = oneshot::channel();
+        let stopping = || BackupError::Unavailable { reason: "the broker is stopping".to_owned() };
+        self.asks.send(ask(reply)).await.map_err(|_| stopping())?;
+        answer.await.map_err(|_| stopping())?
+    }
+
+    /// Begins a backup. Returns when it has started;
+    /// [`Backups::get`] tells when it is complete. What was acknowledged before this call is in it.
+    ///
+    /// # Errors
+    /// Conflict when the number is not higher than every earlier one, or another backup is being
+    /// taken; unavailable when partition 1 does not answer. If object storage cannot be used, the
+    /// request is accepted and the backup is FAILED.
+    pub async fn take(&self, id: BackupId) -> Result<(), BackupError> {
+        let order = TakeRequest { id, is_automatic: false, is_full: false };
+        self.ask(|reply| DriverRequest::Take(order, reply)).await.map(drop)
+    }
+
+    /// The same with the first usable id from `lowest` on, or from the current time in epoch milliseconds if that is 0.
+    ///
+    /// # Errors
+    /// As [`Backups::take`], but never because of the id.
+    pub async fn take_next(&self, lowest: BackupId) -> Result<BackupId, BackupError> {
+        let order = TakeRequest { id: lowest, is_automatic: true, is_full: false };
+        self.ask(|reply| DriverRequest::Take(order, reply)).await
+    }
+
+    /// The same, but never incremental.
+    pub(crate) async fn take_full(&self) -> Result<BackupId, BackupError> {
+        let order = TakeRequest { id: 0, is_automatic: true, is_full: true };
+        self.ask(|reply| DriverRequest::Take(order, reply)).await
+    }
+
+    /// The times to which each lineage in the store can be restored.
+    ///
+    /// # Errors
+    /// When the store cannot be read.
+    pub async fn ranges(&self) -> Result<Vec<RestoreRange>, BackupError> {
+        self.ask(DriverRequest::Ranges).await
+    }
+
+    /// All backups in the store, ascending.
+    ///
+    /// # Errors
+    /// When the store cannot be read.
+    pub async fn list(&self) -> Result<Vec<BackupStatus>, BackupError> {
+        self.ask(DriverRequest::List).await
+    }
+
+    /// The outcomes of this cluster's backups, oldest first; the last known ones if the store cannot be read.
+    pub(crate) async fn summaries(&self) -> Result<Vec<Summary>, BackupError> {
+        self.ask(DriverRequest::Summaries).await
+    }
+
+    /// How a backup is.
+    ///
+    /// # Errors
+    /// Not found; or the store cannot be read.
+    pub async fn get(&self, id: BackupId) -> Result<BackupStatus, BackupError> {
+        self.ask(|reply| DriverRequest::Get(id, reply)).await
+    }
+
+    /// Removes a backup, whatever its state, unless it is being taken.
+    ///
+    /// # Errors
+    /// Not found; conflict while it is being taken; or the store cannot be written.
+    pub async fn delete(&self, id: BackupId) -> Result<(), BackupError> {
+        self.ask(|reply| DriverRequest::Delete(id, reply)).await
+    }
+}

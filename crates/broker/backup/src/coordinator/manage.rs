@@ -1,0 +1,24 @@
+//! What operators ask about backups, in the form that travels between nodes.
+
+use serde_json::Value;
+use skep_broker_api::{BackupCall, ManageResult, Refusal};
+
+use crate::coordinator::handle::Backups;
+
+impl Backups {
+    /// Answers a request.
+    ///
+    /// # Errors
+    /// Why it is not done.
+    pub async fn manage(&self, call: BackupCall) -> ManageResult {
+        let json = match call {
+            BackupCall::Take { id } => self.take(id).await.map(|()| Ok(Value::Null))?,
+            BackupCall::TakeNext => serde_json::to_value(self.take_next(0).await?),
+            BackupCall::Ranges => serde_json::to_value(self.ranges().await?),
+            BackupCall::List => serde_json::to_value(self.list().await?),
+            BackupCall::Get { id } => serde_json::to_value(self.get(id).await?),
+            BackupCall::Delete { id } => self.delete(id).await.map(|()| Ok(Value::Null))?,
+        };
+        json.map_err(|error| Refusal::unavailable(error.to_string()))
+    }
+}

@@ -1,0 +1,23 @@
+//! Coordinates backups on a running node: the driver, and its clients for schedules, retention and restore points.
+
+mod catalog;
+mod cut;
+mod documents;
+mod driver;
+mod failures;
+mod handle;
+mod increment;
+mod manage;
+mod recorder;
+mod retention;
+mod running;
+mod scheduler;
+mod successor;
+
+pub use catalog::Summary;
+pub use driver::{Driver, DriverSettings, Submit};
+pub use handle::{Backups, DriverRequest, TakeRequest};
+pub use recorder::Recorder;
+pub use running::PartFailures;
+pub use scheduler::{LocalState, ReadLocal, Scheduler};
+pub use successor::record_starts;

@@ -1,0 +1,262 @@
+//! Records a restore point in every interval, on the leader of partition 1.
+
+use std::collections::VecDeque;
+use std::io;
+use std::sync::Arc;
+use std::time::Duration;
+
+use skep_broker_api::{BackupError, BackupId, BackupState};
+use skep_engine::checkpoint_order::is_after;
+use skep_protocol::FeatureLevel;
+
+use crate::archive::{Archive, DocumentChain, FOLDER, PointName, broken, is_broken};
+use crate::coordinator::catalog::Summary;
+use crate::coordinator::cut::Cut;
+use crate::coordinator::driver::DriverSettings;
+use crate::coordinator::handle::Backups;
+use crate::coordinator::increment::has_long_chain;
+use crate::format::{Manifest, read_manifest};
+use crate::ids::{is_future, is_marker};
+use crate::limits;
+use crate::owner::ClusterFacts;
+
+/// The settings of the recorder.
+pub struct Recorder {
+    /// The settings that it shares with the driver.
+    pub settings: Arc<DriverSettings>,
+    /// The handle to the backup driver.
+    pub backups: Backups,
+    /// The time between two restore points.
+    pub interval: Duration,
+}
+
+/// The state of one leadership. Times are monotonic microseconds.
+#[derive(Default)]
+struct Progress {
+    next_cut_us: u64,
+    /// Cuts whose log or base is not in the store yet, each with its time.
+    pending: VecDeque<(Cut, u64)>,
+    /// The last checkpoint of a full backup, and when it was first seen.
+    full: (u64, u64),
+    /// The documents of the last restore point, and its base.
+    documents: Option<(BackupId, DocumentChain)>,
+    /// The lag at a time, in microseconds.
+    lag: (u64, u64),
+    has_read_lag: bool,
+    next_base_us: u64,
+    base_requests: u32,
+    /// The last problem that was logged.
+    problem: Option<String>,
+}
+
+fn micros(duration: Duration) -> u64 {
+    u64::try_from(duration.as_micros()).unwrap_or(u64::MAX)
+}
+
+impl Recorder {
+    /// Runs until it is dropped.
+    pub async fn run(self) {
+        let (mut leading, lag) = (None, metrics::gauge!("skep_backup_restore_point_lag_seconds"));
+        loop {
+            let is_waiting = leading.as_ref().is_some_and(|it: &Progress| !it.pending.is_empty());
+            let pause_ms =
+                if is_waiting { self.settings.poll_ms() } else { limits::BACKUP_POLL_MS };
+            tokio::time::sleep(Duration::from_millis(pause_ms)).await;
+            let cluster = self.settings.cluster.facts();
+            let Some(cluster) = cluster.filter(|_| (self.settings.local)().leads_first_partition)
+            else {
+                leading = None;
+                lag.set(0.0);
+                continue;
+            };
+            let now_us = self.now_us();
+            let progress = leading.get_or_insert_with(|| Progress {
+                lag: (now_us, 0),
+                // The scheduler takes the first backup.
+                next_base_us: now_us + micros(limits::ARCHIVE_FIRST_BASE_WAIT),
+                ..Progress::default()
+            });
+            lag.set((now_us.saturating_sub(progress.lag.0) + progress.lag.1) as f64 / 1e6);
+            if let Err(problem) = self.step(&cluster, progress).await {
+                let problem = problem.to_string();
+                if progress.problem.as_ref() != Some(&problem) {
+                    tracing::warn!(%problem, "cannot record a restore point; retrying");
+                }
+                progress.problem = Some(problem);
+            }
+        }
+    }
+
+    fn now_us(&self) -> u64 {
+        self.settings.clock.monotonic_us()
+    }
+
+    async fn step(&self, cluster: &ClusterFacts, progress: &mut Progress) -> io::Result<()> {
+        if cluster.level < FeatureLevel::V3 {
+            let feature = skep_protocol::Feature::v3("continuous backup");
+            return Err(io::Error::other(
+                feature.unavailable_at(cluster.level).unwrap_or_default(),
+            ));
+        }
+        let cut = self.cut_if_due(cluster, progress).await;
+        let archive = Archive::of(&*self.settings.store, &cluster.owner)?;
+        if !progress.has_read_lag {
+            // The lag must not restart at zero with every leader.
+            let now_ms = self.settings.clock.now_ms();
+            if let Some(last) = archive.points()?.iter().rfind(|it| !is_future(it.at_ms, now_ms)) {
+                let age_ms = u64::try_from(now_ms - last.at_ms).unwrap_or(0);
+                progress.lag = (self.now_us(), age_ms.saturating_mul(1_000));
+            }
+            progress.has_read_lag = true;
+        }
+        progress.pending.retain(|(cut, _)| cut.lineage == cluster.owner.lineage);
+        while let Some((cut, at_us)) = progress.pending.front().cloned() {
+            if !self.record(&archive, &cut, at_us, progress).await? {
+                break;
+            }
+            progress.pending.pop_front();
+        }
+        cut.map_err(io::Error::other)
+    }
+
+    async fn cut_if_due(
+        &self,
+        cluster: &ClusterFacts,
+        progress: &mut Progress,
+    ) -> Result<(), BackupError> {
+        let (now_us, last) = (self.now_us(), (self.settings.local)().checkpoint);
+        if now_us < progress.next_cut_us {
+            return Ok(());
+        }
+        if !is_marker(last) && last != 0 {
+            if progress.full.0 != last {
+                progress.full = (last, now_us);
+            }
+            // After a marker, a new leader can no longer take over its partition's part of that backup.
+            if now_us - progress.full.1 < limits::ARCHIVE_TAKEOVER_US {
+                let has_ended =
+                    |it: &Summary| it.checkpoint == last && it.state != BackupState::InProgress;
+                let own = self.backups.summaries().await?;
+                if !own.iter().any(has_ended)
+                    && own.iter().any(|it| it.state == BackupState::InProgress)
+                {
+                    progress.next_cut_us = now_us + 1_000 * self.settings.poll_ms();
+                    return Ok(());
+                }
+            }
+        }
+        progress.next_cut_us = now_us + micros(self.interval.min(limits::ARCHIVE_RETRY_PAUSE));
+        let cut = self.settings.cut(cluster, last).await?;
+        progress.next_cut_us = now_us.saturating_add(micros(self.interval));
+        if progress.pending.len() >= limits::ARCHIVE_PENDING_POINTS_MAX {
+            // A long outage is covered with fewer points.
+            let mut is_kept = false;
+            progress.pending.retain(|_| {
+                is_kept = !is_kept;
+                is_kept
+            });
+        }
+        progress.pending.push_back((cut, now_us));
+        Ok(())
+    }
+
+    /// Returns false if the cut has to wait.
+    async fn record(
+        &self,
+        archive: &Archive<'_>,
+        cut: &Cut,
+        at_us: u64,
+        progress: &mut Progress,
+    ) -> io::Result<bool> {
+        if !archive.has_reached(cut)? {
+            return Ok(false);
+        }
+        let own = self.backups.summaries().await.map_err(io::Error::other)?;
+        let bases = || own.iter().filter(|it| it.is_base);
+        let is_earlier = |it: &&Summary| is_after(cut.checkpoint, it.checkpoint);
+        let written = match bases().filter(is_earlier).rfind(|it| it.is_completed()) {
+            Some(base) => self.write(archive, base.id, cut, progress),
+            None => Err(broken("there is no full backup yet".to_owned())),
+        };
+        let reason = match written {
+            Ok(point) => {
+                (progress.lag, progress.problem) = ((at_us, 0), None);
+                if !has_long_chain(&point) {
+                    progress.base_requests = 0;
+                    return Ok(true);
+                }
+                "the log since the last full backup is long".to_owned()
+            }
+            Err(error) if !is_broken(&error) => return Err(error),
+            Err(_) if bases().filter(is_earlier).any(|it| it.state == BackupState::InProgress) => {
+                return Ok(false);
+            }
+            Err(error) => error.to_string(),
+        };
+        // A forced reconfiguration may have lost the checkpoint of a base.
+        let last = (self.settings.local)().checkpoint;
+        let is_helped = own.iter().any(|it| it.state == BackupState::InProgress)
+            || bases()
+                .any(|it| it.is_completed() && !is_earlier(&it) && !is_after(it.checkpoint, last));
+        if !is_helped && self.now_us() >= progress.next_base_us {
+            tracing::warn!(%reason, "restore points need a new full backup");
+            let backoff_ms = limits::BACKUP_RETRY_MS << progress.base_requests.min(16);
+            let backoff_ms = backoff_ms.min(limits::BACKUP_RETRY_MS_MAX).unsigned_abs();
+            match self.backups.take_full().await {
+                Ok(_) => {
+                    progress.next_base_us = self.now_us() + 1_000 * backoff_ms;
+                    progress.base_requests += 1;
+                }
+                Err(error) => tracing::warn!(%error, "cannot start the full backup; retrying"),
+            }
+        }
+        Ok(true)
+    }
+
+    fn write(
+        &self,
+        archive: &Archive<'_>,
+        base: BackupId,
+        cut: &Cut,
+        progress: &mut Progress,
+    ) -> io::Result<Manifest> {
+        let store = &*self.settings.store;
+        let manifest = read_manifest(store, base).map_err(|error| match error {
+            BackupError::Store { .. } => io::Error::other(error),
+            other => broken(other.to_string()),
+        })?;
+        let mut point = archive.extend(&manifest, cut)?;
+        if let Some(documents) = &self.settings.documents {
+            let chain = match progress.documents.take().filter(|it| it.0 == base) {
+                Some((_, chain)) => chain,
+                None => {
+                    let points = archive.points()?.into_iter().filter(|it| it.base == base);
+                    let last = points.max_by_key(|it| it.checkpoint);
+                    let last = last.map(|it| archive.read_point(&it)).transpose()?;
+                    DocumentChain::load(store, last.as_ref().unwrap_or(&manifest)).map_err(
+                        |error| match error.kind() {
+                            io::ErrorKind::NotFound => {
+                                broken("the base lacks its documents".to_owned())
+                            }
+                            _ => error,
+                        },
+                    )?
+                }
+            };
+            let stem = format!("{base}-{}-{}", cut.checkpoint, self.settings.incarnation);
+            let chain = chain.extend(archive, documents, &stem)?;
+            point.document_changes.clone_from(&chain.head);
+            progress.documents = Some((base, chain));
+        } else {
+            point.documents = None;
+        }
+        let name = PointName {
+            at_ms: cut.at_ms,
+            base,
+            checkpoint: cut.checkpoint,
+            started_ms: cut.lineage.started_ms,
+        };
+        archive.put(FOLDER, &name.name(), &point.clone().encode()?)?;
+        Ok(point)
+    }
+}

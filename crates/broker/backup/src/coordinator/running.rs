@@ -1,0 +1,483 @@
+//! A backup that this node takes: asks partitions until each has its part in the store.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::sync::Arc;
+
+use futures::future::BoxFuture;
+use futures::stream::{FuturesUnordered, StreamExt};
+use skep_broker_api::{
+    BackupId, BackupState, BackupStatus, BackupStore, BrokerError, Listing, MANIFEST, Part,
+    REQUEST, RemoteError, StoredFile,
+};
+use skep_engine::Response;
+use skep_engine::checkpoint_order::is_after;
+use skep_protocol::{FeatureLevel, PartitionId, Payload};
+
+use crate::coordinator::cut::create_command;
+use crate::coordinator::documents;
+use crate::coordinator::driver::DriverSettings;
+use crate::coordinator::failures::Failure;
+use crate::coordinator::increment::{Incremented, start_increment};
+use crate::format::{Archived, BackupRequest, Manifest, format_of, part_folder};
+use crate::ids::is_marker;
+use crate::limits;
+use crate::owner::ClusterFacts;
+use crate::status::{part_of, unfinished};
+
+/// What became of a backup.
+pub(crate) enum Progress {
+    Going,
+    Completed(Box<Manifest>),
+    /// It cannot be incremental, for this reason.
+    NeedsFull(String),
+    Failed(String),
+}
+
+/// What is known of a partition.
+struct PartProgress {
+    part: Option<Part>,
+    /// When it was asked last, monotonic microseconds.
+    asked_us: Option<u64>,
+    waiting: bool,
+    /// When its leader answered last, monotonic microseconds.
+    answered_us: u64,
+    problem: String,
+}
+
+/// Partitions whose part failed without a trace in the store, each with the cause.
+pub type PartFailures = Vec<(PartitionId, String)>;
+
+enum CheckpointResponse {
+    Checkpoint(PartitionId, Result<Response, BrokerError>),
+    Failures(PartFailures),
+    Archived(Archived),
+    Incremented(Box<Incremented>),
+}
+
+/// The progress of the documents.
+enum Archive {
+    Due(skep_documents::Documents),
+    Writing,
+    Done(Archived),
+}
+
+fn last_checkpoint(response: &Response) -> Option<u64> {
+    let Response::Accepted { payload, .. } = response else { return None };
+    let Payload::Checkpoint(_, record) = &**payload else { return None };
+    Some(record.checkpoint_id)
+}
+
+/// A backup under way.
+pub(crate) struct RunningBackup {
+    id: BackupId,
+    request: BackupRequest,
+    cluster: ClusterFacts,
+    partitions: BTreeMap<PartitionId, PartProgress>,
+    answers: FuturesUnordered<BoxFuture<'static, CheckpointResponse>>,
+    heard: Vec<CheckpointResponse>,
+    archive: Archive,
+    /// The outcome of an incremental backup's thread.
+    increment: Option<Box<Incremented>>,
+    reported: PartFailures,
+    /// When the brokers last reported their failures, monotonic microseconds; none while a request is open.
+    reported_us: Option<u64>,
+    started_us: u64,
+    lease_us: u64,
+    /// The store has failed since then, monotonic microseconds.
+    store_failing_us: Option<u64>,
+}
+
+impl RunningBackup {
+    /// A full backup whose checkpoint partition 1 has created.
+    pub(crate) fn full(
+        id: BackupId,
+        request: BackupRequest,
+        cluster: ClusterFacts,
+        settings: &DriverSettings,
+    ) -> Self {
+        let mut running = Self::new(id, request, cluster, settings);
+        running.ask(settings, running.started_us);
+        running
+    }
+
+    /// An incremental backup that follows the backup `previous`.
+    pub(crate) fn incremental(
+        id: BackupId,
+        request: BackupRequest,
+        cluster: ClusterFacts,
+        previous: BackupId,
+        settings: &Arc<DriverSettings>,
+    ) -> Self {
+        let built = start_increment(settings, cluster.clone(), previous);
+        let running = Self::new(id, request, cluster, settings);
+        running
+            .answers
+            .push(Box::pin(async move { CheckpointResponse::Incremented(Box::new(built.await)) }));
+        running
+    }
+
+    fn new(
+        id: BackupId,
+        request: BackupRequest,
+        cluster: ClusterFacts,
+        settings: &DriverSettings,
+    ) -> Self {
+        let now_us = settings.clock.monotonic_us();
+        let asked = |partition| PartProgress {
+            part: None,
+            asked_us: (partition == 1).then_some(now_us),
+            waiting: false,
+            answered_us: now_us,
+            problem: "no response yet".to_owned(),
+        };
+        let partitions = (1..=cluster.partition_count).map(|it| (it, asked(it))).collect();
+        Self {
+            id,
+            request,
+            cluster,
+            partitions,
+            answers: FuturesUnordered::new(),
+            heard: Vec::new(),
+            archive: settings.documents.clone().map_or(Archive::Done(Ok(None)), Archive::Due),
+            increment: None,
+            reported: Vec::new(),
+            reported_us: Some(now_us),
+            started_us: now_us,
+            lease_us: now_us,
+            store_failing_us: None,
+        }
+    }
+
+    pub(crate) fn into_request(self) -> (BackupId, BackupRequest, ClusterFacts) {
+        (self.id, self.request, self.cluster)
+    }
+
+    fn checkpoint(&self) -> u64 {
+        self.request.checkpoint_id.unwrap_or(self.id)
+    }
+
+    fn is_incremental(&self) -> bool {
+        self.request.base_backup_id.is_some()
+    }
+
+    pub(crate) fn id(&self) -> BackupId {
+        self.id
+    }
+
+    /// What is to be written down of it when it failed.
+    pub(crate) fn failed(mut self, reason: String) -> Failure {
+        self.request.failure_reason = Some(reason);
+        Failure {
+            status: self.status(BackupState::Failed),
+            request: self.request,
+            has_started: true,
+        }
+    }
+
+    /// Its status as of the last step.
+    pub(crate) fn status(&self, state: BackupState) -> BackupStatus {
+        let parts = self.partitions.values().map(|asked| asked.part.clone().map(Ok));
+        BackupStatus { is_own: Some(true), ..unfinished(self.id, &self.request, state, parts) }
+    }
+
+    /// Waits for an answer of a partition; [`RunningBackup::advance`] looks at it.
+    pub(crate) async fn heard(&mut self) {
+        match self.answers.next().await {
+            Some(answer) => self.heard.push(answer),
+            None => std::future::pending().await,
+        }
+    }
+
+    /// One step; called often.
+    pub(crate) fn advance(&mut self, settings: &DriverSettings) -> Progress {
+        let now_us = settings.clock.monotonic_us();
+        let progress = self.try_advance(settings, now_us);
+        if matches!(progress, Ok(Progress::Going) | Err(_))
+            && !self.is_incremental()
+            && let Some(reason) = self.reported_failure(settings, now_us)
+        {
+            return Progress::Failed(reason);
+        }
+        match progress {
+            Ok(progress) => {
+                self.store_failing_us = None;
+                progress
+            }
+            Err(error) => {
+                let since_us = *self.store_failing_us.get_or_insert(now_us);
+                let is_denied =
+                    RemoteError::caused(&error) && error.kind() == io::ErrorKind::PermissionDenied;
+                if !is_denied && now_us.saturating_sub(since_us) < limits::BACKUP_SILENCE_US_MAX {
+                    return Progress::Going;
+                }
+                Progress::Failed(format!("the backup store cannot be used: {error}"))
+            }
+        }
+    }
+
+    /// A failure that a broker could not write to the store. Polls the brokers for more.
+    fn reported_failure(&mut self, settings: &DriverSettings, now_us: u64) -> Option<String> {
+        let interval_us = skep_env::knob!(limits::BACKUP_ASK_AGAIN_US);
+        if self.reported_us.take_if(|at_us| now_us.saturating_sub(*at_us) >= interval_us).is_some()
+        {
+            let failures = (settings.part_failures)(self.checkpoint());
+            self.answers
+                .push(Box::pin(async move { CheckpointResponse::Failures(failures.await) }));
+        }
+        let is_open =
+            |id: &PartitionId| self.partitions.get(id).is_some_and(|it| it.part.is_none());
+        let (partition, reason) = self.reported.iter().find(|(partition, _)| is_open(partition))?;
+        Some(format!("partition {partition}: {reason}"))
+    }
+
+    /// Fails when the store cannot be used, which may pass.
+    fn try_advance(&mut self, settings: &DriverSettings, now_us: u64) -> io::Result<Progress> {
+        let store = &*settings.store;
+        let overtaken = self.take_answers(settings, now_us);
+        let listing = store.listing(Some(self.id))?;
+        if let Some(reason) = self.lost_claim(store, &*listing)? {
+            return Ok(Progress::Failed(reason.to_owned()));
+        }
+        if self.is_incremental() {
+            return self.advance_increment(settings, now_us);
+        }
+        for (partition, asked) in &mut self.partitions {
+            if asked.part.is_some() {
+                continue;
+            }
+            match part_of(&*listing, self.id, *partition)? {
+                Some(Ok(part)) => asked.part = Some(part),
+                Some(Err(failure)) => {
+                    return Ok(Progress::Failed(format!("partition {partition}: {failure}")));
+                }
+                None => {}
+            }
+        }
+        if self.partitions.values().all(|asked| asked.part.is_some()) {
+            if let Some(progress) = self.complete(settings)? {
+                return Ok(progress);
+            }
+        } else if overtaken {
+            let reason = "a later backup has started";
+            return Ok(Progress::Failed(reason.to_owned()));
+        }
+        if let Some(reason) = self.is_hopeless(&*settings.store, now_us) {
+            return Ok(Progress::Failed(reason));
+        }
+        self.ask(settings, now_us);
+        self.renew(store, settings.clock.now_ms(), now_us)?;
+        Ok(Progress::Going)
+    }
+
+    fn advance_increment(
+        &mut self,
+        settings: &DriverSettings,
+        now_us: u64,
+    ) -> io::Result<Progress> {
+        let store = &*settings.store;
+        let built = match self.increment.as_deref() {
+            Some(Ok(built)) => built,
+            Some(Err(reason)) => return Ok(Progress::NeedsFull(reason.clone())),
+            None => {
+                self.renew(store, settings.clock.now_ms(), now_us)?;
+                return Ok(self.timeout(store, now_us).map_or(Progress::Going, Progress::Failed));
+            }
+        };
+        let manifest = Manifest {
+            backup_id: self.id,
+            created_at_ms: self.request.created_at_ms,
+            completed_at_ms: settings.clock.now_ms(),
+            ..built.clone()
+        };
+        // A deletion that has not seen the request yet removes this file first.
+        if store.get(manifest.full_backup_id(), MANIFEST)?.is_none() {
+            return Ok(Progress::NeedsFull("its base was deleted".to_owned()));
+        }
+        store.put(self.id, MANIFEST, &manifest.clone().encode()?)?;
+        Ok(Progress::Completed(Box::new(manifest)))
+    }
+
+    /// Follows the parts with the documents and the manifest; `None` while the documents are written.
+    fn complete(&mut self, settings: &DriverSettings) -> io::Result<Option<Progress>> {
+        let documents = match &self.archive {
+            Archive::Due(documents) => {
+                let archived = documents::archive(settings, documents.clone(), self.id);
+                self.answers
+                    .push(Box::pin(async move { CheckpointResponse::Archived(archived.await) }));
+                self.archive = Archive::Writing;
+                return Ok(None);
+            }
+            Archive::Writing => return Ok(None),
+            Archive::Done(Err(failure)) => {
+                return Ok(Some(Progress::Failed(format!("documents: {failure}"))));
+            }
+            Archive::Done(Ok(file)) => file.clone(),
+        };
+        if let Some(name) = self.missing_file(&*settings.store)? {
+            return Ok(Some(Progress::Failed(format!("its file {name} was deleted"))));
+        }
+        Ok(Some(Progress::Completed(Box::new(self.write_manifest(settings, documents)?))))
+    }
+
+    /// Why the backup's id in the store is no longer this coordinator's.
+    fn lost_claim(
+        &self,
+        store: &dyn BackupStore,
+        listing: &dyn Listing,
+    ) -> io::Result<Option<&'static str>> {
+        let Some(stored) = listing.get(self.id, REQUEST)? else {
+            return Ok(Some("it was deleted while it was in progress"));
+        };
+        let is_foreign = serde_json::from_slice::<BackupRequest>(&stored)
+            .is_ok_and(|it| it.incarnation != self.request.incarnation);
+        if is_foreign && listing.get(self.id, MANIFEST)?.is_none() {
+            // An earlier release, or a store without conditional writes. The other coordinator has to fail too, because
+            // our partitions may have overwritten its files.
+            self.request.write(store, self.id)?;
+        }
+        Ok(is_foreign.then_some(
+            "another cluster writes the same backup id; give each cluster its own folder or prefix",
+        ))
+    }
+
+    /// A file of a finished part that is gone. A backup whose lease has lapsed can be deleted while it runs.
+    fn missing_file(&self, store: &dyn BackupStore) -> io::Result<Option<&str>> {
+        let listing = store.listing(Some(self.id))?;
+        for part in self.partitions.values().filter_map(|it| it.part.as_ref()) {
+            let folder = part_folder(part.partition_id);
+            let names = listing.files(self.id, &folder)?;
+            let mut files = part.files();
+            let is_stored = |path: &str| names.iter().any(|it| path == format!("{folder}/{it}"));
+            if let Some(file) = files.find(|it| !is_stored(&it.name)) {
+                return Ok(Some(&file.name));
+            }
+        }
+        Ok(None)
+    }
+
+    /// Whether a partition that has no part is at the checkpoint of a later backup. After a marker, its leader reports
+    /// whether it still writes.
+    fn take_answers(&mut self, settings: &DriverSettings, now_us: u64) -> bool {
+        let (checkpoint, has_markers) = (self.checkpoint(), settings.has_markers(&self.cluster));
+        let is_later = |last: u64| is_after(last, checkpoint) && !(has_markers && is_marker(last));
+        let mut refused = false;
+        for answer in self.heard.drain(..) {
+            let (partition, answer) = match answer {
+                CheckpointResponse::Checkpoint(partition, answer) => (partition, answer),
+                CheckpointResponse::Archived(archived) => {
+                    self.archive = Archive::Done(archived);
+                    continue;
+                }
+                CheckpointResponse::Incremented(built) => {
+                    self.increment = Some(built);
+                    continue;
+                }
+                CheckpointResponse::Failures(failures) => {
+                    (self.reported, self.reported_us) = (failures, Some(now_us));
+                    continue;
+                }
+            };
+            let Some(asked) = self.partitions.get_mut(&partition) else { continue };
+            asked.waiting = false;
+            match answer {
+                Ok(response) => {
+                    asked.answered_us = now_us;
+                    refused |=
+                        asked.part.is_none() && last_checkpoint(&response).is_some_and(is_later);
+                }
+                Err(error) => asked.problem = error.to_string(),
+            }
+        }
+        refused
+    }
+
+    fn timeout(&self, store: &dyn BackupStore, now_us: u64) -> Option<String> {
+        let timeout_us =
+            store.url().map_or(limits::BACKUP_US_MAX, |_| limits::BACKUP_REMOTE_US_MAX);
+        (now_us.saturating_sub(self.started_us) > timeout_us)
+            .then(|| format!("timed out after {} s", timeout_us / 1_000_000))
+    }
+
+    fn is_hopeless(&self, store: &dyn BackupStore, now_us: u64) -> Option<String> {
+        if let Some(reason) = self.timeout(store, now_us) {
+            return Some(reason);
+        }
+        let silent = |asked: &&PartProgress| {
+            asked.part.is_none()
+                && now_us.saturating_sub(asked.answered_us) > limits::BACKUP_SILENCE_US_MAX
+        };
+        let (partition, asked) = self.partitions.iter().find(|(_, asked)| silent(asked))?;
+        Some(format!(
+            "partition {partition} has not responded for {} s: {}",
+            limits::BACKUP_SILENCE_US_MAX / 1_000_000,
+            asked.problem
+        ))
+    }
+
+    /// Asks again and again: a new leader does not know that its part is wanted.
+    fn ask(&mut self, settings: &DriverSettings, now_us: u64) {
+        let checkpoint = self.checkpoint();
+        for (partition, asked) in &mut self.partitions {
+            let recent = asked.asked_us.is_some_and(|at_us| {
+                now_us.saturating_sub(at_us) < skep_env::knob!(limits::BACKUP_ASK_AGAIN_US)
+            });
+            if asked.part.is_some() || asked.waiting || recent {
+                continue;
+            }
+            asked.waiting = true;
+            asked.asked_us = Some(now_us);
+            let partition = *partition;
+            let answer = (settings.submit)(partition, create_command(checkpoint));
+            self.answers.push(Box::pin(async move {
+                CheckpointResponse::Checkpoint(partition, answer.await)
+            }));
+        }
+    }
+
+    /// Tells other nodes that this one is still at it.
+    fn renew(&mut self, store: &dyn BackupStore, now_ms: i64, now_us: u64) -> io::Result<()> {
+        if now_us.saturating_sub(self.lease_us) < limits::BACKUP_LEASE_RENEWAL_US {
+            return Ok(());
+        }
+        self.request.alive_until_ms = now_ms.saturating_add(limits::BACKUP_DRIVER_LEASE_MS);
+        self.request.write(store, self.id)?;
+        self.lease_us = now_us;
+        Ok(())
+    }
+
+    fn write_manifest(
+        &self,
+        settings: &DriverSettings,
+        documents: Option<StoredFile>,
+    ) -> io::Result<Manifest> {
+        let ClusterFacts { level, protection, .. } =
+            settings.cluster.facts().unwrap_or_else(|| self.cluster.clone());
+        let partitions: Vec<_> =
+            self.partitions.values().filter_map(|it| it.part.clone()).collect();
+        // A release that cannot restore documents has to refuse the backup.
+        let least = if documents.is_some() { FeatureLevel::V2 } else { FeatureLevel::V1 };
+        let manifest = Manifest {
+            format_version: format_of(&partitions, level.max(least)),
+            backup_id: self.id,
+            cluster_id: self.cluster.owner.cluster_id.clone(),
+            skep_version: self.request.skep_version.clone(),
+            created_at_ms: self.request.created_at_ms,
+            completed_at_ms: settings.clock.now_ms(),
+            partition_count: self.cluster.partition_count,
+            message_partitions: self.cluster.message_partitions,
+            replication_factor: self.cluster.replication_factor,
+            partitions,
+            documents,
+            lineage: Some(self.cluster.owner.lineage),
+            base_backup_id: None,
+            document_changes: None,
+            is_base: self.request.is_base,
+            is_offline: false,
+            protection,
+            checksum: String::new(),
+        };
+        settings.store.put(self.id, MANIFEST, &manifest.clone().encode()?)?;
+        Ok(manifest)
+    }
+}

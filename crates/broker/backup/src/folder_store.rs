@@ -1,0 +1,249 @@
+//! A backup store in a folder that all nodes share.
+
+use std::io;
+use std::io::Read;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use skep_broker_api::{ARCHIVE, ArchiveStore, BackupId, BackupStore, NewFile, id_of};
+use skep_env::{Disk, DiskFile, IncrementalSync, OpenMode, remove_tree};
+
+use crate::limits::BACKUP_WRITE_BYTES;
+
+/// What the name of a file ends in while it is written.
+const UNFINISHED: &str = ".unfinished";
+
+/// Backups in a folder: `<folder>/<id>/<name>`.
+#[derive(Clone)]
+pub struct FolderStore {
+    disk: Arc<dyn Disk>,
+    folder: PathBuf,
+}
+
+impl FolderStore {
+    /// Backups in this folder; it is made with the first one.
+    pub fn new(disk: Arc<dyn Disk>, folder: impl Into<PathBuf>) -> Self {
+        Self { disk, folder: folder.into() }
+    }
+
+    fn path(&self, id: BackupId, name: &str) -> PathBuf {
+        self.folder.join(id.to_string()).join(name)
+    }
+
+    fn names(&self, folder: &Path) -> io::Result<Vec<String>> {
+        let mut names = match self.disk.list(folder) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
+            other => other?,
+        };
+        names.retain(|name| !name.ends_with(UNFINISHED));
+        Ok(names)
+    }
+
+    fn create_at(&self, path: PathBuf) -> io::Result<Box<dyn NewFile>> {
+        let mut unfinished = path.clone();
+        unfinished.as_mut_os_string().push(UNFINISHED);
+        self.disk.create_dir(parent(&path))?;
+        let file = self.disk.open(&unfinished, OpenMode::Create)?;
+        file.set_len(0)?;
+        Ok(Box::new(FolderFile {
+            disk: self.disk.clone(),
+            path,
+            unfinished,
+            file,
+            bytes: 0,
+            sync: IncrementalSync::default(),
+        }))
+    }
+
+    fn open_at(&self, path: &Path) -> io::Result<Box<dyn Read + Send>> {
+        Ok(Box::new(FileReader { file: self.disk.open(path, OpenMode::Read)?, offset: 0 }))
+    }
+}
+
+impl ArchiveStore for FolderStore {
+    fn create_file(&self, key: &str) -> io::Result<Box<dyn NewFile>> {
+        self.create_at(self.folder.join(ARCHIVE).join(key))
+    }
+
+    fn open_file(&self, key: &str) -> io::Result<Box<dyn Read + Send>> {
+        self.open_at(&self.folder.join(ARCHIVE).join(key))
+    }
+
+    fn list_files(&self, folder: &str, after: &str) -> io::Result<Vec<String>> {
+        let mut names = self.names(&self.folder.join(ARCHIVE).join(folder))?;
+        names.retain(|name| name.as_str() > after);
+        Ok(names)
+    }
+
+    fn list_sizes(&self, folder: &str) -> io::Result<Vec<(String, u64)>> {
+        let (folder, mut sizes) = (self.folder.join(ARCHIVE).join(folder), Vec::new());
+        for name in self.names(&folder)? {
+            match self.disk.open(&folder.join(&name), OpenMode::Read) {
+                Err(error) if error.kind() == io::ErrorKind::NotFound => {}
+                file => sizes.push((name, file?.len_bytes()?)),
+            }
+        }
+        Ok(sizes)
+    }
+
+    fn remove_files(&self, keys: Vec<String>) -> io::Result<()> {
+        keys.iter().try_for_each(|key| {
+            match self.disk.remove(&self.folder.join(ARCHIVE).join(key)) {
+                Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+                other => other,
+            }
+        })
+    }
+}
+
+impl BackupStore for FolderStore {
+    fn location(&self) -> Option<String> {
+        Some(std::path::absolute(&self.folder).ok()?.display().to_string())
+    }
+
+    fn list(&self) -> io::Result<Vec<BackupId>> {
+        let names = match self.disk.list(&self.folder) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
+            other => other?,
+        };
+        let mut ids: Vec<BackupId> = names.iter().filter_map(|name| id_of(name)).collect();
+        ids.sort_unstable();
+        Ok(ids)
+    }
+
+    fn files(&self, id: BackupId, folder: &str) -> io::Result<Vec<String>> {
+        self.names(&self.path(id, folder))
+    }
+
+    fn create(&self, id: BackupId, name: &str) -> io::Result<Box<dyn NewFile>> {
+        self.create_at(self.path(id, name))
+    }
+
+    fn open(&self, id: BackupId, name: &str) -> io::Result<Box<dyn Read + Send>> {
+        self.open_at(&self.path(id, name))
+    }
+
+    fn put_new(&self, id: BackupId, name: &str, bytes: &[u8]) -> io::Result<bool> {
+        // A rename replaces its target, so a lock file guards the check.
+        let lock = self.path(id, &format!("{name}.lock{UNFINISHED}"));
+        self.disk.create_dir(parent(&lock))?;
+        match self.disk.open(&lock, OpenMode::CreateNew) {
+            Err(error) if error.kind() == io::ErrorKind::AlreadyExists => return Ok(false),
+            other => drop(other?),
+        }
+        let written = self.get(id, name).and_then(|found| match found {
+            Some(_) => Ok(false),
+            None => self.put(id, name, bytes).map(|()| true),
+        });
+        // A leftover is deleted with the backup.
+        drop(self.disk.remove(&lock));
+        written
+    }
+
+    fn archive(&self) -> Option<&dyn ArchiveStore> {
+        Some(self)
+    }
+
+    fn delete(&self, id: BackupId, first: &str) -> io::Result<()> {
+        let folder = self.folder.join(id.to_string());
+        self.disk.list(&folder)?;
+        match self.disk.remove(&folder.join(first)) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => {}
+            other => other?,
+        }
+        self.disk.sync_dir(&folder)?;
+        remove_tree(&*self.disk, &folder)?;
+        self.disk.sync_dir(&self.folder)
+    }
+}
+
+fn parent(path: &Path) -> &Path {
+    path.parent().unwrap_or(Path::new("."))
+}
+
+struct FolderFile {
+    disk: Arc<dyn Disk>,
+    path: PathBuf,
+    unfinished: PathBuf,
+    file: Arc<dyn DiskFile>,
+    bytes: u64,
+    sync: IncrementalSync,
+}
+
+impl NewFile for FolderFile {
+    fn append(&mut self, bytes: &[u8]) -> io::Result<()> {
+        for part in bytes.chunks(BACKUP_WRITE_BYTES) {
+            self.file.write_at(self.bytes, part)?;
+            self.bytes += part.len() as u64;
+            self.sync.wrote(part.len(), || self.file.sync_data())?;
+        }
+        Ok(())
+    }
+
+    fn finish(self: Box<Self>) -> io::Result<()> {
+        #[cfg(feature = "mutation")]
+        if skep_engine::mutation::is("files of backups are not synced") {
+            return self.disk.rename(&self.unfinished, &self.path);
+        }
+        self.file.sync_data()?;
+        self.disk.rename(&self.unfinished, &self.path)?;
+        self.disk.sync_dir(parent(&self.path))
+    }
+}
+
+/// A file of the disk from its beginning.
+struct FileReader {
+    file: Arc<dyn DiskFile>,
+    offset: u64,
+}
+
+impl Read for FileReader {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        let length = self.file.read_at(self.offset, buffer)?;
+        self.offset += length as u64;
+        Ok(length)
+    }
+}
+
+impl std::fmt::Debug for FolderStore {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("FolderStore").field("folder", &self.folder).finish_non_exhaustive()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use skep_env::MemoryDisk;
+
+    use super::*;
+
+    #[test]
+    fn files_are_there_when_they_are_finished_and_survive_a_crash() {
+        for seed in 0..10 {
+            let disk = MemoryDisk::new();
+            let store = FolderStore::new(Arc::new(disk.clone()), "/share/backups");
+            assert_eq!(store.list().unwrap(), [0; 0]);
+            let mut unfinished = store.create(9, "partition-1/log").unwrap();
+            unfinished.append(b"half").unwrap();
+            store.put(10, "manifest.json", b"{}").unwrap();
+            let store = FolderStore::new(Arc::new(disk.crash(seed)), "/share/backups");
+            assert_eq!(store.list().unwrap(), [9, 10]);
+            assert_eq!(store.files(9, "partition-1").unwrap(), [""; 0]);
+            assert_eq!(store.files(9, "partition-2").unwrap(), [""; 0]);
+            assert_eq!(store.get(9, "partition-1/log").unwrap(), None);
+            assert_eq!(store.get(10, "manifest.json").unwrap().unwrap(), b"{}");
+            store.delete(9, "manifest.json").unwrap();
+            assert_eq!(store.list().unwrap(), [10]);
+            let gone = store.delete(9, "manifest.json").unwrap_err();
+            assert_eq!(gone.kind(), io::ErrorKind::NotFound);
+        }
+    }
+
+    #[test]
+    fn only_numbers_are_backups() {
+        assert_eq!(id_of("17"), Some(17));
+        for name in ["017", "+17", "lost+found", "-1", ""] {
+            assert_eq!(id_of(name), None, "{name}");
+        }
+    }
+}

@@ -1,0 +1,32 @@
+//! The files of a backup: their names and encodings.
+
+mod documents;
+pub(crate) mod log_file;
+mod manifest;
+mod measured;
+mod request;
+mod successor;
+
+use skep_protocol::PartitionId;
+
+pub(crate) use documents::{Archived, write_documents};
+pub(crate) use log_file::LogReader;
+pub(crate) use manifest::{FORMAT_OF_LEVEL_3, checksum_text, format_of, measure, verify_file};
+pub use manifest::{Manifest, read_manifest};
+pub(crate) use measured::MeasuredFile;
+pub(crate) use request::BackupRequest;
+pub(crate) use successor::{latest_start_ms, record_start};
+
+/// Folder of a partition in a backup.
+pub(crate) fn part_folder(partition: PartitionId) -> String {
+    format!("partition-{partition}")
+}
+
+/// Ends the names of databases of the view.
+pub(crate) const HISTORY_SUFFIX: &str = ".sqlite";
+
+/// Ends the names of what a node says about its part.
+pub(crate) const PART_SUFFIX: &str = ".part.json";
+
+/// The same, when it cannot write one.
+pub(crate) const FAILED_SUFFIX: &str = ".failed.json";

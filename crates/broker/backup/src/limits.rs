@@ -1,0 +1,112 @@
+//! Limits, each with its unit and its reason.
+
+/// Largest entry in a log file of a backup, in bytes: twice what the journal takes, so that a damaged
+/// length is no allocation.
+pub const BACKUP_ENTRY_BYTES_MAX: usize = 32 * 1024 * 1024;
+
+/// Questions about backups that wait; a person or a script asks one at a time.
+pub const BACKUP_ASKS_MAX: usize = 64;
+
+/// Pause between two looks for parts in the store, in milliseconds.
+pub const BACKUP_POLL_MS: u64 = 100;
+
+/// The same for object storage, where each poll is a billed request.
+pub const BACKUP_REMOTE_POLL_MS: u64 = 500;
+
+/// Interval at which a broker reads other brokers' backups from the store, for its metrics: about a scrape interval.
+pub const BACKUP_REFRESH_INTERVAL: std::time::Duration = std::time::Duration::from_secs(30);
+
+/// New backups that a refresh reads one by one; for more, listing the whole store takes fewer requests.
+pub const BACKUP_SINGLE_READS_MAX: usize = 4;
+
+/// Failed backups that are kept, in memory or by the retention: enough for a diagnosis, without filling the store.
+pub const BACKUP_FAILURES_KEPT: usize = 10;
+
+/// Pause of the scheduler while another backup or a cluster change is in progress, in milliseconds.
+pub const BACKUP_SCHEDULE_RECHECK_MS: i64 = 2_000;
+
+/// First backoff after a failed scheduled backup, in milliseconds: longer than the lease of a lost coordinator.
+pub const BACKUP_RETRY_MS: i64 = 30_000;
+
+/// Longest backoff, in milliseconds: a daily backup resumes within an hour of a repair.
+pub const BACKUP_RETRY_MS_MAX: i64 = 3_600_000;
+
+/// Interval of the retention check, in milliseconds; a completed scheduled backup triggers one too.
+pub const BACKUP_CLEANUP_MS: i64 = 60_000;
+
+/// Pause after a failed cleanup, in milliseconds: a missing permission must not flood the log.
+pub const BACKUP_CLEANUP_RETRY_MS: i64 = 600_000;
+
+/// Backups deleted before the schedule is checked again, so that a long cleanup delays no backup much.
+pub const BACKUP_CLEANUP_BATCH: usize = 32;
+
+/// A partition without a part is asked again after this, in microseconds: its leader may be new.
+pub const BACKUP_ASK_AGAIN_US: u64 = 2_000_000;
+
+/// How long a partition may go without an answer before its backup fails, in microseconds: elections
+/// take less than a second, restarts some seconds.
+pub const BACKUP_SILENCE_US_MAX: u64 = 60_000_000;
+
+/// Longest backup, in microseconds: a node that hangs must not hold the next backup up for ever.
+pub const BACKUP_US_MAX: u64 = 3_600_000_000;
+
+/// The same for object storage, where every request has a timeout: the largest file takes a day at 2.5 MB/s.
+pub const BACKUP_REMOTE_US_MAX: u64 = 24 * BACKUP_US_MAX;
+
+/// How long other nodes believe a driver to be alive that says nothing, in milliseconds.
+pub const BACKUP_DRIVER_LEASE_MS: i64 = 20_000;
+
+/// How often a driver says that it is alive, in microseconds.
+pub const BACKUP_LEASE_RENEWAL_US: u64 = 5_000_000;
+
+/// Skew up to which a backup's date or id is not "in the future", in milliseconds: far more than NTP leaves.
+pub const BACKUP_CLOCK_SKEW_MS: i64 = 60_000;
+
+/// Long gaps between backups that the retention treats as clock jumps: each may keep a backup that has really expired.
+pub const BACKUP_CLOCK_JUMPS_MAX: usize = 3;
+
+/// Ids that a backup tries when other clusters of the store take them first; each cluster takes one at a time.
+pub const BACKUP_CLAIMS_MAX: usize = 64;
+
+/// Checkpoint ids that a full backup leaves for markers before its own: two for each second that its request may take.
+pub const BACKUP_MARKERS_SKIPPED: u64 = 64;
+
+/// Size at which an archived log segment is closed, in bytes: each led partition buffers one, and it is one request.
+pub const ARCHIVE_SEGMENT_BYTES: usize = 4 * 1024 * 1024;
+
+/// Segments of a partition after which a new full backup is taken: five list requests, and 3.5 days at the default interval.
+pub const ARCHIVE_CHAIN_SEGMENTS_MAX: u64 = 5_000;
+
+/// Largest restore point or document change set, in bytes: the names of a million removed documents.
+pub const ARCHIVE_METADATA_BYTES_MAX: u64 = 128 * 1024 * 1024;
+
+/// Pause after a failed segment upload or marker: about the time of an election.
+pub const ARCHIVE_RETRY_PAUSE: std::time::Duration = std::time::Duration::from_secs(1);
+
+/// Wait of an incremental backup for its log, in microseconds, before it becomes a full one: outlasts a leader change.
+pub const ARCHIVE_WAIT_US_MAX: u64 = 30_000_000;
+
+/// How long markers pause for a running full backup, in microseconds, so that a new leader can take over a part.
+pub const ARCHIVE_TAKEOVER_US: u64 = 15_000_000;
+
+/// Wait of a new leader before restore points request a full backup: longer than the scheduler needs to start one.
+pub const ARCHIVE_FIRST_BASE_WAIT: std::time::Duration = std::time::Duration::from_secs(3);
+
+/// Restore points that wait for the store in memory: 17 hours at the default interval. Beyond it they are thinned out.
+pub const ARCHIVE_PENDING_POINTS_MAX: usize = 1_024;
+
+/// State in memory after which a restore writes it to the store, in bytes.
+pub const RESTORE_DIRTY_BYTES: usize = 64 * 1024 * 1024;
+
+/// Longest wait of a backup for a view that makes no progress towards the checkpoint. Beyond it the backup fails.
+pub const BACKUP_VIEW_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(60);
+
+/// How often a broker checks whether the backup store has to learn of a new incarnation. It reads only memory.
+pub(crate) const INCARNATION_RECORD_POLL: std::time::Duration =
+    std::time::Duration::from_millis(200);
+
+/// Pause after the store has refused that, which may be for good if it is read-only.
+pub(crate) const INCARNATION_RECORD_RETRY: std::time::Duration = std::time::Duration::from_secs(60);
+
+/// Bytes of one write to a backup file, so that it can be synced in small steps.
+pub(crate) const BACKUP_WRITE_BYTES: usize = 256 * 1024;

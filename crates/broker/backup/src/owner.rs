@@ -1,0 +1,73 @@
+//! Which cluster a backup belongs to. Clusters may share a store, and a restored copy may have the original's cluster id.
+
+use std::fmt;
+use std::sync::{Arc, OnceLock};
+
+use skep_broker_api::{BackupStatus, Lineage, Protection};
+use skep_protocol::FeatureLevel;
+
+/// A cluster id and a lineage.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Owner {
+    /// The cluster id.
+    pub cluster_id: String,
+    /// The lineage that it belongs to.
+    pub lineage: Lineage,
+}
+
+impl Owner {
+    /// The cluster that took a backup, if the backup names it.
+    pub(crate) fn of(backup: &BackupStatus) -> Option<Self> {
+        let lineage = backup.lineage.unwrap_or_default();
+        Some(Self { cluster_id: backup.cluster_id.clone()?, lineage })
+    }
+
+    /// Whether a backup with these marks is its own. Earlier releases wrote no lineage, and a cluster id only on completion.
+    pub(crate) fn owns(&self, cluster_id: Option<&str>, lineage: Option<Lineage>) -> bool {
+        cluster_id.is_none_or(|it| it == self.cluster_id)
+            && lineage.unwrap_or_default().id == self.lineage.id
+    }
+}
+
+/// What backups need to know of the cluster.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ClusterFacts {
+    /// Its id and lineage.
+    pub owner: Owner,
+    /// It was restored or reconfigured by force.
+    pub follows_loss: bool,
+    /// Its feature level.
+    pub level: FeatureLevel,
+    /// The access control that the cluster has run with.
+    pub protection: Protection,
+    /// Its partitions.
+    pub partition_count: u32,
+    /// The partitions that correlation keys are hashed over.
+    pub message_partitions: u32,
+    /// The replicas of each partition.
+    pub replication_factor: u32,
+}
+
+type Read = Box<dyn Fn() -> Option<ClusterFacts> + Send + Sync>;
+
+/// The running node, for the parts of it that start earlier than it does. Leave it at its default.
+#[derive(Clone, Default)]
+pub struct ClusterSource(Arc<OnceLock<Read>>);
+
+impl ClusterSource {
+    /// Sets the source, once the node runs.
+    pub fn connect(&self, read: Read) {
+        self.0.get_or_init(|| read);
+    }
+
+    /// `None` until the cluster has formed.
+    pub(crate) fn facts(&self) -> Option<ClusterFacts> {
+        self.0.get()?()
+    }
+}
+
+impl fmt::Debug for ClusterSource {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("ClusterSource")
+    }
+}

@@ -1,0 +1,312 @@
+//! A partition's part of a backup: snapshot and log, written beside the work of the partition.
+
+use std::io;
+use std::sync::Arc;
+
+use futures::FutureExt;
+use futures::future::try_join;
+use skep_broker_api::{BackupId, BackupStore, MANIFEST, Part, StoredFile};
+use skep_env::task::MakeBody;
+use skep_env::{Clock, Tasks};
+use skep_partition::{
+    CapturedPart, Control, Inbox, PartFailure, PartRequest, PartStep, PartWriter, SharedStatus,
+};
+use skep_protocol::{EntryId, FeatureLevel, PartitionId};
+use skep_raft::limits::BACKUP_READ_BYTES;
+use skep_storage::{StateError, StateView, snapshot};
+use skep_view::{Snapshot, View, ViewError};
+
+use crate::format::log_file;
+use crate::format::{
+    BackupRequest, FAILED_SUFFIX, HISTORY_SUFFIX, MeasuredFile, PART_SUFFIX, part_folder,
+};
+use crate::ids::is_marker;
+use crate::limits;
+use crate::owner::ClusterSource;
+
+/// Opens the state as of the last stored checkpoint.
+pub(crate) type OpenView = Box<dyn Fn() -> Result<Box<dyn StateView + Send>, StateError> + Send>;
+
+/// How a partition writes its parts.
+pub struct PartSettings {
+    /// The backup store.
+    pub store: Arc<dyn BackupStore>,
+    /// Starts tasks and threads.
+    pub tasks: Arc<dyn Tasks>,
+    /// The node's clock.
+    pub clock: Arc<dyn Clock>,
+    /// This broker's id.
+    pub node_id: u32,
+    /// Opens the state as of the last checkpoint.
+    pub view: OpenView,
+    /// What can be searched in.
+    pub history: Option<View>,
+    /// Keeps a failure that cannot be written to the store.
+    pub status: Arc<SharedStatus>,
+    /// The cluster's identity and size, once it has formed.
+    pub cluster: ClusterSource,
+    /// The node archives its log.
+    pub has_markers: bool,
+}
+
+impl PartWriter for PartSettings {
+    fn node_id(&self) -> u32 {
+        self.node_id
+    }
+
+    fn open_state(&self) -> Result<Box<dyn StateView + Send>, StateError> {
+        (self.view)()
+    }
+
+    fn write(
+        &self,
+        inbox: &Arc<Inbox>,
+        partition: PartitionId,
+        wanted: PartRequest,
+        captured: Result<CapturedPart, PartFailure>,
+    ) {
+        write_part(self, inbox, partition, wanted, captured);
+    }
+
+    fn is_wanted(&self, checkpoint: u64) -> bool {
+        !(self.has_markers
+            && is_marker(checkpoint)
+            && self.cluster.facts().is_none_or(|it| it.level >= FeatureLevel::V3))
+    }
+}
+
+/// Tells the partition of a step, however it ends.
+struct StepGuard {
+    inbox: Arc<Inbox>,
+    step: PartStep,
+}
+
+impl Drop for StepGuard {
+    fn drop(&mut self) {
+        self.inbox.control(Control::Backup(self.step));
+    }
+}
+
+/// Where a part of a node is.
+struct PartUpload {
+    store: Arc<dyn BackupStore>,
+    clock: Arc<dyn Clock>,
+    /// Known once the request is found.
+    id: BackupId,
+    checkpoint: u64,
+    cluster: ClusterSource,
+    partition: PartitionId,
+    node_id: u32,
+    history: Option<View>,
+    status: Arc<SharedStatus>,
+    /// The checkpoint is not new.
+    is_repeated: bool,
+}
+
+/// Writes a part on a thread of its own, or writes why it cannot be.
+fn write_part(
+    settings: &PartSettings,
+    inbox: &Arc<Inbox>,
+    partition: PartitionId,
+    wanted: PartRequest,
+    captured: Result<CapturedPart, PartFailure>,
+) {
+    let id = wanted.id;
+    let place = PartUpload {
+        store: settings.store.clone(),
+        clock: settings.clock.clone(),
+        id,
+        checkpoint: id,
+        cluster: settings.cluster.clone(),
+        partition,
+        node_id: settings.node_id,
+        history: settings.history.clone(),
+        status: settings.status.clone(),
+        is_repeated: wanted.is_repeated,
+    };
+    // Made here, so that they are dropped even when there is no thread to be had.
+    let tell = |step| StepGuard { inbox: inbox.clone(), step };
+    let (ended, copied) = (tell(PartStep::Ended(id)), tell(PartStep::LogCopied(id)));
+    let body: MakeBody = Box::new(move || {
+        Box::pin(async move {
+            skep_env::give_way();
+            place.write(captured, copied).await;
+            drop(ended);
+        })
+    });
+    let started = settings.tasks.dedicated("skep-backup", body);
+    if let Err(error) = started {
+        tracing::error!(partition, backup = id, %error, "cannot start the partition backup");
+    }
+}
+
+impl PartUpload {
+    async fn write(mut self, captured: Result<CapturedPart, PartFailure>, copied: StepGuard) {
+        // The driver asks again.
+        let Some(cluster) = self.cluster.facts() else { return };
+        match BackupRequest::backup_of(&*self.store, &cluster, self.checkpoint, self.is_repeated) {
+            Ok(Some(id)) => self.id = id,
+            Ok(None) => return,
+            Err(error) => {
+                tracing::warn!(partition = self.partition, %error, "cannot read the backup request");
+                let reason = format!("the backup store cannot be used: {error}");
+                return self.status.set_backup_failure(self.checkpoint, reason);
+            }
+        }
+        let result = match captured {
+            Ok(captured) => self.write_files(captured, copied).await,
+            Err(failure) => Err(failure),
+        };
+        if let Err(failure) = result {
+            tracing::warn!(
+                partition = self.partition, backup = self.id, reason = %failure, "the partition backup failed"
+            );
+            if let Err(error) = self.write_failure(&failure) {
+                tracing::warn!(partition = self.partition, %error, "cannot write the failure reason to the backup store");
+                self.status.set_backup_failure(self.checkpoint, failure.reason);
+            }
+        }
+    }
+
+    /// Nothing is written for a backup that nobody takes: its driver asks again, or there is none.
+    fn write_failure(&self, failure: &PartFailure) -> io::Result<()> {
+        if !self.is_requested()? {
+            return Ok(());
+        }
+        let bytes = serde_json::to_vec(failure)?;
+        self.store.put(self.id, &self.name(FAILED_SUFFIX), &bytes)
+    }
+
+    fn name(&self, suffix: &str) -> String {
+        format!("{}/node-{}{suffix}", part_folder(self.partition), self.node_id)
+    }
+
+    fn is_requested(&self) -> io::Result<bool> {
+        Ok(BackupRequest::read(&*self.store, self.id)?.is_some())
+    }
+
+    /// Whether this node wrote it in an earlier life, or nobody wants it any more: the backup is complete.
+    fn is_known(&self) -> io::Result<bool> {
+        Ok(self.store.get(self.id, MANIFEST)?.is_some()
+            || self.store.get(self.id, &self.name(PART_SUFFIX))?.is_some())
+    }
+
+    async fn write_files(
+        &self,
+        mut captured: CapturedPart,
+        copied: StepGuard,
+    ) -> Result<(), PartFailure> {
+        let failed = |error: io::Error| {
+            PartFailure::new(format!("the backup store cannot be used: {error}"))
+        };
+        if self.is_known().map_err(failed)? {
+            return Ok(());
+        }
+        // The view holds its snapshot for less time than a long log takes to upload.
+        let history = self.history(captured.position);
+        let log = self.write_log(&mut captured).inspect(|_| drop(copied));
+        let (log, history) = try_join(log, history).await?;
+        let snapshot = self.write_snapshot(&*captured.view)?;
+        let history = history.map(|it| self.write_history(&it)).transpose()?;
+        let others = [&snapshot, &history].into_iter().flatten();
+        let bytes = log.bytes + others.map(|file| file.bytes).sum::<u64>();
+        let part = Part {
+            partition_id: self.partition,
+            node_id: self.node_id,
+            checkpoint_id: self.checkpoint,
+            checkpoint_position: captured.position,
+            entry_term: captured.up_to.term,
+            entry_index: captured.up_to.index,
+            snapshot,
+            log,
+            history,
+            created_at_ms: self.clock.now_ms(),
+            increment: None,
+        };
+        let json = serde_json::to_vec_pretty(&part).map_err(PartFailure::new)?;
+        // Not `put`: object storage retries a file for longer, and the whole part depends on this one.
+        let mut file = self.create(PART_SUFFIX)?;
+        file.append(&json)?;
+        file.finish()?;
+        tracing::info!(
+            partition = self.partition,
+            backup = self.id,
+            position = captured.position,
+            bytes,
+            "wrote the partition backup"
+        );
+        Ok(())
+    }
+
+    async fn write_log(&self, captured: &mut CapturedPart) -> Result<StoredFile, PartFailure> {
+        let mut file = self.create(".log")?;
+        file.append(&log_file::header())?;
+        let (mut after, mut count) = (captured.after, 0);
+        while let Some((backlog, stored)) = captured.backlog.as_mut().zip(after)
+            && let Some(entries) = backlog.next(stored.index + 1).await.map_err(PartFailure::new)?
+        {
+            for skep_feed::Entry { term, index, batch, .. } in entries {
+                file.append(&log_file::entry(EntryId { term, index }, &batch))?;
+                count += 1;
+            }
+            tokio::task::yield_now().await;
+        }
+        while after < Some(captured.up_to) {
+            let entries =
+                (captured.read)(after, captured.up_to, skep_env::knob!(BACKUP_READ_BYTES))
+                    .map_err(PartFailure::new)?;
+            if entries.is_empty() {
+                let index = captured.up_to.index;
+                return Err(PartFailure::new(format!("the log ends before entry {index}")));
+            }
+            for (id, batch) in entries {
+                file.append(&log_file::entry(id, &batch))?;
+                after = Some(id);
+                count += 1;
+            }
+            // In a simulation everything runs on this thread.
+            tokio::task::yield_now().await;
+        }
+        file.append(&log_file::footer(count))?;
+        file.finish()
+    }
+
+    /// The state of the view; nothing in a partition that never stored a checkpoint.
+    fn write_snapshot(&self, view: &dyn StateView) -> Result<Option<StoredFile>, PartFailure> {
+        let Some(meta) = view.meta().map_err(PartFailure::new)? else { return Ok(None) };
+        let mut file = self.create(".snapshot")?;
+        let mut sink = |bytes: &[u8]| file.append(bytes).map_err(io::Error::other);
+        snapshot::export(view, &meta, &mut sink).map_err(PartFailure::new)?;
+        file.finish().map(Some)
+    }
+
+    /// The view as of the checkpoint; nothing on a node that keeps none on its disk.
+    async fn history(&self, position: u64) -> Result<Option<Snapshot>, PartFailure> {
+        let Some(view) = self.history.as_ref().filter(|it| !it.is_in_memory()) else {
+            return Ok(None);
+        };
+        let snapshot =
+            view.snapshot(self.partition, self.checkpoint, position, limits::BACKUP_VIEW_TIMEOUT);
+        snapshot.await.map(Some).map_err(|error| self.lacks_history(&error))
+    }
+
+    fn lacks_history(&self, error: &ViewError) -> PartFailure {
+        PartFailure::new(format!(
+            "its history cannot be copied ({error}); take another backup when /actuator/view of broker {} shows it \
+             as searchable",
+            self.node_id
+        ))
+    }
+
+    fn write_history(&self, snapshot: &Snapshot) -> Result<StoredFile, PartFailure> {
+        let mut file = self.create(HISTORY_SUFFIX)?;
+        for piece in snapshot.pieces() {
+            file.append(&piece.map_err(|error| self.lacks_history(&error))?)?;
+        }
+        file.finish()
+    }
+
+    fn create(&self, suffix: &str) -> Result<MeasuredFile, PartFailure> {
+        MeasuredFile::create(&*self.store, self.id, self.name(suffix))
+    }
+}

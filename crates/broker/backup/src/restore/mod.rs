@@ -1,0 +1,178 @@
+//! A data folder from a backup, before the first start of a node.
+//!
+//! Everything is checked before anything is written, and the folder is a data folder only when it
+//! is complete: whatever interrupts a restore, nothing can be started that is half restored. The
+//! log is replayed onto the snapshot, up to CHECKPOINT CREATED exactly, and the outcome is stored as
+//! one checkpoint, so the node starts as a normal member; replication begins a new life behind it.
+//! Every replica of a partition is restored from the same part, so all of them are equal.
+
+mod documents;
+mod retained_log;
+mod shape;
+mod target;
+mod verify;
+
+use std::collections::BTreeMap;
+use std::io;
+use std::path::PathBuf;
+
+use skep_broker_api::{BackupError, BackupId, BackupStore, Environment};
+use skep_cluster::BackupRef;
+use skep_data_folder::OpenState;
+use skep_protocol::{FeatureLevel, PartitionId, fnv};
+use skep_storage::{FolderLevel, UnfinishedDataDir};
+use skep_view::RestoredHistory;
+
+use crate::archive::{Archive, is_broken};
+use crate::format::{Manifest, latest_start_ms, read_manifest, verify_file};
+use crate::restore::shape::shape_of;
+use crate::restore::target::Target;
+
+pub use documents::DocumentTarget;
+pub(crate) use documents::in_data_folder;
+pub use verify::verify;
+
+/// What is restored, and where to.
+#[derive(Clone, Debug)]
+pub struct RestoreSettings {
+    /// The backup.
+    pub backup_id: BackupId,
+    /// The data folder: missing or empty.
+    pub data_dir: PathBuf,
+    /// The node that it will be the data folder of.
+    pub node_id: u32,
+    /// All brokers of the new cluster, and where they are dialled (`host:port`), as its first start
+    /// will say it; none for a node without others.
+    pub brokers: BTreeMap<u32, String>,
+    /// Copies of each partition in the new cluster; that of the backup unless it says otherwise.
+    pub replication_factor: Option<u32>,
+    /// Refuses a backup with another number of partitions.
+    pub partitions: Option<u32>,
+    /// Name of the new cluster; that of the backup unless it says otherwise.
+    pub cluster_id: Option<String>,
+    /// The new cluster may have another name: without it the backup of another cluster is refused.
+    pub rename_cluster: bool,
+    /// Size of a segment of the journal, in bytes.
+    pub journal_segment_bytes: u64,
+    /// Replaces the state stores, in tests and in the simulation.
+    pub state: Option<OpenState>,
+    /// Leaves out the history: the view is rebuilt from the state, without the ended instances.
+    pub without_history: bool,
+    /// Where the documents go.
+    pub documents: DocumentTarget,
+}
+
+/// A data folder that is complete.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Restored {
+    /// The backup.
+    pub manifest: Manifest,
+    /// Copies of each partition in the new cluster.
+    pub replication_factor: u32,
+    /// The partitions that the node has, and the position of each.
+    pub partitions: BTreeMap<PartitionId, u64>,
+    /// Those of them that have a history.
+    pub histories: BTreeMap<PartitionId, RestoredHistory>,
+    /// The number of documents.
+    pub documents: u64,
+}
+
+/// Makes a data folder from a backup.
+///
+/// # Errors
+/// When the backup is missing, incomplete, damaged or of another shape, or the folder is not empty
+/// or cannot be written: then the folder is as it was before.
+pub async fn restore(
+    store: &dyn BackupStore,
+    settings: &RestoreSettings,
+    env: &Environment,
+) -> Result<Restored, BackupError> {
+    restore_manifest(store, read_manifest(store, settings.backup_id)?, settings, env).await
+}
+
+/// The same for a manifest that was read before, such as a restore point's; `settings.backup_id` is not used.
+///
+/// # Errors
+/// Those of [`restore`].
+pub async fn restore_manifest(
+    store: &dyn BackupStore,
+    manifest: Manifest,
+    settings: &RestoreSettings,
+    env: &Environment,
+) -> Result<Restored, BackupError> {
+    let shape = shape_of(&manifest, settings)?;
+    let archive = documents::plan(store, &manifest, settings)?;
+    verify_files(store, &manifest, settings.without_history)?;
+    let latest_start_ms = latest_start_ms(store).map_err(|error| BackupError::store(&error))?;
+    let backup = backup_ref(&manifest, latest_start_ms);
+    let holder = format!("a restore, process {}", std::process::id());
+    let folder = UnfinishedDataDir::begin(&*env.disk, &settings.data_dir, &holder)
+        .map_err(BackupError::target)?;
+    let replication_factor = shape.replication_factor();
+    let target = Target { store, settings, env, manifest, backup, shape };
+    let filled = target.fill(&folder).await.and_then(|partitions| {
+        let histories = target.adopt_views(folder.path(), &partitions)?;
+        let documents = archive.map_or(Ok(0), |it| it.restore(store, &target.manifest))?;
+        Ok((histories, partitions, documents))
+    });
+    match filled {
+        Ok((histories, partitions, documents)) => {
+            // Earlier releases would reuse keys, and accept the nodes of the previous incarnation.
+            let level = FolderLevel::Level(FeatureLevel::V3.number());
+            folder.finish(&*env.disk, level).map_err(BackupError::target)?;
+            Ok(Restored {
+                manifest: target.manifest,
+                replication_factor,
+                partitions,
+                histories,
+                documents,
+            })
+        }
+        Err(error) => {
+            folder.abandon(&*env.disk);
+            Err(error)
+        }
+    }
+}
+
+/// Compares the state, the log and the history of a backup with their checksums.
+///
+/// # Errors
+/// When a file is missing or damaged, or the store fails.
+pub fn verify_files(
+    store: &dyn BackupStore,
+    manifest: &Manifest,
+    without_history: bool,
+) -> Result<(), BackupError> {
+    for part in &manifest.partitions {
+        let history = part.history.iter().filter(|_| !without_history);
+        for file in part.snapshot.iter().chain([&part.log]).chain(history) {
+            verify_file(store, manifest.full_backup_id(), file)?;
+        }
+        if part.increment.is_some() {
+            let verified =
+                Archive::of(store, &manifest.owner()).and_then(|it| it.verify_segments(part));
+            verified.map_err(|error| archive_error(manifest, &error))?;
+        }
+    }
+    Ok(())
+}
+
+/// The error of a read from the log archive.
+pub(crate) fn archive_error(manifest: &Manifest, error: &io::Error) -> BackupError {
+    if is_broken(error) {
+        BackupError::Unusable { id: manifest.backup_id, reason: error.to_string() }
+    } else {
+        BackupError::store(error)
+    }
+}
+
+/// What all brokers of a restored cluster must have in common.
+fn backup_ref(manifest: &Manifest, latest_start_ms: i64) -> BackupRef {
+    let cuts = manifest.partitions.iter().map(|part| part.checkpoint_position);
+    let fingerprint = cuts
+        .chain([manifest.created_at_ms.cast_unsigned()])
+        .fold(fnv::EMPTY, |hash, number| fnv::add(hash, &number.to_le_bytes()));
+    let started_ms = manifest.lineage.unwrap_or_default().started_ms.max(latest_start_ms);
+    BackupRef { id: manifest.backup_id, fingerprint, at_ms: manifest.completed_at_ms, started_ms }
+}

@@ -1,0 +1,104 @@
+//! The cluster that a backup is restored to, and whether it can take that backup.
+
+use std::collections::BTreeSet;
+
+use skep_broker_api::{BackupError, CLUSTER_ID_DEFAULT, ClusterConfig};
+use skep_protocol::PartitionId;
+
+use crate::format::Manifest;
+use crate::restore::RestoreSettings;
+
+/// The shape of the cluster that is restored.
+pub(super) enum Shape {
+    /// A node without others.
+    Alone,
+    /// A cluster, with the first version of its configuration.
+    Cluster(Box<ClusterConfig>),
+}
+
+impl Shape {
+    /// The members of a partition.
+    pub(super) fn members(&self, node_id: u32, partition: PartitionId) -> BTreeSet<u64> {
+        match self {
+            Self::Alone => BTreeSet::from([u64::from(node_id)]),
+            Self::Cluster(config) => {
+                config.members(partition).iter().map(|member| u64::from(member.node)).collect()
+            }
+        }
+    }
+
+    pub(super) fn replication_factor(&self) -> u32 {
+        match self {
+            Self::Alone => 1,
+            Self::Cluster(config) => config.replication_factor,
+        }
+    }
+}
+
+/// The cluster that is asked for, if it can take the backup.
+pub(super) fn shape_of(
+    manifest: &Manifest,
+    settings: &RestoreSettings,
+) -> Result<Shape, BackupError> {
+    let refuse = |reason: String| Err(BackupError::Target { reason });
+    let partitions = settings.partitions.unwrap_or(manifest.partition_count);
+    if partitions != manifest.partition_count {
+        return refuse(format!(
+            "backup {} has {} partitions, but {partitions} were requested; keys encode their \
+             partition, so a restore cannot change the partition count: use {}",
+            manifest.backup_id, manifest.partition_count, manifest.partition_count
+        ));
+    }
+    let other = settings.cluster_id.as_ref().filter(|it| **it != manifest.cluster_id);
+    if let Some(cluster_id) = other.filter(|_| !settings.rename_cluster) {
+        return refuse(format!(
+            "backup {} belongs to cluster '{}', but '{cluster_id}' was requested; pass \
+             --rename-cluster to restore it under another cluster id",
+            manifest.backup_id, manifest.cluster_id
+        ));
+    }
+    let replication_factor = settings.replication_factor;
+    if settings.brokers.is_empty() {
+        return alone(manifest, settings);
+    }
+    if !settings.brokers.contains_key(&settings.node_id) {
+        return refuse(format!(
+            "node {} is not one of the brokers; add it to --peers, or correct --node-id",
+            settings.node_id
+        ));
+    }
+    let config = ClusterConfig::initial(
+        settings.cluster_id.as_ref().unwrap_or(&manifest.cluster_id),
+        &settings.brokers,
+        partitions,
+        replication_factor.unwrap_or(manifest.replication_factor),
+    );
+    let config = config.map_err(|refusal| BackupError::Target { reason: refusal.reason })?;
+    let message_partitions = manifest.message_partitions;
+    Ok(Shape::Cluster(Box::new(ClusterConfig { message_partitions, ..config })))
+}
+
+fn alone(manifest: &Manifest, settings: &RestoreSettings) -> Result<Shape, BackupError> {
+    let refuse = |reason: String| Err(BackupError::Target { reason });
+    let name = settings.cluster_id.as_ref().unwrap_or(&manifest.cluster_id);
+    if name != CLUSTER_ID_DEFAULT && !settings.rename_cluster {
+        return refuse(format!(
+            "a standalone broker has the cluster id '{CLUSTER_ID_DEFAULT}', not '{name}'; pass \
+             --rename-cluster, or keep the id in a one-broker cluster (--peers 0=host:port)"
+        ));
+    }
+    if let Some(factor) = settings.replication_factor.filter(|factor| *factor != 1) {
+        return refuse(format!(
+            "a standalone broker cannot have a replication factor of {factor}; list the brokers \
+             with --peers"
+        ));
+    }
+    if manifest.message_partitions != manifest.partition_count {
+        return refuse(format!(
+            "the cluster of backup {} was scaled to more partitions, which a standalone broker \
+             does not support; restore it as a one-broker cluster (--peers 0=host:port)",
+            manifest.backup_id
+        ));
+    }
+    Ok(Shape::Alone)
+}

@@ -1,0 +1,174 @@
+//! Locks, checks and copies the data folders of a stopped cluster.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::path::Path;
+
+use skep_broker_api::{
+    BackupError, CLUSTER_FOLDER, ClusterConfig, Environment, Identity, StoredNodeIdentity,
+    stored_config,
+};
+use skep_cluster::FENCE_NAME;
+use skep_data_folder::{DataFolder, DataLocation, FolderConfig};
+use skep_documents::{DOCUMENTS_FOLDER, Documents};
+use skep_env::{Disk, OpenMode};
+use skep_protocol::PartitionId;
+use skep_raft::limits::SNAPSHOT_PIECE_BYTES;
+use skep_storage::{DataDir, DataDirError};
+
+use crate::owner::{ClusterFacts, Owner};
+use crate::restore::in_data_folder;
+use crate::stopped::StoppedSettings;
+
+/// The opened copy of a broker's folder.
+pub(super) struct Folder {
+    pub(super) node_id: u32,
+    pub(super) data: DataFolder,
+}
+
+/// The folders of one cluster.
+pub(super) struct Folders {
+    pub(super) by_node: BTreeMap<u32, Folder>,
+    pub(super) cluster: ClusterFacts,
+    /// The document store of a standalone broker.
+    pub(super) documents: Option<Documents>,
+    /// The newest configuration; none for a standalone broker.
+    config: Option<ClusterConfig>,
+    _locks: Vec<DataDir>,
+}
+
+fn failed(path: &Path, error: impl std::fmt::Display) -> BackupError {
+    BackupError::target(format!("cannot back up {}: {error}", path.display()))
+}
+
+impl Folders {
+    pub(super) fn open(settings: &StoppedSettings, env: &Environment) -> Result<Self, BackupError> {
+        let (mut locks, mut nodes) = (Vec::new(), BTreeMap::new());
+        for path in &settings.data_dirs {
+            let node =
+                StoredNodeIdentity::read(&*env.disk, path).map_err(|error| failed(path, error))?;
+            let node = node.ok_or_else(|| {
+                failed(path, "it is no data folder of a broker; check --data-dir")
+            })?;
+            if nodes.insert(node.node_id, (path, node.clone())).is_some() {
+                return Err(failed(path, format!("broker {} is given twice", node.node_id)));
+            }
+            locks.push(lock(&*env.disk, path)?);
+        }
+        let (mut by_node, mut configs, mut first) = (BTreeMap::new(), Vec::new(), None);
+        for (id, (path, node)) in &nodes {
+            let copy = settings.scratch.join(format!("node-{id}"));
+            copy_tree(&*env.disk, path, &copy).map_err(|error| {
+                failed(path, format!("{error}; --scratch-dir needs room for a copy of it"))
+            })?;
+            configs.extend(
+                stored_config(&*env.disk, &copy.join(CLUSTER_FOLDER))
+                    .map_err(|it| failed(path, it))?,
+            );
+            let config = FolderConfig {
+                partitions: node.partitions,
+                ..FolderConfig::new(DataLocation::Folder(copy))
+            };
+            let identity = Identity { cluster_id: node.cluster_id.clone(), node_id: *id };
+            let data =
+                DataFolder::open(config, env, &identity).map_err(|error| failed(path, error))?;
+            let incarnation = data.incarnation.current().ok_or_else(|| {
+                failed(path, "its broker has not joined a cluster since it was created or restored")
+            })?;
+            let level = data.features.effective();
+            let (other, known, current, _) =
+                first.get_or_insert_with(|| (path, node, incarnation.clone(), level));
+            if known.cluster_id != node.cluster_id || current.id != incarnation.id {
+                let reason = format!(
+                    "it belongs to another cluster or incarnation than {}",
+                    other.display()
+                );
+                return Err(failed(path, reason));
+            }
+            by_node.insert(*id, Folder { node_id: *id, data });
+        }
+        let (path, node, incarnation, level) =
+            first.ok_or_else(|| BackupError::target("no data folder is given"))?;
+        let config = configs.into_iter().max_by_key(|it| it.version);
+        if config.is_none() && nodes.len() > 1 {
+            return Err(failed(path, "it belongs to a standalone broker; give only one folder"));
+        }
+        if config.as_ref().is_some_and(|it| it.pending.is_some()) {
+            let reason =
+                "the cluster was stopped during a change; start it, and let the change complete";
+            return Err(failed(path, reason));
+        }
+        let cluster = ClusterFacts {
+            owner: Owner { cluster_id: node.cluster_id.clone(), lineage: incarnation.lineage },
+            follows_loss: incarnation.follows_loss(),
+            level,
+            protection: by_node
+                .values()
+                .map(|it| it.data.protection.current())
+                .max()
+                .unwrap_or_default(),
+            partition_count: config.as_ref().map_or(node.partitions, |it| it.partition_count),
+            message_partitions: config.as_ref().map_or(node.partitions, |it| it.message_partitions),
+            replication_factor: config.as_ref().map_or(1, |it| it.replication_factor),
+        };
+        let documents = config.is_none().then(|| in_data_folder(path));
+        Ok(Self { by_node, cluster, documents, config, _locks: locks })
+    }
+
+    /// The brokers that have a replica of a partition.
+    pub(super) fn members(&self, partition: PartitionId) -> Vec<u32> {
+        match &self.config {
+            Some(config) => config.members(partition).iter().map(|it| it.node).collect(),
+            None => self.by_node.keys().copied().collect(),
+        }
+    }
+
+    /// How many replicas of a partition intersect each of its quorums.
+    pub(super) fn replicas_needed(&self, partition: PartitionId) -> usize {
+        let members = self.members(partition).len();
+        // During a change, one of them may not vote.
+        let is_changing = self.config.as_ref().is_some_and(|it| it.pending.is_some());
+        if is_changing { skep_raft::quorum(members) } else { members.div_ceil(2) }
+    }
+}
+
+fn lock(disk: &dyn Disk, path: &Path) -> Result<DataDir, BackupError> {
+    DataDir::open(disk, path, &format!("a backup, process {}", std::process::id())).map_err(|error| match error {
+        DataDirError::InUse { holder, .. } => BackupError::Conflict {
+            reason: format!(
+                "the data folder {} is in use by {holder}; stop it, or back up the running broker with --management",
+                path.display()
+            ),
+        },
+        other => failed(path, other),
+    })
+}
+
+/// Copies a data folder, without its documents. The copy of a fenced one can be opened.
+fn copy_tree(disk: &dyn Disk, from: &Path, to: &Path) -> io::Result<()> {
+    let names = disk.list(from)?;
+    disk.create_dir(to)?;
+    let mut piece = vec![0; SNAPSHOT_PIECE_BYTES];
+    for name in names
+        .iter()
+        .filter(|it| ![DOCUMENTS_FOLDER, FENCE_NAME, "lost+found"].contains(&it.as_str()))
+    {
+        let (from, target) = (from.join(name), to.join(name));
+        // The scratch folder may be inside the data folder.
+        if to.starts_with(&from) {
+            continue;
+        }
+        if disk.list(&from).is_ok() {
+            copy_tree(disk, &from, &target)?;
+            continue;
+        }
+        let (source, target) =
+            (disk.open(&from, OpenMode::Read)?, disk.open(&target, OpenMode::CreateNew)?);
+        let mut offset = 0;
+        while let length @ 1.. = source.read_at(offset, &mut piece)? {
+            target.write_at(offset, &piece[..length])?;
+            offset += length as u64;
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,129 @@
+//! Limits of the links between nodes, each with its unit and its reason.
+
+use std::time::Duration;
+
+/// How long the other side may take for its part of a handshake: it may have to wait for
+/// [`SILENCE_MAX`] to know that an earlier life of this node is over.
+pub const HANDSHAKE_TIMEOUT: Duration = Duration::from_millis(1_500);
+
+/// Connections that have not said yet who they are: every broker of a large cluster at a time. Whoever comes
+/// then waits until one of them has, or until [`HANDSHAKE_TIMEOUT`] is over.
+pub const STRANGERS_MAX: usize = 64;
+
+/// First pause before a node that did not answer is dialled again.
+pub const BACKOFF_MIN: Duration = Duration::from_millis(20);
+
+/// Longest pause before a node that did not answer is dialled again: a restarted node is back in
+/// the cluster after this at the latest.
+pub const BACKOFF_MAX: Duration = Duration::from_millis(250);
+
+/// Attempts to bind the broker's own name, [`BACKOFF_MAX`] apart, between two warnings: half a minute.
+pub const BIND_ATTEMPTS_PER_WARNING: u32 = 120;
+
+/// How long a starting node waits to hear whether the others refuse it: on a local network they
+/// answer within a millisecond, and a node that is away must not hold up the start.
+pub const INTRODUCTION_WAIT: Duration = Duration::from_millis(700);
+
+/// Bytes that wait for one link. Appends of a partition have a window of 8 MB; beyond this the other
+/// side does not keep up, and more waiting would only be waiting.
+pub const LINK_QUEUE_BYTES_MAX: usize = 64 * 1024 * 1024;
+
+/// Answers may exceed the queue's limit by this factor before the link is given up: an answer
+/// that is dropped silently would leave its caller waiting.
+pub const LINK_ANSWERS_FACTOR: usize = 2;
+
+/// Requests that wait for their answer on one link: as many as the other side's partitions accept
+/// would not be answered in time anyway.
+pub const LINK_REQUESTS_MAX: usize = 100_000;
+
+/// Numbers of requests and of deliveries of jobs that a link remembers, to serve none twice: 8 KiB for each. As
+/// far as a frame is overtaken at the rates of one link within [`SILENCE_MAX`].
+pub const SEEN_NUMBERS: u64 = 65_536;
+
+/// Every node tells its roles this often, although nothing has changed: heals a lost change.
+pub const STATUS_INTERVAL: Duration = Duration::from_secs(1);
+
+/// Every node tells brokers this often of the streams that its clients have open, and asks again for what it waits
+/// for: heals a word that a fault of messages has lost, which a connection that works does not do.
+pub const REPEAT_INTERVAL: Duration = Duration::from_secs(5);
+
+/// How long a request waits for a leader that takes it. An election takes less than a second; a cluster
+/// without a leader for longer is a fact that the client should hear.
+pub const LEADER_WAIT_MAX: Duration = Duration::from_secs(5);
+
+/// Pause before a node that refused a request is asked again although nothing has changed.
+pub const RETRY_PAUSE: Duration = Duration::from_millis(25);
+
+/// Bytes that a fault holds back on one direction of a link: as many as wait for a link that does not
+/// keep up; what comes beyond is lost, as on a wire.
+pub const HELD_BYTES_MAX: usize = LINK_QUEUE_BYTES_MAX;
+
+/// What a held message costs besides its bytes.
+pub const HELD_OVERHEAD_BYTES: usize = 128;
+
+/// Introductions, [`BACKOFF_MIN`] apart, after which a broker stops waiting to be dialled by one with a newer
+/// configuration: it may have been removed. A member is dialled back after the first.
+pub const INTRODUCTIONS_IGNORED_MAX: u32 = 25;
+
+/// How much longer than [`BACKOFF_MAX`] a starting broker waits before it founds a cluster: a connection attempt that
+/// times out, and a handshake. Every running broker that counts it as a member has dialled it by then.
+pub const FORMATION_MARGIN: Duration = Duration::from_millis(650);
+
+/// How often a broker without an incarnation evaluates its peers' claims: a fraction of an election.
+pub const FORMATION_POLL: Duration = Duration::from_millis(25);
+
+/// How long a cluster may take to form before its brokers warn: they rarely start at the same instant.
+pub const FORMATION_WARNING_DELAY: Duration = Duration::from_secs(3);
+
+/// How long a broker of a conflicting incarnation affects health after its last handshake: many times [`BACKOFF_MAX`].
+pub const CONFLICT_MEMORY: Duration = Duration::from_secs(5);
+
+/// How long a gateway finds only brokers of an earlier incarnation before it follows them: longer than a restart of the
+/// later one's.
+pub const GATEWAY_FALLBACK_DELAY: Duration = Duration::from_secs(10);
+
+/// How long a precise sample of a clock outranks later, slower ones, in microseconds: it outlasts a burst of load, and
+/// a clock that NTP slews at 500 ppm moves 15 ms meanwhile.
+pub const CLOCK_SAMPLE_AGE_MAX_US: u64 = 30_000_000;
+
+/// Voters of the metadata group when more would put half of them into one zone: the fewest that survive a loss.
+pub(crate) const METADATA_VOTERS_FEW: usize = 3;
+
+/// Longest cluster configuration that is read, in bytes. One with 64 brokers and 8191 partitions of
+/// three replicas takes less than 2 MB.
+pub const CLUSTER_CONFIG_BYTES_MAX: u64 = 8 * 1024 * 1024;
+
+/// Proposals for the cluster configuration that wait for the metadata group: the coordinator has
+/// one at a time, operators have a few.
+pub const METADATA_PROPOSALS_MAX: usize = 16;
+
+/// Longest time that a decision of the metadata group takes before its proposer hears that it may
+/// be lost, in milliseconds: several elections.
+pub const METADATA_DECISION_TIMEOUT_MS: u64 = 5_000;
+
+/// Entries that a new replica may lack when it becomes a voter: less than a tenth of a second of
+/// work at full load, so that the partition does not wait for it.
+pub const LEARNER_LAG_MAX: u64 = 128;
+
+/// Forced removals of replicas that the cluster configuration remembers: it is sent whole with every change, and this
+/// many take about 100 kB.
+pub const GIVEN_UP_MAX: usize = 256;
+
+/// Pause between two looks at an operation of a cluster change that waits, in milliseconds: a
+/// change takes seconds, and looking costs a message to a leader.
+pub const CHANGE_STEP_PAUSE_MS: u64 = 50;
+
+/// Keys by which a new incarnation's floor rises per millisecond: ten times what a partition can issue. The floor stays
+/// within the 51 bits of a key's counter until 2085.
+pub const KEYS_PER_MS: u64 = 1_024;
+
+/// The beginning of 2080, in epoch milliseconds. A later clock is wrong, and would exhaust the keys.
+pub(crate) const CLOCK_MS_MAX: i64 = 3_471_292_800_000;
+
+/// Least jump of an incarnation's start when the clock is behind the previous one, in milliseconds. It leaves that one
+/// 2^40 keys per partition.
+pub const INCARNATION_FALLBACK_JUMP_MS: u64 = 1 << 30;
+
+/// Configuration versions that a forced reconfiguration skips: more than the old coordinator can commit before the
+/// survivors have left it.
+pub const FORCED_VERSION_JUMP: u64 = 1_000;

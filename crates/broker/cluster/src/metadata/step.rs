@@ -1,0 +1,277 @@
+//! One step of the change that is under way.
+//!
+//! A step looks at the configuration and at the cluster and does the next thing, which may have
+//! been done before: every operation is a state to be reached, not an action. First the document
+//! says that an operation has begun, then it has effects, then the document says that it is done;
+//! so whoever takes over in between, or does everything twice, ends in the same place.
+
+use std::collections::BTreeSet;
+
+use skep_broker_api::{ClusterConfig, Operation};
+use skep_protocol::PartitionId;
+
+use crate::limits::LEARNER_LAG_MAX;
+use crate::metadata::host::{GroupStatus, HostError, Reconfiguration, ReplicaHost};
+use crate::metadata::removal::Verdict;
+use crate::metadata::transition::OperationOutcome;
+use crate::metadata::{removal, transition};
+
+/// What a step came to.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) enum Step {
+    /// This configuration is to be decided next.
+    Propose(Box<ClusterConfig>),
+    /// Not yet; look again.
+    Wait(String),
+}
+
+/// Does the next thing; nothing is to be done without a change under way.
+pub(crate) async fn step(
+    config: &ClusterConfig,
+    host: &dyn ReplicaHost,
+    now_ms: i64,
+) -> Option<Step> {
+    let change = config.pending.as_ref()?;
+    let operation = change.pending.first()?;
+    let reached = match !change.begun && has_beginning(operation) {
+        true => begin(config, operation, host).await,
+        false => reach(config, operation, host).await,
+    };
+    Some(match reached {
+        Ok(Reached::Done(finding)) => {
+            Step::Propose(Box::new(transition::complete(config, &finding, now_ms)))
+        }
+        Ok(Reached::Next(config)) => Step::Propose(config),
+        Ok(Reached::NotYet(reason)) => Step::Wait(reason),
+        Err(error) => Step::Wait(error.to_string()),
+    })
+}
+
+/// The document has to tell of it before it has effects.
+fn has_beginning(operation: &Operation) -> bool {
+    matches!(
+        operation,
+        Operation::PartitionJoin { .. }
+            | Operation::PartitionLeave { .. }
+            | Operation::PartitionBootstrap { .. }
+            | Operation::StartPartitionScaleUp { .. }
+    )
+}
+
+enum Reached {
+    Done(OperationOutcome),
+    /// It continues when this configuration is decided.
+    Next(Box<ClusterConfig>),
+    NotYet(String),
+}
+
+/// A removal that has begun cannot be cancelled, so one that would lose data waits before that.
+async fn begin(
+    config: &ClusterConfig,
+    operation: &Operation,
+    host: &dyn ReplicaHost,
+) -> Result<Reached, HostError> {
+    if let Operation::PartitionLeave { broker_id, partition_id } = *operation {
+        let status = host.status(partition_id).await?;
+        if let Some(held) = guard(config, partition_id, broker_id, &status, host).await? {
+            return Ok(held);
+        }
+    }
+    Ok(Reached::Next(Box::new(transition::begin(config))))
+}
+
+/// What has to happen before a replica may leave with its data.
+async fn guard(
+    config: &ClusterConfig,
+    partition: PartitionId,
+    node: u32,
+    status: &GroupStatus,
+    host: &dyn ReplicaHost,
+) -> Result<Option<Reached>, HostError> {
+    Ok(match removal::check(config, (partition, node), status, host).await? {
+        Verdict::Leave => None,
+        Verdict::Wait(reason) => Some(Reached::NotYet(reason)),
+        Verdict::GiveUp(next) => Some(Reached::Next(next)),
+    })
+}
+
+fn done() -> Result<Reached, HostError> {
+    Ok(Reached::Done(OperationOutcome::default()))
+}
+
+fn not_yet(reason: impl Into<String>) -> Result<Reached, HostError> {
+    Ok(Reached::NotYet(reason.into()))
+}
+
+async fn reach(
+    config: &ClusterConfig,
+    operation: &Operation,
+    host: &dyn ReplicaHost,
+) -> Result<Reached, HostError> {
+    match operation {
+        Operation::BrokerAdd { broker_id } => match host.broker_address(*broker_id) {
+            Some(address) => Ok(Reached::Done(OperationOutcome { address: Some(address) })),
+            None => not_yet(format!("broker {broker_id} is not connected; start it")),
+        },
+        Operation::PartitionJoin { broker_id, partition_id, .. } => {
+            join(config, *partition_id, *broker_id, host).await
+        }
+        Operation::PartitionLeave { broker_id, partition_id } => {
+            leave(config, *partition_id, *broker_id, host).await
+        }
+        Operation::PartitionBootstrap { broker_id, partition_id, .. } => {
+            let status = host.status(*partition_id).await?;
+            if status.leader == *broker_id {
+                return done();
+            }
+            not_yet(format!(
+                "partition {partition_id} has not elected broker {broker_id} as leader yet"
+            ))
+        }
+        Operation::StartPartitionScaleUp { desired_partition_count } => {
+            host.scale_up(*desired_partition_count).await?;
+            done()
+        }
+        Operation::AwaitRedistributionCompletion { desired_partition_count } => {
+            if host.is_redistributed(*desired_partition_count).await? {
+                return done();
+            }
+            not_yet("the new partitions do not have all deployments yet")
+        }
+        Operation::Purge { purge_id } => match host.purge(*purge_id).await?.as_slice() {
+            [] => done(),
+            pending => not_yet(format!("partitions {pending:?} have not confirmed the purge yet")),
+        },
+        Operation::BrokerRemove { .. }
+        | Operation::PartitionReconfigurePriority { .. }
+        | Operation::PartitionDiscard { .. }
+        | Operation::UpdateRoutingState { .. }
+        | Operation::UpdateReplicationFactor { .. } => done(),
+    }
+}
+
+async fn reconfigure(
+    config: &ClusterConfig,
+    partition: PartitionId,
+    change: Reconfiguration,
+    host: &dyn ReplicaHost,
+) -> Result<(), HostError> {
+    host.reconfigure(config.version, partition, &change).await
+}
+
+/// Ends a change of the voters that stopped half-way. All that may vote at that time shall vote:
+/// whoever shall not leaves by an operation of its own.
+async fn go_on(
+    config: &ClusterConfig,
+    partition: PartitionId,
+    voters: BTreeSet<u32>,
+    host: &dyn ReplicaHost,
+) -> Result<Reached, HostError> {
+    reconfigure(config, partition, Reconfiguration::ChangeVoters(voters), host).await?;
+    not_yet(format!("a membership change of partition {partition} is in progress"))
+}
+
+async fn join(
+    config: &ClusterConfig,
+    partition: PartitionId,
+    node: u32,
+    host: &dyn ReplicaHost,
+) -> Result<Reached, HostError> {
+    let status = host.status(partition).await?;
+    let reconfigure = |change| reconfigure(config, partition, change, host);
+    if status.is_changing {
+        return go_on(config, partition, status.voters, host).await;
+    }
+    if status.voters.contains(&node) {
+        #[cfg(feature = "mutation")]
+        if skep_engine::mutation::is("replica leaves before history is copied") {
+            return done();
+        }
+        // Its broker is not ready meanwhile, so one replica is copied at a time.
+        let is_forced = config.pending.as_ref().is_some_and(|change| change.force);
+        return match host.missing_data(partition, node).await.filter(|_| !is_forced) {
+            Some(reason) => not_yet(format!("broker {node}, partition {partition}: {reason}")),
+            None => done(),
+        };
+    }
+    if !status.learners.contains(&node) {
+        reconfigure(Reconfiguration::AddLearner(node)).await?;
+        return not_yet(format!("adding broker {node} to partition {partition} as a learner"));
+    }
+    match status.lag.get(&node) {
+        None => not_yet(format!(
+            "the replication progress of broker {node} in partition {partition} is unknown"
+        )),
+        Some(lag) if *lag > skep_env::knob!(LEARNER_LAG_MAX) => {
+            not_yet(format!("broker {node} is {lag} entries behind in partition {partition}"))
+        }
+        Some(_) => {
+            let mut voters = status.voters;
+            voters.insert(node);
+            reconfigure(Reconfiguration::ChangeVoters(voters)).await?;
+            not_yet(format!("promoting broker {node} to voter in partition {partition}"))
+        }
+    }
+}
+
+async fn leave(
+    config: &ClusterConfig,
+    partition: PartitionId,
+    node: u32,
+    host: &dyn ReplicaHost,
+) -> Result<Reached, HostError> {
+    let status = host.status(partition).await?;
+    let reconfigure = |change| reconfigure(config, partition, change, host);
+    if !status.voters.contains(&node) {
+        if status.is_changing {
+            return go_on(config, partition, status.voters, host).await;
+        }
+        // Even if it is no learner: this confirms the removal in the log, and fences off earlier requests.
+        reconfigure(Reconfiguration::RemoveLearner(node)).await?;
+        return done();
+    }
+    let rest: BTreeSet<u32> = status.voters.iter().copied().filter(|it| *it != node).collect();
+    if rest.is_empty() {
+        return not_yet(format!("broker {node} holds the last replica of partition {partition}"));
+    }
+    let current = rest.iter().filter(|it| is_current(&status, **it)).count();
+    if current <= rest.len() / 2 {
+        return not_yet(format!(
+            "without broker {node}, partition {partition} would have no quorum: of {} other \
+             replicas, {current} are up to date",
+            rest.len()
+        ));
+    }
+    if let Some(held) = guard(config, partition, node, &status, host).await? {
+        return Ok(held);
+    }
+    if status.leader == node {
+        let heir = first_choice(config, partition, &status, Some(node));
+        let Some(heir) = heir else { return not_yet("no other replica can become leader") };
+        reconfigure(Reconfiguration::TransferLeader(heir)).await?;
+        return not_yet(format!(
+            "broker {node} is transferring leadership of partition {partition} to broker {heir}"
+        ));
+    }
+    reconfigure(Reconfiguration::ChangeVoters(rest)).await?;
+    not_yet(format!("removing broker {node} from the voters of partition {partition}"))
+}
+
+/// Has all that matters.
+pub(crate) fn is_current(status: &GroupStatus, node: u32) -> bool {
+    node == status.leader
+        || status.lag.get(&node).is_some_and(|lag| *lag <= skep_env::knob!(LEARNER_LAG_MAX))
+}
+
+/// The voter that should lead: of those that are up to date the one with the highest priority.
+pub(crate) fn first_choice(
+    config: &ClusterConfig,
+    partition: PartitionId,
+    status: &GroupStatus,
+    but: Option<u32>,
+) -> Option<u32> {
+    let fit =
+        |node: u32| Some(node) != but && status.voters.contains(&node) && is_current(status, node);
+    let members = config.members(partition).iter().map(|member| member.node);
+    members.chain(status.voters.iter().copied()).find(|node| fit(*node))
+}

@@ -1,0 +1,150 @@
+//! What this node tells the others about itself without being asked.
+
+use std::collections::BTreeSet;
+use std::sync::{Arc, Weak};
+
+use skep_broker_api::ClusterConfig;
+use skep_partition::{Control, JobStreamSpec, StreamListener};
+use tokio::time::{Instant, sleep_until};
+
+use crate::limits::{REPEAT_INTERVAL, STATUS_INTERVAL};
+use crate::network::features::status_frame;
+use crate::network::frame::{Frame, PROTOCOL_VERSION_OF_LEASES, PROTOCOL_VERSION_OF_RIGHTS};
+use crate::network::link::Link;
+use crate::network::node::Cluster;
+use crate::network::view::Leaders;
+
+/// Tells the roles of this node whenever they change, and now and then. A broker also repeats the configuration to those
+/// that have not shown that they have it: who has lost it would not know the cluster as long as the link lives.
+pub(super) async fn tell_status(cluster: Arc<Cluster>) {
+    let mut config_due = Instant::now();
+    loop {
+        let next = Instant::now() + skep_env::knob!(STATUS_INTERVAL);
+        let status = cluster.status();
+        if let Some(id) = cluster.parts.name.broker() {
+            cluster.view.heard(id, status.clone());
+        }
+        for link in cluster.links() {
+            let _ = link.send(&status_frame(&link, &status));
+        }
+        if cluster.parts.name.broker().is_some()
+            && Instant::now() >= config_due
+            && let Some(config) = cluster.config()
+        {
+            config_due = next;
+            let mut frame = None;
+            for link in cluster.links().iter().filter(|it| it.config_version() < config.version) {
+                let _ = link.send(frame.get_or_insert_with(|| config_frame(&config)));
+            }
+        }
+        tokio::select! {
+            biased;
+            () = cluster.parts.members.changed() => {}
+            () = sleep_until(next) => {}
+        }
+    }
+}
+
+/// Hands on every newer configuration to all nodes. To those that have it already, this acknowledges it.
+pub(super) async fn tell_config(cluster: Arc<Cluster>) {
+    let mut configs = cluster.parts.known.subscribe();
+    while configs.changed().await.is_ok() {
+        let config = configs.borrow_and_update().clone();
+        if let Some(config) = config {
+            cluster.send_to_all(&config_frame(&config));
+        }
+    }
+}
+
+/// Repeats what brokers need to know of clients here, as long as this node runs.
+pub(super) async fn repeat(cluster: Arc<Cluster>) {
+    loop {
+        tokio::time::sleep(REPEAT_INTERVAL).await;
+        for link in cluster.links().into_iter().filter(|link| link.name().broker().is_some()) {
+            cluster.tell_streams(&link);
+            link.ask_again();
+        }
+    }
+}
+
+/// The configuration on its way to another node.
+pub(super) fn config_frame(config: &ClusterConfig) -> Frame {
+    Frame::Config { version: config.version, document: config.encode().into() }
+}
+
+/// Lets the partitions of this node know which others can be reached now: what those have not answered
+/// is sent again at once.
+fn tell_reachable(cluster: &Cluster, before: &Leaders, now: &Leaders) {
+    let partitions: BTreeSet<_> = before.keys().chain(now.keys()).copied().collect();
+    for partition in partitions {
+        let leader = now.get(&partition);
+        if before.get(&partition) == leader {
+            continue;
+        }
+        let reachable = leader.is_some();
+        cluster.parts.members.each(|member| {
+            if member.id != partition {
+                // Followers send nothing. Waking them all would cost a failover the square of the partition count.
+                member.inbox.control_later(Control::Reachable { partition, reachable });
+                if member.status.is_leader() {
+                    member.inbox.wake.notify_one();
+                }
+            }
+        });
+    }
+}
+
+/// Lets waiting polls ask again when a partition has a new leader: what became available before it
+/// led was announced to nobody.
+pub(super) async fn watch_leaders(cluster: Arc<Cluster>) {
+    let mut leaders = cluster.view.leaders();
+    let mut known = leaders.borrow().clone();
+    while leaders.changed().await.is_ok() {
+        let now = leaders.borrow_and_update().clone();
+        cluster.parts.hub.announcements.announce_all_here();
+        tell_reachable(&cluster, &known, &now);
+        known = now;
+    }
+}
+
+/// Tells all brokers of the streams that clients open here.
+pub(super) struct StreamAnnouncer(pub(super) Weak<Cluster>);
+
+impl StreamListener for StreamAnnouncer {
+    fn opened(&self, stream: u64, spec: &JobStreamSpec) {
+        if let Some(cluster) = self.0.upgrade() {
+            let frame = Frame::StreamOpen { stream, spec: spec.clone() };
+            cluster.send_to_brokers(&frame, |link| can_serve(link, spec));
+        }
+    }
+
+    fn closed(&self, stream: u64) {
+        if let Some(cluster) = self.0.upgrade() {
+            cluster.send_to_brokers(&Frame::StreamClose { stream }, |_| true);
+        }
+    }
+}
+
+/// Whether a broker knows all that a stream wants. One that does not pushes nothing to it: polls find its jobs.
+pub(super) fn can_serve(link: &Link, spec: &JobStreamSpec) -> bool {
+    (!spec.with_lease || link.peer.protocol >= PROTOCOL_VERSION_OF_LEASES)
+        && (!spec.is_restricted() || link.peer.protocol >= PROTOCOL_VERSION_OF_RIGHTS)
+}
+
+impl Cluster {
+    fn send_to_brokers(&self, frame: &Frame, takes: impl Fn(&Link) -> bool) {
+        for link in self.links() {
+            if link.name().broker().is_some() && takes(&link) {
+                let _ = link.send(frame);
+            }
+        }
+    }
+
+    /// Somebody on this node waits for jobs of a type: the others tell when there are some. Called after
+    /// the wait is registered here, and before partitions are asked, so that nothing falls between.
+    pub fn ask_for_jobs(&self, job_type: &str) {
+        for link in self.links() {
+            link.ask_for(job_type);
+        }
+    }
+}

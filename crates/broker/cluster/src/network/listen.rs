@@ -1,0 +1,150 @@
+//! Nodes that dial this one.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use skep_broker_api::limits::{HEARTBEAT, SILENCE_MAX};
+use skep_env::net::{Connection, Listener};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::time::{sleep, timeout};
+
+use crate::incarnation::ClaimStatus;
+use crate::limits::{BACKOFF_MIN, STRANGERS_MAX};
+use crate::network::frame::{Frame, HandshakeRejection, Hello, Purpose};
+use crate::network::handshake::{
+    HandshakeError, check, expect_confirmation, expect_hello, send, taken,
+};
+use crate::network::link::Link;
+use crate::network::metrics::REFUSED;
+use crate::network::node::Cluster;
+use crate::network::stale_address;
+
+/// How long frames of an earlier life may still be on their way: what is heard later is a living
+/// node.
+const LATE_FRAMES: Duration = HEARTBEAT;
+
+/// Takes connections for as long as the node runs. Those of strangers are few at a time: each takes a
+/// descriptor, and other brokers need some.
+pub(super) async fn listen(cluster: Arc<Cluster>, mut listener: Box<dyn Listener>) {
+    let strangers = Arc::new(Semaphore::new(STRANGERS_MAX));
+    loop {
+        let Ok(stranger) = strangers.clone().acquire_owned().await else { return };
+        match listener.accept().await {
+            Ok(connection) => {
+                let visited = cluster.clone();
+                cluster.spawn(async move { admit(visited, connection, stranger).await });
+            }
+            Err(error) => {
+                tracing::warn!(%error, "cannot accept a peer connection");
+                sleep(BACKOFF_MIN).await;
+            }
+        }
+    }
+}
+
+async fn admit(cluster: Arc<Cluster>, mut connection: Connection, stranger: OwnedSemaphorePermit) {
+    let peer = connection.peer.clone();
+    let theirs = match expect_hello(&mut connection).await {
+        Ok(theirs) => theirs,
+        Err(error) => {
+            tracing::debug!(peer, ?error, "dropped a connection without a valid handshake");
+            return;
+        }
+    };
+    drop(stranger);
+    if cluster.is_cut(theirs.name) {
+        return;
+    }
+    let mine = cluster.hello(theirs.purpose);
+    if let Some(refusal) = stale_address::check(&mine, &theirs, cluster.config().as_deref()) {
+        // The other node logs it, once; it retries several times a second.
+        tracing::debug!(peer, reason = refusal.reason, "rejected a misdirected peer connection");
+        metrics::counter!(REFUSED).increment(1);
+        let _ = send(&mut connection, &Frame::Refused(refusal)).await;
+        return;
+    }
+    let refusal = match check(&mine, &theirs).map(|()| cluster.meet(&mine, &theirs, false)) {
+        Err(refusal) => Some(refusal),
+        // An earlier release cannot judge this node's claim.
+        Ok(Err(reason)) if theirs.claim.is_none() => {
+            let fatal = cluster.parts.local.id().is_some_and(|id| id != 0);
+            let _ =
+                send(&mut connection, &Frame::Refused(HandshakeRejection { fatal, reason })).await;
+            return;
+        }
+        Ok(Err(_)) if theirs.claim().status != ClaimStatus::Empty => None,
+        Ok(Err(_)) => taken_by_another(&cluster, &theirs).await,
+        Ok(Ok(())) => match cluster.admit_level(&theirs) {
+            Err(refusal) => Some(refusal),
+            Ok(()) => taken_by_another(&cluster, &theirs).await,
+        },
+    };
+    if let Some(refusal) = refusal {
+        metrics::counter!(REFUSED).increment(1);
+        tracing::error!(peer, reason = refusal.reason, "rejected a peer connection");
+        let _ = send(&mut connection, &Frame::Refused(refusal)).await;
+        return;
+    }
+    if let Err(error) = welcome(&cluster, theirs, connection).await {
+        tracing::debug!(peer, ?error, "a peer disconnected during the handshake");
+    }
+}
+
+async fn welcome(
+    cluster: &Arc<Cluster>,
+    mut theirs: Hello,
+    mut connection: Connection,
+) -> Result<(), HandshakeError> {
+    // Meeting the peer may have changed this node's claim. The peer judges it in turn.
+    let mine = cluster.hello(theirs.purpose);
+    let (own, other) = (mine.claim(), theirs.claim());
+    if theirs.name.broker().is_none() && other.id() != own.id() {
+        // A gateway confirms only once it has adopted this incarnation, and forgotten its configuration.
+        (theirs.claim, theirs.config_version) = (mine.claim.clone(), 0);
+    }
+    send(&mut connection, &Frame::Hello(mine)).await?;
+    // A broker of another incarnation must not redirect the links to its successor.
+    if own.is_comparable(&other) {
+        cluster.introduced(&theirs);
+    }
+    if theirs.purpose == Purpose::Introduction
+        || own.id().is_none()
+        || own.id() != theirs.claim().id()
+    {
+        return Ok(());
+    }
+    let early = expect_confirmation(&mut connection).await?;
+    let link = cluster.begin_link(theirs);
+    cluster.live(link, connection, early).await;
+    Ok(())
+}
+
+/// Whether another life of the same node is connected and lives. One that is silent has ended, and
+/// its connection just does not know yet.
+async fn taken_by_another(cluster: &Cluster, theirs: &Hello) -> Option<HandshakeRejection> {
+    let known = cluster.link(theirs.name)?;
+    if known.peer.incarnation == theirs.incarnation {
+        return None;
+    }
+    let lives = async {
+        sleep(LATE_FRAMES).await;
+        let before = known.heard();
+        while known.heard() == before {
+            sleep(HEARTBEAT / 2).await;
+        }
+    };
+    let still_there = tokio::select! {
+        biased;
+        _ = known.broken() => false,
+        lives = timeout(SILENCE_MAX, lives) => lives.is_ok(),
+    };
+    still_there.then(|| taken(theirs.name, &address_of(&known)))
+}
+
+fn address_of(link: &Link) -> String {
+    if link.peer.address.is_empty() {
+        "an unknown address".to_owned()
+    } else {
+        link.peer.address.clone()
+    }
+}

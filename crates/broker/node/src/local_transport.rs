@@ -1,0 +1,18 @@
+//! Commands between partitions of a node that is alone.
+
+use std::sync::Arc;
+
+use skep_partition::{ReplicaRegistry, Transport};
+use skep_protocol::{Command, PartitionId};
+
+/// Straight into the inboxes.
+pub(crate) struct LocalTransport(pub(crate) Arc<ReplicaRegistry>);
+
+impl Transport for LocalTransport {
+    fn send(&self, partition: PartitionId, command: Command) {
+        match self.0.get(partition) {
+            Some(member) => member.inbox.command(command),
+            None => tracing::warn!(partition, "dropped a command for an unknown partition"),
+        }
+    }
+}

@@ -1,0 +1,25 @@
+//! Reads a replica's state for operators and tests.
+
+use skep_broker_api::{Inspection, StateSummary};
+use skep_partition::{Control, Inspector};
+use skep_protocol::PartitionId;
+use tokio::sync::oneshot;
+
+use crate::node::RunningNode;
+
+impl RunningNode {
+    /// The state of this node's replica of a partition, as soon as nothing is under way in it.
+    /// `None` when this node has no such replica, or it ends.
+    pub async fn inspect(&self, partition: PartitionId) -> Option<Inspection> {
+        let (reply, inspection) = oneshot::channel();
+        self.inbox_of(partition)?.control(Control::Inspect(Inspector::Rows(reply)));
+        inspection.await.ok()
+    }
+
+    /// The same, without holding the state in memory, however large it is. The partition waits meanwhile.
+    pub(crate) async fn summarize_blocking(&self, partition: PartitionId) -> Option<StateSummary> {
+        let (reply, summary) = oneshot::channel();
+        self.inbox_of(partition)?.control(Control::Inspect(Inspector::Summary(reply)));
+        summary.await.ok()
+    }
+}

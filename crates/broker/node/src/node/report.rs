@@ -1,0 +1,104 @@
+//! What brokers tell people about themselves, wherever those ask.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use futures::future::join_all;
+use skep_broker_api::{BrokerReport, DiskSpace, RpcError, ViewState};
+use skep_view::Phase;
+
+use crate::node::{NodeState, RunningNode};
+use crate::rpc::{NodeRequest, decode, encode};
+
+impl RunningNode {
+    /// What each broker of the cluster tells about itself; nothing of those that do not answer in time.
+    pub async fn broker_reports(&self, timeout: Duration) -> BTreeMap<u32, Option<BrokerReport>> {
+        let own = self.0.shape.node_id.map(|node| (node, Some(self.0.report())));
+        let mut reports: BTreeMap<_, _> = own.into_iter().collect();
+        if let Some(cluster) = &self.0.cluster
+            && let Some(config) = cluster.config()
+        {
+            let others = config.brokers.keys().filter(|node| Some(**node) != self.0.shape.node_id);
+            let asked = others.map(async |node| {
+                if !cluster.is_linked(*node) {
+                    return (*node, None);
+                }
+                let Ok(request) = encode(&NodeRequest::Portrait) else { return (*node, None) };
+                let report = match cluster.manage(*node, request, timeout).await {
+                    Ok(answer) => decode(&answer).ok(),
+                    // It is there, and too old to know the question.
+                    Err(RpcError::Refused(_)) => Some(BrokerReport::default()),
+                    Err(_) => None,
+                };
+                (*node, report)
+            });
+            reports.extend(join_all(asked).await);
+        }
+        reports
+    }
+}
+
+impl NodeState {
+    /// What this node tells.
+    pub(super) fn report(&self) -> BrokerReport {
+        let faults = self.faults.iter().flat_map(|points| points.list());
+        BrokerReport {
+            disk: self.disk_room(),
+            faults: faults.map(|fault| fault.text).collect(),
+            views: self.view.iter().flat_map(|view| view.reports()).map(view_state).collect(),
+            workers: self.workers(),
+            unauthorized_workers: self.unauthorized_workers(),
+            allows_purge: self.allows_purge(),
+        }
+    }
+
+    pub(super) fn disk_room(&self) -> Option<DiskSpace> {
+        let (disk, folder) = {
+            let replicas = self.replicas.lock();
+            let data = &replicas.as_ref()?.parts.data;
+            (data.disk.clone(), data.folder.clone())
+        };
+        let total = disk.total_bytes(&folder).ok()?;
+        Some(DiskSpace { free: disk.free_bytes(&folder).ok()?, total })
+    }
+
+    /// One with a stream has as many as are open; one that only asks is one.
+    fn workers(&self) -> BTreeMap<String, BTreeMap<String, u32>> {
+        let mut workers: BTreeMap<String, BTreeMap<String, u32>> = BTreeMap::new();
+        for stream in self.hub.status().into_iter().filter(|it| it.spec.is_authorized()) {
+            let of_type = workers.entry(stream.spec.job_type).or_default();
+            *of_type.entry(stream.spec.worker).or_default() += 1;
+        }
+        for (job_type, names) in self.members.workers.names() {
+            let of_type = workers.entry(job_type).or_default();
+            for name in names {
+                of_type.entry(name).or_insert(1);
+            }
+        }
+        workers
+    }
+
+    fn unauthorized_workers(&self) -> BTreeMap<String, BTreeSet<String>> {
+        let polling = self.members.unauthorized_workers.names().into_iter();
+        let mut workers: BTreeMap<String, BTreeSet<String>> =
+            polling.map(|(job_type, names)| (job_type, names.into_iter().collect())).collect();
+        for stream in self.hub.status().into_iter().filter(|it| !it.spec.is_authorized()) {
+            workers.entry(stream.spec.job_type).or_default().insert(stream.spec.worker);
+        }
+        workers
+    }
+}
+
+fn view_state(report: skep_view::Report) -> ViewState {
+    let state = match report.phase {
+        Phase::Searchable(_) => "searchable",
+        Phase::Seeding => "seeding",
+        Phase::Stopped(_) => "stopped",
+    };
+    ViewState {
+        partition: report.partition,
+        state: state.to_owned(),
+        lag_records: report.progress.behind_records,
+        lag_ms: u64::try_from(report.progress.behind.as_millis()).unwrap_or(u64::MAX),
+    }
+}

@@ -1,0 +1,71 @@
+//! Queries to the views of other brokers.
+
+use std::sync::Weak;
+use std::time::Duration;
+
+use async_trait::async_trait;
+use prost::Message;
+use skep_broker_api::{BrokerError, NodeName};
+use skep_cluster::Cluster;
+use skep_protocol::PartitionId;
+use skep_view::{Answer, Asked, Others};
+use tokio::time::Instant;
+
+use crate::rpc::{NodeRequest, encode};
+
+/// The other nodes that are to have a replica of a partition, the leader last: it has most to do.
+pub(crate) fn remote_replicas(cluster: &Cluster, partition: PartitionId) -> Vec<u32> {
+    let config = cluster.config();
+    let members = config.iter().flat_map(|config| config.members(partition));
+    let mut nodes: Vec<u32> = members.map(|member| member.node).collect();
+    nodes.retain(|node| cluster.parts.name != NodeName::Broker(*node));
+    let leader = cluster.view.leader(partition);
+    nodes.sort_by_key(|node| Some(*node) == leader);
+    nodes
+}
+
+/// What the view of this node knows of the others.
+#[derive(Debug)]
+pub(crate) struct RemoteViews(pub(crate) Weak<Cluster>);
+
+#[async_trait]
+impl Others for RemoteViews {
+    fn nodes(&self, partition: PartitionId) -> Vec<u32> {
+        #[cfg(feature = "mutation")]
+        if skep_engine::mutation::is("view does not fetch missing history") {
+            return Vec::new();
+        }
+        self.0.upgrade().map_or_else(Vec::new, |cluster| remote_replicas(&cluster, partition))
+    }
+
+    fn is_leader(&self, partition: PartitionId) -> bool {
+        self.0.upgrade().is_some_and(|cluster| cluster.parts.members.leads(partition))
+    }
+
+    async fn ask(
+        &self,
+        node: u32,
+        partition: PartitionId,
+        asked: Asked,
+        patience: Duration,
+    ) -> Option<Answer> {
+        let cluster = self.0.upgrade()?;
+        search_at(&cluster, node, partition, &asked, Instant::now() + patience).await.ok()
+    }
+}
+
+pub(crate) async fn search_at(
+    cluster: &Cluster,
+    node: u32,
+    partition: PartitionId,
+    asked: &Asked,
+    deadline: Instant,
+) -> Result<Answer, BrokerError> {
+    let left = deadline.saturating_duration_since(Instant::now());
+    let request = NodeRequest::Search { partition, question: asked.encode_to_vec() };
+    let document = encode(&request).map_err(|error| BrokerError::internal(error.to_string()))?;
+    let answer = cluster.manage(node, document, left).await;
+    let bytes = answer.map_err(|error| BrokerError::unavailable(error.to_string()))?;
+    Answer::decode(bytes)
+        .map_err(|_| BrokerError::internal(format!("cannot decode the response of node {node}")))
+}

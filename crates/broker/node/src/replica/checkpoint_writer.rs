@@ -1,0 +1,79 @@
+//! The thread that writes the checkpoints of all replicas of a node, one at a time.
+
+use std::sync::Arc;
+
+use skep_partition::{
+    CheckpointError, CheckpointJob, CheckpointSettings, Control, StateChanges, Store,
+};
+use skep_storage::{Journal, StateError};
+use tokio::sync::{mpsc, oneshot};
+
+use crate::config::BrokerConfig;
+
+/// A checkpoint on its way to the body that writes them.
+pub(super) enum WriteJob {
+    Write(Store, CheckpointJob),
+    /// It is written, and nobody else has it any more.
+    Forget(Arc<dyn StateChanges>),
+    /// Dropped when all earlier jobs are done.
+    Barrier(oneshot::Sender<()>),
+}
+
+/// Writes checkpoints, one at a time: more would only compete for the disk.
+pub(super) async fn write_checkpoints(mut jobs: mpsc::Receiver<WriteJob>, journal: Arc<Journal>) {
+    while let Some(job) = jobs.recv().await {
+        let (store, job) = match job {
+            WriteJob::Write(store, job) => (store, job),
+            WriteJob::Forget(changes) => {
+                drop(changes);
+                continue;
+            }
+            WriteJob::Barrier(reached) => {
+                drop(reached);
+                continue;
+            }
+        };
+        let result = store.write(&job.checkpoint);
+        if matches!(result, Err(StateError::Full { .. })) {
+            // The next attempt finds room; with it done the log can be purged.
+            journal.release_ballast();
+        }
+        job.inbox.control(match result {
+            Err(damage @ StateError::Corrupt { .. }) => Control::StateDamaged(damage),
+            result => Control::CheckpointDone(result.map_err(CheckpointError::from)),
+        });
+    }
+}
+
+/// Waits until the checkpoints that are queued by now are written.
+pub(super) async fn wait_for_checkpoints(writer: &mpsc::Sender<WriteJob>) {
+    let (reached, barrier) = oneshot::channel();
+    drop(writer.send(WriteJob::Barrier(reached)).await);
+    let _ = barrier.await;
+}
+
+pub(super) fn checkpoint_settings(
+    config: &BrokerConfig,
+    store: Store,
+    writer: mpsc::Sender<WriteJob>,
+) -> CheckpointSettings {
+    let forgetting = writer.clone();
+    CheckpointSettings {
+        log_bytes: config.checkpoint_log_bytes,
+        interval_us: config.checkpoint_interval_ms.saturating_mul(1_000),
+        replaced: {
+            let store = store.clone();
+            Box::new(move || store.replaced())
+        },
+        write: Box::new(move |job| {
+            let inbox = job.inbox.clone();
+            if writer.try_send(WriteJob::Write(store.clone(), job)).is_err() {
+                inbox.control(Control::CheckpointDone(Err(CheckpointError::WriterEnded)));
+            }
+        }),
+        forget: Box::new(move |changes| {
+            // Whoever has it last gives its memory back; without that body it is this replica.
+            let _ = forgetting.try_send(WriteJob::Forget(changes));
+        }),
+    }
+}

@@ -1,0 +1,348 @@
+//! How much room the data of a node has.
+//!
+//! The log and the states of all partitions share one disk. What a partition has taken on takes room in the log
+//! at once, and in the state with the next checkpoint, before the log can be purged. So that is set aside, and
+//! a reserve behind it for what frees space. A state store that has deleted much has room in its own file, which
+//! the disk does not know of.
+//!
+//! The view never skips the log, so new work also leaves room for what the view has yet to write, and for its reserve.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use std::sync::{Arc, OnceLock};
+
+use parking_lot::Mutex;
+use skep_env::{Clock, Disk, OpenMode};
+use skep_feed::{Readers, RunsOn};
+use skep_partition::limits::{SPACE_MARGIN_BYTES, SPACE_RESERVE_BYTES};
+use skep_partition::{AdmissionLevel, DiskBudget, PendingBytes};
+use skep_protocol::PartitionId;
+use skep_raft::LOG_COPY_FOLDER;
+use skep_storage::{Journal, StateStore};
+use skep_view::{SpaceDemand, View, limits as view_limits};
+
+use crate::limits;
+
+/// See the module.
+pub(crate) struct Space {
+    disk: Arc<dyn Disk>,
+    folder: PathBuf,
+    journal: Arc<Journal>,
+    clock: Arc<dyn Clock>,
+    shared: Mutex<Shared>,
+    view: OnceLock<View>,
+}
+
+#[derive(Default)]
+struct Shared {
+    /// By how much the state of each partition is about to grow.
+    growth: BTreeMap<PartitionId, u64>,
+    /// What each partition has not written to the log yet.
+    log: BTreeMap<PartitionId, u64>,
+}
+
+/// What one partition knows of the room on the disk.
+pub(crate) struct SpaceMonitor {
+    space: Arc<Space>,
+    partition: PartitionId,
+    tables: Arc<dyn StateStore>,
+    /// When it was looked last, monotonic microseconds.
+    looked_us: Option<u64>,
+    /// What was free then, on the disk and in the partition's own store.
+    free_bytes: u64,
+    store_bytes: u64,
+    view: Option<SpaceDemand>,
+}
+
+impl Space {
+    pub(crate) fn new(
+        disk: Arc<dyn Disk>,
+        folder: PathBuf,
+        journal: Arc<Journal>,
+        clock: Arc<dyn Clock>,
+    ) -> Arc<Self> {
+        Arc::new(Self {
+            disk,
+            folder,
+            journal,
+            clock,
+            shared: Mutex::default(),
+            view: OnceLock::new(),
+        })
+    }
+
+    /// The view is on this disk, too.
+    pub(crate) fn share_with(self: &Arc<Self>, view: &View, readers: &Readers) {
+        self.view.get_or_init(|| view.clone());
+        let has_exporters = readers.iter().any(|reader| reader.runs_on() == RunsOn::Leaders);
+        // The view may outlive the node.
+        let (needed, transient) = (Arc::downgrade(self), Arc::downgrade(self));
+        view.share_disk(
+            Arc::new(move || needed.upgrade().map_or(0, |it| it.pending_bytes())),
+            Arc::new(move || transient.upgrade().map_or(0, |it| it.transient_bytes(has_exporters))),
+        );
+    }
+
+    /// Bytes of snapshots in transit, and of log that exporters may hold: all but the current segment.
+    fn transient_bytes(&self, has_exporters: bool) -> u64 {
+        let children = |folder: PathBuf| {
+            let names = self.disk.list(&folder).unwrap_or_default();
+            names.into_iter().map(move |name| folder.join(name))
+        };
+        let folders = children(self.folder.clone());
+        let folders = folders.flat_map(|it| [it.join("snapshots"), it.join(LOG_COPY_FOLDER)]);
+        let sizes = folders
+            .flat_map(children)
+            .flat_map(|path| self.disk.open(&path, OpenMode::Read)?.len_bytes());
+        let log = self.journal.disk_bytes().saturating_sub(self.journal.segment_bytes());
+        sizes.sum::<u64>() + if has_exporters { log } else { 0 }
+    }
+
+    /// How much the partitions are about to take, in bytes.
+    fn pending_bytes(&self) -> u64 {
+        let shared = self.shared.lock();
+        shared.growth.values().sum::<u64>() + shared.log.values().sum::<u64>()
+    }
+
+    /// The view of one partition with this store.
+    pub(crate) fn watch(
+        self: &Arc<Self>,
+        partition: PartitionId,
+        tables: Arc<dyn StateStore>,
+    ) -> SpaceMonitor {
+        SpaceMonitor {
+            space: self.clone(),
+            partition,
+            tables,
+            looked_us: None,
+            free_bytes: 0,
+            store_bytes: 0,
+            view: None,
+        }
+    }
+}
+
+impl SpaceMonitor {
+    /// What there is room for, when so much is on its way.
+    pub(crate) fn room(&mut self, pending: PendingBytes) -> DiskBudget {
+        self.look();
+        let space = &self.space;
+        let (growth, log) = {
+            let mut shared = space.shared.lock();
+            let growth = pending.state_bytes.saturating_sub(self.store_bytes);
+            shared.growth.insert(self.partition, growth);
+            shared.log.insert(self.partition, pending.log_bytes);
+            (shared.growth.values().sum::<u64>(), shared.log.values().sum::<u64>())
+        };
+        let left_in_store = self.store_bytes.saturating_sub(pending.state_bytes);
+        let reserve = SPACE_RESERVE_BYTES + SPACE_MARGIN_BYTES;
+        let state = SpaceRequirement {
+            bytes: growth + reserve.saturating_sub(left_in_store),
+            reserve: SPACE_RESERVE_BYTES,
+        };
+        let segment_bytes = space.journal.segment_bytes();
+        let reserve = limits::LOG_RESERVE_BYTES.min(segment_bytes / 4);
+        let log = SpaceRequirement { bytes: log + reserve, reserve };
+        // As long as there is room for another segment, the journal takes it by itself.
+        let is_log_free = self.free_bytes >= segment_bytes;
+        let state_has = self.free_bytes.saturating_add(space.journal.ballast_bytes());
+        let log_has = if is_log_free { u64::MAX } else { space.journal.room_bytes() };
+        let (state, log) = (state.met_by(state_has), log.met_by(log_has));
+        let view = self.view.map_or((AdmissionLevel::Everything, 0), |view| {
+            let reserve = view_limits::SPACE_RESERVE_BYTES;
+            let need = SpaceRequirement {
+                bytes: growth + view.backlog_bytes + reserve,
+                reserve: 2 * (reserve - view_limits::SPACE_OUT_BYTES),
+            };
+            need.met_by(self.free_bytes.saturating_add(view.ballast_bytes))
+        });
+        let (admits, missing) = (state.0.min(log.0).min(view.0), state.1.max(log.1).max(view.1));
+        if admits == AdmissionLevel::Everything {
+            return DiskBudget::default();
+        }
+        DiskBudget { admits, reason: self.reason(missing) }
+    }
+
+    /// Asks the disk and the store now and then: it costs system calls.
+    fn look(&mut self) {
+        let now_us = self.space.clock.monotonic_us();
+        let is_known = |looked_us: u64| now_us.saturating_sub(looked_us) < limits::SPACE_LOOK_US;
+        if self.looked_us.is_some_and(is_known) {
+            return;
+        }
+        self.looked_us = Some(now_us);
+        // Whoever cannot be asked has no limit: the disk itself still refuses.
+        self.free_bytes = self.space.disk.free_bytes(&self.space.folder).unwrap_or(u64::MAX);
+        self.store_bytes = self.tables.room_bytes().unwrap_or(0);
+        self.view = self.space.view.get().and_then(View::space_demand);
+    }
+
+    fn reason(&self, missing: u64) -> String {
+        // In steps, so that it does not change with every command.
+        let megabytes = missing.div_ceil(SHOWN_STEP_BYTES) * SHOWN_STEP_BYTES / 1_000_000;
+        format!(
+            "the disk is full: {} needs {megabytes} MB more before new work is accepted. Commands \
+             that cancel, complete, fail, resolve or delete are still accepted and release space, \
+             as does a shorter --history; or free space on that disk, or move the data folder to \
+             a larger disk",
+            self.space.folder.display()
+        )
+    }
+}
+
+impl Drop for SpaceMonitor {
+    fn drop(&mut self) {
+        let mut shared = self.space.shared.lock();
+        shared.growth.remove(&self.partition);
+        shared.log.remove(&self.partition);
+    }
+}
+
+/// Amounts that people are told are multiples of this.
+const SHOWN_STEP_BYTES: u64 = 5_000_000;
+
+/// What has to be there, with the part of it that is the reserve.
+struct SpaceRequirement {
+    bytes: u64,
+    reserve: u64,
+}
+
+impl SpaceRequirement {
+    /// What can be taken on with so much, and how much is missing for everything.
+    fn met_by(&self, bytes: u64) -> (AdmissionLevel, u64) {
+        let missing = self.bytes.saturating_sub(bytes);
+        let admits = match missing {
+            0 => AdmissionLevel::Everything,
+            _ if missing <= self.reserve / 2 => AdmissionLevel::Finishing,
+            _ => AdmissionLevel::Freeing,
+        };
+        (admits, missing)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::path::Path;
+
+    use skep_env::{ControlledClock, MemoryDisk};
+    use skep_storage::{JournalOptions, StateError, StateView, WriteBatch};
+
+    use super::*;
+
+    /// A store on the disk that has so much room in its own file.
+    struct Stored(u64);
+
+    impl StateView for Stored {
+        fn get(&self, _: u8, _: &[u8]) -> Result<Option<Vec<u8>>, StateError> {
+            Ok(None)
+        }
+
+        fn scan(
+            &self,
+            _: u8,
+            _: &[u8],
+            _: Option<&[u8]>,
+            _: &mut skep_storage::state::Visit<'_>,
+        ) -> Result<(), StateError> {
+            Ok(())
+        }
+
+        fn last_key(&self, _: u8) -> Result<Option<Vec<u8>>, StateError> {
+            Ok(None)
+        }
+
+        fn meta(&self) -> Result<Option<Vec<u8>>, StateError> {
+            Ok(None)
+        }
+    }
+
+    impl StateStore for Stored {
+        fn commit(&self, _: WriteBatch, _: &[u8]) -> Result<(), StateError> {
+            Ok(())
+        }
+
+        fn commit_part(&self, _: WriteBatch) -> Result<(), StateError> {
+            Ok(())
+        }
+
+        fn clear(&self) -> Result<(), StateError> {
+            Ok(())
+        }
+
+        fn view(&self) -> Result<Box<dyn StateView + Send>, StateError> {
+            Ok(Box::new(Self(0)))
+        }
+
+        fn bytes(&self) -> Result<u64, StateError> {
+            Ok(0)
+        }
+
+        fn room_bytes(&self) -> Result<u64, StateError> {
+            Ok(self.0)
+        }
+    }
+
+    const MB: u64 = 1024 * 1024;
+
+    /// A node whose disk has so much free, with its log in place.
+    fn space(free_bytes: u64) -> Arc<Space> {
+        let memory = MemoryDisk::new();
+        let disk: Arc<dyn Disk> = Arc::new(memory.clone());
+        let options = JournalOptions {
+            segment_bytes: MB as u32,
+            ballast_bytes: 0,
+            ..JournalOptions::default()
+        };
+        let (journal, _) =
+            Journal::open(disk.clone(), Path::new("/data/journal"), options).unwrap();
+        memory.set_capacity(Some(memory.used_bytes() + free_bytes));
+        let clock = Arc::new(ControlledClock::default());
+        Space::new(disk, PathBuf::from("/data"), Arc::new(journal), clock)
+    }
+
+    fn of(state_bytes: u64) -> PendingBytes {
+        PendingBytes { state_bytes, log_bytes: 0 }
+    }
+
+    #[test]
+    fn what_is_on_its_way_and_the_reserve_must_fit() {
+        let space = space(100 * MB);
+        let room = |state_bytes, store_bytes| {
+            space.watch(1, Arc::new(Stored(store_bytes))).room(of(state_bytes)).admits
+        };
+        assert_eq!(room(50 * MB, 0), AdmissionLevel::Everything);
+        assert_eq!(room(70 * MB, 0), AdmissionLevel::Finishing);
+        assert_eq!(room(90 * MB, 0), AdmissionLevel::Freeing);
+        assert_eq!(
+            room(90 * MB, 90 * MB),
+            AdmissionLevel::Everything,
+            "the store has room of its own"
+        );
+        let mut other = space.watch(2, Arc::new(Stored(0)));
+        assert_eq!(other.room(of(50 * MB)).admits, AdmissionLevel::Everything);
+        assert_eq!(room(50 * MB, 0), AdmissionLevel::Freeing, "partitions share the disk");
+        drop(other);
+        assert_eq!(room(50 * MB, 0), AdmissionLevel::Everything);
+    }
+
+    #[test]
+    fn new_work_leaves_the_view_its_reserve() {
+        let folder = tempfile::tempdir().unwrap();
+        let view = View::new(skep_view::Place::Folder(folder.path().to_owned()));
+        for (free, admits) in [
+            (33, AdmissionLevel::Everything),
+            (20, AdmissionLevel::Finishing),
+            (5, AdmissionLevel::Freeing),
+        ] {
+            let space = space(free * MB);
+            space.share_with(&view, &Readers::new());
+            assert_eq!(space.watch(1, Arc::new(Stored(90 * MB))).room(of(0)).admits, admits);
+        }
+    }
+
+    #[test]
+    fn people_are_told_how_much_is_missing_and_where() {
+        let room = space(20 * MB).watch(1, Arc::new(Stored(0))).room(of(0));
+        assert!(room.reason.contains("/data needs 25 MB more"), "{}", room.reason);
+    }
+}

@@ -1,0 +1,475 @@
+//! The life of one replica on this node: a body of its own, from its store and log to its end.
+
+mod checkpoint_writer;
+mod disk_space;
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Weak};
+
+use bytes::Bytes;
+use futures::future::BoxFuture;
+use skep_backup::PartSettings;
+use skep_broker_api::{
+    BrokerError, ClusterConfig, METADATA_PARTITION, MemberState, Operation, PartitionHealth,
+    Protection, RpcError,
+};
+use skep_cluster::{
+    Cluster, Features, LinkPeers, ProtectionRecord, ReplicaReceiver, ReplicaStart, raft_timeouts,
+};
+use skep_data_folder::{DataFolder, DataLocation};
+use skep_engine::limits::RunawayLimits;
+use skep_engine::{Engine, Settings};
+use skep_env::fault::FaultPoints;
+use skep_env::task::{Dedicated, MakeBody};
+use skep_env::{Clock, Random, Tasks, task};
+use skep_partition::limits::ROUND_BYTES_MAX;
+use skep_partition::{
+    EngineFactory, Epoch, FeedParts, Feeds, Inbox, JobHub, KeyPolicy, MemoryShare, Partition,
+    PartitionParts, ReplicaFailure, ReplicaHandle, SharedStatus, Store, Transport,
+};
+use skep_protocol::limits::PARTITIONS_MAX;
+use skep_protocol::{Command, NO_KEY, PartitionId, Payload, ScaleIntent, ScaleRecord};
+use skep_raft::{ForcedMembership, NoPeers, Peers, RaftReplication, RaftSettings};
+use skep_storage::{DataDir, Journal, StreamHandle};
+use tokio::sync::mpsc;
+
+use crate::config::{BrokerConfig, store_of};
+use crate::remote_views::RemoteViews;
+use crate::replica::checkpoint_writer::{
+    WriteJob, checkpoint_settings, wait_for_checkpoints, write_checkpoints,
+};
+use crate::replica::disk_space::Space;
+
+/// How a replica without data begins.
+pub(crate) struct InitialMembership {
+    /// The members of its group, each with its priority.
+    pub(crate) members: BTreeMap<u64, u32>,
+    /// The group certainly exists.
+    pub(crate) joins: bool,
+}
+
+impl InitialMembership {
+    /// As the only member.
+    pub(crate) fn alone(node: u32) -> Self {
+        Self { members: BTreeMap::from([(u64::from(node), 1)]), joins: false }
+    }
+
+    /// As the configuration says.
+    pub(crate) fn of(
+        config: &ClusterConfig,
+        id: PartitionId,
+        node: u32,
+        start: ReplicaStart,
+    ) -> Self {
+        match start {
+            ReplicaStart::Bootstrap => Self::alone(node),
+            ReplicaStart::Found => Self { members: priorities(config, id), joins: false },
+            ReplicaStart::Join => Self { members: priorities(config, id), joins: true },
+        }
+    }
+}
+
+/// The members of a partition with their priorities, as the replication wants them.
+pub(crate) fn priorities(config: &ClusterConfig, partition: PartitionId) -> BTreeMap<u64, u32> {
+    let members = config.members(partition).iter();
+    members.map(|member| (u64::from(member.node), member.priority)).collect()
+}
+
+/// What all replicas of a node share, and what a new one is started with.
+pub(crate) struct ReplicasParts {
+    pub(crate) config: BrokerConfig,
+    pub(crate) clock: Arc<dyn Clock>,
+    pub(crate) tasks: Arc<dyn Tasks>,
+    pub(crate) data: DataFolder,
+    pub(crate) hub: Arc<JobHub>,
+    pub(crate) transport: Arc<dyn Transport>,
+    /// Each replica's share of the memory budget.
+    pub(crate) memory: MemoryShare,
+    /// Number of partitions of the cluster, as this node was told at its start.
+    pub(crate) partitions: u32,
+    pub(crate) random: Arc<dyn Random>,
+    /// Fault points, when the node was started for chaos.
+    pub(crate) faults: Option<Arc<FaultPoints>>,
+    /// The others, unless this node is alone.
+    pub(crate) cluster: Option<Weak<Cluster>>,
+}
+
+/// Starts the replicas of a node.
+pub(crate) struct Replicas {
+    pub(crate) parts: ReplicasParts,
+    writer: mpsc::Sender<WriteJob>,
+    space: Arc<Space>,
+}
+
+impl Replicas {
+    /// Starts what writes checkpoints.
+    pub(crate) fn new(parts: ReplicasParts) -> Result<(Self, Dedicated), BrokerError> {
+        // There is room for all: a partition has at most one job of each kind.
+        let (writer, jobs) = mpsc::channel(3 * PARTITIONS_MAX as usize);
+        let journal = parts.data.journal.clone();
+        let write: MakeBody = Box::new(move || Box::pin(write_checkpoints(jobs, journal)));
+        let body = spawn(&*parts.tasks, "skep-checkpoint", write)?;
+        let (data, clock) = (&parts.data, parts.clock.clone());
+        let space = Space::new(data.disk.clone(), data.folder.clone(), data.journal.clone(), clock);
+        if let Some(view) = &parts.config.view {
+            space.share_with(view, &parts.config.readers);
+            let features = data.features.clone();
+            view.follow_feature_level(move || features.effective());
+            if let Some(cluster) = &parts.cluster {
+                view.know(Arc::new(RemoteViews(cluster.clone())));
+            }
+        }
+        Ok((Self { parts, writer, space }, body))
+    }
+
+    /// The number of partitions that the cluster began with: engines spread correlation keys over them,
+    /// and know of more only by the log.
+    pub(crate) fn message_partitions(&self) -> u32 {
+        let cluster = self.parts.cluster.as_ref().and_then(Weak::upgrade);
+        let config = cluster.and_then(|cluster| cluster.config());
+        config.map_or(self.parts.partitions, |config| config.message_partitions)
+    }
+
+    /// Divides the memory again among the replicas that this broker has or is about to get.
+    pub(crate) fn divide_memory(&self) -> MemoryShare {
+        let (node, cluster) =
+            (self.parts.config.node_id, self.parts.cluster.as_ref().and_then(Weak::upgrade));
+        let Some(config) = cluster.and_then(|it| it.config()) else {
+            return self.parts.memory.clone();
+        };
+        let joining = config.pending.iter().flat_map(|it| &it.pending).filter_map(|it| match *it {
+            Operation::PartitionJoin { broker_id, partition_id, .. }
+            | Operation::PartitionBootstrap { broker_id, partition_id, .. } => {
+                (broker_id == node).then_some(partition_id)
+            }
+            _ => None,
+        });
+        let more = joining
+            .filter(|it| *it != METADATA_PARTITION && config.member(*it, node).is_none())
+            .count();
+        let replicas = config.partitions_of(node).count() + more;
+        self.parts.memory.set(self.parts.config.memory_bytes / replicas.max(1));
+        self.parts.memory.clone()
+    }
+
+    /// Opens the store of a replica and starts it.
+    pub(crate) fn start(
+        &self,
+        member: &Arc<ReplicaHandle>,
+        beginning: InitialMembership,
+    ) -> Result<Dedicated, BrokerError> {
+        let store = self.parts.data.store(member.id)?;
+        let seed = ReplicaSetup {
+            backup: self.part_settings(member, &store),
+            config: self.parts.config.clone(),
+            clock: self.parts.clock.clone(),
+            member: member.clone(),
+            hub: self.parts.hub.clone(),
+            transport: self.parts.transport.clone(),
+            beginning: self.restrict(member.id, beginning),
+            forced: self.forced(member.id),
+            epoch: self.epoch(member.id),
+            first_command: self.first_command(member.id),
+            peers: self.peers(member.id),
+            cluster: self.parts.cluster.clone(),
+            tasks: self.parts.tasks.clone(),
+            random: self.parts.random.clone(),
+            faults: self.parts.faults.clone(),
+            stream: self.parts.data.stream(member.id),
+            store,
+            journal: self.parts.data.journal.clone(),
+            space: self.space.clone(),
+            dir: self.parts.data.dir.clone(),
+            features: self.parts.data.features.clone(),
+            protection: self.parts.data.protection.clone(),
+            writer: self.writer.clone(),
+            memory: self.divide_memory(),
+            partitions: self.message_partitions(),
+        };
+        let name = format!("skep-part-{}", member.id);
+        spawn(&*self.parts.tasks, &name, Box::new(move || Box::pin(run(seed))))
+    }
+
+    /// An only replica is created once: on another disk it waits for data.
+    pub(crate) fn restrict(
+        &self,
+        partition: PartitionId,
+        beginning: InitialMembership,
+    ) -> InitialMembership {
+        let node = self.parts.config.node_id;
+        let config = self.parts.cluster.as_ref().and_then(Weak::upgrade).and_then(|it| it.config());
+        let state = config.and_then(|config| Some(config.member(partition, node)?.state));
+        // A broker in memory loses its data by design.
+        let is_lost = beginning.members.len() == 1
+            && !matches!(self.parts.config.data, DataLocation::Memory)
+            && state.is_some_and(|state| state != MemberState::Bootstrapping)
+            && !self.parts.data.incarnation.stored().claim.is_original(node);
+        InitialMembership { joins: beginning.joins || is_lost, ..beginning }
+    }
+
+    /// What a forced reconfiguration has decided for this replica.
+    fn forced(&self, partition: PartitionId) -> Option<ForcedMembership> {
+        let stored = self.parts.data.incarnation.stored();
+        let applies = stored.slots.contains(&self.parts.data.slot(partition));
+        let takeover = stored.plan.as_ref().filter(|_| applies)?.get(&partition)?;
+        takeover.voters.contains(&self.parts.config.node_id).then(|| ForcedMembership {
+            term: takeover.term,
+            voters: takeover.voters.iter().copied().map(u64::from).collect(),
+            keep: takeover.keep,
+            is_source: takeover.source == self.parts.config.node_id,
+        })
+    }
+
+    /// Where a partition's keys and export positions continue, if an earlier incarnation may have issued some.
+    fn epoch(&self, partition: PartitionId) -> Option<Epoch> {
+        let stored = self.parts.data.incarnation.stored();
+        let incarnation = stored.claim.incarnation().filter(|it| it.follows_loss())?;
+        let takeover = stored.plan.as_ref().and_then(|plan| plan.get(&partition));
+        Some(Epoch {
+            incarnation: incarnation.id,
+            started_ms: incarnation.lineage.started_ms,
+            key_floor: incarnation.key_floor(),
+            cut: takeover.map(|it| it.position),
+            may_be_superseded: takeover.is_some_and(|it| it.may_be_superseded),
+        })
+    }
+
+    /// Makes partition 1 resynchronize the others, if a forced reconfiguration may have lost commands.
+    fn first_command(&self, partition: PartitionId) -> Option<Command> {
+        let incarnation = self.parts.data.incarnation.current()?;
+        let count = self.parts.cluster.as_ref()?.upgrade()?.config()?.partition_count;
+        let record = ScaleRecord { desired_partition_count: count, ..ScaleRecord::default() };
+        (partition == 1 && count > 1 && !incarnation.possible_losses.is_empty())
+            .then(|| Command::new(NO_KEY, Payload::Scale(ScaleIntent::Bootstrap, record)))
+    }
+
+    /// How a replica writes its parts of backups; not at all without a place for them.
+    fn part_settings(&self, member: &ReplicaHandle, state: &Store) -> Option<PartSettings> {
+        let state = state.clone();
+        Some(PartSettings {
+            store: store_of(&self.parts.config, &self.parts.data.disk)?,
+            tasks: self.parts.tasks.clone(),
+            clock: self.parts.clock.clone(),
+            node_id: self.parts.config.node_id,
+            view: Box::new(move || state.tables.view()),
+            history: self.parts.config.view.clone(),
+            status: member.status.clone(),
+            cluster: self.parts.config.backups.cluster.clone(),
+            has_markers: self.parts.config.backups.archiving.is_some(),
+        })
+    }
+
+    /// The way to the other replicas of a partition.
+    pub(crate) fn peers(&self, partition: PartitionId) -> Arc<dyn Peers> {
+        match &self.parts.cluster {
+            Some(cluster) => Arc::new(LinkPeers { cluster: cluster.clone(), partition }),
+            None => Arc::new(NoPeers),
+        }
+    }
+}
+
+fn spawn(tasks: &dyn Tasks, name: &str, make: MakeBody) -> Result<Dedicated, BrokerError> {
+    let spawned = tasks.dedicated(name, make);
+    spawned.map_err(|error| BrokerError::internal(format!("cannot start {name}: {error}")))
+}
+
+/// What a replica starts with.
+struct ReplicaSetup {
+    config: BrokerConfig,
+    clock: Arc<dyn Clock>,
+    member: Arc<ReplicaHandle>,
+    beginning: InitialMembership,
+    forced: Option<ForcedMembership>,
+    epoch: Option<Epoch>,
+    first_command: Option<Command>,
+    peers: Arc<dyn Peers>,
+    cluster: Option<Weak<Cluster>>,
+    tasks: Arc<dyn Tasks>,
+    random: Arc<dyn Random>,
+    faults: Option<Arc<FaultPoints>>,
+    hub: Arc<JobHub>,
+    transport: Arc<dyn Transport>,
+    stream: StreamHandle,
+    store: Store,
+    journal: Arc<Journal>,
+    space: Arc<Space>,
+    /// Locked until the last replica has ended.
+    dir: Arc<DataDir>,
+    features: Arc<Features>,
+    protection: Arc<ProtectionRecord>,
+    writer: mpsc::Sender<WriteJob>,
+    memory: MemoryShare,
+    partitions: u32,
+    backup: Option<PartSettings>,
+}
+
+/// However a replica ends, nobody waits for it any more.
+struct ExitGuard {
+    status: Arc<SharedStatus>,
+    inbox: Arc<Inbox>,
+}
+
+impl Drop for ExitGuard {
+    fn drop(&mut self) {
+        let reason = "the partition's thread has exited; see the log, and restart this node";
+        self.status.set_health(PartitionHealth::Dead { reason: reason.to_owned() });
+        // Requests that wait are dropped with their replies, which tells their callers.
+        drop(self.inbox.close());
+    }
+}
+
+/// The life of a replica.
+async fn run(seed: ReplicaSetup) {
+    let status = seed.member.status.clone();
+    let _ending = ExitGuard { status: status.clone(), inbox: seed.member.inbox.clone() };
+    let id = seed.member.id;
+    if let Err(failure) = run_partition(seed).await {
+        let reason = failure.to_string();
+        tracing::error!(partition = id, %reason, "the partition cannot start");
+        status.set_health(PartitionHealth::Dead { reason });
+    }
+}
+
+async fn run_partition(seed: ReplicaSetup) -> Result<(), ReplicaFailure> {
+    seed.store.recover()?;
+    let stored = seed.store.stored_meta()?;
+    let (id, inbox) = (seed.member.id, seed.member.inbox.clone());
+    let replication = RaftReplication::open(RaftSettings {
+        node_id: u64::from(seed.config.node_id),
+        name: format!("partition-{id}"),
+        stream: seed.stream.clone(),
+        checkpoint_meta: stored.as_ref().map(|meta| meta.replication.clone()),
+        snapshots: Arc::new(seed.store.clone()),
+        wake: inbox.wake.clone(),
+        members: seed.beginning.members,
+        joins: seed.beginning.joins,
+        forced: seed.forced,
+        peers: seed.peers,
+        timeouts: raft_timeouts(seed.config.timeouts),
+        tasks: seed.tasks.clone(),
+        random: seed.random,
+    })
+    .await?;
+    let replication = Arc::new(replication);
+    let mut space = seed.space.watch(id, seed.store.tables.clone());
+    let copy = seed
+        .cluster
+        .as_ref()
+        .map(|_| Feeds::open_copy(&seed.config.readers, &seed.store, &replication));
+    let copy = copy.transpose()?;
+    let attached =
+        Attached::new(&seed.member, seed.cluster.clone(), &replication, seed.store.clone());
+    let watched = replication.clone();
+    let watch = task::spawn(async move { watched.watch_for_failure().await });
+    let feeds = Feeds::start(FeedParts {
+        partition: id,
+        readers: &seed.config.readers,
+        store: &seed.store,
+        raft: replication.clone(),
+        copy,
+        stream: seed.stream,
+        clock: seed.clock.clone(),
+        inbox: inbox.clone(),
+        tasks: &*seed.tasks,
+        faults: seed.faults,
+        epoch: seed.epoch,
+    })?;
+    seed.member.feeds.get_or_init(|| feeds.status());
+    let partition = Partition::new(PartitionParts {
+        id,
+        clock: seed.clock,
+        inbox,
+        limiter: seed.member.limiter.clone(),
+        status: seed.member.status.clone(),
+        hub: seed.hub,
+        transport: seed.transport,
+        replication,
+        factory: engine_factory(id, seed.partitions, seed.store.clone(), seed.config.runaway),
+        checkpoints: checkpoint_settings(&seed.config, seed.store, seed.writer.clone()),
+        checkpoint: stored.map(|meta| meta.entry),
+        memory: seed.memory,
+        backup: seed.backup.map(|it| Box::new(it) as _),
+        round_bytes_max: skep_env::knob!(ROUND_BYTES_MAX).min(seed.journal.entry_bytes_max() / 2),
+        feeds,
+        keys: KeyPolicy {
+            floor: seed.epoch.map_or(0, |epoch| epoch.key_floor),
+            is_replicated: seed.cluster.is_some(),
+        },
+        first_command: seed.first_command,
+        feature_level: Box::new(move || seed.features.effective()),
+        on_protected_state: Box::new(move || {
+            seed.protection.learn(Protection::Authentication);
+        }),
+        room: Box::new(move |pending| space.room(pending)),
+    })?;
+    partition.run().await;
+    drop(attached);
+    watch.abort();
+    // A follower ends without waiting for its checkpoint, which must not change the state under its next replica.
+    wait_for_checkpoints(&seed.writer).await;
+    drop(seed.dir);
+    Ok(())
+}
+
+/// While this lives, messages of other nodes reach the replica.
+struct Attached {
+    member: Arc<ReplicaHandle>,
+    cluster: Option<Arc<Cluster>>,
+}
+
+impl Attached {
+    fn new(
+        member: &Arc<ReplicaHandle>,
+        cluster: Option<Weak<Cluster>>,
+        replication: &Arc<RaftReplication>,
+        store: Store,
+    ) -> Self {
+        let cluster = cluster.and_then(|cluster| cluster.upgrade());
+        member.set_parts(Some((replication.clone(), store)));
+        if let Some(cluster) = &cluster {
+            cluster.add_replica(member.id, Arc::new(Receiver(replication.clone())));
+        }
+        Self { member: member.clone(), cluster }
+    }
+}
+
+impl Drop for Attached {
+    fn drop(&mut self) {
+        self.member.set_parts(None);
+        if let Some(cluster) = &self.cluster {
+            cluster.remove_replica(self.member.id);
+        }
+    }
+}
+
+/// Takes the messages of the other members.
+pub(crate) struct Receiver(pub(crate) Arc<RaftReplication>);
+
+impl ReplicaReceiver for Receiver {
+    fn receive(&self, from: u64, message: Bytes) -> BoxFuture<'static, Result<Bytes, RpcError>> {
+        let reply = self.0.receive(from, message);
+        Box::pin(async move { reply.await.map_err(|error| RpcError::refused(error.to_string())) })
+    }
+
+    fn peer_lost(&self, node: u64) {
+        self.0.peer_lost(node);
+    }
+
+    fn peer_found(&self, node: u64) {
+        self.0.peer_found(node);
+    }
+}
+
+fn engine_factory(
+    partition_id: PartitionId,
+    partitions: u32,
+    store: Store,
+    runaway: RunawayLimits,
+) -> EngineFactory<Engine> {
+    Box::new(move || {
+        let settings = Settings { partition_id, partitions };
+        let mut engine = Engine::new(settings, Arc::new(store.clone()))?;
+        engine.set_limits(runaway);
+        Ok(engine)
+    })
+}

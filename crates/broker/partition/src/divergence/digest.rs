@@ -1,0 +1,73 @@
+//! The digest of a replica as of a committed entry, computed beside its partition.
+//!
+//! A scratch engine reads a snapshot of the last checkpoint and replays the log up to the entry, as a restart would.
+
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+use skep_broker_api::{RpcError, StateSummary};
+use skep_engine::state::{NoBacking, StateDigest};
+use skep_engine::{Backing, Engine, Settings};
+use skep_protocol::{EntryId, codec};
+use skep_raft::{LogReplay, RaftReplication};
+
+use crate::state::{CheckpointSnapshot, Store};
+
+/// A replica's contribution to a comparison.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum ReplicaDigest {
+    /// The digest of each table.
+    Computed(StateDigest),
+    /// Its state cannot be read, or the log does not fit it; with the reason.
+    Broken(String),
+}
+
+/// A checkpoint that later ones do not change, and the log from there to an entry.
+pub struct PinnedState {
+    checkpoint: Arc<dyn Backing>,
+    log: LogReplay,
+}
+
+fn unavailable(error: impl std::fmt::Display) -> RpcError {
+    RpcError::refused(error.to_string())
+}
+
+impl PinnedState {
+    /// Pins the last checkpoint; fails when that is beyond the entry already.
+    pub fn new(store: &Store, raft: &RaftReplication, entry: EntryId) -> Result<Self, RpcError> {
+        let Some(snapshot) = CheckpointSnapshot::of(store).map_err(unavailable)? else {
+            let log = raft.replay(None, entry).map_err(unavailable)?;
+            return Ok(Self { checkpoint: Arc::new(NoBacking), log });
+        };
+        let log = raft.replay(Some(&snapshot.meta.replication), entry).map_err(unavailable)?;
+        Ok(Self { checkpoint: Arc::new(snapshot), log })
+    }
+
+    /// Replays and reads every row; blocks. Fails when the log was purged meanwhile.
+    pub fn digest(self, settings: Settings) -> Result<ReplicaDigest, RpcError> {
+        let digest = self.replay(settings)?.and_then(|it| it.digest().map_err(|it| it.to_string()));
+        Ok(digest.map_or_else(ReplicaDigest::Broken, ReplicaDigest::Computed))
+    }
+
+    /// The same for an operator; `None` if the state cannot be read.
+    pub fn summary(self, settings: Settings, entry: EntryId) -> Option<StateSummary> {
+        let engine = self.replay(settings).ok()?.ok()?;
+        let mut summary = StateSummary::of(Some(entry), engine.last_position());
+        engine.visit_rows(&mut |table, key, value| summary.add(table, key, value));
+        engine.take_failure().is_none().then_some(summary)
+    }
+
+    /// The inner error says why the log does not fit the state.
+    fn replay(mut self, settings: Settings) -> Result<Result<Engine, String>, RpcError> {
+        let mut engine = Engine::new(settings, self.checkpoint).map_err(unavailable)?;
+        let mut unfit = None;
+        // Read to the end in any case: only its last entry proves that this log is the leader's.
+        while let Some(batches) = self.log.next_batches().map_err(unavailable)? {
+            for batch in batches {
+                let records = codec::decode_entries(batch).map_err(unavailable)?;
+                unfit = unfit.or_else(|| engine.replay(&records).err());
+            }
+        }
+        Ok(unfit.map_or(Ok(engine), |error| Err(error.to_string())))
+    }
+}

@@ -1,0 +1,69 @@
+//! When a leader compares the replicas of a partition next.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use tokio::time::Instant;
+
+use crate::limits::STATE_CHECK_DELAY;
+
+/// Longer intervals are cut to a year, which an [`Instant`] can hold.
+const INTERVAL_MAX: Duration = Duration::from_secs(365 * 24 * 60 * 60);
+
+/// A leader's term, and the incarnation of each other replica's process that it is connected to.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Group {
+    /// The leader's term.
+    pub term: u64,
+    /// The process incarnation of each connected replica, by broker.
+    pub incarnations: BTreeMap<u32, u64>,
+}
+
+/// Due soon after an election or a restart, which is when a damaged state comes into use; otherwise at the interval.
+#[derive(Debug)]
+pub struct Schedule {
+    /// The group that the schedule was made for.
+    pub group: Group,
+    /// When the next comparison starts.
+    pub due: Instant,
+    /// All connected replicas of this group have been compared once, or the retries are over.
+    pub is_routine: bool,
+    /// Pause after a comparison that a replica missed; it doubles, for replicas of a release that cannot take part.
+    retry: Duration,
+}
+
+impl Schedule {
+    /// The schedule after an election or a restart.
+    pub fn new(group: Group) -> Self {
+        Self {
+            group,
+            due: Instant::now() + STATE_CHECK_DELAY,
+            is_routine: false,
+            retry: STATE_CHECK_DELAY,
+        }
+    }
+
+    /// A comparison has ended, with a digest of every connected replica or not.
+    pub fn ended(&mut self, is_complete: bool, interval: Duration) {
+        let interval = interval.min(INTERVAL_MAX);
+        let pause = if is_complete { interval } else { self.retry.min(interval) };
+        self.retry = if is_complete { STATE_CHECK_DELAY } else { pause * 2 };
+        self.is_routine |= is_complete || pause == interval;
+        self.due = Instant::now() + pause;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn incomplete_comparisons_back_off_to_the_interval() {
+        let mut schedule = Schedule::new(Group { term: 1, incarnations: BTreeMap::new() });
+        let pauses = [false, false, false, false, true, false].map(|is_complete| {
+            schedule.ended(is_complete, Duration::from_secs(10));
+            (schedule.due - Instant::now()).as_secs()
+        });
+        assert_eq!(pauses, [2, 4, 8, 10, 10, 2]);
+    }
+}

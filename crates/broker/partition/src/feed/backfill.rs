@@ -1,0 +1,183 @@
+//! Backfill: a replica that has installed a snapshot copies the unexported log from the other replicas (ADR 42).
+//!
+//! Every replica retains its log from the exporters' committed positions on. A snapshot replaces that log, so without
+//! this copy, replacing the disks one by one during a sink outage would lose the backlog.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io;
+use std::sync::Arc;
+use std::time::Duration;
+
+use skep_engine::RestorePoint;
+use skep_feed::Place;
+use skep_protocol::PartitionId;
+use skep_raft::limits::FEED_READ_BYTES;
+use skep_raft::{LogCopy, RaftReplication, RemoteLog};
+use tokio::sync::oneshot;
+
+use crate::feed::log::CommittedLog;
+use crate::feed::positions::ReaderPositions;
+use crate::feed::status::{BacklogState, FeedStatus, LostRecords};
+use crate::handle::{Control, Inbox};
+use crate::limits;
+use crate::state::Store;
+
+/// The backfill of one replica. It writes files, so it has a thread of its own.
+pub(super) struct Backfill {
+    pub(super) partition: PartitionId,
+    pub(super) raft: Arc<RaftReplication>,
+    pub(super) copy: Arc<LogCopy>,
+    pub(super) log: Arc<CommittedLog>,
+    pub(super) places: Arc<ReaderPositions>,
+    pub(super) status: Arc<FeedStatus>,
+    pub(super) inbox: Arc<Inbox>,
+    pub(super) store: Store,
+}
+
+/// Entries that no replica had when it was asked.
+///
+/// That is no loss if the exporter has moved on and this replica has yet to apply its new position. So an entry is lost
+/// only if it is still needed when this replica has applied what the leader had at that time.
+#[derive(Default)]
+struct MissingEntries {
+    /// The leader's last index, by entry.
+    suspected: BTreeMap<u64, u64>,
+    confirmed: BTreeSet<u64>,
+}
+
+impl Backfill {
+    /// Runs until the replica has ended.
+    pub(super) async fn run(self) {
+        tokio::select! {
+            biased;
+            () = self.log.ended() => {}
+            () = self.maintain() => {}
+        }
+    }
+
+    async fn maintain(&self) {
+        for first in self.copy.starts() {
+            // Reading verifies the checksum.
+            if let Err(error) = self.copy.read(first, first + 1, 1) {
+                tracing::warn!(partition = self.partition, %error, "cannot read the copy of the unexported log");
+            }
+            tokio::task::yield_now().await;
+        }
+        let (mut absent, mut last) = (MissingEntries::default(), BacklogState::Complete);
+        loop {
+            let begins = self.log.begins();
+            let state = self.round(&mut absent).await.unwrap_or_else(|error| {
+                BacklogState::Failed(format!("{error}; check the disk, or free space on it"))
+            });
+            self.status.set_backlog(state.clone(), begins);
+            if state != last && state != BacklogState::Fetching {
+                tracing::info!(
+                    partition = self.partition,
+                    ?state,
+                    "backfill of the unexported log"
+                );
+                last = state.clone();
+            }
+            let pause_ms = match state {
+                BacklogState::Fetching => limits::BACKFILL_RETRY_MS,
+                // Only a snapshot can remove what the local log has.
+                BacklogState::Complete if self.copy.is_empty() => {
+                    self.log.replaced().await;
+                    continue;
+                }
+                _ => limits::BACKFILL_POLL_MS,
+            };
+            let _ =
+                tokio::time::timeout(Duration::from_millis(pause_ms), self.log.replaced()).await;
+        }
+    }
+
+    /// Fetches what is missing, and removes what is exported.
+    async fn round(&self, absent: &mut MissingEntries) -> io::Result<BacklogState> {
+        // Before the positions: the log is purged only behind positions that are committed by then.
+        let (log_start, applied) = (self.status.log_start(), self.log.head().borrow().end.next);
+        let exporters = self.committed_positions().await;
+        let needed = exporters.iter().map(|(place, _)| place.next).min();
+        self.copy.remove_before(needed.unwrap_or(u64::MAX))?;
+        let mut state = BacklogState::Complete;
+        for (place, name) in exporters {
+            // Entry 0 has no records.
+            while let Some((from, to)) = self.copy.first_missing(place.next.max(1), log_start) {
+                if absent.confirmed.contains(&from) {
+                    self.report_lost(&name, place);
+                    break;
+                }
+                match self.raft.remote_log(from, to, skep_env::knob!(FEED_READ_BYTES)).await {
+                    RemoteLog::Found(entries) => self.add(from, &entries)?,
+                    RemoteLog::NotFound { unreachable } if unreachable.is_empty() => {
+                        if !self.confirm(absent, from, applied).await {
+                            return Ok(BacklogState::Fetching);
+                        }
+                    }
+                    RemoteLog::NotFound { unreachable } => {
+                        let nodes = unreachable.into_iter().flat_map(u32::try_from);
+                        state = BacklogState::Unreachable(nodes.collect());
+                        // A faster exporter's backlog may be within reach.
+                        break;
+                    }
+                }
+            }
+        }
+        Ok(state)
+    }
+
+    async fn committed_positions(&self) -> Vec<(Place, String)> {
+        loop {
+            let (reply, rows) = oneshot::channel();
+            self.inbox.control(Control::CommittedReaders(reply));
+            match rows.await {
+                Ok(rows) => return self.places.on_leaders(&rows),
+                // The state is being rebuilt.
+                Err(_) => {
+                    tokio::time::sleep(Duration::from_millis(limits::BACKFILL_RETRY_MS)).await
+                }
+            }
+        }
+    }
+
+    fn add(&self, first: u64, entries: &[bytes::Bytes]) -> io::Result<()> {
+        let bytes: u64 = entries.iter().map(|entry| entry.len() as u64).sum();
+        let reserve = limits::SPACE_RESERVE_BYTES + limits::SPACE_MARGIN_BYTES;
+        if self.copy.free_bytes() < bytes + reserve {
+            return Err(io::Error::new(io::ErrorKind::StorageFull, "the disk is nearly full"));
+        }
+        self.status.set_backlog(BacklogState::Fetching, self.log.begins());
+        self.copy.add(first, entries)
+    }
+
+    /// Whether an entry that no replica has is lost. `applied` is the end of the log before this round's positions.
+    async fn confirm(&self, absent: &mut MissingEntries, index: u64, applied: u64) -> bool {
+        if absent.suspected.get(&index).is_some_and(|last| applied > *last) {
+            absent.suspected.clear();
+            absent.confirmed.insert(index);
+            return true;
+        }
+        if let Some(last) = self.raft.leader_last_index().await {
+            // A new leader may have truncated the log.
+            let known = absent.suspected.entry(index).or_insert(last);
+            *known = last.min(*known);
+        }
+        false
+    }
+
+    fn report_lost(&self, reader: &str, place: Place) {
+        // A new exporter begins where the log does.
+        if place.position > 0 {
+            let lost = lost_records(&self.store, place);
+            self.status.report_lost(reader, lost);
+        }
+    }
+}
+
+/// The loss of the records after a place.
+pub(super) fn lost_records(store: &Store, after: Place) -> LostRecords {
+    let meta = store.stored_meta().ok().flatten();
+    let restored = meta.and_then(|meta| RestorePoint::of_meta(&meta.engine));
+    let is_before_restore = restored.is_some_and(|point| after.position < point.position);
+    LostRecords { after: after.position, is_before_restore }
+}

@@ -1,0 +1,48 @@
+//! The state of a replica as its last checkpoint has it, for readers that come after the beginning of the log.
+
+use std::sync::Arc;
+
+use skep_engine::Retelling;
+use skep_feed::{Place, StateError, Telling};
+use skep_protocol::Record;
+
+use crate::state::{CheckpointSnapshot, Store};
+
+/// See the module.
+pub(super) struct CheckpointState {
+    place: Place,
+    purge_position: u64,
+    retelling: Retelling,
+}
+
+impl CheckpointState {
+    /// Nothing while the store has no complete state.
+    pub(super) fn tell(store: &Store) -> Result<Option<Box<dyn Telling>>, StateError> {
+        let Some(snapshot) = CheckpointSnapshot::of(store).map_err(unreadable)? else {
+            return Ok(None);
+        };
+        let next = snapshot.meta.entry.index + 1;
+        let retelling = Retelling::new(Arc::new(snapshot)).map_err(unreadable)?;
+        let place = Place { next, position: retelling.position() };
+        let purge_position = retelling.purge_position().map_err(unreadable)?;
+        Ok(Some(Box::new(Self { place, purge_position, retelling })))
+    }
+}
+
+fn unreadable(error: impl std::fmt::Display) -> StateError {
+    StateError(error.to_string())
+}
+
+impl Telling for CheckpointState {
+    fn place(&self) -> Place {
+        self.place
+    }
+
+    fn purge_position(&self) -> u64 {
+        self.purge_position
+    }
+
+    fn page(&mut self) -> Result<Option<Vec<Record>>, StateError> {
+        self.retelling.page().map_err(unreadable)
+    }
+}

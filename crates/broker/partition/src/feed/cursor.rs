@@ -1,0 +1,343 @@
+//! One reader's way through the log of one replica.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::time::Duration;
+
+use async_trait::async_trait;
+use bytes::Bytes;
+use skep_env::watch;
+use skep_feed::{Entry, Feed, News, Place, RunsOn, StateError, StoreError, Telling, Timelines};
+use skep_protocol::codec::DecodeError;
+use skep_protocol::{EntryId, PartitionId, Payload, codec};
+use skep_raft::limits::FEED_READ_BYTES;
+use skep_raft::{Replication, ReplicationError};
+use skep_storage::StreamHandle;
+use tokio::time::timeout;
+
+use crate::feed::backfill::lost_records;
+use crate::feed::checkpoint_state::CheckpointState;
+use crate::feed::dead_letter_file;
+use crate::feed::log::{CommittedLog, Head};
+use crate::feed::outage::Outage;
+use crate::feed::positions::ReaderPositions;
+use crate::feed::status::FeedStatus;
+use crate::feed::values::ReaderValues;
+use crate::handle::Inbox;
+use crate::limits;
+use crate::state::Store;
+
+/// The log behind the newest entries.
+#[async_trait]
+pub(crate) trait OlderLog: Send + Sync {
+    /// Entries from this index up to another one. None when the log of this replica begins later, as it does at
+    /// least with `begins`, and none of the others is to be asked or has them.
+    async fn read(
+        &self,
+        from: u64,
+        to_exclusive: u64,
+        begins: u64,
+        asks_others: bool,
+    ) -> Result<Option<Vec<(EntryId, Bytes)>>, ReadError>;
+}
+
+#[async_trait]
+impl<R: Replication> OlderLog for R {
+    async fn read(
+        &self,
+        from: u64,
+        to_exclusive: u64,
+        begins: u64,
+        asks_others: bool,
+    ) -> Result<Option<Vec<(EntryId, Bytes)>>, ReadError> {
+        let bytes = skep_env::knob!(FEED_READ_BYTES);
+        if from >= begins {
+            let read = self.log(from, to_exclusive, bytes)?;
+            if read.is_some() {
+                return Ok(read);
+            }
+        }
+        if !asks_others {
+            return Ok(None);
+        }
+        match self.log_elsewhere(from, to_exclusive, bytes).await {
+            // A new reader begins where the log does, and need not wait for a replica that is down.
+            None if from > 1 => Err(ReadError::Unreachable),
+            read => Ok(read.filter(|entries| !entries.is_empty())),
+        }
+    }
+}
+
+/// The log cannot be read for a reader, who ends; it goes on where it stands when the node is started again.
+#[derive(Debug, thiserror::Error)]
+pub enum ReadError {
+    /// The log cannot be read.
+    #[error(transparent)]
+    Log(#[from] ReplicationError),
+    /// An entry cannot be decoded.
+    #[error(transparent)]
+    Entry(#[from] DecodeError),
+    /// Readers wait for it instead of ending.
+    #[error("a replica that may hold unexported log entries is unreachable")]
+    Unreachable,
+}
+
+/// See the module.
+pub(crate) struct Cursor {
+    pub(super) partition: PartitionId,
+    pub(super) name: String,
+    pub(super) runs_on: RunsOn,
+    pub(super) log: Arc<CommittedLog>,
+    pub(super) head: watch::Receiver<Head>,
+    pub(super) journal: Arc<dyn OlderLog>,
+    pub(super) store: Store,
+    pub(super) places: Arc<ReaderPositions>,
+    pub(super) given: Arc<Delivered>,
+    pub(super) status: Arc<FeedStatus>,
+    pub(super) outage: Outage,
+    pub(super) stream: StreamHandle,
+    pub(super) inbox: Arc<Inbox>,
+    /// The leadership that a reader on leaders was started for.
+    pub(super) leadership: u64,
+    pub(super) values: ReaderValues,
+    pub(super) timelines: Timelines,
+}
+
+/// What a reader was given.
+#[derive(Default)]
+pub(super) struct Delivered {
+    /// It heard that it has to end.
+    pub(super) is_over: AtomicBool,
+    /// The entry behind the last one that says more than how far readers have come.
+    pub(super) news_to: AtomicU64,
+}
+
+impl Delivered {
+    fn note(&self, news: &News) {
+        let news_to = match news {
+            News::Entries(entries) => entries.iter().rfind(|entry| is_news(entry)).map(Entry::end),
+            News::Gap(place) => Some(*place),
+        };
+        if let Some(place) = news_to {
+            self.news_to.store(place.next, Ordering::Relaxed);
+        }
+    }
+}
+
+/// Whether an entry says more than how far readers have come.
+fn is_news(entry: &Entry) -> bool {
+    /// READER and its command take less, for a few readers.
+    const SMALL_BYTES: usize = 1_024;
+    if entry.batch.len() > SMALL_BYTES {
+        return true;
+    }
+    let records = codec::decode_entries(entry.batch.clone()).unwrap_or_default();
+    records.iter().any(|record| !matches!(record.payload, Payload::Reader(..)))
+}
+
+/// The journal's entries after a place, without the batches that the partition did not accept.
+pub fn accepted(after: Place, read: Vec<(EntryId, Bytes)>) -> Result<Vec<Entry>, DecodeError> {
+    let mut position = after.position;
+    let entry = |(id, mut batch): (EntryId, Bytes)| {
+        match codec::positions(&batch)? {
+            Some((first, last)) if first == position + 1 => position = last,
+            // It was proposed behind one that was refused, and was not taken either.
+            Some(_) => batch = Bytes::new(),
+            None => {}
+        }
+        Ok(Entry { term: id.term, index: id.index, position, batch })
+    };
+    read.into_iter().map(entry).collect()
+}
+
+/// The beginning of this replica's log, when it lies between these places.
+pub(super) async fn log_start(
+    journal: &dyn OlderLog,
+    stream: &StreamHandle,
+    begins: u64,
+    after: Place,
+    stored: Place,
+) -> Result<Option<Place>, ReadError> {
+    let first = begins.max(stream.first_index());
+    let (mut start, mut reached) = (None, Place { next: first, position: 0 });
+    while after.next < first && reached.next < stored.next {
+        let Some(read) = journal.read(reached.next, stored.next, begins, false).await? else {
+            return Ok(None);
+        };
+        if start.is_none() {
+            let positions = read.iter().find_map(|(_, batch)| codec::positions(batch).transpose());
+            start = positions.transpose()?.map(|(first, _)| first - 1);
+            reached.position = start.unwrap_or_default();
+        }
+        let Some(last) = accepted(reached, read)?.pop() else { return Ok(None) };
+        reached = last.end();
+    }
+    // A first batch that the partition did not accept would not lead to the checkpoint.
+    let start = start.filter(|position| reached == stored && *position >= after.position);
+    Ok(start.map(|position| Place { next: first, position }))
+}
+
+impl Cursor {
+    /// What comes after a place that is before `end`; nothing while a state is being taken over.
+    async fn read(&self, after: Place, end: Place) -> Result<Option<News>, ReadError> {
+        if let Some(entries) = self.log.newest(after.next) {
+            return Ok(Some(News::Entries(entries)));
+        }
+        // What a reader on leaders has not read is kept everywhere, but for a replica that came later.
+        let asks_others = self.runs_on == RunsOn::Leaders;
+        let (begins, to) = (self.log.begins(), end.next);
+        let mut read = self.journal.read(after.next, to, begins, asks_others).await?;
+        if !asks_others {
+            // The log from before a restore is retained for exporters only.
+            read = read.filter(|read| !read.iter().any(|(id, _)| id.term == 0 && id.index > 0));
+        } else if read.is_none() && after.next == 0 && to > 1 {
+            // That log lacks entry 0, which has no records.
+            read = self.journal.read(1, to, begins, true).await?;
+            if let Some(read) = &mut read {
+                read.insert(0, (EntryId::default(), Bytes::new()));
+            }
+        }
+        let Some(read) = read else {
+            let stored = self.log.last_stored();
+            if stored <= after {
+                return Ok(None);
+            }
+            // A new reader begins at the checkpoint, and one on replicas reads the state there.
+            let resumes = asks_others && after.position > 0;
+            let start = if resumes {
+                log_start(&*self.journal, &self.stream, begins, after, stored).await?
+            } else {
+                None
+            };
+            let start = start.unwrap_or(stored);
+            // After a reset an exporter reads what it has sent already.
+            if resumes && start.position > after.position && after >= self.acknowledged() {
+                self.status.report_lost(&self.name, lost_records(&self.store, after));
+            }
+            return Ok(Some(News::Gap(start)));
+        };
+        Ok(Some(News::Entries(accepted(after, read)?)))
+    }
+
+    fn is_deposed(&self, head: Head) -> bool {
+        self.runs_on == RunsOn::Leaders && !(head.leads && head.leadership == self.leadership)
+    }
+
+    /// Nothing when the reader has to end.
+    pub(super) async fn news(&mut self, after: Place) -> Result<Option<News>, ReadError> {
+        loop {
+            let head = *self.head.borrow_and_update();
+            if self.is_deposed(head) {
+                return Ok(None);
+            }
+            if self.outage.is_on() && !head.has_ended {
+                // The end of an outage is told to nobody.
+                let pause = Duration::from_millis(limits::FEED_OUTAGE_LOOK_MS);
+                if let Ok(Err(_)) = timeout(pause, self.head.changed()).await {
+                    return Ok(None);
+                }
+                continue;
+            }
+            if after.next < head.end.next {
+                match self.read(after, head.end).await {
+                    Ok(None) => {}
+                    Err(reason @ ReadError::Unreachable) if !head.has_ended => {
+                        tracing::warn!(partition = self.partition, reader = self.name, %reason, "a log reader is blocked; retrying");
+                        tokio::time::sleep(Duration::from_millis(limits::FEED_RETRY_MS)).await;
+                        continue;
+                    }
+                    Err(ReadError::Unreachable) => return Ok(None),
+                    read => return read,
+                }
+            }
+            if head.has_ended || self.head.changed().await.is_err() {
+                return Ok(None);
+            }
+        }
+    }
+}
+
+#[async_trait]
+impl Feed for Cursor {
+    fn partition(&self) -> PartitionId {
+        self.partition
+    }
+
+    fn acknowledged(&self) -> Place {
+        self.places.of(&self.name)
+    }
+
+    async fn next(&mut self, after: Place) -> Option<News> {
+        match self.news(after).await {
+            Ok(None) => {
+                self.given.is_over.store(true, Ordering::Relaxed);
+                None
+            }
+            Ok(Some(news)) => {
+                if self.runs_on == RunsOn::Leaders {
+                    self.given.note(&news);
+                }
+                Some(news)
+            }
+            Err(error) => {
+                let (partition, reader) = (self.partition, &self.name);
+                tracing::error!(partition, reader, reason = %error, "a log reader cannot read the log");
+                None
+            }
+        }
+    }
+
+    fn committed(&self) -> Place {
+        self.head.borrow().end
+    }
+
+    fn state(&self) -> Result<Option<Box<dyn Telling>>, StateError> {
+        CheckpointState::tell(&self.store)
+    }
+
+    fn acknowledge(&self, place: Place) {
+        self.places.acknowledge(&self.name, place, None);
+    }
+
+    fn noted(&self) -> Bytes {
+        self.places.note_of(&self.name)
+    }
+
+    fn acknowledge_noting(&self, place: Place, note: Bytes) {
+        self.places.acknowledge(&self.name, place, Some(note));
+    }
+
+    fn timelines(&self) -> Timelines {
+        self.timelines.clone()
+    }
+
+    fn retained_bytes(&self) -> u64 {
+        self.stream.bytes_from(self.acknowledged().next)
+    }
+
+    fn stored(&self) -> BTreeMap<u64, Bytes> {
+        self.values.of(&self.name)
+    }
+
+    async fn store(&mut self, values: &[(u64, Bytes)]) -> Result<(), StoreError> {
+        if self.is_deposed(*self.head.borrow()) {
+            return Err(StoreError::NotLeader);
+        }
+        self.store_values(values).await
+    }
+
+    fn publish_dead_letters(&self, content: &[u8]) -> std::io::Result<()> {
+        dead_letter_file::replace(&self.store, &self.name, content)
+    }
+
+    async fn ended(&mut self) {
+        let mut head = self.log.head();
+        loop {
+            let now = *head.borrow_and_update();
+            if now.has_ended || self.is_deposed(now) || head.changed().await.is_err() {
+                return self.given.is_over.store(true, Ordering::Relaxed);
+            }
+        }
+    }
+}

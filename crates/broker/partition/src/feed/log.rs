@@ -1,0 +1,184 @@
+//! The end of a replica's committed log, kept for its readers.
+
+use std::collections::VecDeque;
+
+use parking_lot::Mutex;
+use skep_env::watch;
+use skep_feed::{Entry, Place};
+use skep_raft::limits::FEED_READ_BYTES;
+use tokio::sync::Notify;
+
+use crate::limits;
+
+/// What readers have to know before they look for entries.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Head {
+    /// Everything before this place is committed.
+    pub(crate) end: Place,
+    /// This replica leads.
+    pub(crate) leads: bool,
+    /// Counts its leaderships. A reader on leaders runs within one: another leader may have written between two.
+    pub(crate) leadership: u64,
+    /// The replica has ended: there will be no more.
+    pub(crate) has_ended: bool,
+}
+
+/// The newest committed entries of a replica. The partition adds to it and never waits for a reader.
+pub(crate) struct CommittedLog {
+    newest: Mutex<Newest>,
+    head: watch::Sender<Head>,
+    /// Rare events, for the backfill: the head changes with every entry.
+    replaced: Notify,
+    ended: Notify,
+}
+
+#[derive(Default)]
+struct Newest {
+    entries: VecDeque<Entry>,
+    bytes: usize,
+    /// The last place of which the store has the state.
+    stored: Place,
+    /// Before this entry the journal is not to be read: a state was taken over, and what is there from before may
+    /// never have been committed.
+    begins: u64,
+}
+
+impl CommittedLog {
+    pub(crate) fn new() -> Self {
+        let (newest, replaced, ended) = Default::default();
+        Self { newest, head: watch::Sender::new(Head::default()), replaced, ended }
+    }
+
+    /// The next entry is committed.
+    pub(crate) fn push(&self, entry: Entry) {
+        let end = entry.end();
+        let mut newest = self.newest.lock();
+        newest.bytes += cost(&entry);
+        newest.entries.push_back(entry);
+        while newest.bytes > skep_env::knob!(limits::FEED_BYTES)
+            && let Some(oldest) = newest.entries.pop_front()
+        {
+            newest.bytes -= cost(&oldest);
+        }
+        drop(newest);
+        self.head.send_modify(|head| head.end = end);
+    }
+
+    /// A replica begins with the state at this place, and the log before it.
+    pub(crate) fn begin(&self, place: Place) {
+        self.newest.lock().stored = place;
+        self.head.send_modify(|head| head.end = place);
+    }
+
+    /// The store holds the state at this place: it is a checkpoint, or somebody else's state was taken over.
+    pub(crate) fn stored(&self, place: Place) {
+        let mut newest = self.newest.lock();
+        newest.stored = place;
+        let is_ahead = place > self.head.borrow().end;
+        if is_ahead {
+            (newest.entries, newest.bytes) = (VecDeque::new(), 0);
+            newest.begins = place.next;
+        }
+        drop(newest);
+        if is_ahead {
+            self.head.send_modify(|head| head.end = place);
+            self.replaced.notify_one();
+        }
+    }
+
+    pub(crate) fn set_leading(&self, leads: bool) {
+        self.head.send_modify(|head| {
+            head.leads = leads;
+            head.leadership += u64::from(leads);
+        });
+    }
+
+    /// No entry follows.
+    pub(crate) fn end(&self) {
+        self.head.send_modify(|head| head.has_ended = true);
+        self.ended.notify_one();
+    }
+
+    /// Resolves when a snapshot has replaced the log since the last call. For one task.
+    pub(super) async fn replaced(&self) {
+        self.replaced.notified().await;
+    }
+
+    /// Resolves when the replica has ended. For one task.
+    pub(super) async fn ended(&self) {
+        self.ended.notified().await;
+    }
+
+    pub(super) fn head(&self) -> watch::Receiver<Head> {
+        self.head.subscribe()
+    }
+
+    /// Where somebody goes on who finds no log: the last place of which the store holds the state.
+    pub(super) fn last_stored(&self) -> Place {
+        self.newest.lock().stored
+    }
+
+    /// The first entry that may be read from the journal.
+    pub(super) fn begins(&self) -> u64 {
+        self.newest.lock().begins
+    }
+
+    /// Some entries from this index on; None when they are only in the journal.
+    pub(super) fn newest(&self, next: u64) -> Option<Vec<Entry>> {
+        let newest = self.newest.lock();
+        let first = newest.entries.front()?.index;
+        let skipped = usize::try_from(next.checked_sub(first)?).ok()?;
+        let mut bytes = 0;
+        let entries = newest.entries.iter().skip(skipped).take_while(|entry| {
+            let fits = bytes < FEED_READ_BYTES;
+            bytes += cost(entry);
+            fits
+        });
+        Some(entries.cloned().collect())
+    }
+}
+
+/// Bytes that an entry takes in the queue.
+fn cost(entry: &Entry) -> usize {
+    size_of::<Entry>() + entry.batch.len()
+}
+
+#[cfg(test)]
+mod tests {
+    use bytes::Bytes;
+
+    use super::*;
+
+    fn entry(index: u64, bytes: usize) -> Entry {
+        Entry { term: 1, index, position: index + 1, batch: Bytes::from(vec![0; bytes]) }
+    }
+
+    #[test]
+    fn the_newest_entries_are_kept_and_the_rest_is_in_the_journal() {
+        let log = CommittedLog::new();
+        assert_eq!(log.newest(0), None);
+        // Nearly half of what is read at a time: eight of them are kept, and three are read.
+        let bytes = FEED_READ_BYTES / 2 - 100;
+        (0..20).for_each(|index| log.push(entry(index, bytes)));
+        assert_eq!(log.newest(11), None);
+        let read = log.newest(12).unwrap();
+        assert_eq!(read.iter().map(|entry| entry.index).collect::<Vec<_>>(), [12, 13, 14]);
+        assert_eq!(log.newest(19).unwrap().len(), 1);
+        assert_eq!(log.head().borrow().end, Place { next: 20, position: 20 });
+    }
+
+    #[test]
+    fn a_state_that_was_taken_over_leaves_nothing_before_it() {
+        let log = CommittedLog::new();
+        log.begin(Place::default());
+        log.push(entry(0, 1));
+        assert_eq!(log.begins(), 0);
+        log.stored(Place { next: 7, position: 20 });
+        assert_eq!((log.newest(0), log.newest(7), log.begins()), (None, None, 7));
+        assert_eq!(log.head().borrow().end, Place { next: 7, position: 20 });
+        // A checkpoint of what was read before changes nothing for readers.
+        log.push(entry(7, 1));
+        log.stored(Place { next: 7, position: 20 });
+        assert_eq!(log.newest(7).unwrap().len(), 1);
+    }
+}

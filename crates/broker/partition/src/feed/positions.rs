@@ -1,0 +1,148 @@
+//! How far the readers of a replica have come.
+//!
+//! Readers that run on every replica have a place on each: it is kept in a file beside the state, written with
+//! each checkpoint, before the log behind it may go. The place of one that runs on leaders is state of the
+//! partition (READER), so that the next leader and whoever restores a backup know it.
+
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+use metrics::{Gauge, gauge};
+use parking_lot::Mutex;
+use serde::{Deserialize, Serialize};
+use skep_env::read_file;
+use skep_feed::{Place, Readers, RunsOn};
+use skep_protocol::{PartitionId, ReaderRecord};
+
+use crate::feed::run::FeedError;
+use crate::metrics::figure;
+use crate::state::{CheckpointedPositions, PLACES_NAME, Store};
+
+/// A place as the file has it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+struct StoredPosition {
+    /// Index of the entry to read next.
+    next_entry: u64,
+    /// Position of the last record before it.
+    position: u64,
+}
+
+/// What readers of one replica have acknowledged, by name.
+pub(crate) struct ReaderPositions(Mutex<BTreeMap<String, Acknowledged>>);
+
+struct Acknowledged {
+    runs_on: RunsOn,
+    place: Place,
+    /// What the reader noted there; always empty for those on every replica.
+    note: Bytes,
+    /// Looked up once: a busy reader acknowledges thousands of times a second.
+    position: Gauge,
+}
+
+impl ReaderPositions {
+    /// Those of these readers, as the file in this folder has them.
+    pub(crate) fn open(
+        partition: PartitionId,
+        readers: &Readers,
+        store: &Store,
+    ) -> Result<Self, FeedError> {
+        let path = store.home().join(PLACES_NAME);
+        let failed = |error: &dyn std::fmt::Display| FeedError::Places {
+            path: path.clone(),
+            reason: error.to_string(),
+        };
+        let kept: BTreeMap<String, StoredPosition> = match read_file(store.disk(), &path) {
+            Ok(Some(bytes)) => serde_json::from_slice(&bytes).map_err(|error| failed(&error))?,
+            Ok(None) => BTreeMap::new(),
+            Err(error) => return Err(failed(&error)),
+        };
+        let partition = partition.to_string();
+        let readers = readers.iter().map(|reader| {
+            let name = reader.name().to_owned();
+            let place = kept.get(&name).map_or(Place::default(), |it| Place {
+                next: it.next_entry,
+                position: it.position,
+            });
+            let labels = [("partition", partition.clone()), ("reader", name.clone())];
+            let position = gauge!("skep_reader_position", &labels);
+            let note = Bytes::new();
+            (name, Acknowledged { runs_on: reader.runs_on(), place, note, position })
+        });
+        Ok(Self(Mutex::new(readers.collect())))
+    }
+
+    pub(super) fn of(&self, name: &str) -> Place {
+        self.0.lock().get(name).map_or(Place::default(), |reader| reader.place)
+    }
+
+    pub(super) fn note_of(&self, name: &str) -> Bytes {
+        self.0.lock().get(name).map_or_else(Bytes::new, |reader| reader.note.clone())
+    }
+
+    /// Readers on leaders go on where the state of the partition says, unless they came further in an earlier
+    /// leadership here: those acknowledgements may still be queued, and the log is purged once they are committed.
+    pub(super) fn take_over(&self, on_leaders: &[ReaderRecord]) {
+        for (name, reader) in &mut *self.0.lock() {
+            if reader.runs_on == RunsOn::Leaders {
+                let known = on_leaders.iter().find(|reader| reader.name == *name);
+                let place = known.map_or(Place::default(), |reader| Place {
+                    next: reader.next_entry,
+                    position: reader.position,
+                });
+                if place >= reader.place {
+                    reader.place = place;
+                    reader.note = known.map_or_else(Bytes::new, |reader| reader.note.clone());
+                }
+            }
+        }
+    }
+
+    /// Readers go on, never back.
+    pub(super) fn acknowledge(&self, name: &str, place: Place, note: Option<Bytes>) {
+        if let Some(reader) = self.0.lock().get_mut(name) {
+            reader.place = place.max(reader.place);
+            if let Some(note) = note.filter(|_| reader.runs_on == RunsOn::Leaders) {
+                reader.note = note;
+            }
+            reader.position.set(figure(reader.place.position));
+        }
+    }
+
+    /// The readers on leaders in a state with these rows, the slowest first.
+    pub(super) fn on_leaders(&self, rows: &[ReaderRecord]) -> Vec<(Place, String)> {
+        let place = |(name, _): (&String, _)| {
+            let known = rows.iter().find(|reader| reader.name == *name);
+            let place = known.map(|it| Place { next: it.next_entry, position: it.position });
+            (place.unwrap_or_default(), name.clone())
+        };
+        let readers = self.0.lock();
+        let mut places: Vec<_> =
+            readers.iter().filter(|(_, it)| it.runs_on == RunsOn::Leaders).map(place).collect();
+        places.sort();
+        places
+    }
+
+    /// The places to keep with a checkpoint whose state has these of readers on leaders.
+    pub(crate) fn keep(&self, on_leaders: &[ReaderRecord]) -> CheckpointedPositions {
+        let readers = self.0.lock();
+        let mut kept = BTreeMap::new();
+        let mut needed = u64::MAX;
+        for (name, Acknowledged { runs_on, place, .. }) in &*readers {
+            needed = needed.min(match runs_on {
+                RunsOn::Replicas => {
+                    kept.insert(
+                        name,
+                        StoredPosition { next_entry: place.next, position: place.position },
+                    );
+                    place.next
+                }
+                RunsOn::Leaders => {
+                    let known = on_leaders.iter().find(|reader| reader.name == *name);
+                    known.map_or(0, |reader| reader.next_entry)
+                }
+            });
+        }
+        let bytes = (!kept.is_empty()).then(|| serde_json::to_vec(&kept).unwrap_or_default());
+        CheckpointedPositions { bytes, needed }
+    }
+}

@@ -1,0 +1,134 @@
+//! Agreement on the timeline that follows a restore or a forced reconfiguration (ADR 24).
+//!
+//! Brokers are restored one by one and must end up with equal states, so a restore only marks its cut. The first leader
+//! chooses the offset and commits it before any reader on leaders starts.
+
+use bytes::Bytes;
+use prost::Message;
+use skep_engine::RestorePoint;
+use skep_env::Clock;
+use skep_feed::{StoreError, Timeline, Timelines};
+use skep_protocol::{ReaderRecord, key};
+
+use crate::feed::cursor::Cursor;
+use crate::feed::values::{ReaderValues, row};
+
+/// Owner of the values that hold timelines; their keys are the cuts.
+const OWNER: &str = "timeline";
+
+/// Version of every timeline's row: the first proposal wins.
+const VERSION: u64 = 1;
+
+#[derive(Clone, PartialEq, Eq, Message)]
+struct StoredTimeline {
+    #[prost(uint64, tag = "1")]
+    offset: u64,
+    #[prost(uint64, tag = "2")]
+    last_key: u64,
+    /// The incarnation that has committed it.
+    #[prost(uint64, tag = "3")]
+    incarnation: u64,
+}
+
+/// An incarnation whose predecessor may have issued keys and export positions that the log does not have.
+#[derive(Clone, Copy, Debug)]
+pub struct Epoch {
+    /// The id of the incarnation.
+    pub incarnation: u64,
+    /// Its start, in epoch milliseconds.
+    pub started_ms: i64,
+    /// The counter above which it issues keys.
+    pub key_floor: u64,
+    /// The last position that a forced reconfiguration has kept, if this broker knows it.
+    pub cut: Option<u64>,
+    /// A lost leader may have exported other records at the positions before the cut.
+    pub may_be_superseded: bool,
+}
+
+/// The engine's meta bytes for a state that was just restored; `None` when they stay as they are.
+pub fn mark_restored(meta: &[u8], rows: Vec<ReaderRecord>) -> Option<Vec<u8>> {
+    #[cfg(feature = "mutation")]
+    if skep_engine::mutation::is("restore reuses record identities") {
+        return None;
+    }
+    // An earlier restore that has no timeline yet keeps its mark: the records after it need new identities, too.
+    if pending(meta, &ReaderValues { rows, ..ReaderValues::default() }).is_some() {
+        return None;
+    }
+    RestorePoint::mark(meta)
+}
+
+fn pending(meta: &[u8], values: &ReaderValues) -> Option<RestorePoint> {
+    RestorePoint::of_meta(meta).filter(|point| !values.of(OWNER).contains_key(&point.position))
+}
+
+fn read(values: &ReaderValues) -> Result<Timelines, StoreError> {
+    let timeline = |(cut, bytes): (u64, Bytes)| {
+        let StoredTimeline { offset, last_key, .. } =
+            StoredTimeline::decode(bytes).map_err(|error| StoreError::Log(error.to_string()))?;
+        Ok(Timeline { cut, last_key, offset })
+    };
+    values.of(OWNER).into_iter().map(timeline).collect()
+}
+
+/// Whether this incarnation has begun a timeline.
+fn has_timeline(values: &ReaderValues, incarnation: u64) -> bool {
+    #[cfg(feature = "mutation")]
+    if skep_engine::mutation::is("restore reuses record identities") {
+        return true;
+    }
+    let rows = values.of(OWNER).into_values();
+    rows.filter_map(|bytes| StoredTimeline::decode(bytes).ok())
+        .any(|it| it.incarnation == incarnation)
+}
+
+impl Cursor {
+    /// Loads the timelines. In a new incarnation it commits a new one first.
+    pub(super) async fn agree_on_timelines(
+        &mut self,
+        clock: &dyn Clock,
+        epoch: Option<Epoch>,
+    ) -> Result<(), StoreError> {
+        // The next incarnation begins above this one's start, whatever this broker's clock says.
+        let now_ms = epoch.map_or_else(|| clock.now_ms(), |it| it.started_ms);
+        let incarnation = epoch.map_or(0, |it| it.incarnation);
+        let meta = self.store.stored_meta().map_err(|error| StoreError::Log(error.to_string()))?;
+        if let Some(point) = meta.and_then(|meta| pending(&meta.engine, &self.values)) {
+            self.begin_timeline((point.position, point.key_counter), now_ms, incarnation).await?;
+        }
+        if let Some(epoch) = epoch.filter(|_| !has_timeline(&self.values, incarnation)) {
+            // A partition that was added in this incarnation has no cut, and has exported nothing: its timeline begins at 0.
+            let mut cut = epoch.cut.unwrap_or(0);
+            if epoch.may_be_superseded {
+                // Only what was exported is known to be committed. Sinks get the rest again rather than not at all.
+                cut = cut.min(self.values.exported);
+            }
+            let earliest = read(&self.values)?.as_slice().last().map_or(0, |last| last.cut + 1);
+            self.begin_timeline((cut.max(earliest), epoch.key_floor), now_ms, incarnation).await?;
+        }
+        self.timelines = read(&self.values)?;
+        Ok(())
+    }
+
+    async fn begin_timeline(
+        &mut self,
+        (cut, key_counter): (u64, u64),
+        now_ms: i64,
+        incarnation: u64,
+    ) -> Result<(), StoreError> {
+        let last_key = key::compose(self.partition, key_counter);
+        let offset = read(&self.values)?.branch(cut, last_key, now_ms).offset;
+        let bytes = StoredTimeline { offset, last_key, incarnation }.encode_to_vec();
+        let proposal = row(OWNER, cut, VERSION, bytes.into());
+        let mut place = self.values.as_of;
+        let agreed = loop {
+            self.propose(proposal.clone());
+            match self.await_row(&mut place, |row| row.name == proposal.name).await {
+                Err(StoreError::Timeout) => {}
+                result => break result?,
+            }
+        };
+        self.values.rows.push(agreed);
+        Ok(())
+    }
+}

@@ -1,0 +1,95 @@
+//! Replicated values of readers on leaders: timelines and dead letters.
+//!
+//! A value is a READER row with a reserved name: `note` holds its bytes and `next_entry` its version. The engine accepts
+//! only rising versions, so a delayed write cannot replace a later one. Every release replays such rows.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use bytes::Bytes;
+use skep_engine::READER_VALUE_PREFIX;
+use skep_feed::{News, Place, StoreError};
+use skep_protocol::{Command, NO_KEY, Payload, ReaderIntent, ReaderRecord, ValueType, codec};
+
+use crate::feed::cursor::Cursor;
+use crate::limits;
+
+/// The values as of the beginning of a leadership.
+#[derive(Clone, Default)]
+pub(super) struct ReaderValues {
+    /// The log from here on is not in `rows`.
+    pub(super) as_of: Place,
+    pub(super) rows: Vec<ReaderRecord>,
+    /// The highest position that a reader on leaders has stored.
+    pub(super) exported: u64,
+}
+
+impl ReaderValues {
+    /// The values of one owner, by key.
+    pub(super) fn of(&self, owner: &str) -> BTreeMap<u64, Bytes> {
+        let prefix = format!("{READER_VALUE_PREFIX}{owner}/");
+        let rows = self.rows.iter().filter(|row| !row.note.is_empty());
+        rows.filter_map(|row| {
+            Some((row.name.strip_prefix(&prefix)?.parse().ok()?, row.note.clone()))
+        })
+        .collect()
+    }
+}
+
+/// The row of a value.
+pub(super) fn row(owner: &str, key: u64, version: u64, note: Bytes) -> ReaderRecord {
+    let name = format!("{READER_VALUE_PREFIX}{owner}/{key}");
+    ReaderRecord { name, next_entry: version, position: 0, note }
+}
+
+impl Cursor {
+    /// Writes values of this reader, and waits until they are committed.
+    pub(super) async fn store_values(&mut self, values: &[(u64, Bytes)]) -> Result<(), StoreError> {
+        for values in values.chunks(limits::FEED_VALUES_IN_FLIGHT) {
+            // A committed row has at most the index of its own entry as its version.
+            let mut place = self.head.borrow().end;
+            let rows = values.iter().map(|(key, it)| row(&self.name, *key, place.next, it.clone()));
+            let mut pending: Vec<_> = rows.collect();
+            pending.iter().for_each(|row| self.propose(row.clone()));
+            let done = |row: &ReaderRecord| {
+                pending.retain(|it| it != row);
+                pending.is_empty()
+            };
+            self.await_row(&mut place, done).await?;
+        }
+        Ok(())
+    }
+
+    pub(super) fn propose(&self, row: ReaderRecord) {
+        self.inbox.command(Command::new(NO_KEY, Payload::Reader(ReaderIntent::Acknowledge, row)));
+    }
+
+    /// Advances `place` through the committed log, up to a row that is wanted.
+    pub(super) async fn await_row(
+        &mut self,
+        place: &mut Place,
+        mut is_wanted: impl FnMut(&ReaderRecord) -> bool + Send,
+    ) -> Result<ReaderRecord, StoreError> {
+        let failed = |error: &dyn std::fmt::Display| StoreError::Log(error.to_string());
+        let search = async {
+            while let Some(news) = self.news(*place).await.map_err(|error| failed(&error))? {
+                let News::Entries(entries) = news else { return Err(failed(&"it has a gap")) };
+                for entry in entries {
+                    *place = entry.end();
+                    let mut unread = codec::Unread::of(entry.batch);
+                    let is_row = |it: &codec::Outline| it.value_type == ValueType::Reader as u8;
+                    while let Some(record) = unread.next(is_row).map_err(|error| failed(&error))? {
+                        if let Payload::Reader(ReaderIntent::Acknowledged, row) = record.payload
+                            && is_wanted(&row)
+                        {
+                            return Ok(row);
+                        }
+                    }
+                }
+            }
+            Err(StoreError::NotLeader)
+        };
+        let timeout = Duration::from_millis(limits::FEED_STORE_TIMEOUT_MS);
+        tokio::time::timeout(timeout, search).await.unwrap_or(Err(StoreError::Timeout))
+    }
+}

@@ -1,0 +1,155 @@
+//! What waits for a partition, and the one signal that wakes it.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+use parking_lot::{Mutex, MutexGuard};
+use skep_protocol::Command;
+use tokio::sync::Notify;
+
+use crate::handle::control::Control;
+use crate::jobs::ResultSender;
+use crate::limits;
+
+/// A command of a client.
+pub struct Request {
+    pub(crate) command: Command,
+    pub(crate) reply: ResultSender,
+    /// What the limiter counts it with.
+    pub(crate) bytes: usize,
+    /// When it was accepted, monotonic microseconds.
+    pub(crate) accepted_us: u64,
+}
+
+#[derive(Default)]
+struct Queues {
+    requests: VecDeque<Box<Request>>,
+    commands: VecDeque<Command>,
+    controls: VecDeque<Control>,
+    closed: bool,
+    /// Fewer requests and commands than this do not wake the partition.
+    wake_threshold: usize,
+}
+
+impl Queues {
+    fn len(&self) -> usize {
+        self.requests.len() + self.commands.len()
+    }
+}
+
+/// The inbox of one partition.
+pub struct Inbox {
+    queues: Mutex<Queues>,
+    /// Wakes the partition, for whatever reason. A signal that nobody waits for is kept.
+    pub wake: Arc<Notify>,
+}
+
+impl Inbox {
+    pub(crate) fn new() -> Arc<Self> {
+        Arc::new(Self { queues: Mutex::default(), wake: Arc::default() })
+    }
+
+    /// Adds a command of a client; the limiter has accepted it. Gives it back when the partition
+    /// has ended.
+    pub(crate) fn request(&self, request: Box<Request>) -> Result<(), Box<Request>> {
+        let mut queues = self.queues.lock();
+        if queues.closed {
+            return Err(request);
+        }
+        queues.requests.push_back(request);
+        self.wake_if_due(queues);
+        Ok(())
+    }
+
+    /// Adds a command of the node or of another partition; a full inbox drops it.
+    pub fn command(&self, command: Command) {
+        let mut queues = self.queues.lock();
+        if queues.closed {
+            return;
+        }
+        if queues.commands.len() >= limits::INTERNAL_COMMANDS_MAX {
+            metrics::counter!(crate::metrics::COMMANDS_DROPPED).increment(1);
+            return;
+        }
+        queues.commands.push_back(command);
+        self.wake_if_due(queues);
+    }
+
+    fn wake_if_due(&self, queues: MutexGuard<'_, Queues>) {
+        let is_due = queues.len() >= queues.wake_threshold;
+        drop(queues);
+        if is_due {
+            self.wake.notify_one();
+        }
+    }
+
+    /// Sets how many requests and commands must wait before another one wakes the partition.
+    pub(crate) fn set_wake_threshold(&self, count: usize) {
+        self.queues.lock().wake_threshold = count;
+    }
+
+    /// Asks something of the partition. What is asked after its end is dropped.
+    pub fn control(&self, control: Control) {
+        self.control_later(control);
+        self.wake.notify_one();
+    }
+
+    /// The same without waking the partition, which looks at least every [`crate::limits::DUE_SLEEP_MAX_MS`].
+    pub fn control_later(&self, control: Control) {
+        let mut queues = self.queues.lock();
+        if !queues.closed {
+            queues.controls.push_back(control);
+        }
+    }
+
+    pub(crate) fn take_control(&self) -> Option<Control> {
+        self.queues.lock().controls.pop_front()
+    }
+
+    /// Takes up to `max` of each kind.
+    pub(crate) fn take(
+        &self,
+        max: usize,
+        requests: &mut VecDeque<Box<Request>>,
+        commands: &mut VecDeque<Command>,
+    ) {
+        let mut queues = self.queues.lock();
+        let count = queues.requests.len().min(max);
+        requests.extend(queues.requests.drain(..count));
+        let count = queues.commands.len().min(max);
+        commands.extend(queues.commands.drain(..count));
+    }
+
+    /// Takes all commands of clients.
+    pub(crate) fn take_requests(&self) -> VecDeque<Box<Request>> {
+        std::mem::take(&mut self.queues.lock().requests)
+    }
+
+    /// Nothing but controls waits.
+    pub(crate) fn is_empty(&self) -> bool {
+        self.len() == 0
+    }
+
+    /// How many requests and commands wait.
+    pub(crate) fn len(&self) -> usize {
+        self.queues.lock().len()
+    }
+
+    pub(crate) fn has_controls(&self) -> bool {
+        !self.queues.lock().controls.is_empty()
+    }
+
+    /// How many requests wait.
+    pub(crate) fn requests(&self) -> usize {
+        self.queues.lock().requests.len()
+    }
+
+    /// Refuses everything from now on; gives back the requests that wait.
+    pub fn close(&self) -> VecDeque<Box<Request>> {
+        let mut queues = self.queues.lock();
+        queues.closed = true;
+        queues.commands.clear();
+        queues.controls.clear();
+        std::mem::take(&mut queues.requests)
+    }
+}

@@ -1,0 +1,231 @@
+//! Backpressure: how many requests a partition accepts before earlier ones are committed.
+//!
+//! The limit grows by one for every request that is committed in time while the limit is in use, and
+//! shrinks by a tenth, at most once per latency target, when one was late (AIMD).
+
+use parking_lot::Mutex;
+use skep_broker_api::BrokerError;
+use skep_protocol::{DeploymentIntent, JobIntent, Payload, ProcessInstanceIntent};
+
+use crate::handle::admission::AdmissionLevel;
+use crate::limits;
+
+/// Counts the requests and bytes of one partition that were accepted and are not committed yet.
+pub struct Limiter(Mutex<State>);
+
+struct State {
+    requests: usize,
+    bytes: usize,
+    limit: usize,
+    shrunk_at_us: u64,
+    /// Requests that wait in lines of heavy commands and take no room from others.
+    aside: usize,
+    /// What is still taken on, and what everybody else hears, while the disk is short of space.
+    short: Option<(AdmissionLevel, String)>,
+    /// An operator has set the limit: it neither grows nor shrinks.
+    fixed: bool,
+}
+
+impl Limiter {
+    pub(crate) fn new() -> Self {
+        Self(Mutex::new(State {
+            requests: 0,
+            bytes: 0,
+            limit: limits::REQUESTS_INITIAL,
+            shrunk_at_us: 0,
+            aside: 0,
+            short: None,
+            fixed: false,
+        }))
+    }
+
+    /// Takes a request on.
+    ///
+    /// # Errors
+    /// Exhausted, with the reason.
+    pub(crate) fn accept(&self, payload: &Payload, bytes: usize) -> Result<(), BrokerError> {
+        let mut state = self.0.lock();
+        if let Some((admits, reason)) = &state.short
+            && !admits.takes(payload)
+        {
+            return Err(BrokerError::exhausted(reason.clone()));
+        }
+        let factor = if is_exempt(payload) { limits::EXEMPT_FACTOR } else { 1 };
+        if state.requests >= state.limit * factor {
+            return Err(BrokerError::exhausted(format!(
+                "backpressure: {} requests are waiting on this partition, which is its current \
+                 limit; try again later, with exponential backoff",
+                state.requests
+            )));
+        }
+        if state.requests > 0 && state.bytes + bytes > limits::REQUESTS_BYTES_MAX * factor {
+            return Err(BrokerError::exhausted(format!(
+                "backpressure: requests of {} bytes are waiting on this partition, the limit is \
+                 {}; try again later, with exponential backoff",
+                state.bytes,
+                limits::REQUESTS_BYTES_MAX
+            )));
+        }
+        state.requests += 1;
+        state.bytes += bytes;
+        Ok(())
+    }
+
+    /// A request is committed, or was dropped without being processed.
+    pub(crate) fn done(&self, bytes: usize, latency_us: Option<u64>, now_us: u64) {
+        let mut state = self.0.lock();
+        let in_use = state.requests * 2 >= state.limit;
+        state.requests = state.requests.saturating_sub(1);
+        state.bytes = state.bytes.saturating_sub(bytes);
+        let Some(latency_us) = latency_us.filter(|_| !state.fixed) else { return };
+        let in_time = latency_us <= limits::LATENCY_TARGET_US;
+        let since_us = now_us.saturating_sub(state.shrunk_at_us);
+        if in_time && in_use {
+            state.limit = (state.limit + 1).min(limits::REQUESTS_MAX);
+        } else if !in_time && since_us >= limits::LATENCY_TARGET_US {
+            state.shrunk_at_us = now_us;
+            state.limit = (state.limit * 9 / 10).max(limits::REQUESTS_MIN);
+        }
+    }
+
+    /// While the disk is short of space only some commands are accepted, and the others hear this reason.
+    pub(crate) fn set_short(&self, short: Option<(AdmissionLevel, String)>) {
+        self.0.lock().short = short;
+    }
+
+    /// An accepted request waits in a line of heavy commands, which take `cost_us` each.
+    ///
+    /// # Errors
+    /// Exhausted, when too many wait there.
+    pub(crate) fn set_aside(&self, cost_us: u64) -> Result<(), BrokerError> {
+        let mut state = self.0.lock();
+        if state.aside >= limits::HEAVY_REQUESTS_MAX {
+            return Err(BrokerError::exhausted(format!(
+                "backpressure: {} requests are waiting for commands that take about {} ms each \
+                 on this partition; make the commands cheaper, or try again later, with \
+                 exponential backoff",
+                state.aside,
+                cost_us / 1_000
+            )));
+        }
+        state.aside += 1;
+        state.requests = state.requests.saturating_sub(1);
+        Ok(())
+    }
+
+    /// It waits there no longer, and counts as others do.
+    pub(crate) fn take_back(&self) {
+        let mut state = self.0.lock();
+        state.aside = state.aside.saturating_sub(1);
+        state.requests += 1;
+    }
+
+    /// Sets the limit, within what a partition can bear; None lets it find its own again.
+    pub fn set_limit(&self, limit: Option<usize>) {
+        let mut state = self.0.lock();
+        state.fixed = limit.is_some();
+        state.limit = limit.unwrap_or(limits::REQUESTS_INITIAL).clamp(1, limits::REQUESTS_MAX);
+    }
+
+    /// Requests under way, and how many may be.
+    pub fn usage(&self) -> (usize, usize) {
+        let state = self.0.lock();
+        (state.requests, state.limit)
+    }
+}
+
+/// Commands that finish or undo work get through longer: refusing them would keep the load up.
+/// Commands of the node itself never come through here.
+fn is_exempt(payload: &Payload) -> bool {
+    matches!(
+        payload,
+        Payload::Job(
+            JobIntent::Complete | JobIntent::Fail | JobIntent::ThrowError | JobIntent::Yield,
+            _
+        ) | Payload::ProcessInstance(ProcessInstanceIntent::Cancel, _)
+            | Payload::Deployment(DeploymentIntent::Create | DeploymentIntent::Distribute, _)
+            | Payload::CommandDistribution(..)
+            | Payload::Purge(..)
+            | skep_protocol::identity_payload!()
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use skep_protocol::{JobRecord, MessageIntent, MessageRecord};
+
+    fn publish() -> Payload {
+        Payload::Message(MessageIntent::Publish, MessageRecord::default())
+    }
+
+    fn complete() -> Payload {
+        Payload::Job(JobIntent::Complete, JobRecord::default())
+    }
+
+    #[test]
+    fn refuses_beyond_the_limit_but_lets_work_finish() {
+        let limiter = Limiter::new();
+        for _ in 0..limits::REQUESTS_INITIAL {
+            limiter.accept(&publish(), 1).unwrap();
+        }
+        assert!(limiter.accept(&publish(), 1).unwrap_err().to_string().contains("1024 requests"));
+        for _ in limits::REQUESTS_INITIAL..limits::REQUESTS_INITIAL * limits::EXEMPT_FACTOR {
+            limiter.accept(&complete(), 1).unwrap();
+        }
+        assert!(limiter.accept(&complete(), 1).is_err(), "exempt commands are bounded too");
+    }
+
+    #[test]
+    fn refuses_beyond_the_bytes_but_takes_one_of_any_size() {
+        let limiter = Limiter::new();
+        limiter.accept(&publish(), limits::REQUESTS_BYTES_MAX + 1).unwrap();
+        assert!(limiter.accept(&publish(), 1).unwrap_err().to_string().contains("bytes"));
+        limiter.done(limits::REQUESTS_BYTES_MAX + 1, None, 0);
+        limiter.accept(&publish(), 1).unwrap();
+    }
+
+    #[test]
+    fn late_commits_shrink_the_limit_down_to_a_floor() {
+        let limiter = Limiter::new();
+        for step in 1..100 {
+            limiter.accept(&publish(), 1).unwrap();
+            limiter.done(1, Some(limits::LATENCY_TARGET_US + 1), step * limits::LATENCY_TARGET_US);
+        }
+        assert_eq!(limiter.usage(), (0, limits::REQUESTS_MIN));
+        for _ in 0..limits::REQUESTS_MIN {
+            limiter.accept(&publish(), 1).unwrap();
+        }
+        assert!(limiter.accept(&publish(), 1).is_err());
+        limiter.done(1, Some(1), 0);
+        assert_eq!(limiter.usage().1, limits::REQUESTS_MIN + 1, "timely commits make it grow");
+    }
+
+    #[test]
+    fn an_operators_limit_stays_until_it_is_taken_back() {
+        let limiter = Limiter::new();
+        limiter.set_limit(Some(2));
+        for _ in 0..2 {
+            limiter.accept(&publish(), 1).unwrap();
+        }
+        assert!(limiter.accept(&publish(), 1).is_err());
+        limiter.done(1, Some(1), 0);
+        limiter.done(1, Some(limits::LATENCY_TARGET_US + 1), limits::LATENCY_TARGET_US);
+        assert_eq!(limiter.usage(), (0, 2));
+        limiter.set_limit(None);
+        assert_eq!(limiter.usage(), (0, limits::REQUESTS_INITIAL));
+    }
+
+    #[test]
+    fn a_disk_without_space_refuses_by_what_it_admits() {
+        let limiter = Limiter::new();
+        let short = |admits| Some((admits, "no space".to_owned()));
+        limiter.set_short(short(AdmissionLevel::Finishing));
+        assert_eq!(limiter.accept(&publish(), 1).unwrap_err().to_string(), "no space");
+        limiter.accept(&complete(), 1).unwrap();
+        limiter.set_short(short(AdmissionLevel::Nothing));
+        assert!(limiter.accept(&complete(), 1).is_err());
+        limiter.set_short(None);
+        limiter.accept(&publish(), 1).unwrap();
+    }
+}

@@ -1,0 +1,20 @@
+//! Jobs on their way to workers: announcements for polls, streams for pushes.
+
+mod access;
+mod activated;
+mod announce;
+mod hub;
+mod result;
+mod stream;
+mod workers;
+
+pub(crate) use access::{is_authorized, warn_unauthorized};
+pub use activated::{ActivatedJobs, DeliveryAck};
+pub(crate) use announce::Parked;
+pub use announce::{Announce, Announcements, JobsAvailable};
+pub(crate) use hub::StreamSlot;
+pub use hub::{JobHub, StreamListener};
+pub use result::CommandResult;
+pub(crate) use result::{ResultReceiver, ResultSender};
+pub use stream::{JobStream, JobStreamSpec, JobStreamStatus};
+pub use workers::Workers;

@@ -1,0 +1,262 @@
+//! Limits, each with its unit and its reason.
+
+/// Brokers of one cluster. Far above real clusters; bounds what a link may make a node remember.
+pub const BROKERS_MAX: usize = 256;
+
+/// Job types that one node may wait for on another; beyond it polls find jobs by asking again.
+pub const INTERESTS_MAX: usize = 10_000;
+
+/// Commands that one round of a partition processes before it proposes: bounds how long the first
+/// of them waits for its append. A command takes some 20 us, so a full round stays below 5 ms.
+pub const ROUND_COMMANDS_MAX: usize = 128;
+
+/// Bytes of records after which a round ends early, so that one append stays small.
+pub const ROUND_BYTES_MAX: usize = 1024 * 1024;
+
+/// Bytes of variable values after which a round ends early. An entry stores a value once for all scopes that get it, but
+/// exporters and the view expand a whole entry in memory.
+pub(crate) const ROUND_VALUE_BYTES_MAX: usize = ROUND_BYTES_MAX;
+
+/// Bytes that are reserved for the records of a round: a few commands.
+pub(crate) const ROUND_BYTES_USUAL: usize = 4 * 1024;
+
+/// Processing time below which a round is too short for its fixed cost, in microseconds: about a hundred usual commands.
+pub(crate) const ROUND_SHORT_US: u64 = 2_000;
+
+/// Waiting requests that are worth a round of their own while another one is in flight.
+pub(crate) const BATCHING_REQUESTS: usize = 32;
+
+/// How long fewer requests wait for the commit of the previous round: what batching adds to the latency of a slow disk or
+/// network.
+pub(crate) const BATCHING_DELAY_MAX: std::time::Duration = std::time::Duration::from_millis(4);
+
+/// Requests in flight from which a partition lingers while the CPUs are saturated: with fewer, no more are coming.
+pub(crate) const LINGER_IN_FLIGHT_MIN: usize = 12;
+
+/// Waiting requests that end a linger: the fixed cost of a replicated round is small beside theirs.
+pub(crate) const LINGER_REQUESTS: usize = 64;
+
+/// Commit latency from which a partition lingers: faster commits are cheap, and timers tick by the millisecond.
+pub(crate) const LINGER_COMMIT_MIN: std::time::Duration = std::time::Duration::from_millis(2);
+
+/// A linger after a commit, as a multiple of its latency: the responses and the next requests wait for the same CPUs.
+pub(crate) const LINGER_FACTOR: u32 = 3;
+
+/// Longest time from a proposal to the end of its linger: what it can add to the latency of a request.
+pub(crate) const LINGER_MAX: std::time::Duration = std::time::Duration::from_millis(30);
+
+/// Time between two samples of CPU contention, in microseconds: several rounds, and each sample reads a file in `/proc`.
+pub(crate) const CONTENTION_SAMPLE_US: u64 = 250_000;
+
+/// Age of the reading of a thread's CPU time at which a round takes a new one, in microseconds. That is a system call, and
+/// an older reading underestimates a heavy command by its age at most.
+pub(crate) const THREAD_TIME_AGE_US_MAX: u64 = 4_000;
+
+/// How long one poll's empty result spares the next polls of its worker from asking the partitions. Asking heals a lost
+/// announcement, and shows that the worker is there.
+pub(crate) const EMPTY_POLL_TRUSTED: std::time::Duration = std::time::Duration::from_secs(1);
+
+/// Time after which a round ends, in microseconds: a full round of usual commands takes half of it, and
+/// answers, heartbeats and followers do not wait longer for commands that are not usual.
+pub const ROUND_TIME_US: u64 = 10_000;
+
+/// How long due work is paced after a request, in microseconds.
+pub(crate) const CLIENTS_ACTIVE_US: u64 = 250_000;
+
+/// Processing time from which a round of due work is paced, in microseconds: a shorter one delays nobody.
+pub(crate) const PACED_ROUND_US_MIN: u64 = ROUND_DUE_TIME_US / 4;
+
+/// Longest wait of due work for the commit of its previous round, so that a slow disk does not starve it.
+pub(crate) const PACING_DELAY_MAX: std::time::Duration = std::time::Duration::from_millis(2);
+
+/// Its pause while the CPUs are saturated. A millisecond of it takes about ten in three replicas and their views.
+pub(crate) const THROTTLE_PAUSE: std::time::Duration = std::time::Duration::from_millis(30);
+
+/// Duration from which a burst no longer pauses, in microseconds: work may come due faster than pacing lets it run.
+pub(crate) const PACED_BURST_US_MAX: u64 = 180_000_000;
+
+/// Time that a round gives to due work for each request, in microseconds: worth the fixed cost of a round.
+pub(crate) const ROUND_DUE_TIME_US: u64 = 1_000;
+
+/// A command that takes as long as a whole round is heavy, in microseconds: those like it wait in a line of
+/// their own.
+pub const HEAVY_COMMAND_US: u64 = ROUND_TIME_US;
+
+/// Lines of heavy commands. Beyond it heavy commands wait among all others.
+pub const HEAVY_QUEUES_MAX: usize = 64;
+
+/// Requests that wait in all lines of heavy commands: at 20 ms each more than anybody waits for.
+pub const HEAVY_REQUESTS_MAX: usize = 1_024;
+
+/// A heavy command is an outlier if none preceded it for so many times its duration: such commands take a fifth of the
+/// time at most.
+pub(crate) const HEAVY_OUTLIER_FACTOR: u64 = 4;
+
+/// Time that heavy commands may have had before others make up for it, in microseconds: longer than nearly
+/// every command, short enough that heavy ones go on, too.
+pub const HEAVY_AHEAD_US_MAX: u64 = 1_000_000;
+
+/// How long it is known that commands about something are heavy, in microseconds: ten minutes. Each time it has
+/// to be found out, others wait for it once more.
+pub const HEAVY_REMEMBERED_US: u64 = 600_000_000;
+
+/// Rounds that may be in flight; more only means that the disk is behind and memory grows.
+pub const ROUNDS_IN_FLIGHT_MAX: usize = 256;
+
+/// Bytes of rounds in flight: what a partition may hold in memory for a slow disk.
+pub const ROUNDS_IN_FLIGHT_BYTES_MAX: usize = 64 * 1024 * 1024;
+
+/// Commands that a round takes from due work before client commands have their turn again.
+pub const ROUND_DUE_COMMANDS_MAX: usize = 64;
+
+/// Time for the due work of one process before that of the others runs, in microseconds: one round, which is enough
+/// for a full list of ordinary timers.
+pub const DUE_QUANTUM_US: u64 = ROUND_TIME_US;
+
+/// Requests of clients that a partition accepts before earlier ones are committed, at most. 4096
+/// waiting commands take about 100 ms; more waiting would only be waiting.
+pub const REQUESTS_MAX: usize = 4096;
+
+/// The limit on accepted requests never falls below this: slow disks still serve.
+pub const REQUESTS_MIN: usize = 32;
+
+/// The limit on accepted requests that a partition starts with.
+pub const REQUESTS_INITIAL: usize = 1024;
+
+/// Bytes of accepted requests that are not committed yet, per partition.
+pub const REQUESTS_BYTES_MAX: usize = 64 * 1024 * 1024;
+
+/// A request that takes longer than this from acceptance to commit makes the limit shrink, in
+/// microseconds. Clients give up after seconds; half a second leaves room for a slow disk.
+pub const LATENCY_TARGET_US: u64 = 500_000;
+
+/// Exempt commands (completing work frees resources) may go beyond the limit by this factor; the
+/// inbox is bounded all the same.
+pub const EXEMPT_FACTOR: usize = 4;
+
+/// Rows of state that a partition looks at for a question before commands have their turn again: a
+/// quarter of a millisecond, a tenth of what a full round takes.
+pub const READ_SLICE_ROWS: usize = 256;
+
+/// Questions that a partition works on at a time; each keeps at most two pages in memory.
+pub const READS_MAX: usize = 256;
+
+/// Time in which incidents that are alike are told once and counted, in microseconds: a minute.
+pub const INCIDENT_LOG_PERIOD_US: u64 = 60_000_000;
+
+/// Kinds of incidents that the log tells apart in such a time; the others are counted together.
+pub const INCIDENT_KINDS_MAX: usize = 100;
+
+/// Characters of an incident's cause that the log shows: all of usual ones, and a line stays readable.
+pub const INCIDENT_CAUSE_CHARS_MAX: usize = 1_000;
+
+/// Pause between two looks at distributions that are pending, in microseconds: they are counted, and
+/// people look at them.
+pub const DISTRIBUTION_LOOK_US: u64 = 500_000;
+
+/// Retries of a distribution between two warnings, once the first few have been told: one warning in
+/// about ten seconds for a partition that is away.
+pub const RETRIES_PER_WARNING: u32 = 40;
+
+/// Commands of other partitions and of the node itself that wait in an inbox. Beyond it they are
+/// dropped; the engine of the sender repeats them.
+pub const INTERNAL_COMMANDS_MAX: usize = 65_536;
+
+/// Answers that a partition may owe at a time; results that are awaited stay for long.
+pub const ANSWERS_PENDING_MAX: usize = 100_000;
+
+/// Jobs that are pushed to one stream and not taken by its transport yet.
+pub const STREAM_JOBS_MAX: u32 = 256;
+
+/// Jobs of one push, so that several streams of a type share the work.
+pub const PUSH_JOBS_MAX: u32 = 32;
+
+/// Job streams of one node: each costs memory and a turn.
+pub const STREAMS_MAX: usize = 10_000;
+
+/// How long a worker counts as connected after it asked for jobs last: three times the ten seconds after which a poll that
+/// waits asks again.
+pub const WORKER_GONE_AFTER: std::time::Duration = std::time::Duration::from_secs(30);
+
+/// Workers that are remembered by name and job type; only pages for people miss those beyond.
+pub const WORKERS_KNOWN_MAX: usize = 10_000;
+
+/// Longest sleep of a partition that waits for a due date, in milliseconds: a wall clock that jumps
+/// is noticed after this.
+pub const DUE_SLEEP_MAX_MS: u64 = 5_000;
+
+/// Space on the disk that new work leaves to checkpoints and to what frees some, in bytes. The ballast of the
+/// journal is part of it, so that nobody else takes it: enough for the checkpoint of what thousands of
+/// cancelled instances leave behind.
+pub const SPACE_RESERVE_BYTES: u64 = skep_storage::limits::BALLAST_BYTES_DEFAULT;
+
+/// What is left free besides, in bytes: new work ends before the ballast has to be touched. The largest request
+/// that is under way when space gets low fits.
+pub const SPACE_MARGIN_BYTES: u64 = 8 * 1024 * 1024;
+
+/// Newest entries that a replica keeps in memory for readers of its log, in bytes: a tenth of a second of work at
+/// full load. Who is further behind reads the journal.
+pub const FEED_BYTES: usize = 4 * 1024 * 1024;
+
+/// Pause after which the partition is told how far a reader on its leader has come, in milliseconds: so much is
+/// read again after a change of leaders.
+pub const FEED_TELL_MS: u64 = 1_000;
+
+/// Longest wait for the commit of a reader's values, in milliseconds: several slow flushes.
+pub const FEED_STORE_TIMEOUT_MS: u64 = 10_000;
+
+/// Values that a reader proposes at a time: a small part of the partition's queue of internal commands.
+pub const FEED_VALUES_IN_FLIGHT: usize = 256;
+
+/// Pause before a replica is asked again for log that only it may have, in milliseconds: each attempt logs a warning.
+pub const FEED_RETRY_MS: u64 = 2_000;
+
+/// Pause between two checks of a replica that has or lacks copied log, in milliseconds: exporters commit their
+/// positions no more often.
+pub const BACKFILL_POLL_MS: u64 = 1_000;
+
+/// Pause before a check of the export backlog that had no result is repeated, in milliseconds: readiness waits for it.
+pub const BACKFILL_RETRY_MS: u64 = 100;
+
+/// Longest wait for readers of the log when a replica ends, in milliseconds.
+pub const FEED_END_MS: u64 = 5_000;
+
+/// Milliseconds between two looks of a reader that is cut off from the log on purpose.
+pub const FEED_OUTAGE_LOOK_MS: u64 = 50;
+
+/// Parts that a partition has to capture at a time; one driver asks for one after another.
+pub const BACKUP_CAPTURES_MAX: usize = 4;
+
+/// Longest time that the log is kept from being purged for a part, in microseconds: copying 32 MB
+/// takes far less, and a store that hangs must not fill the disk.
+pub const BACKUP_HOLD_US_MAX: u64 = 30_000_000;
+
+/// Groups of equivalent long polls in which an announcement wakes only one; it wakes all polls of further groups.
+pub(crate) const POLL_GROUPS_MAX: usize = 32;
+
+/// Long polls that a woken one wakes if jobs may be left. Two reach all polls in a logarithmic number of round trips.
+pub(crate) const POLL_RELAY_FAN_OUT: usize = 2;
+
+/// The part of a replica's memory for parsed models: one in so many.
+pub(crate) const MODEL_CACHE_SHARE: usize = 3;
+
+/// The part that its changes take before a checkpoint begins. While that is written, they are also there encoded, beside new
+/// ones; and each takes more than its estimate.
+pub(crate) const CHANGES_SHARE: usize = 7;
+
+/// Delay of a comparison after an election or a restart, and its longest wait for a replica: time to catch up.
+pub const STATE_CHECK_DELAY: std::time::Duration = std::time::Duration::from_secs(2);
+
+/// Shortest time between two automatic resynchronisations of a replica: each costs redundancy for a while.
+pub(crate) const RESYNC_PAUSE: std::time::Duration = std::time::Duration::from_secs(3_600);
+
+/// Keys that a new leader skips at least: twice the records that its predecessor may have in flight, which leaves room
+/// for a last round.
+pub(crate) const LEADER_KEY_GAP: u64 = 1 << 16;
+
+/// Successive terms whose leaders skip different multiples of that gap. The average takes [`KEYS_PER_MS`] 0.3 seconds,
+/// so elections do not outrun the floor of a later incarnation.
+pub(crate) const LEADER_KEY_GAP_TERMS: u64 = 8;
+
+/// A replica that needs longer for one command, or for one commit, is unhealthy; microseconds. Clients have timed out by then.
+pub const PARTITION_STALL_US: u64 = 15_000_000;

@@ -1,0 +1,191 @@
+//! Parts of backups: what they are made of is taken at the right moment, and kept while it is copied.
+//!
+//! A part is the state of the last stored checkpoint and the log from there to CHECKPOINT CREATED.
+//! From the moment that CHECKPOINT CREATED is committed until that log is copied no checkpoint goes
+//! to the store and nothing is purged; the copying runs elsewhere, and so does everything else.
+
+use std::collections::{BTreeSet, VecDeque};
+use std::sync::Arc;
+
+use bytes::Bytes;
+use skep_broker_api::BackupId;
+use skep_protocol::{EntryId, PartitionId};
+use skep_raft::{Replication, ReplicationError};
+use skep_storage::{StateError, StateView};
+
+use crate::feed::Backlog;
+use crate::handle::{Inbox, PartStep};
+use crate::limits;
+use crate::processor::event_loop::Partition;
+use crate::state::Processing;
+
+/// Writes the parts of backups for one replica.
+pub trait PartWriter: Send {
+    /// The broker, for messages.
+    fn node_id(&self) -> u32;
+
+    /// Whether a backup may need files at this checkpoint.
+    fn is_wanted(&self, checkpoint: u64) -> bool;
+
+    /// Opens the state as of the last stored checkpoint.
+    ///
+    /// # Errors
+    /// When the state store cannot be read.
+    fn open_state(&self) -> Result<Box<dyn StateView + Send>, StateError>;
+
+    /// Writes a part or its failure on another thread, and reports each [`PartStep`] to `inbox`.
+    fn write(
+        &self,
+        inbox: &Arc<Inbox>,
+        partition: PartitionId,
+        wanted: PartRequest,
+        captured: Result<CapturedPart, PartFailure>,
+    );
+}
+
+/// A checkpoint of which a part is wanted.
+#[derive(Clone, Copy, Debug)]
+pub struct PartRequest {
+    /// The checkpoint id.
+    pub id: BackupId,
+    /// Position of CHECKPOINT CREATED.
+    pub(crate) position: u64,
+    /// The checkpoint was made before, and somebody asks for it again.
+    pub is_repeated: bool,
+}
+
+/// The parts that a partition writes.
+#[derive(Default)]
+pub(super) struct Captures {
+    /// Each with the last entry to copy.
+    wanted: VecDeque<(PartRequest, EntryId)>,
+    /// The part whose log is copied, and since when, monotonic microseconds.
+    copying: Option<(BackupId, u64)>,
+    under_way: BTreeSet<BackupId>,
+}
+
+impl Captures {
+    /// Checkpoints wait, and the log stays.
+    pub(super) fn hold(&self) -> bool {
+        self.copying.is_some() || !self.wanted.is_empty()
+    }
+
+    pub(super) fn step(&mut self, step: PartStep) {
+        match step {
+            PartStep::LogCopied(id) => _ = self.copying.take_if(|(copied, _)| *copied == id),
+            PartStep::Ended(id) => _ = self.under_way.remove(&id),
+        }
+    }
+
+    /// The partition ends: what is not written stays unwritten.
+    pub(super) fn forget(&mut self) {
+        self.wanted.clear();
+        self.copying = None;
+    }
+}
+
+impl<E: Processing, R: Replication> Partition<E, R> {
+    /// CHECKPOINT CREATED of this id is committed, or was before and is asked for again.
+    pub(super) fn want_part(&mut self, wanted: PartRequest) {
+        let is_wanted = self.parts.backup.as_ref().is_some_and(|it| it.is_wanted(wanted.id));
+        let Some(up_to) = self.applied.entry.filter(|_| is_wanted) else { return };
+        let full = self.captures.wanted.len() >= limits::BACKUP_CAPTURES_MAX;
+        // The driver asks again for what finds no room here.
+        if !full && self.captures.under_way.insert(wanted.id) {
+            self.parts.status.set_backup_started(wanted.id);
+            self.captures.wanted.push_back((wanted, up_to));
+        }
+    }
+
+    /// Begins to write the next part that is wanted, as soon as the store stands still.
+    pub(super) fn advance_captures(&mut self, now_us: u64) {
+        if self.is_stopping() {
+            return self.captures.forget();
+        }
+        if let Some((id, since_us)) = self.captures.copying {
+            if now_us.saturating_sub(since_us) <= limits::BACKUP_HOLD_US_MAX {
+                return;
+            }
+            tracing::warn!(
+                partition = self.parts.id,
+                backup = id,
+                "the backup store is too slow: the log is no longer retained for the backup"
+            );
+            self.captures.copying = None;
+        }
+        if self.checkpoints.is_writing() {
+            return;
+        }
+        let Some((wanted, up_to)) = self.captures.wanted.pop_front() else { return };
+        let captured = self.capture(wanted, up_to);
+        if captured.is_ok() {
+            self.captures.copying = Some((wanted.id, now_us));
+        }
+        if let Some(writer) = &self.parts.backup {
+            writer.write(&self.parts.inbox, self.parts.id, wanted, captured);
+        }
+    }
+
+    fn capture(&self, wanted: PartRequest, up_to: EntryId) -> Result<CapturedPart, PartFailure> {
+        let Some(writer) = &self.parts.backup else {
+            return Err(PartFailure::new("this node has no backup store"));
+        };
+        let stored = self.engine.stored_position();
+        if stored >= wanted.position {
+            return Err(PartFailure::new(format!(
+                "node {} became leader of the partition after the backup started, and its state \
+                 is at position {stored}, past the backup's position {}; take another backup",
+                writer.node_id(),
+                wanted.position
+            )));
+        }
+        let replication = self.parts.replication.clone();
+        let checkpointed = (self.parts.factory)().map_err(PartFailure::new)?;
+        Ok(CapturedPart {
+            backlog: self.parts.feeds.backlog(&checkpointed.readers()),
+            position: wanted.position,
+            after: self.checkpoints.last(),
+            up_to,
+            view: writer.open_state().map_err(PartFailure::new)?,
+            read: Box::new(move |after, up_to, bytes| replication.read(after, up_to, bytes)),
+        })
+    }
+}
+
+/// Reads committed entries: after, up to, bytes.
+pub(crate) type ReadLog = Box<
+    dyn Fn(Option<EntryId>, EntryId, usize) -> Result<Vec<(EntryId, Bytes)>, ReplicationError>
+        + Send,
+>;
+
+/// What a part is made of, taken while nothing could change under it.
+pub struct CapturedPart {
+    /// Position of CHECKPOINT CREATED.
+    pub position: u64,
+    /// The entry as of which the view is.
+    pub after: Option<EntryId>,
+    /// The last entry to copy.
+    pub up_to: EntryId,
+    /// The state as of `after`.
+    pub view: Box<dyn StateView + Send>,
+    /// Reads the log between the two.
+    pub read: ReadLog,
+    /// The entries up to `after` that exporters have not sent yet.
+    pub backlog: Option<Backlog>,
+}
+
+/// A node cannot write its part: the backup fails, and another one may be taken. The node leaves the reason in the
+/// store, for the driver.
+#[derive(Debug, serde::Serialize, serde::Deserialize, thiserror::Error)]
+#[error("{reason}")]
+pub struct PartFailure {
+    /// Cause and remedy.
+    pub reason: String,
+}
+
+impl PartFailure {
+    /// A failure with this cause.
+    pub fn new(reason: impl std::fmt::Display) -> Self {
+        Self { reason: reason.to_string() }
+    }
+}

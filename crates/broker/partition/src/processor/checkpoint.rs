@@ -1,0 +1,275 @@
+//! Checkpoints: what changed goes to the store in the background, then the log before it may go.
+//!
+//! A checkpoint is frozen at the end of a round. It is written when that round is committed, not
+//! before: the store must never hold what the log may still lose.
+
+use std::sync::Arc;
+
+use skep_protocol::EntryId;
+use skep_raft::Replication;
+
+use crate::handle::{CheckpointError, Inbox};
+use crate::metrics::seconds;
+use crate::processor::event_loop::{Partition, Step};
+use crate::state::{Checkpoint, CheckpointedPositions, Committed, Processing, StateChanges};
+
+/// When a checkpoint is due, and who writes it.
+pub struct CheckpointSettings {
+    /// Bytes of log since the last one.
+    pub log_bytes: u64,
+    /// Microseconds since the last one, while anything is new.
+    pub interval_us: u64,
+    /// How often the state in the store was replaced by that of another node.
+    pub replaced: Box<dyn Fn() -> u64 + Send>,
+    /// Takes a job without waiting; [`crate::handle::Control::CheckpointDone`] tells of its end.
+    pub write: Box<dyn Fn(CheckpointJob) + Send>,
+    /// Takes what was written, to give its memory back elsewhere: that of a million rows takes a second.
+    pub forget: Box<dyn Fn(Arc<dyn StateChanges>) + Send>,
+}
+
+/// A checkpoint to write.
+pub struct CheckpointJob {
+    /// Its content.
+    pub checkpoint: Checkpoint,
+    /// Receives the result.
+    pub inbox: Arc<Inbox>,
+}
+
+enum State {
+    Idle,
+    /// Frozen; `at` is known when the last round in it is committed.
+    Frozen {
+        changes: Arc<dyn StateChanges>,
+        at: Option<(EntryId, Committed)>,
+        places: CheckpointedPositions,
+        log_bytes: u64,
+    },
+    Writing {
+        changes: Arc<dyn StateChanges>,
+        entry: EntryId,
+        position: Committed,
+        /// The first entry of the log that a reader needs.
+        needed: u64,
+        log_bytes: u64,
+        started_us: u64,
+    },
+    /// The store refused it: there is another one after a while.
+    Failed {
+        at_us: u64,
+    },
+}
+
+/// The checkpoints of one partition.
+pub(super) struct Checkpoints {
+    state: State,
+    /// The last one in the store.
+    last: Option<EntryId>,
+    last_us: u64,
+    /// Log since the last one was frozen.
+    log_bytes: u64,
+    /// State in the last one that was frozen.
+    frozen_bytes: usize,
+    /// The last attempt has failed.
+    is_late: bool,
+    /// The checkpoint and the first needed entry of the last purge that no new checkpoint caused.
+    purged: Option<(EntryId, u64)>,
+}
+
+/// Pause after a checkpoint that failed, in microseconds.
+const RETRY_PAUSE_US: u64 = 1_000_000;
+
+/// Pause between two checkpoints while space is low, in microseconds: each may give some back, and each costs
+/// flushes.
+const LOW_PAUSE_US: u64 = 200_000;
+
+impl Checkpoints {
+    pub(super) fn new(last: Option<EntryId>, now_us: u64) -> Self {
+        Self {
+            state: State::Idle,
+            last,
+            last_us: now_us,
+            log_bytes: 0,
+            frozen_bytes: 0,
+            is_late: false,
+            purged: None,
+        }
+    }
+
+    /// A round or replayed entry is committed: the state as of `position` is safe in the log.
+    pub(super) fn committed(&mut self, committed: EntryId, position: Committed, bytes: usize) {
+        self.log_bytes += bytes as u64;
+        if let State::Frozen { changes, at: at @ None, .. } = &mut self.state
+            && position.is_at(changes.position())
+        {
+            *at = Some((committed, position));
+        }
+    }
+
+    /// State that is on its way to the store, in bytes.
+    pub(super) fn unwritten_bytes(&self) -> usize {
+        match self.state {
+            State::Frozen { .. } | State::Writing { .. } => self.frozen_bytes,
+            State::Idle | State::Failed { .. } => 0,
+        }
+    }
+
+    pub(super) fn last(&self) -> Option<EntryId> {
+        self.last
+    }
+
+    pub(super) fn is_writing(&self) -> bool {
+        matches!(self.state, State::Writing { .. })
+    }
+
+    /// The engine is made anew: what it froze is gone.
+    pub(super) fn forget_unwritten(&mut self) {
+        self.state = State::Idle;
+    }
+
+    /// The store holds the state of another node as of this entry.
+    pub(super) fn replaced(&mut self, entry: EntryId) {
+        self.state = State::Idle;
+        self.last = Some(entry);
+        self.log_bytes = 0;
+    }
+}
+
+impl<E: Processing, R: Replication> Partition<E, R> {
+    /// Begins a checkpoint when one is due, and hands it over when its last round is committed.
+    pub(super) async fn advance_checkpoint(&mut self) -> Step {
+        if self.needs_rebuild {
+            return Ok(());
+        }
+        let now_us = self.parts.clock.monotonic_us();
+        self.advance_captures(now_us);
+        if let State::Failed { at_us } = self.checkpoints.state
+            && now_us.saturating_sub(at_us) >= RETRY_PAUSE_US
+        {
+            self.checkpoints.state = State::Idle;
+        }
+        if matches!(self.checkpoints.state, State::Idle) && self.is_checkpoint_due(now_us) {
+            self.begin_checkpoint(now_us);
+        }
+        if self.captures.hold() {
+            return Ok(());
+        }
+        match std::mem::replace(&mut self.checkpoints.state, State::Idle) {
+            State::Frozen { changes, at: Some(at), places, log_bytes } => {
+                self.write_checkpoint(changes, at, places, log_bytes, now_us);
+            }
+            State::Idle if self.is_space_low() => self.purge_behind_readers().await?,
+            other => self.checkpoints.state = other,
+        }
+        Ok(())
+    }
+
+    /// Purges the log that readers have acknowledged since the last checkpoint. While new work is rejected no
+    /// further checkpoint would do that, and the disk would stay full.
+    async fn purge_behind_readers(&mut self) -> Step {
+        let is_stored = self.held.is_empty() && self.is_checkpointed();
+        let Some(entry) = self.checkpoints.last.filter(|_| is_stored) else { return Ok(()) };
+        let needed = self.parts.feeds.keep(|| self.engine.readers()).needed;
+        if self.checkpoints.purged.replace((entry, needed)) != Some((entry, needed)) {
+            self.parts.replication.checkpointed(entry, needed).await?;
+        }
+        Ok(())
+    }
+
+    fn is_checkpoint_due(&self, now_us: u64) -> bool {
+        let settings = &self.parts.checkpoints;
+        let since_us = now_us.saturating_sub(self.checkpoints.last_us);
+        let news = self.applied.position > Committed::stored(&self.engine);
+        self.checkpoints.log_bytes >= settings.log_bytes
+            || self.engine.dirty_bytes() >= self.parts.memory.dirty_bytes()
+            || (news && since_us >= settings.interval_us)
+            || (news && self.parts.status.is_checkpoint_wanted())
+            || (news && self.checkpoints.is_late)
+            || (news && self.is_space_low() && since_us >= LOW_PAUSE_US)
+            || (news && self.is_stopping() && self.held.is_empty())
+    }
+
+    fn begin_checkpoint(&mut self, now_us: u64) {
+        self.parts.status.checkpoint_begun();
+        self.checkpoints.last_us = now_us;
+        self.checkpoints.is_late = false;
+        self.checkpoints.frozen_bytes = self.engine.dirty_bytes();
+        let Some(changes) = self.engine.begin_checkpoint() else {
+            self.checkpoints.log_bytes = 0;
+            return;
+        };
+        let position = Some(self.applied.position).filter(|it| it.is_at(changes.position()));
+        let at = self.applied.entry.zip(position);
+        // The state has more than is committed; until it is written it has not.
+        let places = self.parts.feeds.keep(|| self.engine.readers());
+        let log_bytes = std::mem::take(&mut self.checkpoints.log_bytes);
+        self.checkpoints.state = State::Frozen { changes, at, places, log_bytes };
+    }
+
+    fn write_checkpoint(
+        &mut self,
+        changes: Arc<dyn StateChanges>,
+        (entry, position): (EntryId, Committed),
+        places: CheckpointedPositions,
+        log_bytes: u64,
+        now_us: u64,
+    ) {
+        let needed = places.needed;
+        let checkpoint = Checkpoint {
+            changes: changes.clone(),
+            entry,
+            replication_meta: self.parts.replication.checkpoint_meta(entry),
+            replaced: self.engine_replaced,
+            places,
+        };
+        (self.parts.checkpoints.write)(CheckpointJob {
+            checkpoint,
+            inbox: self.parts.inbox.clone(),
+        });
+        self.checkpoints.state =
+            State::Writing { changes, entry, position, needed, log_bytes, started_us: now_us };
+    }
+
+    /// The store has the checkpoint, or has refused it.
+    pub(super) async fn checkpoint_done(&mut self, result: Result<(), CheckpointError>) -> Step {
+        let now_us = self.parts.clock.monotonic_us();
+        let state = std::mem::replace(&mut self.checkpoints.state, State::Idle);
+        let State::Writing { changes, entry, position, needed, log_bytes, started_us } = state
+        else {
+            self.checkpoints.state = state;
+            return Ok(());
+        };
+        if let Err(error) = result {
+            tracing::warn!(partition = self.parts.id, reason = %error, "a checkpoint failed");
+            self.metrics.checkpoint_failures.increment(1);
+            self.checkpoints.state = State::Failed { at_us: now_us };
+            self.checkpoints.log_bytes += log_bytes;
+            self.checkpoints.is_late = true;
+            drop(changes);
+            if !self.needs_rebuild {
+                self.engine.abandon_checkpoint();
+            }
+            return Ok(());
+        }
+        self.activity += 1;
+        self.metrics.checkpoints.increment(1);
+        self.metrics.checkpoint_time.record(seconds(now_us.saturating_sub(started_us)));
+        self.checkpoints.last = Some(entry);
+        skep_env::simulation::probe("checkpoint.stored", self.parts.id, entry.index);
+        if !self.needs_rebuild {
+            self.engine.end_checkpoint()?;
+        }
+        self.parts.feeds.stored(Some(entry), position);
+        (self.parts.checkpoints.forget)(changes);
+        self.parts.replication.checkpointed(entry, needed).await?;
+        Ok(())
+    }
+
+    /// The store holds everything, or cannot at the moment.
+    pub(super) fn is_checkpointed(&self) -> bool {
+        match self.checkpoints.state {
+            State::Idle => self.applied.position <= Committed::stored(&self.engine),
+            State::Frozen { .. } | State::Writing { .. } => false,
+            State::Failed { .. } => true,
+        }
+    }
+}

@@ -1,0 +1,625 @@
+//! The loop of a partition.
+
+use std::collections::{HashMap, VecDeque};
+use std::sync::Arc;
+use std::time::Duration;
+
+use skep_broker_api::{BrokerError, Inspection, PartitionHealth, StateSummary};
+use skep_engine::{BackingError, Effect};
+use skep_env::Clock;
+use skep_protocol::{Command, EntryId, IncidentRecord, Key, PartitionId};
+use skep_raft::limits::DISK_FULL_PROBE_MS;
+use skep_raft::{Replication, ReplicationEvent};
+use tokio::sync::oneshot;
+
+use crate::feed::Feeds;
+use crate::handle::{Control, Inbox, Inspector, Limiter, Request, SharedStatus};
+use crate::jobs::{CommandResult, JobHub, ResultSender, StreamSlot};
+use crate::limits;
+use crate::metrics::{PartitionMetrics, figure, seconds};
+use crate::processor::batching::Batching;
+use crate::processor::captures::{Captures, PartWriter};
+use crate::processor::checkpoint::{CheckpointSettings, Checkpoints};
+use crate::processor::committed_readers::PendingReaders;
+use crate::processor::contention::CpuContention;
+use crate::processor::distributions::Distributions;
+use crate::processor::due_queue::DueQueue;
+use crate::processor::failure::ReplicaFailure;
+use crate::processor::incident_log::IncidentLog;
+use crate::processor::keys::KeyPolicy;
+use crate::processor::memory::MemoryShare;
+use crate::processor::pacing::Pacing;
+use crate::processor::reads::Reads;
+use crate::processor::scheduler::FairScheduler;
+use crate::processor::space::{DiskBudget, PendingBytes};
+use crate::state::{Committed, EngineFactory, Processed, Processing, StoreError};
+use crate::transport::Transport;
+
+/// What a partition is made of.
+pub struct PartitionParts<E, R> {
+    /// The partition.
+    pub id: PartitionId,
+    /// The node's clock.
+    pub clock: Arc<dyn Clock>,
+    /// The replica's inbox.
+    pub inbox: Arc<Inbox>,
+    /// Backpressure for the replica's requests.
+    pub limiter: Arc<Limiter>,
+    /// Publishes role, health and position.
+    pub status: Arc<SharedStatus>,
+    /// The node's job streams and long polls.
+    pub hub: Arc<JobHub>,
+    /// Sends commands to other partitions.
+    pub transport: Arc<dyn Transport>,
+    /// The replicated log.
+    pub replication: Arc<R>,
+    /// Builds the engine from the last checkpoint.
+    pub factory: EngineFactory<E>,
+    /// When and how checkpoints are written.
+    pub checkpoints: CheckpointSettings,
+    /// The replica's memory budget.
+    pub memory: MemoryShare,
+    /// The entry as of which the store holds the state.
+    pub checkpoint: Option<EntryId>,
+    /// Where and how parts of backups are written, if anywhere.
+    pub backup: Option<Box<dyn PartWriter>>,
+    /// Bytes of records after which a round ends.
+    pub round_bytes_max: usize,
+    /// Who reads what is committed.
+    pub feeds: Feeds,
+    /// The level that commands are processed at.
+    pub feature_level: Box<dyn Fn() -> skep_protocol::FeatureLevel + Send>,
+    /// The floor above which a leader issues keys.
+    pub keys: KeyPolicy,
+    /// The first command of the cluster's incarnation. Each leader writes it until a new key is committed.
+    pub first_command: Option<Command>,
+    /// Called if the state shows that the cluster has run with authentication.
+    pub on_protected_state: Box<dyn Fn() + Send>,
+    /// What the disk has room for.
+    pub room: Box<dyn FnMut(PendingBytes) -> DiskBudget + Send>,
+}
+
+/// Who waits for an answer.
+pub(super) enum PendingResponse {
+    /// A caller.
+    Caller(ResultSender),
+    /// A job stream that was granted so many jobs.
+    Push { stream: Arc<StreamSlot>, granted: u32 },
+}
+
+/// What was processed together, is proposed together and has effect together.
+#[derive(Default)]
+pub(super) struct Round {
+    pub(super) effects: Vec<Effect>,
+    /// Encoded records; empty once they are proposed.
+    pub(super) batch: Vec<u8>,
+    /// Bytes of the values in its variable records.
+    pub(super) value_bytes: usize,
+    /// Whether it has to wait for a commit of its own.
+    pub(super) proposed: bool,
+    pub(super) bytes: usize,
+    pub(super) last_position: Processed,
+    pub(super) proposed_us: u64,
+    /// When it began, and when the last of its commands was done, monotonic microseconds.
+    pub(super) began_us: u64,
+    pub(super) at_us: u64,
+    pub(super) requests: Vec<ProcessedRequest>,
+    pub(super) commands: usize,
+    pub(super) due_commands: usize,
+    /// Incidents that it raises.
+    pub(super) incidents: Vec<(Key, IncidentRecord)>,
+}
+
+/// A request that was processed.
+pub(super) struct ProcessedRequest {
+    pub(super) bytes: usize,
+    pub(super) accepted_us: u64,
+}
+
+/// How far this replica has come.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Applied {
+    pub(super) entry: Option<EntryId>,
+    pub(super) position: Committed,
+}
+
+/// A partition on its thread.
+pub struct Partition<E, R> {
+    pub(super) parts: PartitionParts<E, R>,
+    pub(super) engine: E,
+    /// How often the state in the store had been replaced when the engine was made.
+    pub(super) engine_replaced: u64,
+    pub(super) metrics: PartitionMetrics,
+    /// The term that this replica leads.
+    pub(super) leading: Option<u64>,
+    /// The counter above which it issues keys in that term.
+    pub(super) key_floor: u64,
+    /// Precedes all other commands of that term.
+    pub(super) first_command: Option<Command>,
+    pub(super) applied: Applied,
+    pub(super) slots: HashMap<u64, PendingResponse>,
+    pub(super) next_request: u64,
+    pub(super) slots_sweep_at: usize,
+    /// Rounds whose effects wait for their commit, in order.
+    pub(super) held: VecDeque<Round>,
+    pub(super) held_bytes: usize,
+    /// Requests that wait for their turn.
+    pub(super) turns: FairScheduler,
+    pub(super) commands: VecDeque<Command>,
+    pub(super) due: DueQueue,
+    /// The engine had nothing due at this time, and nothing has changed since.
+    pub(super) nothing_due_at_ms: Option<i64>,
+    pub(super) batching: Batching,
+    pub(super) pacing: Pacing,
+    pub(super) contention: CpuContention,
+    /// A recent reading of this thread's CPU time, and the monotonic time of it; microseconds.
+    pub(super) thread_time: (u64, u64),
+    /// Job types whose streams have room again.
+    pub(super) stream_room: Vec<String>,
+    pub(super) checkpoints: Checkpoints,
+    pub(super) distributions: Distributions,
+    pub(super) captures: Captures,
+    pub(super) reads: Reads,
+    pub(super) incident_log: IncidentLog,
+    /// The engine knows how many incidents there are.
+    pub(super) incidents_counted: bool,
+    /// Why the log cannot be written, while it cannot.
+    pub(super) stalled: Option<String>,
+    /// Leadership is on its way to another node: nothing is processed until it is there.
+    handing_over: bool,
+    pub(super) room: DiskBudget,
+    /// Things done so far; two equal readings with idleness between mean that nothing happened.
+    pub(super) activity: u64,
+    quiesce: Vec<oneshot::Sender<u64>>,
+    /// Who wants to see the state.
+    inspections: Vec<Inspector>,
+    pub(super) pending_readers: Option<PendingReaders>,
+    pub(super) needs_rebuild: bool,
+    /// The engine could not read its state: the partition must not go on.
+    pub(super) failure: Option<BackingError>,
+    stopping: bool,
+    started_us: u64,
+}
+
+/// Why a partition ends.
+pub(super) enum End {
+    /// It was asked to.
+    Stopped,
+    /// It must not go on.
+    Failed(ReplicaFailure),
+}
+
+impl<E: Into<ReplicaFailure>> From<E> for End {
+    fn from(failure: E) -> Self {
+        Self::Failed(failure.into())
+    }
+}
+
+pub(super) type Step = Result<(), End>;
+
+impl<E: Processing, R: Replication> Partition<E, R> {
+    /// A partition in the state that the store holds.
+    ///
+    /// # Errors
+    /// When the store cannot be read.
+    pub fn new(parts: PartitionParts<E, R>) -> Result<Self, BackingError> {
+        let engine_replaced = (parts.checkpoints.replaced)();
+        let engine = (parts.factory)()?;
+        let applied = Applied { entry: parts.checkpoint, position: Committed::stored(&engine) };
+        engine.has_run_protected().then(&parts.on_protected_state);
+        // A replica that has nothing to replay is where its checkpoint is.
+        parts.status.set_position(applied.position);
+        parts.status.watchdog.start(&parts.clock);
+        parts.feeds.begin(applied.entry, applied.position);
+        let now_us = parts.clock.monotonic_us();
+        let checkpoints = Checkpoints::new(parts.checkpoint, now_us);
+        Ok(Self {
+            metrics: PartitionMetrics::new(parts.id),
+            engine,
+            engine_replaced,
+            leading: None,
+            key_floor: 0,
+            first_command: None,
+            applied,
+            slots: HashMap::new(),
+            next_request: 1,
+            slots_sweep_at: SLOTS_SWEEP_MIN,
+            held: VecDeque::new(),
+            held_bytes: 0,
+            turns: FairScheduler::new(parts.limiter.clone()),
+            commands: VecDeque::new(),
+            due: DueQueue::default(),
+            nothing_due_at_ms: None,
+            batching: Batching::Off,
+            pacing: Pacing::default(),
+            contention: CpuContention::default(),
+            thread_time: (0, 0),
+            stream_room: Vec::new(),
+            checkpoints,
+            distributions: Distributions::default(),
+            captures: Captures::default(),
+            reads: Reads::default(),
+            incident_log: IncidentLog::default(),
+            incidents_counted: false,
+            stalled: None,
+            handing_over: false,
+            room: DiskBudget::default(),
+            activity: 0,
+            quiesce: Vec::new(),
+            inspections: Vec::new(),
+            pending_readers: None,
+            needs_rebuild: false,
+            failure: None,
+            stopping: false,
+            started_us: now_us,
+            parts,
+        })
+    }
+
+    /// Runs until it is stopped or must not go on.
+    pub async fn run(mut self) {
+        let end = loop {
+            match self.step().await {
+                Ok(()) => {}
+                Err(end) => break end,
+            }
+        };
+        let reason = match end {
+            End::Stopped => "the broker has stopped".to_owned(),
+            End::Failed(failure) => {
+                let reason = failure.to_string();
+                tracing::error!(partition = self.parts.id, %reason, "the partition has stopped");
+                reason
+            }
+        };
+        self.metrics.reset();
+        self.parts.status.set_health(PartitionHealth::Dead { reason: reason.clone() });
+        self.abandon(&reason);
+        for request in self.parts.inbox.close() {
+            self.hand_back(request);
+        }
+        self.parts.feeds.end().await;
+        self.parts.replication.shutdown().await;
+    }
+
+    /// Arms the watchdog for the oldest uncommitted round, or else for work that begins now.
+    fn arm_watchdog(&self, is_working: bool) {
+        let proposed_us = self.held.front().map(|round| round.proposed_us);
+        let now_us = || is_working.then(|| self.parts.clock.monotonic_us());
+        self.parts.status.watchdog.set_busy_since(proposed_us.or_else(now_us));
+    }
+
+    async fn step(&mut self) -> Step {
+        self.arm_watchdog(true);
+        if let Some(entry) = self.parts.replication.events().take_replaced() {
+            self.state_replaced(entry);
+        }
+        self.take_controls().await?;
+        if self.needs_rebuild {
+            self.pending_readers = None;
+            self.rebuild()?;
+        }
+        if !self.needs_rebuild {
+            self.take_events()?;
+        }
+        self.engine.set_model_cache_bytes(self.parts.memory.model_cache_bytes());
+        // Work may become due when the level rises.
+        self.engine.set_feature_level((self.parts.feature_level)());
+        self.answer_readers();
+        self.watch_space();
+        self.show_distributions();
+        self.turn_away();
+        if self.may_process() && self.batching_delay().is_none() {
+            self.round().await?;
+        }
+        self.advance_reads()?;
+        self.incident_log.end_period(self.parts.id, self.parts.clock.monotonic_us());
+        self.advance_checkpoint().await?;
+        if self.stopping && self.has_drained() {
+            return Err(End::Stopped);
+        }
+        let delay = self.batching_delay();
+        if self.has_work(delay.is_some()) {
+            // The replication runs on this thread too.
+            tokio::task::yield_now().await;
+        } else {
+            // During a delay, requests and due work may be waiting.
+            if delay.is_none() {
+                self.answer_quiesce();
+            }
+            self.answer_inspections();
+            self.arm_watchdog(false);
+            self.wait(delay).await;
+        }
+        Ok(())
+    }
+
+    async fn take_controls(&mut self) -> Step {
+        while let Some(control) = self.parts.inbox.take_control() {
+            match control {
+                Control::Quiesce(reply) => self.quiesce.push(reply),
+                Control::Inspect(reply) => self.inspections.push(reply),
+                Control::Reachable { partition, reachable } => {
+                    self.engine.set_reachable(partition, reachable);
+                    self.nothing_due_at_ms = None;
+                }
+                Control::Read(question, reply) => self.ask(question, reply),
+                Control::StreamRoom(job_type) => self.stream_room.push(job_type),
+                Control::CheckpointDone(result) => self.checkpoint_done(result).await?,
+                Control::StateDamaged(damage) => return Err(StoreError::from(damage).into()),
+                Control::Diverged(reason) => return Err(ReplicaFailure::Stopped(reason).into()),
+                Control::Backup(step) => self.captures.step(step),
+                Control::CommittedReaders(reply) => self.request_readers(reply),
+                Control::Stop => self.stopping = true,
+            }
+        }
+        Ok(())
+    }
+
+    fn take_events(&mut self) -> Step {
+        while let Some(event) = self.parts.replication.events().pop() {
+            self.activity += 1;
+            match event {
+                ReplicationEvent::Committed { entry, batch, own } => {
+                    if own && self.leading == Some(entry.term) {
+                        self.committed(entry, batch.len());
+                    } else {
+                        self.replay(entry, batch.clone())?;
+                    }
+                    self.parts.feeds.committed(entry, batch, self.applied.position);
+                }
+                ReplicationEvent::Leading { term } => self.lead(term),
+                ReplicationEvent::Following { term } => self.follow(term),
+                ReplicationEvent::HandingOver(handing_over) => {
+                    if handing_over {
+                        skep_env::simulation::probe("leader.handover", self.parts.id, 0);
+                    }
+                    self.handing_over = handing_over;
+                }
+                ReplicationEvent::StateReplaced { entry } => self.state_replaced(entry),
+                ReplicationEvent::Stalled(reason) => self.set_stalled(reason),
+                ReplicationEvent::Failed { reason } => {
+                    return Err(ReplicaFailure::Stopped(reason).into());
+                }
+            }
+            if self.needs_rebuild {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    fn lead(&mut self, term: u64) {
+        self.handing_over = false;
+        let replay_us = self.parts.clock.monotonic_us().saturating_sub(self.started_us);
+        tracing::info!(
+            partition = self.parts.id,
+            term,
+            position = self.applied.position.get(),
+            replay_us,
+            "leading"
+        );
+        self.metrics.replay_time.set(seconds(replay_us));
+        self.metrics.leader.set(1.0);
+        skep_env::simulation::probe("leader.elected", self.parts.id, term);
+        self.leading = Some(term);
+        let (keys, counter) = (self.parts.keys, self.engine.key_counter());
+        self.key_floor = keys.floor_of_term(counter, term, (self.parts.feature_level)());
+        self.first_command = self.parts.first_command.clone().filter(|_| counter <= keys.floor);
+        self.nothing_due_at_ms = None;
+        self.parts.status.set_position(self.applied.position);
+        self.parts.status.set_backup_checkpoint(self.engine.last_checkpoint());
+        self.engine.has_run_protected().then(&self.parts.on_protected_state);
+        self.parts.status.set_leading(Some(term));
+        self.parts.feeds.lead(|| (self.engine.readers(), self.engine.reader_values()));
+    }
+
+    /// Terms up to this one are not led any more: speculative state is worth nothing, and nobody
+    /// hears of it.
+    fn follow(&mut self, term: u64) {
+        if self.leading.is_some_and(|leading| leading <= term) {
+            self.leading = None;
+            tracing::info!(partition = self.parts.id, "not leading any more");
+            self.handing_over = false;
+            self.parts.status.set_leading(None);
+            self.parts.feeds.follow();
+            self.metrics.leader.set(0.0);
+            self.abandon("this node is no longer the leader of the partition");
+            #[cfg(feature = "mutation")]
+            if skep_engine::mutation::is("lost leadership is not followed by a rebuild") {
+                return;
+            }
+            self.needs_rebuild = true;
+        }
+    }
+
+    /// Drops what was processed and not committed; callers hear that they have to look.
+    pub(super) fn abandon(&mut self, reason: &str) {
+        let now_us = self.parts.clock.monotonic_us();
+        for round in self.held.drain(..) {
+            for taken in round.requests {
+                self.parts.limiter.done(taken.bytes, None, now_us);
+            }
+        }
+        self.held_bytes = 0;
+        skep_env::simulation::probe("rounds.in-flight", self.parts.id, 0);
+        self.reads.abandon(reason);
+        self.incident_log.tell_rest(self.parts.id);
+        let mut slots: Vec<_> = self.slots.drain().collect();
+        // In the order of the requests: a simulation repeats itself.
+        slots.sort_unstable_by_key(|(request, _)| *request);
+        for (_, slot) in slots {
+            match slot {
+                PendingResponse::Caller(reply) => {
+                    let _ = reply.send(Err(BrokerError::interrupted(reason)));
+                }
+                PendingResponse::Push { stream, granted } => {
+                    self.parts.hub.give_back(&stream, granted)
+                }
+            }
+        }
+        for request in self.turns.take_all() {
+            self.hand_back(request);
+        }
+        self.commands.clear();
+        self.due.clear();
+    }
+
+    /// What comes in while another node leads goes back to its callers, who know where to go on; and so does
+    /// heavy work when this node stops.
+    fn turn_away(&mut self) {
+        if self.leading.is_none() {
+            for request in self.parts.inbox.take_requests() {
+                self.hand_back(request);
+            }
+        }
+        if self.stopping {
+            // Another node, or the next life of this one, has more time for them.
+            for request in self.turns.take_heavy() {
+                self.hand_back(request);
+            }
+        }
+    }
+
+    /// Gives a request that was not processed back, command and all.
+    fn hand_back(&self, request: Box<Request>) {
+        self.parts.limiter.done(request.bytes, None, self.parts.clock.monotonic_us());
+        let Request { command, reply, .. } = *request;
+        let _ = reply.send(Ok(CommandResult::Returned(Box::new(command))));
+    }
+
+    /// Answers a request that was not processed.
+    pub(super) fn refuse(&self, request: Box<Request>, error: BrokerError) {
+        metrics::counter!(crate::metrics::COMMANDS_REFUSED, "reason" => "exhausted").increment(1);
+        self.parts.limiter.done(request.bytes, None, self.parts.clock.monotonic_us());
+        let _ = request.reply.send(Err(error));
+    }
+
+    fn may_process(&self) -> bool {
+        self.leading.is_some()
+            && !self.needs_rebuild
+            && self.stalled.is_none()
+            && !self.parts.status.is_paused()
+            && !self.handing_over
+            && self.held.len() < skep_env::knob!(limits::ROUNDS_IN_FLIGHT_MAX)
+            && self.held_bytes < limits::ROUNDS_IN_FLIGHT_BYTES_MAX
+            && self.parts.keys.has_room(self.engine.last_position().ahead_of(self.applied.position))
+    }
+
+    fn has_work(&mut self, is_batching: bool) -> bool {
+        self.parts.inbox.has_controls()
+            || (self.leading.is_some()
+                && !self.needs_rebuild
+                && (self.reads.has_work() || !self.incidents_counted))
+            || (!self.needs_rebuild && !self.parts.replication.events().is_empty())
+            || (self.may_process()
+                && !is_batching
+                // A heavy command waits until everything before it has its answer.
+                && (!self.turns.is_heavy_next() || self.held.is_empty())
+                && (!self.turns.is_empty()
+                    || self.first_command.is_some()
+                    || !self.commands.is_empty()
+                    || !self.due.is_empty()
+                    || !self.stream_room.is_empty()
+                    || !self.parts.inbox.is_empty()
+                    || self.is_due()))
+    }
+
+    /// Whether the engine may have something that is due now.
+    pub(super) fn is_due(&mut self) -> bool {
+        let now_ms = self.parts.clock.now_ms();
+        self.nothing_due_at_ms.is_none_or(|asked_ms| now_ms > asked_ms)
+            && self.engine.next_due_ms().is_some_and(|due_ms| due_ms <= now_ms)
+    }
+
+    fn has_drained(&mut self) -> bool {
+        let is_queue_empty =
+            self.turns.is_empty() && self.commands.is_empty() && self.parts.inbox.is_empty();
+        // A paused partition hands its queue back when it ends.
+        let idle = self.held.is_empty() && (is_queue_empty || self.parts.status.is_paused());
+        // What a full disk holds up was never acknowledged.
+        self.stalled.is_some() || self.leading.is_none() || (idle && self.is_checkpointed())
+    }
+
+    pub(super) fn is_stopping(&self) -> bool {
+        self.stopping
+    }
+
+    fn answer_quiesce(&mut self) {
+        if self.held.is_empty() && !self.quiesce.is_empty() {
+            for reply in self.quiesce.drain(..) {
+                let _ = reply.send(self.activity);
+            }
+        }
+    }
+
+    fn answer_inspections(&mut self) {
+        if self.held.is_empty() && !self.needs_rebuild {
+            for inspector in std::mem::take(&mut self.inspections) {
+                self.show(inspector);
+            }
+        }
+    }
+
+    fn show(&self, inspector: Inspector) {
+        let (entry, position) = (self.applied.entry, self.applied.position.get());
+        match inspector {
+            Inspector::Rows(reply) => {
+                let mut rows = Vec::new();
+                self.engine.visit_rows(&mut |table, key, value| {
+                    rows.push((table, key.to_vec(), value.to_vec()));
+                });
+                let _ = reply.send(Inspection { entry, position, rows });
+            }
+            Inspector::Summary(reply) => {
+                let mut summary = StateSummary::of(entry, position);
+                self.engine.visit_rows(&mut |table, key, value| summary.add(table, key, value));
+                let _ = reply.send(summary);
+            }
+        }
+    }
+
+    async fn wait(&mut self, batching_delay: Option<Duration>) {
+        self.publish_metrics();
+        let mut wait_ms = skep_env::knob!(limits::DUE_SLEEP_MAX_MS);
+        if self.leading.is_some()
+            && !self.parts.status.is_paused()
+            && !(batching_delay.is_some() && self.batching.pauses_due_work())
+            && let Some(due_ms) = self.engine.next_due_ms()
+        {
+            let until_due = due_ms.saturating_sub(self.parts.clock.now_ms());
+            wait_ms = wait_ms.min(u64::try_from(until_due).unwrap_or(0).max(1));
+        }
+        if self.distributions.any() {
+            wait_ms = wait_ms.min(limits::DISTRIBUTION_LOOK_US / 1_000);
+        }
+        if self.is_space_low() || self.stalled.is_some() {
+            // Something may be due for which there is no room.
+            wait_ms = DISK_FULL_PROBE_MS;
+        }
+        let (inbox, timeout) = (self.parts.inbox.clone(), Duration::from_millis(wait_ms));
+        if let Some(delay) = batching_delay {
+            inbox.set_wake_threshold(self.batching.requests());
+            let _ = tokio::time::timeout(timeout.min(delay), inbox.wake.notified()).await;
+            inbox.set_wake_threshold(0);
+        } else {
+            let _ = tokio::time::timeout(timeout, inbox.wake.notified()).await;
+        }
+    }
+
+    fn publish_metrics(&mut self) {
+        let incidents = self.leading.and_then(|_| self.engine.incidents()).unwrap_or_default();
+        self.metrics.incidents(&incidents);
+        let (in_flight, limit) = self.parts.limiter.usage();
+        let metrics = &self.metrics;
+        metrics.requests_queued.set(figure(self.parts.inbox.requests() as u64));
+        metrics.requests_in_flight.set(figure(in_flight as u64));
+        metrics.requests_limit.set(figure(limit as u64));
+        metrics.rounds_in_flight.set(figure(self.held.len() as u64));
+        metrics.last_position.set(figure(self.applied.position.get()));
+        metrics.dirty_bytes.set(figure(self.engine.dirty_bytes() as u64));
+    }
+}
+
+/// Answers owed before the first look for callers that have gone.
+pub(super) const SLOTS_SWEEP_MIN: usize = 1_000;

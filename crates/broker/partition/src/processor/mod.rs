@@ -1,0 +1,36 @@
+//! One partition: inbox, stream processor, checkpoints.
+//!
+//! Everything of a partition runs on one thread. [`Partition::run`] is the loop: it hears what the
+//! replication did, processes a round of commands, proposes its records, and releases the effects
+//! of rounds that are committed.
+
+mod batching;
+mod captures;
+mod checkpoint;
+mod committed_readers;
+mod contention;
+mod distributions;
+mod due_queue;
+mod event_loop;
+mod failure;
+mod incident_log;
+mod keys;
+mod memory;
+mod pacing;
+mod push;
+mod reads;
+mod release;
+mod replay;
+mod round;
+mod scheduler;
+mod space;
+#[cfg(test)]
+mod tests;
+
+pub use captures::{CapturedPart, PartFailure, PartRequest, PartWriter};
+pub use checkpoint::{CheckpointJob, CheckpointSettings};
+pub use event_loop::{Partition, PartitionParts};
+pub use failure::ReplicaFailure;
+pub use keys::KeyPolicy;
+pub use memory::MemoryShare;
+pub use space::{DiskBudget, PendingBytes};

@@ -1,0 +1,337 @@
+//! One round: what waits is processed, and its records are proposed together.
+
+use std::collections::VecDeque;
+
+use bytes::Bytes;
+use skep_broker_api::BrokerError;
+use skep_engine::{Outcome, RequestId};
+use skep_protocol::{Command, DeploymentIntent, IncidentIntent, Payload, PurgeIntent, codec};
+use skep_raft::Replication;
+
+use crate::handle::Request;
+use crate::limits;
+use crate::metrics::{figure, seconds};
+use crate::processor::event_loop::{
+    Partition, PendingResponse, ProcessedRequest, Round, SLOTS_SWEEP_MIN, Step,
+};
+use crate::processor::pacing;
+use crate::processor::scheduler::Refused;
+use crate::state::Processing;
+
+impl<E: Processing, R: Replication> Partition<E, R> {
+    /// Processes what waits, up to the limits of a round, and proposes it.
+    pub(super) async fn round(&mut self) -> Step {
+        let Some(term) = self.leading else { return Ok(()) };
+        let started_us = self.parts.clock.monotonic_us();
+        let now_ms = self.parts.clock.now_ms();
+        if started_us.saturating_sub(self.thread_time.1) >= limits::THREAD_TIME_AGE_US_MAX {
+            self.thread_time = (self.parts.clock.thread_us(), started_us);
+        }
+        let mut round = Round {
+            began_us: started_us,
+            at_us: started_us,
+            batch: Vec::with_capacity(limits::ROUND_BYTES_USUAL),
+            ..Round::default()
+        };
+        if let Some(command) = self.first_command.take() {
+            self.process(command, None, now_ms, &mut Outcome::default(), &mut round);
+        }
+        self.ask_for_due(now_ms, &mut round);
+        self.fill();
+        self.process_waiting(now_ms, &mut round);
+        self.push_jobs(now_ms, &mut round);
+        if let Some(failure) = self.failure.take().or_else(|| self.engine.take_failure()) {
+            return Err(failure.into());
+        }
+        if round.commands == 0 && round.effects.is_empty() && round.requests.is_empty() {
+            return Ok(());
+        }
+        self.activity += 1;
+        self.nothing_due_at_ms = None;
+        let now_us = self.parts.clock.monotonic_us();
+        self.metrics.processing.record(seconds(now_us.saturating_sub(started_us)));
+        self.metrics.round_commands.record(figure(round.commands as u64));
+        self.finish_round(term, round, now_us).await
+    }
+
+    /// Due work waits in a queue of its own, so that a burst of it shares rounds with clients.
+    fn ask_for_due(&mut self, now_ms: i64, round: &mut Round) {
+        if !self.due.is_empty() || !self.is_due() {
+            return;
+        }
+        let effects_before = round.effects.len();
+        let mut due = self.engine.due(now_ms, &mut round.effects);
+        // What is left out is due the next time, too.
+        due.retain(|command| self.room.admits.takes(&command.payload));
+        self.due.refill(due, &|command| self.engine.subject_of(command));
+        if self.due.is_empty() && round.effects.len() == effects_before {
+            self.nothing_due_at_ms = Some(now_ms);
+        }
+    }
+
+    /// Takes what came in. Heavy commands wait apart and leave their place to others.
+    fn fill(&mut self) {
+        loop {
+            let waiting = self.turns.ordinary().max(self.commands.len());
+            let max = skep_env::knob!(limits::ROUND_COMMANDS_MAX).saturating_sub(waiting);
+            let mut requests = VecDeque::new();
+            self.parts.inbox.take(max, &mut requests, &mut self.commands);
+            if requests.is_empty() {
+                return;
+            }
+            for request in requests {
+                self.add_request(request);
+            }
+        }
+    }
+
+    /// A request waits for its turn.
+    pub(super) fn add_request(&mut self, request: Box<Request>) {
+        let engine = &self.engine;
+        if let Err(refused) = self.turns.add(request, &|command| engine.subject_of(command)) {
+            self.refuse_all(vec![refused]);
+        }
+    }
+
+    fn refuse_all(&self, refused: Vec<Refused>) {
+        for (request, error) in refused {
+            self.refuse(request, error);
+        }
+    }
+
+    /// Takes turns between clients, other partitions and due work.
+    fn process_waiting(&mut self, now_ms: i64, round: &mut Round) {
+        let mut outcome = Outcome::default();
+        let due_max = skep_env::knob!(limits::ROUND_DUE_COMMANDS_MAX);
+        self.turns.forget(round.at_us);
+        while self.failure.is_none() && !self.is_full(round) {
+            if self.turns.is_heavy_next() {
+                if self.turns.take_internal_slot() {
+                    self.process_internal(now_ms, &mut outcome, round);
+                }
+                if round.commands == 0 && self.held.is_empty() {
+                    self.process_next_request(now_ms, &mut outcome, round);
+                }
+                return;
+            }
+            let own_turn = self.turns.is_even();
+            let any_request = self.process_next_request(now_ms, &mut outcome, round);
+            let round_us = round.at_us.saturating_sub(round.began_us);
+            let is_spent = round.due_commands > 0
+                && self.turns.is_empty()
+                && pacing::is_spent(round_us, round.requests.len());
+            let command = if own_turn { self.commands.pop_front() } else { None };
+            let has_due =
+                own_turn && round.due_commands < due_max && !is_spent && !self.due.is_empty();
+            if !any_request && command.is_none() && !has_due {
+                return;
+            }
+            if let Some(command) = command {
+                self.process(command, None, now_ms, &mut outcome, round);
+            }
+            if has_due && let Some(due) = self.due.pop() {
+                round.due_commands += 1;
+                self.process(due, None, now_ms, &mut outcome, round);
+                // The engine lists a backlog in small parts, and it has to keep up with many clients.
+                if round.due_commands < due_max && !self.turns.is_empty() {
+                    self.ask_for_due(now_ms, round);
+                }
+            }
+        }
+    }
+
+    /// Fills a round with due work and commands of other partitions, which a queue of expensive requests would starve.
+    fn process_internal(&mut self, now_ms: i64, outcome: &mut Outcome, round: &mut Round) {
+        while self.failure.is_none()
+            && !self.is_full(round)
+            && !(self.commands.is_empty() && self.due.is_empty())
+        {
+            if let Some(command) = self.commands.pop_front() {
+                self.process(command, None, now_ms, outcome, round);
+            }
+            if let Some(due) = self.due.pop() {
+                self.process(due, None, now_ms, outcome, round);
+            }
+        }
+    }
+
+    /// Whether a round has enough, or has taken long enough.
+    pub(super) fn is_full(&self, round: &Round) -> bool {
+        round.commands >= skep_env::knob!(limits::ROUND_COMMANDS_MAX)
+            || round.batch.len() >= self.parts.round_bytes_max
+            || round.value_bytes >= limits::ROUND_VALUE_BYTES_MAX
+            || round.at_us.saturating_sub(round.began_us) >= limits::ROUND_TIME_US
+    }
+
+    /// Processes the request whose turn it is; false when none waits.
+    fn process_next_request(
+        &mut self,
+        now_ms: i64,
+        outcome: &mut Outcome,
+        round: &mut Round,
+    ) -> bool {
+        let Some(request) = self.turns.next() else { return false };
+        if request.reply.is_closed() {
+            // The caller gave up while it waited: nobody wants this done any more.
+            self.parts.limiter.done(request.bytes, None, round.at_us);
+            return true;
+        }
+        self.sweep_slots();
+        if self.slots.len() >= limits::ANSWERS_PENDING_MAX {
+            let reason = format!(
+                "{} requests are awaiting a result, which is the limit; await fewer results",
+                limits::ANSWERS_PENDING_MAX
+            );
+            self.refuse(request, BrokerError::exhausted(reason));
+            return true;
+        }
+        self.pacing.last_request_us = Some(round.at_us);
+        let id = self.add_slot(PendingResponse::Caller(request.reply));
+        round
+            .requests
+            .push(ProcessedRequest { bytes: request.bytes, accepted_us: request.accepted_us });
+        self.process(request.command, Some(id), now_ms, outcome, round);
+        true
+    }
+
+    pub(super) fn add_slot(&mut self, slot: PendingResponse) -> RequestId {
+        let id = self.next_request;
+        self.next_request += 1;
+        self.slots.insert(id, slot);
+        RequestId(id)
+    }
+
+    /// Callers that gave up waiting for a result leave their slots behind.
+    fn sweep_slots(&mut self) {
+        if self.slots.len() >= self.slots_sweep_at {
+            self.slots.retain(|_, slot| match slot {
+                PendingResponse::Caller(reply) => !reply.is_closed(),
+                PendingResponse::Push { .. } => true,
+            });
+            self.slots_sweep_at = (self.slots.len() * 2).max(SLOTS_SWEEP_MIN);
+        }
+    }
+
+    /// One command into the round, behind the checkpoint that its sender made before it.
+    pub(super) fn process(
+        &mut self,
+        command: Command,
+        request: Option<RequestId>,
+        now_ms: i64,
+        outcome: &mut Outcome,
+        round: &mut Round,
+    ) {
+        if let Some(first) = self.engine.checkpoint_before(&command) {
+            self.process_one(first, None, now_ms, outcome, round);
+        }
+        if self.failure.is_none() {
+            self.process_one(command, request, now_ms, outcome, round);
+        }
+    }
+
+    fn process_one(
+        &mut self,
+        command: Command,
+        request: Option<RequestId>,
+        now_ms: i64,
+        outcome: &mut Outcome,
+        round: &mut Round,
+    ) {
+        self.metrics.command(&command.payload);
+        if let Payload::Deployment(DeploymentIntent::Distribute, _) = &command.payload {
+            // The words that operators of Zeebe search their logs for.
+            tracing::debug!(
+                "Deployment DISTRIBUTE command for deployment {} was written on partition {}",
+                command.key,
+                self.parts.id
+            );
+        }
+        let level = (self.parts.feature_level)();
+        self.engine.set_feature_level(level);
+        self.engine.set_key_floor(self.key_floor);
+        self.engine.process(command, request, now_ms, outcome);
+        round.commands += 1;
+        self.take_time(outcome, round);
+        if let Some(failure) = outcome.failure.take() {
+            self.failure = Some(failure);
+            return;
+        }
+        if !outcome.records.is_empty() {
+            codec::encode_entry_at(level, &outcome.records, &mut round.batch);
+            self.metrics.records.increment(outcome.records.len() as u64);
+            self.metrics.rejections(&outcome.records);
+            for record in outcome.records.drain(..) {
+                match record.payload {
+                    Payload::Incident(IncidentIntent::Created, incident) => {
+                        round.incidents.push((record.key, incident));
+                    }
+                    Payload::ProcessInstance(intent, element) => {
+                        self.metrics.element_event(intent, element.element_type());
+                    }
+                    Payload::Variable(_, variable) => round.value_bytes += variable.value.len(),
+                    Payload::Purge(PurgeIntent::Purged, purge) => {
+                        let (partition, id) = (self.parts.id, purge.purge_id);
+                        tracing::info!(partition, id, "purging: all data is deleted");
+                    }
+                    _ => {}
+                }
+            }
+        }
+        round.effects.append(&mut outcome.effects);
+    }
+
+    /// Notes how much work the last command was; whatever is like it waits apart when that was much.
+    fn take_time(&mut self, outcome: &Outcome, round: &mut Round) {
+        let now_us = self.parts.clock.monotonic_us();
+        let mut spent_us = now_us.saturating_sub(round.at_us);
+        if spent_us >= limits::HEAVY_COMMAND_US {
+            // On a busy machine others had the processor meanwhile, which makes no command heavy.
+            let (thread_us, read_at_us) = self.thread_time;
+            let worked_us = self.parts.clock.thread_us().saturating_sub(thread_us);
+            let before_us = round.at_us.saturating_sub(read_at_us);
+            spent_us = spent_us.min(worked_us.saturating_sub(before_us));
+        }
+        round.at_us = now_us;
+        self.due.charge(spent_us);
+        let is_heavy = spent_us >= limits::HEAVY_COMMAND_US;
+        let is_asked = is_heavy || self.turns.knows_heavy();
+        let subject = if is_asked { skep_engine::subject(&outcome.records) } else { None };
+        if self.turns.spent(spent_us, subject.as_deref(), now_us) {
+            let engine = &self.engine;
+            let refused = self.turns.sort(&|command| engine.subject_of(command));
+            self.refuse_all(refused);
+        }
+    }
+
+    async fn finish_round(&mut self, term: u64, mut round: Round, now_us: u64) -> Step {
+        round.last_position = self.engine.last_position();
+        round.proposed_us = now_us;
+        if round.batch.is_empty() {
+            // It changed nothing, but it may tell of what is not committed yet.
+            if self.held.is_empty() {
+                self.release(round, now_us);
+            } else {
+                self.held.push_back(round);
+            }
+            return Ok(());
+        }
+        round.bytes = round.batch.len();
+        round.proposed = true;
+        self.metrics.append_bytes.record(figure(round.bytes as u64));
+        let batch = Bytes::from(std::mem::take(&mut round.batch));
+        self.begin_batching(&round, now_us);
+        self.held_bytes += round.bytes;
+        self.held.push_back(round);
+        skep_env::simulation::probe("rounds.in-flight", self.parts.id, self.held_bytes as u64);
+        #[cfg(feature = "mutation")]
+        if skep_engine::mutation::is("answers come before their commit")
+            && let Some(round) = self.held.back_mut()
+        {
+            let effects = std::mem::take(&mut round.effects);
+            self.release(Round { effects, ..Round::default() }, now_us);
+        }
+        self.parts.replication.set_idle(self.held.len() == 1 && self.batching_delay().is_some());
+        self.parts.replication.propose(term, batch).await?;
+        Ok(())
+    }
+}

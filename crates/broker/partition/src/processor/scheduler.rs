@@ -1,0 +1,397 @@
+//! In which order clients have their turn.
+//!
+//! First come, first served, until a command takes longer than a whole round should. What is about the same
+//! process (message, signal, decision) waits in a line of its own from then on. The lines together get as much
+//! time as everybody else, and each as much as any other, so that heavy work is paid for by those who sent it.
+//! Commands about one process keep their order, except cancellations. A line whose commands have become light ends.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
+
+use skep_broker_api::BrokerError;
+use skep_protocol::{Command, Payload, ProcessInstanceIntent};
+
+use crate::handle::{Limiter, Request};
+use crate::limits;
+
+/// Says what a command is about.
+pub(super) type Subject<'a> = &'a dyn Fn(&Command) -> Option<String>;
+
+/// A request that cannot wait, and why.
+pub(super) type Refused = (Box<Request>, BrokerError);
+
+/// Requests that wait for processing.
+pub(super) struct FairScheduler {
+    limiter: Arc<Limiter>,
+    ordinary: VecDeque<Box<Request>>,
+    lines: BTreeMap<String, Queue>,
+    /// Requests in lines.
+    aside: usize,
+    /// The line of the request that has its turn.
+    current: Option<String>,
+    /// Time that heavy commands have had and others have not had since, in microseconds.
+    ahead_us: u64,
+    /// When the last heavy command was done.
+    heavy_at_us: u64,
+    /// See [`FairScheduler::take_internal_slot`].
+    has_internal_slot: bool,
+}
+
+/// Requests about something heavy.
+#[derive(Default)]
+struct Queue {
+    waiting: VecDeque<Box<Request>>,
+    /// What one of its commands takes, lately.
+    cost_us: u64,
+    /// What all of them took, with a head start for the lines before it.
+    used_us: u64,
+    /// When one of them was processed last.
+    seen_us: u64,
+}
+
+impl FairScheduler {
+    pub(super) fn new(limiter: Arc<Limiter>) -> Self {
+        Self {
+            limiter,
+            ordinary: VecDeque::new(),
+            lines: BTreeMap::new(),
+            aside: 0,
+            current: None,
+            ahead_us: 0,
+            heavy_at_us: 0,
+            has_internal_slot: false,
+        }
+    }
+
+    /// Requests that wait and are not known to be heavy.
+    pub(super) fn ordinary(&self) -> usize {
+        self.ordinary.len()
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.ordinary.is_empty() && self.aside == 0
+    }
+
+    /// The next turn is that of a heavy command. It should have a round of its own, and begin when everything
+    /// before it has its answer: nothing else happens in the partition meanwhile.
+    pub(super) fn is_heavy_next(&self) -> bool {
+        self.aside > 0 && (self.ordinary.is_empty() || self.ahead_us == 0)
+    }
+
+    /// Whether work of the node itself has its turn: it may be heavy, too.
+    pub(super) fn is_even(&self) -> bool {
+        self.ahead_us == 0 || self.ordinary.is_empty()
+    }
+
+    /// Whether a request that was accepted then is or was beside heavy work: that it took long says nothing about
+    /// how many requests are answered in time.
+    pub(super) fn was_held_up(&self, accepted_us: u64) -> bool {
+        accepted_us < self.heavy_at_us
+    }
+
+    /// Adds a request behind those that it has to wait for.
+    pub(super) fn add(
+        &mut self,
+        request: Box<Request>,
+        subject: Subject<'_>,
+    ) -> Result<(), Refused> {
+        // A cancellation must not wait behind the work that it ends, or be rejected because of it.
+        let cancels = matches!(
+            request.command.payload,
+            Payload::ProcessInstance(ProcessInstanceIntent::Cancel, _)
+        );
+        let line = match cancels || self.lines.is_empty() {
+            true => None,
+            false => subject(&request.command).and_then(|name| self.lines.get_mut(&name)),
+        };
+        let Some(line) = line else {
+            self.ordinary.push_back(request);
+            return Ok(());
+        };
+        if let Err(error) = self.limiter.set_aside(line.cost_us) {
+            return Err((request, error));
+        }
+        line.waiting.push_back(request);
+        self.aside += 1;
+        Ok(())
+    }
+
+    /// The request whose turn it is.
+    pub(super) fn next(&mut self) -> Option<Box<Request>> {
+        self.current = None;
+        if !self.is_heavy_next() {
+            return self.ordinary.pop_front();
+        }
+        let waiting = self.lines.iter_mut().filter(|(_, line)| !line.waiting.is_empty());
+        let (name, line) = waiting.min_by_key(|(_, line)| line.used_us)?;
+        let request = line.waiting.pop_front()?;
+        self.current = Some(name.clone());
+        self.aside -= 1;
+        self.has_internal_slot = true;
+        self.limiter.take_back();
+        Some(request)
+    }
+
+    /// A command has taken so long; `subject` is what its records are about. Says whether there is a new line,
+    /// into which some that wait belong ([`FairScheduler::sort`]).
+    pub(super) fn spent(&mut self, us: u64, subject: Option<&str>, now_us: u64) -> bool {
+        let current = self.current.take();
+        if us < limits::HEAVY_COMMAND_US && current.is_none() {
+            self.ahead_us = self.ahead_us.saturating_sub(us);
+            // Due work has its turn without a line, and shows as well whether it is heavy.
+            if let Some(name) = subject {
+                self.learn(name, us, now_us);
+            }
+            return false;
+        }
+        self.ahead_us = (self.ahead_us + us).min(limits::HEAVY_AHEAD_US_MAX);
+        let gap_us = now_us.saturating_sub(us).saturating_sub(self.heavy_at_us);
+        self.heavy_at_us = now_us;
+        let Some(name) = current.as_deref().or(subject) else { return false };
+        let is_new = !self.lines.contains_key(name);
+        if is_new {
+            // Page faults or the allocator can stall any command. That is no reason to reject a backlog.
+            let may_overflow = self.limiter.usage().0 + self.aside > limits::HEAVY_REQUESTS_MAX;
+            if may_overflow && gap_us > us * limits::HEAVY_OUTLIER_FACTOR {
+                return false;
+            }
+            if self.lines.len() >= limits::HEAVY_QUEUES_MAX && !self.forget_one() {
+                return false;
+            }
+            let used_us = self.lines.values().map(|line| line.used_us).min().unwrap_or(0);
+            let line = Queue { cost_us: us, used_us, ..Queue::default() };
+            self.lines.insert(name.to_owned(), line);
+        }
+        self.learn(name, us, now_us);
+        is_new
+    }
+
+    /// What a command of a line took, if there is such a line.
+    fn learn(&mut self, name: &str, us: u64, now_us: u64) {
+        let Some(line) = self.lines.get_mut(name) else { return };
+        line.cost_us = (line.cost_us * 3 + us) / 4;
+        line.used_us += us;
+        line.seen_us = now_us;
+        if line.cost_us < limits::HEAVY_COMMAND_US / 2 {
+            self.end_line(name);
+        }
+    }
+
+    /// Whether anything is known to be heavy.
+    pub(super) fn knows_heavy(&self) -> bool {
+        !self.lines.is_empty()
+    }
+
+    fn end_line(&mut self, name: &str) {
+        let Some(line) = self.lines.remove(name) else { return };
+        self.aside -= line.waiting.len();
+        line.waiting.iter().for_each(|_| self.limiter.take_back());
+        self.ordinary.extend(line.waiting);
+    }
+
+    /// Lets everybody who waits wait in the right line.
+    pub(super) fn sort(&mut self, subject: Subject<'_>) -> Vec<Refused> {
+        let waiting = std::mem::take(&mut self.ordinary);
+        waiting.into_iter().filter_map(|request| self.add(request, subject).err()).collect()
+    }
+
+    /// Whether internal work runs before the next heavy request: true once after each.
+    pub(super) fn take_internal_slot(&mut self) -> bool {
+        std::mem::take(&mut self.has_internal_slot)
+    }
+
+    /// Forgets lines that nobody came to for a while.
+    pub(super) fn forget(&mut self, now_us: u64) {
+        let is_used = |line: &Queue| {
+            !line.waiting.is_empty()
+                || now_us.saturating_sub(line.seen_us) < limits::HEAVY_REMEMBERED_US
+        };
+        self.lines.retain(|_, line| is_used(line));
+    }
+
+    /// Forgets the line that nobody came to for longest; false when somebody waits in each.
+    fn forget_one(&mut self) -> bool {
+        let unused = self.lines.iter().filter(|(_, line)| line.waiting.is_empty());
+        let oldest = unused.min_by_key(|(_, line)| line.seen_us).map(|(name, _)| name.clone());
+        oldest.is_some_and(|name| self.lines.remove(&name).is_some())
+    }
+
+    /// Takes out everybody who waits for something heavy.
+    pub(super) fn take_heavy(&mut self) -> VecDeque<Box<Request>> {
+        let lines = self.lines.values_mut();
+        let heavy: VecDeque<_> = lines.flat_map(|line| std::mem::take(&mut line.waiting)).collect();
+        heavy.iter().for_each(|_| self.limiter.take_back());
+        self.aside = 0;
+        heavy
+    }
+
+    /// Takes out everybody, in the order in which they came.
+    pub(super) fn take_all(&mut self) -> VecDeque<Box<Request>> {
+        let names: Vec<String> = self.lines.keys().cloned().collect();
+        names.iter().for_each(|name| self.end_line(name));
+        let mut all = std::mem::take(&mut self.ordinary);
+        all.make_contiguous().sort_by_key(|request| request.accepted_us);
+        all
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use skep_protocol::{MessageIntent, MessageRecord, NO_KEY, Payload};
+    use tokio::sync::oneshot;
+
+    use super::*;
+
+    const HEAVY_US: u64 = 200_000;
+
+    fn name_of(command: &Command) -> Option<String> {
+        match &command.payload {
+            Payload::Message(_, value) => Some(value.name.clone()),
+            _ => None,
+        }
+    }
+
+    fn request(name: &str, at_us: u64) -> Box<Request> {
+        let value = MessageRecord { name: name.to_owned(), ..MessageRecord::default() };
+        let command = Command::new(NO_KEY, Payload::Message(MessageIntent::Publish, value));
+        let (reply, _) = oneshot::channel();
+        Box::new(Request { command, reply, bytes: 1, accepted_us: at_us })
+    }
+
+    /// Processes everything that waits; says who had their turn, in which order.
+    fn run(turns: &mut FairScheduler, costs: &[(&str, u64)], count: usize) -> Vec<(String, u64)> {
+        let mut served = Vec::new();
+        while served.len() < count
+            && let Some(request) = turns.next()
+        {
+            let name = name_of(&request.command).unwrap();
+            let cost = costs.iter().find(|(other, _)| *other == name).unwrap().1;
+            if turns.spent(cost, Some(&name), 0) {
+                assert!(turns.sort(&name_of).is_empty());
+            }
+            served.push((name, request.accepted_us));
+        }
+        served
+    }
+
+    fn waiting(requests: impl IntoIterator<Item = &'static str>) -> FairScheduler {
+        let limiter = Arc::new(Limiter::new());
+        let mut scheduler = FairScheduler::new(limiter);
+        for (at_us, name) in requests.into_iter().enumerate() {
+            let request = request(name, at_us as u64);
+            turns.limiter.accept(&request.command.payload, 1).unwrap();
+            turns.add(request, &name_of).map_err(|(_, reason)| reason).unwrap();
+        }
+        scheduler
+    }
+
+    fn names(served: &[(String, u64)]) -> Vec<&str> {
+        served.iter().map(|(name, _)| name.as_str()).collect()
+    }
+
+    #[test]
+    fn light_commands_are_served_as_they_came() {
+        let mut scheduler = waiting(["a", "b", "a", "c", "b"]);
+        let served = run(&mut scheduler, &[("a", 20), ("b", 900), ("c", 5_000)], 10);
+        assert_eq!(names(&served), ["a", "b", "a", "c", "b"]);
+    }
+
+    #[test]
+    fn whoever_waits_beside_heavy_work_waits_for_one_command_of_it() {
+        let mut scheduler = waiting(["heavy", "heavy", "heavy", "light", "heavy", "light"]);
+        let served = run(&mut scheduler, &[("heavy", HEAVY_US), ("light", 50)], 10);
+        assert_eq!(names(&served), ["heavy", "light", "light", "heavy", "heavy", "heavy"]);
+        let heavy: Vec<u64> =
+            served.iter().filter(|(name, _)| name == "heavy").map(|(_, at_us)| *at_us).collect();
+        assert_eq!(heavy, [0, 1, 2, 4], "each keeps its place in its line");
+        assert!(turns.is_empty());
+    }
+
+    #[test]
+    fn heavy_queue_share_their_time_and_leave_half_of_it_to_others() {
+        let kinds = ["slow", "slower", "light"];
+        let mut scheduler = waiting((0..900).map(|number| kinds[number % 3]));
+        let costs = [("slow", 20_000), ("slower", 80_000), ("light", 2_000)];
+        let served = run(&mut turns, &costs, 250);
+        let count = |name| served.iter().filter(|(other, _)| other == name).count() as u64;
+        let (slow, slower, light) = (count("slow"), count("slower"), count("light"));
+        assert!((3..=5).contains(&(slow / slower)), "{slow} {slower}");
+        assert!(
+            light * 2_000 >= (slow * 20_000 + slower * 80_000) * 3 / 4,
+            "{light} {slow} {slower}"
+        );
+        assert!(slower > 0, "nobody waits for ever");
+    }
+
+    #[test]
+    fn a_queue_whose_commands_have_become_light_ends() {
+        let mut scheduler = waiting(["a", "a", "a", "a", "a", "a", "b"]);
+        run(&mut scheduler, &[("a", limits::HEAVY_COMMAND_US), ("b", 1)], 2);
+        assert_eq!(
+            (turns.lines.len(), turns.limiter.usage().0),
+            (1, 2),
+            "those in a line do not count"
+        );
+        run(&mut turns, &[("a", 10), ("b", 1)], 4);
+        assert!(turns.lines.is_empty());
+        assert_eq!(turns.ordinary(), 1);
+    }
+
+    #[test]
+    fn cancellations_and_internal_work_do_not_wait_for_a_heavy_queue() {
+        let mut scheduler = waiting(["a"; 4]);
+        run(&mut scheduler, &[("a", HEAVY_US)], 2);
+        assert!(scheduler.take_internal_slot() && !scheduler.take_internal_slot());
+        let mut cancel = request("a", 9);
+        cancel.command.payload =
+            Payload::ProcessInstance(ProcessInstanceIntent::Cancel, Default::default());
+        assert!(turns.add(cancel, &|_| Some("a".to_owned())).is_ok());
+        assert_eq!(turns.next().unwrap().accepted_us, 9);
+    }
+
+    #[test]
+    fn a_new_heavy_process_takes_the_queue_of_one_that_is_not_used() {
+        let mut scheduler = waiting([]);
+        for number in 0..limits::HEAVY_QUEUES_MAX as u64 {
+            scheduler.spent(HEAVY_US, Some(&number.to_string()), number + 1);
+        }
+        assert!(turns.spent(HEAVY_US, Some("new"), 1_000));
+        assert_eq!(turns.lines.len(), limits::HEAVY_QUEUES_MAX);
+        assert!(turns.lines.contains_key("new") && !turns.lines.contains_key("0"));
+        assert!(turns.was_held_up(999) && !turns.was_held_up(1_000));
+    }
+
+    #[test]
+    fn a_backlog_is_rejected_after_repeated_heavy_commands_but_not_after_an_outlier() {
+        let mut scheduler = waiting([]);
+        scheduler.limiter.set_limit(Some(limits::REQUESTS_MAX));
+        for _ in 0..limits::HEAVY_REQUESTS_MAX + 7 {
+            turns.limiter.accept(&request("a", 0).command.payload, 1).unwrap();
+            assert!(turns.add(request("a", 0), &name_of).is_ok());
+        }
+        for now_us in [10 * HEAVY_US, 20 * HEAVY_US] {
+            assert!(!turns.spent(HEAVY_US, Some("a"), now_us));
+            assert!(turns.sort(&name_of).is_empty());
+        }
+        assert!(turns.spent(HEAVY_US, Some("a"), 22 * HEAVY_US));
+        assert_eq!(turns.sort(&name_of).len(), 7);
+    }
+
+    #[test]
+    fn lines_are_bounded_and_forgotten() {
+        let mut scheduler = waiting(["a"; 2]);
+        run(&mut scheduler, &[("a", HEAVY_US)], 1);
+        while scheduler.limiter.accept(&request("a", 0).command.payload, 1).is_ok() {
+            if let Err((_, error)) = scheduler.add(request("a", 0), &name_of) {
+                let reason = error.to_string();
+                assert!(reason.contains("200 ms"), "{reason}");
+                assert_eq!(turns.aside, limits::HEAVY_REQUESTS_MAX);
+                turns.take_all();
+                turns.forget(limits::HEAVY_REMEMBERED_US);
+                assert!(turns.lines.is_empty());
+                return;
+            }
+        }
+        panic!("lines take room from others");
+    }
+}

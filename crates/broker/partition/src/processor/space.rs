@@ -1,0 +1,111 @@
+//! What a partition takes on while its disk is short of space.
+//!
+//! Log and state need room for everything new, and so does getting rid of something: cancelling an instance is
+//! written to the log, and frees nothing before the next checkpoint. So new work ends while there is still room
+//! for what finishes or frees some; the checkpoints of that give the space back, and new work goes on.
+
+use skep_broker_api::{BrokerError, PartitionHealth};
+use skep_raft::Replication;
+
+use crate::handle::AdmissionLevel;
+use crate::processor::event_loop::Partition;
+use crate::state::Processing;
+
+/// What a partition has taken on and neither its store nor the log on its disk holds yet, in bytes.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct PendingBytes {
+    /// Changed rows that no checkpoint has.
+    pub state_bytes: u64,
+    /// Rounds in flight.
+    pub log_bytes: u64,
+}
+
+/// What the disk has room for.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct DiskBudget {
+    /// The commands that are accepted.
+    pub admits: AdmissionLevel,
+    /// What callers hear who are not taken on.
+    pub reason: String,
+}
+
+impl<E: Processing, R: Replication> Partition<E, R> {
+    /// The log cannot be written, for this reason, or can again.
+    pub(super) fn set_stalled(&mut self, reason: Option<String>) {
+        let text = |reason| {
+            format!(
+                "{reason}: nothing can be written until the cause is gone; writes then resume \
+                 automatically"
+            )
+        };
+        self.stalled = reason.map(text);
+        self.publish_space();
+    }
+
+    pub(super) fn watch_space(&mut self) {
+        let pending = PendingBytes {
+            state_bytes: (self.engine.dirty_bytes() + self.checkpoints.unwritten_bytes()) as u64,
+            log_bytes: self.held_bytes as u64,
+        };
+        let room = (self.parts.room)(pending);
+        if room != self.room {
+            self.room = room;
+            self.publish_space();
+        }
+    }
+
+    fn publish_space(&mut self) {
+        let short = match (&self.stalled, self.room.admits) {
+            (Some(reason), _) => Some((AdmissionLevel::Nothing, reason.clone())),
+            (None, AdmissionLevel::Everything) => None,
+            (None, admits) => Some((admits, self.room.reason.clone())),
+        };
+        self.parts.limiter.set_short(short.clone());
+        let Some((admits, reason)) = short else {
+            self.parts.status.set_health(PartitionHealth::Healthy);
+            return;
+        };
+        self.parts.status.set_health(PartitionHealth::Unhealthy { reason: reason.clone() });
+        let mut waiting = self.turns.take_all();
+        waiting.extend(self.parts.inbox.take_requests());
+        for request in waiting {
+            if admits.takes(&request.command.payload) {
+                self.add_request(request);
+            } else {
+                self.refuse(request, BrokerError::exhausted(reason.clone()));
+            }
+        }
+    }
+
+    pub(super) fn is_space_low(&self) -> bool {
+        self.room.admits < AdmissionLevel::Everything
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use skep_protocol::{
+        BatchOperationCreationIntent, BatchOperationExecutionIntent, BatchOperationRecord,
+    };
+
+    use super::*;
+    use skep_protocol::{BatchOperationType, Payload};
+
+    #[test]
+    fn a_full_disk_admits_cancelling_and_deleting_by_filter() {
+        let admits = |kind: BatchOperationType| {
+            let batch =
+                BatchOperationRecord { batch_operation_type: kind as i32, ..Default::default() };
+            let create = Payload::BatchOperationCreation(
+                BatchOperationCreationIntent::Create,
+                batch.clone(),
+            );
+            let execute =
+                Payload::BatchOperationExecution(BatchOperationExecutionIntent::Execute, batch);
+            AdmissionLevel::Freeing.takes(&create) && AdmissionLevel::Freeing.takes(&execute)
+        };
+        assert!(admits(BatchOperationType::CancelProcessInstance));
+        assert!(admits(BatchOperationType::DeleteProcessInstance));
+        assert!(!admits(BatchOperationType::ModifyProcessInstance));
+    }
+}

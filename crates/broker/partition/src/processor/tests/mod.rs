@@ -1,0 +1,12 @@
+//! The stream processor with an engine that only counts: alone, and as a group of replicas.
+
+mod batching;
+mod clock;
+mod counter;
+mod faults;
+mod group;
+mod in_process;
+mod replicas;
+mod returns;
+mod single;
+mod slow_disk;

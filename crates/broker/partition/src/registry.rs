@@ -1,0 +1,297 @@
+//! The replicas of this node: what callers and links need of each.
+
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, OnceLock};
+
+use parking_lot::{Mutex, RwLock};
+use skep_broker_api::BrokerError;
+use skep_env::Clock;
+use skep_protocol::{Command, EntryId, JobBatchIntent, PartitionId, Payload};
+use skep_raft::RaftReplication;
+use tokio::sync::{Notify, oneshot};
+
+use crate::feed::FeedStatus;
+use crate::handle::{Control, Inbox, Limiter, Request, SharedStatus};
+use crate::jobs::{ResultReceiver, Workers, is_authorized, warn_unauthorized};
+use crate::metrics::COMMANDS_REFUSED;
+use crate::state::Store;
+
+/// One replica.
+pub struct ReplicaHandle {
+    /// The partition.
+    pub id: PartitionId,
+    /// The replica's inbox.
+    pub inbox: Arc<Inbox>,
+    /// Backpressure for the replica's requests.
+    pub limiter: Arc<Limiter>,
+    /// Its role, health and position.
+    pub status: Arc<SharedStatus>,
+    /// Its replication and its store, while they are open.
+    parts: Mutex<Option<(Arc<RaftReplication>, Store)>>,
+    /// The entry of its last digest, until the comparison is judged.
+    pub digested: Mutex<Option<EntryId>>,
+    /// Held during a summary of its state, which takes a thread and memory.
+    pub summarizing: Arc<tokio::sync::Mutex<()>>,
+    /// Set when its log readers have started; `None` if it has none.
+    pub feeds: OnceLock<Option<Arc<FeedStatus>>>,
+    /// Whether it has reached its leader, for readiness.
+    pub catch_up: Mutex<CatchUp>,
+}
+
+impl ReplicaHandle {
+    /// Publishes its replication and its store, or withdraws them when it stops.
+    pub fn set_parts(&self, parts: Option<(Arc<RaftReplication>, Store)>) {
+        *self.parts.lock() = parts;
+    }
+
+    /// Its replication and its store, while they are open.
+    pub fn parts(&self) -> Option<(Arc<RaftReplication>, Store)> {
+        self.parts.lock().clone()
+    }
+
+    /// Its replication, while it is open.
+    pub fn raft(&self) -> Option<Arc<RaftReplication>> {
+        self.parts.lock().as_ref().map(|(raft, _)| raft.clone())
+    }
+}
+
+/// The replicas by partition; they may come and go while the node runs.
+pub struct ReplicaRegistry {
+    clock: Arc<dyn Clock>,
+    map: RwLock<BTreeMap<PartitionId, Arc<ReplicaHandle>>>,
+    accepting: AtomicBool,
+    /// Processing is paused, also on replicas that are added. Changed under the lock of `map`.
+    paused: AtomicBool,
+    /// Who asks the partitions that this node leads for jobs.
+    pub workers: Workers,
+    /// The replica of the metadata group has reached its leader since the start.
+    pub has_joined_metadata_group: AtomicBool,
+    /// Workers that poll without the right to get any job.
+    pub unauthorized_workers: Workers,
+    /// Told when a role or a health changes, and when a replica comes or goes.
+    changed: Arc<Notify>,
+}
+
+/// What a command costs in memory besides its value, in bytes.
+const COMMAND_OVERHEAD_BYTES: usize = 256;
+
+/// What callers hear while an operator has paused a node.
+const PAUSED: &str = "processing is paused on this node by an operator (resume it with POST \
+                      /actuator/partitions/resumeProcessing); try again later";
+
+impl ReplicaRegistry {
+    /// An empty registry. A jump of the clock wakes every replica.
+    pub fn new(clock: Arc<dyn Clock>) -> Arc<Self> {
+        let members = Arc::new(Self {
+            clock: clock.clone(),
+            map: RwLock::default(),
+            accepting: AtomicBool::new(true),
+            paused: AtomicBool::new(false),
+            workers: Workers::default(),
+            has_joined_metadata_group: AtomicBool::new(false),
+            unauthorized_workers: Workers::default(),
+            changed: Arc::default(),
+        });
+        let woken = Arc::downgrade(&members);
+        clock.on_change(Box::new(move || {
+            if let Some(members) = woken.upgrade() {
+                members.each(|member| member.inbox.wake.notify_one());
+            }
+        }));
+        members
+    }
+
+    /// Adds a replica that is about to start.
+    pub fn add(&self, id: PartitionId) -> Arc<ReplicaHandle> {
+        let member = Arc::new(ReplicaHandle {
+            id,
+            inbox: Inbox::new(),
+            limiter: Arc::new(Limiter::new()),
+            status: Arc::new(SharedStatus::new(id, self.changed.clone())),
+            parts: Mutex::default(),
+            digested: Mutex::default(),
+            summarizing: Arc::default(),
+            feeds: OnceLock::new(),
+            catch_up: Mutex::default(),
+        });
+        let mut map = self.map.write();
+        member.status.set_paused(self.is_paused());
+        map.insert(id, member.clone());
+        drop(map);
+        if !self.is_accepting() {
+            // It missed the stop of the node, which waits for its end.
+            member.inbox.control(Control::Stop);
+        }
+        self.changed.notify_one();
+        member
+    }
+
+    /// Pauses or resumes processing on the present and future replicas.
+    pub fn set_paused(&self, paused: bool) {
+        let map = self.map.write();
+        self.paused.store(paused, Ordering::Release);
+        for member in map.values() {
+            member.status.set_paused(paused);
+            member.inbox.wake.notify_one();
+        }
+    }
+
+    /// Whether an operator has paused processing on this node.
+    pub fn is_paused(&self) -> bool {
+        self.paused.load(Ordering::Acquire)
+    }
+
+    /// Forgets a replica.
+    pub fn remove(&self, id: PartitionId) -> Option<Arc<ReplicaHandle>> {
+        let removed = self.map.write().remove(&id);
+        self.changed.notify_one();
+        removed
+    }
+
+    /// The replica of a partition.
+    pub fn get(&self, id: PartitionId) -> Option<Arc<ReplicaHandle>> {
+        self.map.read().get(&id).cloned()
+    }
+
+    /// All replicas, ascending.
+    pub fn all(&self) -> Vec<Arc<ReplicaHandle>> {
+        self.map.read().values().cloned().collect()
+    }
+
+    /// Does something with each replica.
+    pub fn each(&self, mut with: impl FnMut(&ReplicaHandle)) {
+        for member in self.map.read().values() {
+            with(member);
+        }
+    }
+
+    /// Whether this node leads a partition.
+    pub fn leads(&self, id: PartitionId) -> bool {
+        self.map.read().get(&id).is_some_and(|member| member.status.is_leader())
+    }
+
+    /// Resolves when a role or a health has changed since the last time.
+    pub async fn changed(&self) {
+        self.changed.notified().await;
+    }
+
+    /// Takes nothing any more and lets every partition end.
+    pub fn stop(&self) {
+        self.accepting.store(false, Ordering::Release);
+        self.each(|member| member.inbox.control(Control::Stop));
+    }
+
+    /// Something about the replicas has changed that others should hear of.
+    pub fn notify_changed(&self) {
+        self.changed.notify_one();
+    }
+
+    /// Whether requests are taken.
+    pub fn is_accepting(&self) -> bool {
+        self.accepting.load(Ordering::Acquire)
+    }
+
+    /// Puts a command into the inbox of a partition that this node leads; on success `command` is
+    /// empty afterwards.
+    ///
+    /// # Errors
+    /// When it is certainly not taken; `command` still has it.
+    pub fn accept(
+        &self,
+        partition: PartitionId,
+        command: &mut Option<Command>,
+    ) -> Result<ResultReceiver, BrokerError> {
+        let members = self.map.read();
+        let Some(member) = members.get(&partition) else {
+            let reason = format!("this node has no replica of partition {partition}");
+            return Err(refused("unavailable", BrokerError::unavailable(reason)));
+        };
+        if !self.is_accepting() {
+            return Err(refused("unavailable", BrokerError::unavailable("the broker is stopping")));
+        }
+        if let Some(reason) = member.status.death() {
+            return Err(refused("unavailable", BrokerError::internal(reason)));
+        }
+        if !member.status.is_leader() {
+            let reason = format!("this node is not the leader of partition {partition}");
+            return Err(refused("unavailable", BrokerError::unavailable(reason)));
+        }
+        if member.status.is_paused() {
+            return Err(refused("paused", BrokerError::exhausted(PAUSED)));
+        }
+        let Some(taken) = command.take() else {
+            return Err(BrokerError::internal("there is no command to submit"));
+        };
+        if let Payload::JobBatch(JobBatchIntent::Activate, asked) = &taken.payload {
+            if is_authorized(&taken.caller) {
+                self.workers.ask(&asked.job_type, &asked.worker);
+            } else if self.unauthorized_workers.ask(&asked.job_type, &asked.worker) {
+                warn_unauthorized(&taken.caller, &asked.job_type, &asked.worker);
+            }
+        }
+        let bytes = taken.payload.encoded_len() + COMMAND_OVERHEAD_BYTES;
+        if let Err(error) = member.limiter.accept(&taken.payload, bytes) {
+            *command = Some(taken);
+            return Err(refused("exhausted", error));
+        }
+        let (reply, receiver) = oneshot::channel();
+        let accepted_us = self.clock.monotonic_us();
+        let request = Box::new(Request { command: taken, reply, bytes, accepted_us });
+        if let Err(request) = member.inbox.request(request) {
+            member.limiter.done(request.bytes, None, accepted_us);
+            *command = Some(request.command);
+            let error = BrokerError::unavailable("the partition has stopped");
+            return Err(refused("unavailable", error));
+        }
+        Ok(receiver)
+    }
+}
+
+fn refused(reason: &'static str, error: BrokerError) -> BrokerError {
+    metrics::counter!(COMMANDS_REFUSED, "reason" => reason).increment(1);
+    error
+}
+
+/// Whether a replica has reached its leader since its start.
+#[derive(Default)]
+pub struct CatchUp {
+    is_done: bool,
+    /// The leader's position at the previous check: under load, a follower never has the current one.
+    target: Option<u64>,
+}
+
+impl CatchUp {
+    /// Records both positions, and returns whether the replica has caught up.
+    pub fn check(&mut self, position: u64, leader_position: u64) -> bool {
+        let previous = self.target.replace(leader_position).unwrap_or(leader_position);
+        self.is_done |= position >= previous.min(leader_position);
+        self.is_done
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_replica_that_starts_during_a_pause_is_paused() {
+        let members = ReplicaRegistry::new(Arc::new(skep_env::SystemClock));
+        members.set_paused(true);
+        let added = members.add(1);
+        assert!(added.status.is_paused());
+        members.set_paused(false);
+        assert!(!added.status.is_paused() && !members.add(2).status.is_paused());
+    }
+
+    #[test]
+    fn a_follower_has_to_reach_a_recent_position_of_its_leader_once() {
+        let mut catch_up = CatchUp::default();
+        assert!(!catch_up.check(10, 500));
+        assert!(!catch_up.check(400, 600));
+        assert!(!catch_up.check(550, 700));
+        assert!(catch_up.check(700, 800));
+        assert!(catch_up.check(700, 9_000));
+        assert!(CatchUp::default().check(500, 500));
+    }
+}

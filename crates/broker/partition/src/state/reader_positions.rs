@@ -1,0 +1,31 @@
+//! The positions of log readers that are stored with a checkpoint.
+
+use std::io;
+use std::path::Path;
+
+use skep_env::{Disk, replace_file};
+
+/// Name of the file of places, in the folder of the partition.
+pub(crate) const PLACES_NAME: &str = "readers.json";
+
+/// Places as of a checkpoint.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct CheckpointedPositions {
+    pub(crate) bytes: Option<Vec<u8>>,
+    /// The first entry that a reader still needs; `u64::MAX` without readers.
+    pub(crate) needed: u64,
+}
+
+impl CheckpointedPositions {
+    /// No reader needs anything.
+    pub(crate) fn none() -> Self {
+        Self { bytes: None, needed: u64::MAX }
+    }
+
+    /// Writes the file.
+    pub(crate) fn write(&self, disk: &dyn Disk, folder: &Path) -> io::Result<()> {
+        let Some(bytes) = &self.bytes else { return Ok(()) };
+        disk.create_dir(folder)?;
+        replace_file(disk, folder, PLACES_NAME, bytes)
+    }
+}

@@ -1,0 +1,150 @@
+//! Appends to one follower, many at a time.
+//!
+//! Every append is sent as soon as openraft makes it, until the window is full; replies are handed
+//! over in the order of the appends, whatever the order in which they come. The first reply that is
+//! no success ends the stream: openraft looks what it means and begins another one.
+
+use std::collections::VecDeque;
+
+use futures::future::{BoxFuture, OptionFuture};
+use futures::{FutureExt, Stream, StreamExt};
+use openraft::errors::{NetworkError, RPCError, Unreachable};
+use openraft::raft::{AppendEntriesRequest, StreamAppendError, StreamAppendResult};
+
+use crate::limits;
+use crate::replica::commit_notices::CommitNotices;
+use crate::replica::network::{Target, unusable};
+use crate::replica::types::{LogId, TypeConfig};
+use crate::replica::wire::{AppendReply, Reply, Request};
+
+type Outcome = Result<StreamAppendResult<TypeConfig>, RPCError<TypeConfig>>;
+
+/// An append that has no reply yet.
+struct InFlight {
+    previous: Option<LogId>,
+    last: Option<LogId>,
+    bytes: usize,
+    reply: BoxFuture<'static, Result<Reply, RPCError<TypeConfig>>>,
+}
+
+struct Pipeline<S> {
+    target: Target,
+    /// None when openraft has nothing more.
+    input: Option<S>,
+    in_flight: VecDeque<InFlight>,
+    bytes: usize,
+    ended: bool,
+    notices: CommitNotices<AppendEntriesRequest<TypeConfig>>,
+}
+
+/// The replies to the appends of `input`.
+pub(super) fn pipeline<S>(target: Target, input: S) -> impl Stream<Item = Outcome> + Send
+where
+    S: Stream<Item = AppendEntriesRequest<TypeConfig>> + Send + Unpin + 'static,
+{
+    let pipeline = Pipeline {
+        target,
+        input: Some(input),
+        in_flight: VecDeque::new(),
+        bytes: 0,
+        ended: false,
+        notices: CommitNotices::new(),
+    };
+    futures::stream::unfold(pipeline, |mut pipeline| async move {
+        let outcome = pipeline.next().await?;
+        pipeline.ended = !matches!(outcome, Ok(Ok(_)));
+        Some((outcome, pipeline))
+    })
+}
+
+enum Step {
+    Send(Option<AppendEntriesRequest<TypeConfig>>),
+    Replied(Result<Reply, RPCError<TypeConfig>>),
+}
+
+impl<S> Pipeline<S>
+where
+    S: Stream<Item = AppendEntriesRequest<TypeConfig>> + Send + Unpin + 'static,
+{
+    /// Sends what may be sent until a reply is there.
+    async fn next(&mut self) -> Option<Outcome> {
+        if self.ended {
+            return None;
+        }
+        loop {
+            match self.step().await? {
+                Step::Send(None) => self.input = None,
+                Step::Send(Some(request)) => {
+                    let has_entries = !request.entries.is_empty();
+                    if let Some(request) = self.notices.pass(request, has_entries)
+                        && let Err(error) = self.send(request)
+                    {
+                        return Some(Err(error));
+                    }
+                }
+                Step::Replied(reply) => {
+                    let append = self.in_flight.pop_front()?;
+                    self.bytes -= append.bytes;
+                    return Some(self.outcome(&append, reply));
+                }
+            }
+        }
+    }
+
+    fn has_room(&self) -> bool {
+        self.in_flight.is_empty()
+            || (self.in_flight.len() < skep_env::knob!(limits::RAFT_WINDOW_REQUESTS)
+                && self.bytes < skep_env::knob!(limits::RAFT_WINDOW_BYTES))
+    }
+
+    /// What happens next; None when everything has happened.
+    async fn step(&mut self) -> Option<Step> {
+        let has_room = self.has_room();
+        let input = self.input.as_mut().filter(|_| has_room);
+        let reply = self.in_flight.front_mut().map(|first| &mut first.reply);
+        // Replies first: they are what commits entries.
+        tokio::select! {
+            biased;
+            Some(reply) = OptionFuture::from(reply) => Some(Step::Replied(reply)),
+            Some(request) = OptionFuture::from(input.map(StreamExt::next)) => Some(Step::Send(request)),
+            Some(notice) = self.notices.overdue() => Some(Step::Send(Some(notice))),
+            else => None,
+        }
+    }
+
+    fn send(
+        &mut self,
+        request: AppendEntriesRequest<TypeConfig>,
+    ) -> Result<(), RPCError<TypeConfig>> {
+        let previous = request.prev_log_id;
+        let last = request.entries.last().map(|entry| entry.log_id).or(previous);
+        let bytes = Request::Append(request)
+            .encode()
+            .map_err(|error| RPCError::Network(NetworkError::new(&error)))?;
+        let length = bytes.len();
+        if last != previous {
+            self.notices.sent(length);
+        }
+        let timeout = self.target.network.timeouts.flush;
+        let reply = self.target.send(bytes, timeout).boxed();
+        self.bytes += length;
+        self.in_flight.push_back(InFlight { previous, last, bytes: length, reply });
+        Ok(())
+    }
+
+    fn outcome(&self, append: &InFlight, reply: Result<Reply, RPCError<TypeConfig>>) -> Outcome {
+        match reply? {
+            Reply::Append(AppendReply::Success) => Ok(Ok(append.last)),
+            Reply::Append(AppendReply::Conflict) => match append.previous {
+                Some(previous) => Ok(Err(StreamAppendError::Conflict(previous))),
+                None => Err(RPCError::Unreachable(Unreachable::from_string(
+                    "the follower reported a conflict at the start of the log",
+                ))),
+            },
+            Reply::Append(AppendReply::HigherVote(vote)) => {
+                Ok(Err(StreamAppendError::HigherVote(vote)))
+            }
+            other => Err(unusable(self.target.node_id, &other)),
+        }
+    }
+}

@@ -1,0 +1,120 @@
+//! What must survive besides the entries of the log.
+
+use std::io;
+use std::sync::Arc;
+
+use parking_lot::Mutex;
+use serde::{Deserialize, Serialize};
+use skep_storage::StreamHandle;
+
+use crate::replica::log_storage::durable;
+use crate::replica::types::{LogId, Vote};
+
+/// See the module.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct HardState {
+    /// Who this node voted for, or follows.
+    pub(crate) vote: Option<Vote>,
+    /// The last entry that was purged; its term is nowhere else.
+    pub(crate) purged: Option<LogId>,
+    /// This node came new into a group that exists, perhaps with votes and entries of an earlier
+    /// life that it does not know of: until it has caught up it grants no vote.
+    #[serde(default)]
+    pub(crate) recovering: bool,
+    /// While it recovers: it may help to elect who has at least this log.
+    #[serde(default)]
+    pub(crate) helps: Option<LogId>,
+    /// This node found its group to be new. Without a vote it has therefore not voted yet, rather than lost its data.
+    #[serde(default)]
+    pub(crate) founder: bool,
+    /// The last term in which this node stepped down as leader, and the last entry that it had applied by then. It has
+    /// acknowledged no later entry of that term.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) stepped_down: Option<(u64, u64)>,
+    /// The last term that this node has led.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) led_term: Option<u64>,
+}
+
+impl HardState {
+    /// That of a log that is empty behind this entry.
+    pub(crate) fn behind(purged: LogId) -> Self {
+        Self { purged: Some(purged), ..Self::default() }
+    }
+
+    /// Nothing is left of the loss.
+    pub(crate) fn caught_up(&mut self) {
+        self.recovering = false;
+        self.helps = None;
+    }
+}
+
+/// The hard state of one replica. Clones are the same.
+#[derive(Clone)]
+pub(crate) struct HardStateStore(Arc<Shared>);
+
+struct Shared {
+    stream: StreamHandle,
+    state: Mutex<HardState>,
+    /// The last vote that openraft has taken, durable or not.
+    newest_vote: Mutex<Option<Vote>>,
+    /// One change at a time: each writes the whole.
+    saving: tokio::sync::Mutex<()>,
+}
+
+impl HardStateStore {
+    pub(crate) fn open(stream: StreamHandle) -> io::Result<Self> {
+        let state: HardState = match stream.hard_state() {
+            Some(bytes) => serde_json::from_slice(&bytes)?,
+            None => HardState::default(),
+        };
+        let (saving, newest_vote) = (tokio::sync::Mutex::default(), Mutex::new(state.vote));
+        Ok(Self(Arc::new(Shared { stream, state: Mutex::new(state), newest_vote, saving })))
+    }
+
+    pub(crate) fn read(&self) -> HardState {
+        self.0.state.lock().clone()
+    }
+
+    /// The vote that is durable, or the one that is being flushed.
+    pub(crate) fn newest_vote(&self) -> Option<Vote> {
+        *self.0.newest_vote.lock()
+    }
+
+    /// Makes a vote durable once the writes before it are.
+    pub(crate) async fn save_vote(
+        &self,
+        vote: Vote,
+        is_own: bool,
+        before: impl Future<Output = ()>,
+    ) -> io::Result<()> {
+        *self.0.newest_vote.lock() = Some(vote);
+        before.await;
+        let led_term = (is_own && vote.committed).then_some(vote.leader_id.term);
+        self.save(|hard| (hard.vote, hard.led_term) = (Some(vote), led_term.or(hard.led_term)))
+            .await
+    }
+
+    /// The term that this node leads, or tries to.
+    pub(crate) fn own_term(&self, node_id: u64) -> Option<u64> {
+        let state = self.0.state.lock();
+        let vote = state.vote.as_ref()?;
+        (vote.leader_id.voted_for == node_id).then_some(vote.leader_id.term)
+    }
+
+    /// Makes a change durable, then visible.
+    pub(crate) async fn save(&self, change: impl FnOnce(&mut HardState)) -> io::Result<()> {
+        let _saving = self.0.saving.lock().await;
+        let mut state = self.read();
+        change(&mut state);
+        let bytes = serde_json::to_vec(&state)?;
+        #[cfg(feature = "mutation")]
+        if skep_engine::mutation::is("votes are forgotten") {
+            *self.0.state.lock() = state;
+            return Ok(());
+        }
+        durable(|done| self.0.stream.save_hard_state(&bytes, done)).await?;
+        *self.0.state.lock() = state;
+        Ok(())
+    }
+}

@@ -1,0 +1,43 @@
+//! Heartbeat replies that do not wait for the disk.
+//!
+//! openraft replies to a heartbeat only when all earlier appends are durable, so a slow disk looks like a lost follower.
+//! But the reply only states that the follower accepts the leader and has the entry `prev_log_id`. When an earlier reply
+//! to the same leader has stated as much, it is sent at once. openraft still gets the heartbeat, to renew the lease.
+
+use std::sync::Arc;
+
+use openraft::raft::AppendEntriesRequest;
+use parking_lot::Mutex;
+
+use crate::replica::hard_state::HardStateStore;
+use crate::replica::types::{LogId, TypeConfig, Vote};
+
+/// The last entry that this follower has reported as durable, and to which leader.
+#[derive(Clone)]
+pub(crate) struct Acknowledged {
+    hard: HardStateStore,
+    last: Arc<Mutex<Option<(Vote, LogId)>>>,
+}
+
+impl Acknowledged {
+    pub(crate) fn new(hard: HardStateStore) -> Self {
+        Self { hard, last: Arc::default() }
+    }
+
+    /// An append of this leader is durable up to `entry`.
+    pub(crate) fn record(&self, leader: Vote, entry: LogId) {
+        let mut last = self.last.lock();
+        if last.is_none_or(|(vote, known)| leader > vote || leader == vote && entry > known) {
+            *last = Some((leader, entry));
+        }
+    }
+
+    /// Whether this is a heartbeat whose success is certain.
+    pub(crate) fn confirms(&self, request: &AppendEntriesRequest<TypeConfig>) -> bool {
+        let is_durable =
+            |entry| self.last.lock().is_some_and(|last| last.0 == request.vote && entry <= last.1);
+        request.entries.is_empty()
+            && self.hard.newest_vote().is_none_or(|own| request.vote >= own)
+            && request.prev_log_id.is_none_or(is_durable)
+    }
+}

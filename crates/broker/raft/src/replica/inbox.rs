@@ -1,0 +1,249 @@
+//! Requests of other replicas, in the order in which they came.
+//!
+//! [`crate::replica::RaftReplication::receive`] may be called from any thread; one task of the replica hands
+//! the requests to openraft one after the other and does not wait for the answers, so that appends
+//! that were sent together share a flush.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use futures::future::BoxFuture;
+use futures::stream::FuturesUnordered;
+use futures::{FutureExt, StreamExt};
+use openraft::Raft;
+use openraft::async_runtime::watch::WatchReceiver;
+use openraft::raft::{
+    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, VoteRequest, VoteResponse,
+};
+use parking_lot::Mutex;
+use tokio::sync::{mpsc, oneshot};
+use tokio::time::Instant;
+
+use crate::limits;
+use crate::replica::admission::Admission;
+use crate::replica::applied::Applied;
+use crate::replica::election_hold::ElectionHold;
+use crate::replica::heartbeats::Acknowledged;
+use crate::replica::log_storage::LogReader;
+use crate::replica::snapshot_receive::{PieceAction, SnapshotReceive};
+use crate::replica::state_machine::StateMachine;
+use crate::replica::ticks::LeaderContact;
+use crate::replica::types;
+use crate::replica::types::TypeConfig;
+use crate::replica::wire::{
+    AppendReply, LogRange, ProbeReply, Reply, Request, SnapshotPiece, SnapshotReply,
+    VoteAndMembership,
+};
+
+type Replica = Raft<TypeConfig, StateMachine>;
+
+/// A request that waits for its turn.
+pub(crate) struct Incoming {
+    pub(crate) from: u64,
+    pub(crate) request: Bytes,
+    pub(crate) reply: oneshot::Sender<Bytes>,
+}
+
+/// Answers requests until nobody can send any more.
+pub(crate) struct RaftInbox {
+    pub(crate) raft: Replica,
+    pub(crate) admission: Arc<Admission>,
+    pub(crate) snapshots: SnapshotReceive,
+    pub(crate) log: LogReader,
+    pub(crate) acknowledged: Acknowledged,
+    pub(crate) hold: ElectionHold,
+    pub(crate) contact: Arc<LeaderContact>,
+    pub(crate) applied: Arc<Mutex<Applied>>,
+}
+
+type PendingReply = BoxFuture<'static, ()>;
+
+impl RaftInbox {
+    pub(crate) async fn run(mut self, mut incoming: mpsc::Receiver<Incoming>) {
+        let mut answering: FuturesUnordered<PendingReply> = FuturesUnordered::new();
+        loop {
+            tokio::select! {
+                biased;
+                Some(()) = answering.next(), if !answering.is_empty() => {}
+                next = incoming.recv() => {
+                    let Some(next) = next else { return };
+                    self.take(next, &answering);
+                }
+            }
+        }
+    }
+
+    fn take(&mut self, incoming: Incoming, answering: &FuturesUnordered<PendingReply>) {
+        let Incoming { from, request, reply } = incoming;
+        let request = Request::decode(request);
+        // A follower that cannot write is of no use to a quorum, and its leader should know.
+        let is_confirmed = matches!(&request, Ok(Request::Append(append)) if self.acknowledged.confirms(append))
+            && !self.log.is_stalled();
+        let mut answer = match request {
+            Ok(request) => self.answer(from, request),
+            Err(error) => {
+                tracing::warn!(from, %error, "cannot decode a Raft request");
+                refuse(error)
+            }
+        };
+        // The first poll queues the request at openraft: here, in the order of arrival.
+        match (&mut answer).now_or_never() {
+            Some(answer) => drop(reply.send(answer.encode())),
+            None if is_confirmed => {
+                drop(reply.send(Reply::Append(AppendReply::Success).encode()));
+                answering.push(answer.map(drop).boxed());
+            }
+            None => answering.push(answer.map(|answer| drop(reply.send(answer.encode()))).boxed()),
+        }
+    }
+
+    fn answer(&mut self, from: u64, request: Request) -> BoxFuture<'static, Reply> {
+        let raft = self.raft.clone();
+        match request {
+            Request::Probe => self.probe(),
+            Request::Standing => standing(raft, self.admission.may_vote()).boxed(),
+            Request::Log(range) => std::future::ready(self.log(range)).boxed(),
+            _ if !self.admission.is_started() => refuse("the replica is still bootstrapping"),
+            Request::Append(request) => {
+                let (contact, arrived) = (self.contact.clone(), Instant::now());
+                let reply =
+                    append(raft, self.admission.clone(), self.acknowledged.clone(), request);
+                let record = move |reply: &Reply| {
+                    if matches!(reply, Reply::Append(AppendReply::Success)) {
+                        contact.record(arrived);
+                    }
+                };
+                reply.inspect(record).boxed()
+            }
+            Request::Vote(VoteRequest { last_log_id, .. })
+            | Request::PreVote(VoteRequest { last_log_id, .. })
+                if !self.admission.may_vote_for(last_log_id) =>
+            {
+                let (vote, last_log_id) = (self.raft.metrics().borrow_watched().vote, None);
+                let reply = Reply::Vote(VoteResponse { vote, vote_granted: false, last_log_id });
+                std::future::ready(reply).boxed()
+            }
+            Request::Vote(request) => {
+                async move { raft.vote(request).await.map_or_else(stopped, Reply::Vote) }.boxed()
+            }
+            Request::PreVote(request) => pre_vote(raft, self.hold.clone(), request).boxed(),
+            Request::Transfer(_) if !self.admission.may_vote() => {
+                refuse("the replica has not caught up since it lost its data")
+            }
+            Request::Transfer(request) => async move {
+                raft.handle_transfer_leader(request).await.map_or_else(stopped, Reply::Transfer)
+            }
+            .boxed(),
+            Request::Snapshot(piece) => self.snapshot(from, piece),
+        }
+    }
+
+    fn probe(&self) -> BoxFuture<'static, Reply> {
+        let metrics = self.raft.metrics();
+        let metrics = metrics.borrow_watched();
+        let (vote, last_index) = (metrics.vote, metrics.last_log_index);
+        let (started, votes) = (self.admission.is_started(), self.admission.may_vote());
+        std::future::ready(Reply::Probe(ProbeReply { vote, last_index, started, votes })).boxed()
+    }
+
+    /// Entries that are committed here, too: others may be replaced.
+    fn log(&self, range: LogRange) -> Reply {
+        let applied = self.applied.lock().last.map_or(0, |last| last.index() + 1);
+        let end = range.to_exclusive.min(applied);
+        let bytes = (range.bytes as usize).min(limits::FEED_READ_BYTES);
+        let read = self.log.read(range.from, end, bytes);
+        if range.from < self.log.first_index() {
+            let copied = self.log.read_copy(range.from, end, bytes);
+            return copied.map_or_else(stopped, |entries| Reply::Log(range.from, entries));
+        }
+        if range.from >= applied {
+            // An empty reply would say that it is gone. After a restart it may only wait for the leader's commit index.
+            return stopped("the replica has not applied that entry yet");
+        }
+        let entries = read.and_then(|entries| entries.iter().map(types::encode).collect());
+        entries.map_or_else(stopped, |entries| Reply::Log(range.from, entries))
+    }
+
+    fn snapshot(&mut self, from: u64, piece: SnapshotPiece) -> BoxFuture<'static, Reply> {
+        let own = self.raft.metrics().borrow_watched().vote;
+        if own > piece.vote {
+            let overruled = SnapshotReply::Done(SnapshotResponse::new(own));
+            return std::future::ready(Reply::Snapshot(overruled)).boxed();
+        }
+        match self.snapshots.take(from, &piece) {
+            Err(error) => {
+                tracing::warn!(from, %error, "a snapshot could not be received");
+                refuse(error)
+            }
+            Ok(PieceAction::Reply(reply)) => std::future::ready(Reply::Snapshot(reply)).boxed(),
+            Ok(PieceAction::Complete(snapshot)) => {
+                let raft = self.raft.clone();
+                async move {
+                    let installed = raft.install_full_snapshot(piece.vote, snapshot).await;
+                    let done = |response| Reply::Snapshot(SnapshotReply::Done(response));
+                    installed.map_or_else(stopped, done)
+                }
+                .boxed()
+            }
+        }
+    }
+}
+
+async fn standing(raft: Replica, votes: bool) -> Reply {
+    let look = move |state: &openraft::RaftState<TypeConfig>| {
+        let memberships = &state.membership_state;
+        let mut voters = Vec::new();
+        for membership in [memberships.committed(), memberships.effective()] {
+            let new = membership.get_joint_config().iter().filter(|set| !voters.contains(*set));
+            let new: Vec<_> = new.cloned().collect();
+            voters.extend(new);
+        }
+        let (vote, last_log_id) = (*state.vote_ref(), state.log_ids.last().copied());
+        VoteAndMembership { vote, last_log_id, votes, voters }
+    };
+    raft.with_raft_state(look).await.map_or_else(stopped, Reply::Standing)
+}
+
+async fn pre_vote(raft: Replica, hold: ElectionHold, request: VoteRequest<TypeConfig>) -> Reply {
+    // The hold is read afterwards: a vote that was queued before this request may start it.
+    let unless_held = |response: VoteResponse<TypeConfig>| {
+        let vote_granted = response.vote_granted && !hold.is_active();
+        Reply::Vote(VoteResponse { vote_granted, ..response })
+    };
+    raft.pre_vote(request).await.map_or_else(stopped, unless_held)
+}
+
+async fn append(
+    raft: Replica,
+    admission: Arc<Admission>,
+    acknowledged: Acknowledged,
+    request: AppendEntriesRequest<TypeConfig>,
+) -> Reply {
+    let progress = admission.progress(&request);
+    let leader = request.vote;
+    let last = request.entries.last().map(|entry| entry.log_id).or(request.prev_log_id);
+    let response = raft.append_entries(request).await;
+    let reply = match response {
+        Ok(AppendEntriesResponse::Success | AppendEntriesResponse::PartialSuccess(_)) => {
+            if let Some(last) = last {
+                acknowledged.record(leader, last);
+            }
+            if let Some(progress) = progress {
+                admission.followed(progress).await;
+            }
+            AppendReply::Success
+        }
+        Ok(AppendEntriesResponse::Conflict) => AppendReply::Conflict,
+        Ok(AppendEntriesResponse::HigherVote(vote)) => AppendReply::HigherVote(vote),
+        Err(error) => return stopped(error),
+    };
+    Reply::Append(reply)
+}
+
+fn stopped(error: impl std::fmt::Display) -> Reply {
+    Reply::Refused(error.to_string())
+}
+
+fn refuse(reason: impl std::fmt::Display) -> BoxFuture<'static, Reply> {
+    std::future::ready(stopped(reason)).boxed()
+}

@@ -1,0 +1,83 @@
+//! Who belongs to the group. Only the leader can change it, and every call may be repeated.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use openraft::{BasicNode, ChangeMembers};
+
+use crate::replica::bootstrap::quorum;
+use crate::replica::{RaftReplication, stopped, timing};
+use crate::replication::ReplicationError;
+
+impl RaftReplication {
+    /// Lets a node follow without a vote; returns when that is committed, not when the node has
+    /// caught up: [`crate::replica::status::ReplicaStatus::lag`] tells.
+    ///
+    /// # Errors
+    /// When this node does not lead or stops to lead, or another change is under way.
+    pub async fn add_learner(&self, node_id: u64) -> Result<(), ReplicationError> {
+        let status = self.core.look();
+        if status.is_leader
+            && (status.learners.contains(&node_id) || status.voters.contains(&node_id))
+        {
+            return Ok(());
+        }
+        let added = self.core.raft.add_learner(node_id, BasicNode::default(), false).await;
+        added.map(|_| ()).map_err(stopped)
+    }
+
+    /// Removes a learner; a voter has to be demoted first.
+    ///
+    /// This commits a membership entry even if the node is no member. The entry before it is then known to be
+    /// committed after any restart, so no recovering replica waits for the node that left (ADR 12).
+    ///
+    /// # Errors
+    /// As for [`RaftReplication::add_learner`].
+    pub async fn remove_learner(&self, node_id: u64) -> Result<(), ReplicationError> {
+        let change = ChangeMembers::RemoveNodes(BTreeSet::from([node_id]));
+        let removed = self.core.raft.change_membership(change, false).await;
+        removed.map(|_| ()).map_err(stopped)
+    }
+
+    /// Gives these nodes, and nobody else, a vote; returns when that is committed. New ones have to
+    /// follow already, and have caught up: a node that lost its data, or may have, cannot vote
+    /// before that. Those that lose their vote leave the group. A leader that is not among them
+    /// hands leadership over and leaves.
+    ///
+    /// # Errors
+    /// As for [`RaftReplication::add_learner`], and when a new one does not catch up for a while. A
+    /// change that failed half-way goes on when it is asked for again.
+    pub async fn change_members(&self, voters: BTreeSet<u64>) -> Result<(), ReplicationError> {
+        let status = self.core.look();
+        let new: Vec<u64> = voters.difference(&status.voters).copied().collect();
+        let patience = Duration::from_millis(timing::TRANSFER_CATCH_UP_MS);
+        if status.is_leader && !self.core.until_they_vote(&new, patience).await {
+            let text = format!("not all of the nodes {new:?} have caught up; try again later");
+            return Err(ReplicationError(text));
+        }
+        if status.is_leader && !status.voters.is_subset(&voters) && !self.can_elect(&voters).await {
+            let text = format!(
+                "no quorum of the nodes {voters:?} can vote yet; try again when they have caught \
+                 up"
+            );
+            return Err(ReplicationError(text));
+        }
+        let change = ChangeMembers::ReplaceAllVoters(voters);
+        let changed = self.core.raft.change_membership(change, false).await;
+        changed.map(|_| ()).map_err(stopped)
+    }
+
+    /// Whether these voters could elect a leader. One that recovers from the loss of its data acknowledges entries
+    /// before it may vote.
+    async fn can_elect(&self, voters: &BTreeSet<u64>) -> bool {
+        let others: Vec<u64> =
+            voters.iter().copied().filter(|node| *node != self.core.node_id).collect();
+        let voting = self.core.voting(&others).await.len() + (voters.len() - others.len());
+        voting >= quorum(voters.len())
+    }
+
+    /// Who should rather lead: the greater number first, then the smaller node.
+    pub fn set_priorities(&self, priorities: BTreeMap<u64, u32>) {
+        *self.core.priorities.lock() = priorities;
+    }
+}

@@ -1,0 +1,376 @@
+//! Replication by openraft over the shared journal.
+//!
+//! All tasks of a replica run in the `current_thread` runtime of its partition, so that a proposal
+//! travels to the journal and back with two changes of thread: to the journal's writer, and back. An idle partition
+//! without other replicas needs none.
+//! Entries are applied by telling the partition; the leader has applied its own already.
+//!
+//! What goes over the network is in `wire`, how it gets there in `network`, `append_stream` and
+//! `snapshot_send`, what arrives in `inbox`. Who leads, and when a leader is given up, is in `timing`,
+//! `campaign`, `observe` and `transfer`; what a node without data may do in `admission`, `bootstrap`
+//! and `promises`.
+
+mod admission;
+mod append_stream;
+mod appender;
+mod applied;
+mod bootstrap;
+mod campaign;
+mod commit_notices;
+mod consistency_check;
+mod core;
+mod deadline;
+mod election_hold;
+mod forced;
+mod hard_state;
+mod heartbeats;
+mod inbox;
+mod log_copy;
+mod log_storage;
+mod membership;
+mod network;
+mod observe;
+mod open;
+mod proposals;
+mod purge;
+mod remote_log;
+mod replay;
+mod restored;
+mod runtime;
+mod snapshot_receive;
+mod snapshot_send;
+mod state_machine;
+mod status;
+mod stopped;
+#[cfg(test)]
+mod tests;
+mod ticks;
+mod timing;
+mod transfer;
+mod types;
+mod vote_recovery;
+mod watch_channel;
+mod wire;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use futures::FutureExt;
+use futures::future::BoxFuture;
+use openraft::async_runtime::watch::WatchReceiver;
+use openraft::{EntryPayload, Instant as _, ServerState};
+use skep_env::{task, watch};
+use skep_protocol::EntryId;
+use tokio::sync::{mpsc, oneshot};
+use tokio::task::AbortHandle;
+
+use crate::events::{EventQueue, ReplicationEvent};
+use crate::replica::campaign::LinkEvent;
+use crate::replica::core::Core;
+use crate::replica::inbox::Incoming;
+use crate::replica::log_storage::LogReader;
+use crate::replica::proposals::Proposal;
+use crate::replica::types::Batch;
+use crate::replication::{Replication, ReplicationError};
+
+pub use bootstrap::quorum;
+pub use forced::{Authorship, ForcedMembership, LogTail, flush, read_tail};
+pub use log_copy::{LOG_COPY_FOLDER, LogCopy};
+pub use open::{OpenError, RaftSettings};
+pub use remote_log::RemoteLog;
+pub use replay::LogReplay;
+pub use restored::{RestoredReplica, restored_entry, restored_replica};
+pub use state_machine::{CheckpointView, OpenSnapshot, SnapshotSink, SnapshotStore};
+pub use status::ReplicaStatus;
+pub use stopped::StoppedLog;
+pub use timing::RaftTimeouts;
+pub use wire::message_kind;
+
+/// A replica that openraft runs.
+pub struct RaftReplication {
+    core: Arc<Core>,
+    reader: LogReader,
+    incoming: mpsc::Sender<Incoming>,
+    links: mpsc::Sender<LinkEvent>,
+    tasks: Vec<AbortHandle>,
+}
+
+impl RaftReplication {
+    /// Answers a request of the replica on another node, which came through its `Peers`. Requests
+    /// are taken in the order of the calls, which may come from any thread.
+    pub fn receive(
+        &self,
+        from: u64,
+        request: Bytes,
+    ) -> BoxFuture<'static, Result<Bytes, ReplicationError>> {
+        let (reply, answer) = oneshot::channel();
+        let taken = self.incoming.try_send(Incoming { from, request, reply });
+        async move {
+            taken
+                .map_err(|_| ReplicationError("the replica's request queue is full".to_owned()))?;
+            answer.await.map_err(|_| ReplicationError("the replica was shut down".to_owned()))
+        }
+        .boxed()
+    }
+
+    /// The connection to a node broke. If it is the leader, it is most likely gone: this node, or one
+    /// with a higher priority, is elected without waiting for a timeout.
+    pub fn peer_lost(&self, node_id: u64) {
+        self.tell(LinkEvent::Lost(node_id));
+    }
+
+    /// There is a connection to a node again.
+    pub fn peer_found(&self, node_id: u64) {
+        self.tell(LinkEvent::Found(node_id));
+    }
+
+    fn tell(&self, link: LinkEvent) {
+        if self.links.try_send(link).is_err() {
+            tracing::debug!(?link, "dropped a connection event; Raft timeouts apply instead");
+        }
+    }
+
+    /// The replica and its group, and how they change.
+    pub fn status(&self) -> watch::Receiver<ReplicaStatus> {
+        self.core.status.subscribe()
+    }
+
+    /// The replica and its group, now: newer than [`RaftReplication::status`].
+    pub fn look(&self) -> ReplicaStatus {
+        self.core.look()
+    }
+
+    /// Whether this node may vote: it does not recover from the loss of its data.
+    pub fn may_vote(&self) -> bool {
+        self.core.admission.may_vote()
+    }
+
+    /// Whether it leads, or has accepted an append since its start: its log matched the leader's then.
+    pub fn has_followed_or_leads(&self) -> bool {
+        self.core.contact.has_occurred() || self.look().is_leader
+    }
+
+    /// Those of these other nodes who say that they may vote; one that does not answer does not.
+    pub async fn voting(&self, nodes: &[u64]) -> Vec<u64> {
+        self.core.voting(nodes).await
+    }
+
+    /// Gives leadership up, to whoever is elected. Does nothing when this node does not lead.
+    ///
+    /// # Errors
+    /// When the replica has stopped.
+    pub async fn step_down(&self) -> Result<(), ReplicationError> {
+        let term = self.core.look().term;
+        self.core.step_down(term).await.map_err(stopped)
+    }
+
+    /// Why openraft has stopped, if it has.
+    pub fn failure(&self) -> Option<String> {
+        self.core
+            .raft
+            .metrics()
+            .borrow_watched()
+            .running_state
+            .as_ref()
+            .err()
+            .map(ToString::to_string)
+    }
+
+    /// Ends with an event when openraft gives up.
+    pub async fn watch_for_failure(&self) {
+        let mut metrics = self.core.raft.metrics();
+        loop {
+            let failed = metrics.borrow_and_update().running_state.clone().err();
+            if let Some(fatal) = failed {
+                self.core.events.push(ReplicationEvent::Failed { reason: fatal.to_string() });
+                return;
+            }
+            // It changes with every entry.
+            tokio::time::sleep(Duration::from_millis(timing::STATUS_PAUSE_MS)).await;
+            if metrics.changed().await.is_err() {
+                return;
+            }
+        }
+    }
+
+    /// The time since a quorum last acknowledged this replica as its leader; `None` if it has not.
+    pub fn quorum_age(&self) -> Option<Duration> {
+        let metrics = self.core.raft.metrics();
+        let metrics = metrics.borrow_watched();
+        if metrics.state != ServerState::Leader {
+            return None;
+        }
+        let is_alone = metrics.membership_config.voter_ids().eq([self.core.node_id]);
+        if is_alone {
+            Some(Duration::ZERO)
+        } else {
+            metrics.last_quorum_acked.map(|at| at.elapsed())
+        }
+    }
+
+    /// Waits until openraft takes proposals of this term: it refuses them while no quorum has
+    /// acknowledged anything for a while, and a refused proposal costs the leadership. Returns too
+    /// when the term is over.
+    async fn wait_for_lease(&self, term: u64) {
+        if self.core.status.borrow().is_alone(self.core.node_id) {
+            return;
+        }
+        let lease = self.core.timeouts.election.saturating_sub(self.core.timeouts.heartbeat);
+        let mut metrics = self.core.raft.metrics();
+        loop {
+            let may_propose = {
+                let metrics = metrics.borrow_and_update();
+                let leads = metrics.state == ServerState::Leader && metrics.current_term == term;
+                // The others may have left meanwhile, and then nobody renews the lease.
+                let is_alone = metrics.membership_config.voter_ids().eq([self.core.node_id]);
+                !leads
+                    || is_alone
+                    || metrics.last_quorum_acked.is_some_and(|at| at.elapsed() < lease)
+            };
+            if may_propose || metrics.changed().await.is_err() {
+                return;
+            }
+        }
+    }
+
+    fn next_proposal(&self, term: u64, bytes: Bytes) -> Batch {
+        let mut proposed = self.core.proposed.lock();
+        if proposed.0 != term {
+            *proposed = (term, 0);
+        }
+        proposed.1 += 1;
+        Batch::new(term, proposed.1, bytes)
+    }
+}
+
+/// The batch of an entry; none when it was proposed in another term and not taken.
+fn batch_of(entry: types::Entry) -> (EntryId, Bytes) {
+    let id = types::entry_id(&entry.log_id);
+    let bytes = match entry.payload {
+        EntryPayload::Normal(batch) if batch.term == id.term => batch.bytes,
+        _ => Bytes::new(),
+    };
+    (id, bytes)
+}
+
+fn stopped(error: impl std::fmt::Display) -> ReplicationError {
+    ReplicationError(error.to_string())
+}
+
+impl Replication for RaftReplication {
+    async fn propose(&self, term: u64, batch: Bytes) -> Result<(), ReplicationError> {
+        self.wait_for_lease(term).await;
+        let proposal = Proposal { term, refusals: self.core.refusals.clone() };
+        let batch = self.next_proposal(term, batch);
+        self.core.raft.client_write_ff(batch, Some(proposal)).await.map_err(stopped)
+    }
+
+    fn set_idle(&self, is_idle: bool) {
+        // With other replicas, this thread sends entries and heartbeats during the flush.
+        self.reader.set_inline(is_idle && self.core.status.borrow().is_alone(self.core.node_id));
+    }
+
+    fn events(&self) -> &EventQueue {
+        &self.core.events
+    }
+
+    fn read(
+        &self,
+        after: Option<EntryId>,
+        up_to: EntryId,
+        max_bytes: usize,
+    ) -> Result<Vec<(EntryId, Bytes)>, ReplicationError> {
+        let from = after.map_or(0, |after| after.index + 1);
+        let entries = self.reader.read(from, up_to.index + 1, max_bytes).map_err(stopped)?;
+        let applied = self.core.applied.lock();
+        let batch_of = |entry: types::Entry| {
+            let id = types::entry_id(&entry.log_id);
+            let bytes = match entry.payload {
+                EntryPayload::Normal(batch) if applied.was_taken(id, &batch) => batch.bytes,
+                _ => Bytes::new(),
+            };
+            (id, bytes)
+        };
+        Ok(entries.into_iter().map(batch_of).collect())
+    }
+
+    fn log(
+        &self,
+        from: u64,
+        to_exclusive: u64,
+        max_bytes: usize,
+    ) -> Result<Option<Vec<(EntryId, Bytes)>>, ReplicationError> {
+        let read = self.reader.read(from, to_exclusive, max_bytes);
+        if from < self.reader.first_index() {
+            // It may have gone while it was read.
+            return Ok(None);
+        }
+        let entries: Vec<_> = read.map_err(stopped)?.into_iter().map(batch_of).collect();
+        // A state was taken over, and openraft has not purged what was never there.
+        Ok(Some(entries).filter(|entries| !entries.is_empty()))
+    }
+
+    async fn log_elsewhere(
+        &self,
+        from: u64,
+        to_exclusive: u64,
+        max_bytes: usize,
+    ) -> Option<Vec<(EntryId, Bytes)>> {
+        self.copied_or_remote_log(from, to_exclusive, max_bytes).await
+    }
+
+    async fn checkpointed(&self, entry: EntryId, needed: u64) -> Result<(), ReplicationError> {
+        self.core.applied.lock().forget_before(entry);
+        let before = self.core.checkpoint.lock().replace(entry.index);
+        self.core.raft.trigger().snapshot().await.map_err(stopped)?;
+        let keeps_some =
+            !self.core.look().is_alone(self.core.node_id) && !self.reader.needs_space();
+        let upto = if keeps_some { before } else { Some(entry.index) };
+        // The last one to go.
+        let upto = upto.zip(needed.checked_sub(1)).map(|(upto, read)| upto.min(read));
+        if let Some(upto) = upto {
+            let core = self.core.clone();
+            drop(task::spawn(async move { core.purge(entry.index, upto).await }));
+        }
+        Ok(())
+    }
+
+    fn checkpoint_meta(&self, entry: EntryId) -> Vec<u8> {
+        self.core.applied.lock().meta(entry)
+    }
+
+    async fn transfer_leader(&self, node_id: u64) -> Result<(), ReplicationError> {
+        // On its own: a caller that gives up must not leave the partition waiting.
+        let core = self.core.clone();
+        let transfer = task::spawn(async move { core.transfer(node_id).await });
+        transfer.await.map_err(stopped)?
+    }
+
+    async fn shutdown(&self) {
+        if let Err(error) = self.core.raft.shutdown().await {
+            tracing::warn!(%error, "the replica did not shut down cleanly");
+        }
+        self.end_tasks();
+    }
+}
+
+impl RaftReplication {
+    fn end_tasks(&self) {
+        for task in &self.tasks {
+            task.abort();
+        }
+    }
+}
+
+impl Drop for RaftReplication {
+    fn drop(&mut self) {
+        self.end_tasks();
+    }
+}
+
+impl std::fmt::Debug for RaftReplication {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("RaftReplication").finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,213 @@
+//! A replica begins.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use openraft::{BasicNode, Raft};
+use parking_lot::Mutex;
+use skep_env::{Random, Tasks, task, watch};
+use skep_storage::StreamHandle;
+use tokio::sync::{Notify, mpsc};
+
+use crate::events::{EventQueue, ReplicationEvent};
+use crate::limits;
+use crate::peers::Peers;
+use crate::replica::admission::Admission;
+use crate::replica::applied::Applied;
+use crate::replica::bootstrap::FirstMembers;
+use crate::replica::core::Core;
+use crate::replica::election_hold::ElectionHold;
+use crate::replica::forced::ForcedMembership;
+use crate::replica::heartbeats::Acknowledged;
+use crate::replica::inbox::RaftInbox;
+use crate::replica::log_storage::LogStorage;
+use crate::replica::network::Network;
+use crate::replica::proposals::Refusals;
+use crate::replica::snapshot_receive::SnapshotReceive;
+use crate::replica::state_machine::{SnapshotStore, StateMachine};
+use crate::replica::status::ReplicaStatus;
+use crate::replica::timing::RaftTimeouts;
+use crate::replica::{RaftReplication, campaign, consistency_check, observe, runtime, timing};
+
+/// What a replica is made of.
+pub struct RaftSettings {
+    /// This node.
+    pub node_id: u64,
+    /// Name for people.
+    pub name: String,
+    /// The log.
+    pub stream: StreamHandle,
+    /// What [`crate::replication::Replication::checkpoint_meta`] gave for the checkpoint in the state store.
+    pub checkpoint_meta: Option<Vec<u8>>,
+    /// The state store, for replicas that are too far behind.
+    pub snapshots: Arc<dyn SnapshotStore>,
+    /// Signalled when something has happened.
+    pub wake: Arc<Notify>,
+    /// The members, this node among them, each with its priority: the greater should rather lead.
+    /// A group begins with them when none of them has data; later the log says who they are.
+    pub members: BTreeMap<u64, u32>,
+    /// The group certainly exists: a node without data must not begin another one.
+    pub joins: bool,
+    /// The outcome of a forced reconfiguration that this replica has survived.
+    pub forced: Option<ForcedMembership>,
+    /// The way to the other members.
+    pub peers: Arc<dyn Peers>,
+    /// When other members are given up.
+    pub timeouts: RaftTimeouts,
+    /// Where long work runs.
+    pub tasks: Arc<dyn Tasks>,
+    /// Random numbers, for all replicas on this thread.
+    pub random: Arc<dyn Random>,
+}
+
+/// A replica could not be opened.
+#[derive(Debug, thiserror::Error)]
+pub enum OpenError {
+    /// The log or the checkpoint cannot be read.
+    #[error("the replicated log cannot be opened: {0}")]
+    Log(#[from] std::io::Error),
+    /// openraft refused.
+    #[error("the replica cannot start: {0}")]
+    Raft(String),
+}
+
+fn refused(error: impl std::fmt::Display) -> OpenError {
+    OpenError::Raft(error.to_string())
+}
+
+/// Connections that broke or came back and that nobody has looked at: more come only when nodes come
+/// and go faster than that, and timeouts do the rest.
+const LINK_NEWS_MAX: usize = 64;
+
+impl RaftReplication {
+    /// Opens the replica. Alone, it leads at once; a node without data finds its group in the
+    /// background. Must be called inside the `current_thread` runtime of its partition.
+    ///
+    /// # Errors
+    /// When log or checkpoint cannot be read.
+    pub async fn open(settings: RaftSettings) -> Result<Self, OpenError> {
+        let RaftSettings { node_id, name, stream, checkpoint_meta, snapshots, timeouts, .. } =
+            settings;
+        runtime::set_random(settings.random.clone());
+        let events = Arc::new(EventQueue::new(settings.wake));
+        let last = stream.last_index();
+        let hold = ElectionHold::new(timeouts.vote());
+        let log = LogStorage::open(node_id, stream, events.clone(), hold.clone())?;
+        let (reader, hard, refusals) = (log.reader(), log.hard(), Arc::new(Refusals::default()));
+        let applied = Applied::load(checkpoint_meta.as_deref())?;
+        let alone = settings.members.keys().all(|member| *member == node_id) && !settings.joins;
+        let purged = hard.read().purged;
+        consistency_check::LogAndState { applied: applied.last, purged, last, is_alone: alone }
+            .check()?;
+        if let Some(forced) = &settings.forced {
+            forced.adopt_term(&hard).await?;
+        }
+        let checkpoint = Mutex::new(applied.last.map(|last| last.index()));
+        let is_only_node = settings.peers.possible().iter().all(|node| *node == node_id);
+        let applied = Arc::new(Mutex::new(applied));
+        let machine = StateMachine {
+            node_id,
+            events: events.clone(),
+            hard: hard.clone(),
+            refusals: refusals.clone(),
+            applied: applied.clone(),
+            snapshots: snapshots.clone(),
+        };
+        let (peers, tasks, random) = (settings.peers.clone(), settings.tasks, settings.random);
+        let network = Network { peers, tasks, random, timeouts, hold: hold.clone() };
+        let config = timing::config(name, timeouts, !alone).map_err(refused)?;
+        let raft = Raft::new(node_id, config, network, log, machine).await.map_err(refused)?;
+        if let Some(forced) = &settings.forced {
+            raft.runtime_config().elect(false);
+            forced.append(&raft).await?;
+        }
+        let has_data = raft.is_initialized().await.map_err(refused)?;
+        let is_started = has_data || alone && is_only_node;
+        let core = Arc::new(Core {
+            node_id,
+            events,
+            applied,
+            hard: hard.clone(),
+            timeouts,
+            hold,
+            contact: Arc::default(),
+            refusals,
+            admission: Arc::new(Admission::new(hard, is_started, timeouts.link_silence)),
+            peers: settings.peers,
+            priorities: Mutex::new(settings.members.clone()),
+            status: watch::Sender::new(ReplicaStatus::default()),
+            transferring: false.into(),
+            proposed: Mutex::default(),
+            checkpoint,
+            campaigns: 0.into(),
+            raft,
+        });
+        core.status.send_replace(core.look());
+        let first = FirstMembers { members: settings.members, joins: settings.joins };
+        let mut replica = Self::with_tasks(core, reader, snapshots);
+        if !has_data && alone && is_only_node {
+            let members = BTreeMap::from([(node_id, BasicNode::default())]);
+            replica.core.raft.initialize(members).await.map_err(refused)?;
+        } else {
+            replica.take_place(first, has_data).await?;
+        }
+        Ok(replica)
+    }
+
+    /// Starts what runs beside openraft.
+    fn with_tasks(
+        core: Arc<Core>,
+        reader: crate::replica::log_storage::LogReader,
+        snapshots: Arc<dyn SnapshotStore>,
+    ) -> Self {
+        let (incoming, requests) = mpsc::channel(limits::RAFT_INBOX_REQUESTS);
+        let (links, news) = mpsc::channel(LINK_NEWS_MAX);
+        let inbox = RaftInbox {
+            raft: core.raft.clone(),
+            admission: core.admission.clone(),
+            snapshots: SnapshotReceive::new(snapshots),
+            log: reader.clone(),
+            acknowledged: Acknowledged::new(core.hard.clone()),
+            hold: core.hold.clone(),
+            contact: core.contact.clone(),
+            applied: core.applied.clone(),
+        };
+        let tasks = vec![
+            task::spawn(inbox.run(requests)).abort_handle(),
+            task::spawn(campaign::watch_links(core.clone(), news)).abort_handle(),
+            task::spawn(observe::observe(core.clone())).abort_handle(),
+            task::spawn(observe::watch_refusals(core.clone())).abort_handle(),
+        ];
+        Self { core, reader, incoming, links, tasks }
+    }
+
+    /// Leads, follows, or looks for its group.
+    async fn take_place(&mut self, first: FirstMembers, has_data: bool) -> Result<(), OpenError> {
+        let core = &self.core;
+        // A crash may have come between the append that completed its log and the note of that.
+        let last = core.raft.with_raft_state(|state| state.log_ids.last().copied());
+        if let Some(complete) = core.admission.stored(last.await.map_err(refused)?) {
+            core.admission.followed(complete).await;
+        }
+        // One that lost its data may know nothing yet of the members that came after the first.
+        let knows_all = has_data && core.admission.may_vote();
+        if knows_all && core.look().is_alone(core.node_id) && core.look().voters.len() == 1 {
+            // Nobody else can be the leader of a replica without others: do not wait for a timeout.
+            return core.raft.trigger().elect(false).await.map_err(refused);
+        }
+        core.raft.runtime_config().elect(knows_all);
+        let core = core.clone();
+        let place = async move {
+            if !has_data && let Err(reason) = core.bootstrap(&first).await {
+                let reason = format!("this replica cannot bootstrap its Raft group: {reason}");
+                core.events.push(ReplicationEvent::Failed { reason });
+                return;
+            }
+            core.admission.caught_up().await;
+            core.raft.runtime_config().elect(true);
+            core.campaign_first().await;
+        };
+        self.tasks.push(task::spawn(place).abort_handle());
+        Ok(())
+    }
+}

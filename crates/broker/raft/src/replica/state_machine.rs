@@ -1,0 +1,275 @@
+//! openraft's state machine: says what is committed, and leaves the doing to the partition.
+
+use std::io;
+use std::io::Read;
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use futures::{Stream, TryStreamExt};
+use openraft::storage::{EntryResponder, RaftStateMachine};
+use openraft::{EntryPayload, OptionalSend, RaftSnapshotBuilder, Snapshot};
+use parking_lot::Mutex;
+use skep_storage::journal::is_passing;
+use skep_storage::snapshot::SnapshotReceiver;
+
+use crate::events::{EventQueue, ReplicationEvent};
+use crate::limits;
+use crate::replica::applied::{Applied, CheckpointMeta};
+use crate::replica::hard_state::HardStateStore;
+use crate::replica::proposals::Refusals;
+use crate::replica::types;
+use crate::replica::types::{Entry, LogId, SnapshotMeta, StoredMembership, TypeConfig};
+
+/// The state of a partition as of its last checkpoint, for replicas that are too far behind.
+pub trait SnapshotStore: Send + Sync {
+    /// The last checkpoint, if there is one, unchanged by later ones.
+    ///
+    /// # Errors
+    /// When the store cannot be read.
+    fn view(&self) -> io::Result<Option<CheckpointView>>;
+
+    /// Begins to receive the state of another replica. Nothing changes before
+    /// [`SnapshotStore::install`].
+    ///
+    /// # Errors
+    /// When the disk fails.
+    fn receive(&self) -> io::Result<Box<dyn SnapshotSink>>;
+
+    /// Receives a whole snapshot from a reader.
+    ///
+    /// # Errors
+    /// When it cannot be read or is no whole snapshot, or the disk fails.
+    fn receive_from(&self, reader: &mut dyn Read) -> io::Result<()> {
+        let (mut sink, mut piece) = (self.receive()?, vec![0; limits::SNAPSHOT_PIECE_BYTES]);
+        while let length @ 1.. = reader.read(&mut piece)? {
+            sink.push(&piece[..length])?;
+        }
+        sink.finish()
+    }
+
+    /// Replaces the state by the one that was received last. When a crash interrupts it, the store
+    /// does it again before anybody reads.
+    ///
+    /// # Errors
+    /// When the bytes are no snapshot, or the store cannot be written.
+    fn install(&self) -> io::Result<()>;
+}
+
+/// Takes the pieces of a snapshot, in order.
+pub trait SnapshotSink: Send {
+    /// The next piece.
+    ///
+    /// # Errors
+    /// When the disk fails.
+    fn push(&mut self, piece: &[u8]) -> io::Result<()>;
+
+    /// There are no more: checks the whole and keeps it for [`SnapshotStore::install`].
+    ///
+    /// # Errors
+    /// When it is no whole snapshot, or the disk fails. Nothing is left then.
+    fn finish(self: Box<Self>) -> io::Result<()>;
+}
+
+impl SnapshotSink for SnapshotReceiver {
+    fn push(&mut self, piece: &[u8]) -> io::Result<()> {
+        Self::push(self, piece).map_err(io::Error::other)
+    }
+
+    fn finish(self: Box<Self>) -> io::Result<()> {
+        Self::finish(*self).map(|_| ()).map_err(io::Error::other)
+    }
+}
+
+/// Begins to read a snapshot.
+pub type OpenSnapshot = Box<dyn FnOnce() -> io::Result<Box<dyn Read + Send>> + Send>;
+
+/// A checkpoint that stays as it is while this is held; do not hold it for long.
+pub struct CheckpointView {
+    /// What [`crate::replication::Replication::checkpoint_meta`] gave for it.
+    pub replication_meta: Vec<u8>,
+    /// Its bytes in the snapshot format of `skep-storage`. Costs nothing until it is called: most
+    /// snapshots only allow a purge and are never read.
+    pub open: OpenSnapshot,
+}
+
+impl std::fmt::Debug for CheckpointView {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("CheckpointView").finish_non_exhaustive()
+    }
+}
+
+/// What openraft passes around as a snapshot: the last checkpoint of this node, or what the store
+/// has received.
+pub(crate) struct StateSnapshot {
+    open: Mutex<Option<OpenSnapshot>>,
+    _lease: Option<Arc<FileLease>>,
+}
+
+/// Shared by the received snapshots that openraft may still install. Their file must not change meanwhile.
+pub(crate) struct FileLease;
+
+impl StateSnapshot {
+    pub(crate) fn new(open: OpenSnapshot) -> Self {
+        Self { open: Mutex::new(Some(open)), _lease: None }
+    }
+
+    /// The one that was received and not installed.
+    pub(crate) fn received(lease: Arc<FileLease>) -> Self {
+        Self { open: Mutex::new(None), _lease: Some(lease) }
+    }
+
+    /// Its bytes; once.
+    pub(crate) fn open(&self) -> io::Result<OpenSnapshot> {
+        let open = self.open.lock().take();
+        open.ok_or_else(|| io::Error::other("the snapshot was already consumed"))
+    }
+}
+
+/// The last checkpoint as openraft wants it.
+fn current_snapshot(store: &dyn SnapshotStore) -> io::Result<Option<StateSnapshotOf>> {
+    let Some(view) = store.view()? else { return Ok(None) };
+    let meta: CheckpointMeta = serde_json::from_slice(&view.replication_meta)?;
+    let meta = SnapshotMeta { last_log_id: Some(meta.log_id), last_membership: meta.membership };
+    Ok(Some(Snapshot { meta, snapshot: StateSnapshot::new(view.open) }))
+}
+
+type StateSnapshotOf = openraft::type_config::alias::SnapshotOf<TypeConfig, StateSnapshot>;
+
+/// The state machine of one replica.
+pub(crate) struct StateMachine {
+    pub(crate) node_id: u64,
+    pub(crate) events: Arc<EventQueue>,
+    pub(crate) hard: HardStateStore,
+    pub(crate) refusals: Arc<Refusals>,
+    pub(crate) applied: Arc<Mutex<Applied>>,
+    pub(crate) snapshots: Arc<dyn SnapshotStore>,
+}
+
+impl StateMachine {
+    /// Replaces the state in the store, when there is space for it. Until it is whole nobody may
+    /// read it.
+    async fn install(&self) -> io::Result<()> {
+        self.events.hold(true);
+        let result = loop {
+            match self.snapshots.install() {
+                Err(error) if is_passing(&error) => {
+                    tracing::warn!(%error, "no disk space to install the leader's snapshot; retrying");
+                    tokio::time::sleep(Duration::from_millis(limits::DISK_FULL_PROBE_MS)).await;
+                }
+                result => break result,
+            }
+        };
+        self.events.hold(false);
+        result
+    }
+
+    /// Tells the partition about a committed entry; says whether it has to be replayed there.
+    fn commit(&self, entry: Entry) -> bool {
+        let id = types::entry_id(&entry.log_id);
+        let mut applied = self.applied.lock();
+        let (mut batch, mut own) = (Bytes::new(), false);
+        let mut leads = false;
+        match entry.payload {
+            EntryPayload::Blank => {
+                // The first entry of a term: everything of earlier terms came before it.
+                leads = self.hard.own_term(self.node_id) == Some(id.term);
+                applied.take_other(id);
+            }
+            EntryPayload::Membership(membership) => {
+                let stored = StoredMembership::new(Some(entry.log_id), membership);
+                applied.take_membership(stored);
+                skep_env::simulation::probe("membership.applied", 0, id.index);
+                applied.take_other(id);
+            }
+            EntryPayload::Normal(value) => {
+                let proposed_here = applied.leading_term == Some(id.term);
+                if applied.take_batch(id, &value) {
+                    (batch, own) = (value.bytes, proposed_here);
+                } else if proposed_here {
+                    self.refusals.add(id.term);
+                }
+            }
+        }
+        applied.advance(entry.log_id);
+        if leads {
+            applied.leading_term = Some(id.term);
+        }
+        drop(applied);
+        let replayed = !own && !batch.is_empty();
+        self.events.push(ReplicationEvent::Committed { entry: id, batch, own });
+        if leads {
+            self.events.push(ReplicationEvent::Leading { term: id.term });
+        }
+        replayed
+    }
+}
+
+impl RaftStateMachine<TypeConfig> for StateMachine {
+    type SnapshotData = StateSnapshot;
+    type SnapshotBuilder = Builder;
+
+    async fn applied_state(&mut self) -> Result<(Option<LogId>, StoredMembership), io::Error> {
+        let applied = self.applied.lock();
+        Ok((applied.last, applied.membership_at(applied.last.as_ref())))
+    }
+
+    async fn apply<Strm>(&mut self, mut entries: Strm) -> Result<(), io::Error>
+    where
+        Strm: Stream<Item = Result<EntryResponder<TypeConfig>, io::Error>> + Unpin + OptionalSend,
+    {
+        while let Some((entry, responder)) = entries.try_next().await? {
+            if self.commit(entry) {
+                self.events.wait_for_room().await;
+            }
+            if let Some(responder) = responder {
+                responder.send(());
+            }
+        }
+        Ok(())
+    }
+
+    async fn get_snapshot_builder(&mut self) -> Builder {
+        Builder { snapshots: self.snapshots.clone() }
+    }
+
+    async fn install_snapshot(
+        &mut self,
+        meta: &SnapshotMeta,
+        snapshot: StateSnapshot,
+    ) -> Result<(), io::Error> {
+        if let Ok(open) = snapshot.open() {
+            self.snapshots.receive_from(&mut open()?)?;
+        }
+        self.install().await?;
+        drop(snapshot);
+        let Some(log_id) = meta.last_log_id else { return Ok(()) };
+        let stored = self.snapshots.view()?.map(|view| view.replication_meta);
+        let applied = Applied::load(stored.as_deref())?;
+        if applied.last != Some(log_id) {
+            let reason = format!("the snapshot of {log_id} has the state of {:?}", applied.last);
+            return Err(io::Error::other(reason));
+        }
+        *self.applied.lock() = applied;
+        self.events.push(ReplicationEvent::StateReplaced { entry: types::entry_id(&log_id) });
+        Ok(())
+    }
+
+    async fn get_current_snapshot(&mut self) -> Result<Option<StateSnapshotOf>, io::Error> {
+        current_snapshot(&*self.snapshots)
+    }
+}
+
+/// Names the last checkpoint as the snapshot: the work was done when it was written.
+pub(crate) struct Builder {
+    snapshots: Arc<dyn SnapshotStore>,
+}
+
+impl RaftSnapshotBuilder<TypeConfig> for Builder {
+    type SnapshotData = StateSnapshot;
+
+    async fn build_snapshot(&mut self) -> Result<StateSnapshotOf, io::Error> {
+        let snapshot = current_snapshot(&*self.snapshots)?;
+        snapshot.ok_or_else(|| io::Error::other("there is no checkpoint yet"))
+    }
+}
