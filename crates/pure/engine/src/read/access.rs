@@ -36,7 +36,6 @@ impl Question {
         match self {
             Self::Incidents(_)
             | Self::Elements(_)
-            | Self::ProcessInstances(_)
             | Self::WaitStates(_)
             | Self::WaitCounts(_)
             | Self::Evaluation(_) => Some(&[READ_INSTANCE]),
@@ -46,12 +45,7 @@ impl Question {
             Self::StartForm(_) => Some(&[READ_DEFINITION]),
             Self::ClusterVariables(_) => Some(&[READ_CLUSTER_VARIABLE]),
             Self::GlobalListeners(_) => Some(&[READ_LISTENER]),
-            Self::ProcessInstance(_)
-            | Self::Variables(_)
-            | Self::BatchOperations(_)
-            | Self::BatchItems(_)
-            | Self::Identity(_)
-            | Self::Restricted(_) => None,
+            Self::BatchOperations(_) | Self::Identity(_) | Self::Restricted(_) => None,
         }
     }
 }
@@ -81,7 +75,6 @@ pub(super) fn denial(state: &State, rights: &Rights, progress: &Progress) -> Opt
         Progress::Incidents(_)
         | Progress::Elements(_)
         | Progress::UserTasks(_)
-        | Progress::ProcessInstances(_)
         | Progress::WaitStates(_)
         | Progress::ClusterVariables(_)
         | Progress::Awaited(..) => None,
@@ -111,12 +104,9 @@ pub(super) fn denial(state: &State, rights: &Rights, progress: &Progress) -> Opt
         Progress::GlobalListeners(_) => {
             (*rights.ids(READ_LISTENER) != Ids::All).then_some(Finding::Forbidden(()))
         }
-        Progress::ProcessInstance(..)
-        | Progress::Variables(_)
-        | Progress::BatchOperations(_)
-        | Progress::BatchItems(_)
-        | Progress::Identity(_)
-        | Progress::Forbidden => Some(Finding::Forbidden(())),
+        Progress::BatchOperations(_) | Progress::Identity(_) | Progress::Forbidden => {
+            Some(Finding::Forbidden(()))
+        }
     }
 }
 

@@ -6,7 +6,6 @@
 
 mod access;
 mod awaited;
-mod batch_items;
 mod batch_operations;
 mod cluster_variables;
 mod deployed;
@@ -18,10 +17,8 @@ mod incidents;
 mod joins;
 mod lookup;
 mod page;
-mod process_instance;
 mod table;
 mod user_tasks;
-mod variables;
 mod wait_states;
 mod waits;
 mod walk;
@@ -36,7 +33,6 @@ use crate::state::BackingError;
 pub use crate::state::IdentityVersion;
 pub use access::Restricted;
 pub use awaited::Awaited;
-pub use batch_items::{BatchItem, BatchItemField};
 pub use batch_operations::{BatchOperation, BatchOperationField};
 pub use cluster_variables::{ClusterVariable, ClusterVariableField};
 pub use deployed::StartForm;
@@ -46,24 +42,20 @@ pub use global_listeners::{GlobalListener, GlobalListenerField};
 pub use identity::{IdentityPage, IdentityQuery};
 pub use incidents::{Incident, IncidentField};
 pub use page::Page;
-pub use process_instance::{ProcessInstance, ProcessInstanceField};
 pub use skep_search::{
     Alternative, Cell, Condition, Kind, Order, Row, Search, Test, Value, compare,
 };
 pub use user_tasks::{UserTask, UserTaskField};
-pub use variables::{Variable, VariableField, Visible};
 pub use wait_states::{WaitCount, WaitCounts, WaitState, WaitStateField};
 pub use waits::{Wait, WaitKind};
 
-use batch_items::Items;
 use global_listeners::Listeners;
 use lookup::Lookup;
 use table::Searching;
-use variables::Seeing;
 use wait_states::Counting;
 use walk::Trouble;
 
-/// What can be asked of a partition.
+/// A query of a partition's state. The tags 4, 6, 12 and 13 are reserved.
 #[derive(Clone, PartialEq, prost::Oneof)]
 pub enum Question {
     /// Some of its incidents.
@@ -75,15 +67,9 @@ pub enum Question {
     /// Some of its element instances.
     #[prost(message, tag = "3")]
     Elements(Search),
-    /// Where a process instance stands.
-    #[prost(uint64, tag = "4")]
-    ProcessInstance(Key),
     /// Some of its user tasks.
     #[prost(message, tag = "5")]
     UserTasks(Search),
-    /// Variables that a scope sees.
-    #[prost(message, tag = "6")]
-    Variables(Visible),
     /// The form with this key.
     #[prost(uint64, tag = "7")]
     Form(Key),
@@ -99,12 +85,6 @@ pub enum Question {
     /// Some of the operations on many instances that it has a part in.
     #[prost(message, tag = "11")]
     BatchOperations(Search),
-    /// Some of its items of them.
-    #[prost(message, tag = "12")]
-    BatchItems(Search),
-    /// Some of its process instances.
-    #[prost(message, tag = "13")]
-    ProcessInstances(Search),
     /// Some of the task listeners of all processes.
     #[prost(message, tag = "14")]
     GlobalListeners(Search),
@@ -137,15 +117,9 @@ pub enum Finding {
     /// A page of element instances.
     #[prost(message, tag = "3")]
     Elements(Page<Element>),
-    /// Where the instance stands.
-    #[prost(message, tag = "4")]
-    ProcessInstance(ProcessInstance),
     /// A page of user tasks.
     #[prost(message, tag = "5")]
     UserTasks(Page<UserTask>),
-    /// A page of variables.
-    #[prost(message, tag = "6")]
-    Variables(Page<Variable>),
     /// The form; without a key when there is none.
     #[prost(message, tag = "7")]
     Form(FormRecord),
@@ -161,12 +135,6 @@ pub enum Finding {
     /// A page of operations.
     #[prost(message, tag = "11")]
     BatchOperations(Page<BatchOperation>),
-    /// A page of items.
-    #[prost(message, tag = "12")]
-    BatchItems(Page<BatchItem>),
-    /// A page of process instances.
-    #[prost(message, tag = "13")]
-    ProcessInstances(Page<ProcessInstance>),
     /// A page of listeners.
     #[prost(message, tag = "14")]
     GlobalListeners(Page<GlobalListener>),
@@ -189,19 +157,13 @@ pub enum Finding {
 
 #[derive(Clone, PartialEq, Message)]
 struct Asked {
-    #[prost(
-        oneof = "Question",
-        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 30"
-    )]
+    #[prost(oneof = "Question", tags = "1, 2, 3, 5, 7, 8, 9, 10, 11, 14, 15, 16, 17, 18, 30")]
     question: Option<Question>,
 }
 
 #[derive(Clone, PartialEq, Message)]
 struct Told {
-    #[prost(
-        oneof = "Finding",
-        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 30"
-    )]
+    #[prost(oneof = "Finding", tags = "1, 2, 3, 5, 7, 8, 9, 10, 11, 14, 15, 16, 17, 18, 30")]
     finding: Option<Finding>,
 }
 
@@ -224,15 +186,11 @@ impl Question {
             Self::Incidents(search) => search.is_known::<IncidentField>(),
             Self::Elements(search) => search.is_known::<ElementField>(),
             Self::UserTasks(search) => search.is_known::<UserTaskField>(),
-            Self::Variables(visible) => visible.search.is_known::<VariableField>(),
             Self::BatchOperations(search) => search.is_known::<BatchOperationField>(),
-            Self::BatchItems(search) => search.is_known::<BatchItemField>(),
-            Self::ProcessInstances(search) => search.is_known::<ProcessInstanceField>(),
             Self::GlobalListeners(search) => search.is_known::<GlobalListenerField>(),
             Self::ClusterVariables(search) => search.is_known::<ClusterVariableField>(),
             Self::WaitStates(search) => search.is_known::<WaitStateField>(),
             Self::Awaited(_)
-            | Self::ProcessInstance(_)
             | Self::Form(_)
             | Self::StartForm(_)
             | Self::Resource(_)
@@ -268,16 +226,12 @@ enum Progress {
     Incidents(Box<Searching<Incident>>),
     Awaited(u64, Option<Trouble>),
     Elements(Box<Searching<Element>>),
-    ProcessInstance(Key, Trouble),
     UserTasks(Box<Searching<UserTask>>),
-    Variables(Box<Seeing>),
     Form(Key),
     StartForm(Key),
     Resource(Key),
     Evaluation(Evaluation),
     BatchOperations(Box<Searching<BatchOperation>>),
-    BatchItems(Box<Items>),
-    ProcessInstances(Box<Searching<ProcessInstance>>),
     GlobalListeners(Box<Listeners>),
     ClusterVariables(Box<cluster_variables::Scan>),
     Identity(Box<IdentityQuery>),
@@ -300,19 +254,13 @@ impl Reading {
             Question::Incidents(search) => Progress::Incidents(Box::new(Searching::new(search))),
             Question::Awaited(awaited_as) => Progress::Awaited(awaited_as, None),
             Question::Elements(search) => Progress::Elements(Box::new(Searching::new(search))),
-            Question::ProcessInstance(key) => Progress::ProcessInstance(key, Trouble::of(key)),
             Question::UserTasks(search) => Progress::UserTasks(Box::new(Searching::new(search))),
-            Question::Variables(visible) => Progress::Variables(Box::new(Seeing::new(visible))),
             Question::Form(key) => Progress::Form(key),
             Question::StartForm(key) => Progress::StartForm(key),
             Question::Resource(key) => Progress::Resource(key),
             Question::Evaluation(evaluation) => Progress::Evaluation(evaluation),
             Question::BatchOperations(search) => {
                 Progress::BatchOperations(Box::new(Searching::new(search)))
-            }
-            Question::BatchItems(search) => Progress::BatchItems(Box::new(Items::new(search))),
-            Question::ProcessInstances(search) => {
-                Progress::ProcessInstances(Box::new(Searching::new(search)))
             }
             Question::GlobalListeners(search) => {
                 Progress::GlobalListeners(Box::new(Listeners::new(search)))
@@ -356,11 +304,7 @@ impl Engine {
                 })
             }
             Progress::Elements(searching) => searching.advance(lookup).map(Finding::Elements),
-            Progress::ProcessInstance(key, trouble) => {
-                process_instance::look(lookup, *key, trouble).map(Finding::ProcessInstance)
-            }
             Progress::UserTasks(searching) => searching.advance(lookup).map(Finding::UserTasks),
-            Progress::Variables(seeing) => seeing.advance(lookup).map(Finding::Variables),
             Progress::Form(key) => Some(Finding::Form(state.forms.get(key).unwrap_or_default())),
             Progress::StartForm(key) => {
                 Some(Finding::StartForm(deployed::start_form(lookup, *key)))
@@ -373,10 +317,6 @@ impl Engine {
             }
             Progress::BatchOperations(searching) => {
                 searching.advance(lookup).map(Finding::BatchOperations)
-            }
-            Progress::BatchItems(items) => items.advance(lookup).map(Finding::BatchItems),
-            Progress::ProcessInstances(searching) => {
-                searching.advance(lookup).map(Finding::ProcessInstances)
             }
             Progress::GlobalListeners(listeners) => {
                 listeners.advance(lookup).map(Finding::GlobalListeners)

@@ -10,7 +10,6 @@ use skep_protocol::{Key, NO_KEY};
 
 use super::lookup::Lookup;
 use super::page::{Draft, Page};
-use super::variables::json_of;
 use super::walk::Walk;
 use crate::behavior::variables;
 use crate::limits::LIKE_BYTES_PER_ROW;
@@ -246,7 +245,8 @@ fn holds<T: Entity>(condition: &Condition, row: &T, lookup: &mut Lookup<'_>) -> 
         let Some(variable) = variables::get(lookup.state, row.scope(condition.field), name) else {
             return false;
         };
-        let value = json_of(variable.value);
+        let value = skep_feel::Value::from_msgpack_shared(variable.value)
+            .map_or_else(|_| "null".to_owned(), |value| value.to_json());
         let compared = value.len() + condition.bytes_compared(Cell::Missing);
         lookup.spend(1 + compared / LIKE_BYTES_PER_ROW);
         condition.is_match(name, &value)

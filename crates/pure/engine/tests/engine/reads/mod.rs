@@ -205,21 +205,6 @@ fn an_instance_is_where_its_elements_are() {
     assert_eq!(stopped, ["Large?", "Large?"]);
     assert_eq!(found.rows[0].root_process_instance_key, parent);
     assert_eq!(elements(&mut run.engine, all).total, 4, "processes are no elements");
-
-    let look = |run: &mut Run| match ask(&mut run.engine, &Question::ProcessInstance(parent), 1) {
-        Finding::ProcessInstance(instance) => instance,
-        other => panic!("{other:?}"),
-    };
-    let instance = look(&mut run);
-    assert_eq!(
-        (instance.key, instance.incident_key, instance.process_name.as_str()),
-        (parent, found.rows[0].incident_key, "parent")
-    );
-    run.process(
-        parent,
-        Payload::ProcessInstance(ProcessInstanceIntent::Cancel, Default::default()),
-    );
-    assert_eq!(look(&mut run).key, NO_KEY);
 }
 
 #[test]

@@ -1,8 +1,6 @@
 //! Searches in user tasks, what they see, and expressions over that.
 
-use skep_engine::read::{
-    Alternative, Evaluated, Evaluation, UserTask, UserTaskField, Variable, VariableField, Visible,
-};
+use skep_engine::read::{Alternative, Evaluated, Evaluation, UserTask, UserTaskField};
 
 use super::*;
 
@@ -90,36 +88,12 @@ fn user_tasks_are_found_by_what_they_are_and_what_they_see() {
 }
 
 #[test]
-fn a_task_sees_the_variables_around_it() {
+fn an_expression_sees_the_variables_around_a_task() {
     let mut run = Run::with(REVIEW);
     let instance = run.create_with("review", 0, &variables(21));
     let scope_key = tasks(&mut run.engine, Search { limit: 1, ..Search::default() }).rows[0]
         .record
         .element_instance_key;
-    let order = [VariableField::Name, VariableField::VariableKey];
-    let order = order.map(|field| Order { field: field as i32, descending: false }).to_vec();
-    let all = Visible {
-        scope_key,
-        search: Search { order, limit: 10, count_max: 10, ..Search::default() },
-        ..Visible::default()
-    };
-    let mut see = |visible: Visible| -> Vec<(String, String, Key)> {
-        let question = Question::Variables(visible);
-        let Finding::Variables(found) = ask(&mut run.engine, &question, 100) else { panic!() };
-        assert_eq!(ask(&mut run.engine, &question, 1), Finding::Variables(found.clone()));
-        let told = |row: Variable| (row.name, row.value, row.scope_key);
-        found.rows.into_iter().map(told).collect()
-    };
-    let variable = |name: &str, value: &str, scope: Key| (name.to_owned(), value.to_owned(), scope);
-    let (n, outer, inner) = (
-        variable("n", "21", instance),
-        variable("x", "9", instance),
-        variable("x", "42", scope_key),
-    );
-    assert_eq!(see(all.clone()), [n.clone(), outer, inner.clone()]);
-    assert_eq!(see(Visible { is_effective: true, ..all.clone() }), [n, inner]);
-    let cut = see(Visible { is_effective: true, value_chars_max: 1, ..all });
-    assert_eq!(cut, [variable("n", "2", instance), variable("x", "4", scope_key)]);
 
     let mut evaluate = |expression: &str, scope_key| {
         let evaluation = Evaluation {
