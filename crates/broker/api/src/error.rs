@@ -1,4 +1,4 @@
-//! What can go wrong between a caller and the engine.
+//! Errors between a caller and a partition, by what the caller should do.
 
 use crate::settings::SettingsError;
 

@@ -1,4 +1,4 @@
-//! What operators want of exporters: a part of the cluster configuration, or a file of a node that is alone.
+//! The desired state of exporters: part of the cluster configuration, or a file on a standalone broker.
 
 use std::collections::BTreeMap;
 

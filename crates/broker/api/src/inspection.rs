@@ -1,4 +1,4 @@
-//! A look at the state of a replica: whole, or as a number that replicas can be compared by.
+//! A replica's state as rows, or as row counts and a digest.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! Why something that an operator asked for is not done.
+//! Errors of management requests.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,4 +1,4 @@
-//! Why a question between nodes has no answer.
+//! Errors of requests between nodes.
 
 /// Whoever asked may ask again, or somebody else; what may be done already has to be looked at first.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

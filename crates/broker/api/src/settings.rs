@@ -1,4 +1,4 @@
-//! What a node is told about its cluster.
+//! The cluster settings of a broker or gateway, and their validation.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;

@@ -1,4 +1,4 @@
-//! The cluster as this node sees it.
+//! The cluster topology as one node sees it: brokers, roles, health and readiness.
 
 use std::fmt;
 

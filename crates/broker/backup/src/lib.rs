@@ -23,7 +23,7 @@
 //! - `partition-P/node-N.snapshot`, `.log`, `.part.json`, `.failed.json`: what node N wrote.
 //! - `documents.archive`: the documents, if there are any.
 //! - `manifest.json`: see [`Manifest`].
-//! - `successor.txt`: when a later incarnation began (module `successor`).
+//! - `successor.txt`: when a later incarnation began (ADR 39).
 
 mod archive;
 mod coordinator;

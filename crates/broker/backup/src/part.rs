@@ -1,4 +1,4 @@
-//! A partition's part of a backup: snapshot and log, written beside the work of the partition.
+//! Uploads a partition's part of a backup (snapshot, log and history) on a separate thread.
 
 use std::io;
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! How a backup is, from what lies in the store.
+//! Derives the status of a backup from the files in the store.
 
 use std::io;
 

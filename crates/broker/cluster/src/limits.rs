@@ -1,4 +1,4 @@
-//! Limits of the links between nodes, each with its unit and its reason.
+//! Limits of links and of the cluster configuration, each with its unit and its reason.
 
 use std::time::Duration;
 

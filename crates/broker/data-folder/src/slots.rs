@@ -1,5 +1,4 @@
-//! Where the data of a replica is: a replica that was removed leaves nothing that a later one of the
-//! same partition could take for its own.
+//! Replica slots: a removed replica leaves no data that a later one of the same partition could take for its own.
 //!
 //! Log streams cannot begin anew, so each life of a replica has a slot of its own: the number of its
 //! stream in the journal, which also names its folder. The slot of the first life is the number of

@@ -1,4 +1,4 @@
-//! Fault points of a node: the machine that it runs on, with faults in front of it.
+//! Fault injection: wraps a node's disk and clock, and lists its crash points.
 
 use std::sync::Arc;
 

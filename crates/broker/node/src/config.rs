@@ -1,4 +1,4 @@
-//! What a node is told when it starts.
+//! The configuration of a broker.
 
 use std::path::PathBuf;
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! Commands between partitions of a node that is alone.
+//! The transport of commands between the partitions of a standalone broker.
 
 use std::sync::Arc;
 

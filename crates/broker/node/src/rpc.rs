@@ -1,5 +1,4 @@
-//! What nodes ask each other about the cluster: questions of operators for the coordinator, and
-//! questions of the coordinator for the leaders of partitions.
+//! Management requests between nodes, and their JSON encoding.
 
 use bytes::Bytes;
 use serde::de::DeserializeOwned;

@@ -1,4 +1,4 @@
-//! What the broker counts and measures, through the `metrics` facade.
+//! Partition metrics.
 //!
 //! Each has a row in `docs/operating/metrics.md`. The gauges of the whole node are sampled by
 //! `RunningNode::publish_metrics`.

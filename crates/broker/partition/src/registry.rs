@@ -1,4 +1,4 @@
-//! The replicas of this node: what callers and links need of each.
+//! The registry of a node's replicas, and the admission of commands to their inboxes.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -183,7 +183,7 @@ impl ReplicaRegistry {
     }
 
     /// Something about the replicas has changed that others should hear of.
-    pub fn notify_changed(&self) {
+    pub(crate) fn notify_changed(&self) {
         self.changed.notify_one();
     }
 

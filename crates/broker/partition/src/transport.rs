@@ -1,4 +1,4 @@
-//! Commands from partition to partition.
+//! The transport of commands between partitions.
 
 use skep_protocol::{Command, PartitionId};
 

@@ -1,4 +1,4 @@
-//! The events of a replica on their way to its stream processor.
+//! Replication events, and their queue to the stream processor.
 
 use std::collections::VecDeque;
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! Replication without a disk and without others: what is proposed is committed.
+//! In-memory replication with a single replica, which commits every proposal at once.
 
 use std::collections::VecDeque;
 use std::sync::Arc;

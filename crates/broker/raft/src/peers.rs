@@ -1,4 +1,4 @@
-//! The way from a replica to the replicas of its partition on other nodes.
+//! The transport between the replicas of one group.
 
 use std::time::Duration;
 

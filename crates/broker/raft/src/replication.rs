@@ -1,4 +1,4 @@
-//! Replication: batches of entries become committed, in one order on every replica.
+//! The replication interface: proposed batches are committed in one order on every replica.
 //!
 //! The stream processor proposes batches and hears what became of them as [`ReplicationEvent`]s. It
 //! never waits for one batch before it proposes the next. [`RaftReplication`] is the real thing for

@@ -1,4 +1,4 @@
-//! Where backups lie: named bytes under the number of a backup.
+//! The interface of a backup store: named files under a backup id.
 //!
 //! This crate implements a folder that all nodes share. `skep-object-storage` implements buckets.
 

@@ -1,4 +1,4 @@
-//! The operations that a change of the cluster is made of, and the change itself.
+//! Cluster changes, and the operations that they consist of.
 
 use serde::{Deserialize, Serialize};
 use skep_protocol::PartitionId;

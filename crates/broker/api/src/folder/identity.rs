@@ -1,5 +1,4 @@
-//! Whose data folder this is: the cluster and the node that it belongs to are written into it with
-//! its first use, and a start as another one is refused.
+//! `node.json`: the cluster id and node id of a data folder. A start with other ids is refused.
 
 use std::io;
 use std::path::Path;

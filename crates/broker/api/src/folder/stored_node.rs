@@ -1,4 +1,4 @@
-//! What a data folder knows of its node, so that a start need not say it again.
+//! The node and cluster settings that a data folder has stored, so that flags can be omitted.
 
 use std::collections::BTreeMap;
 use std::io;

@@ -1,4 +1,4 @@
-//! The task of a node that takes backups and answers questions about them.
+//! The backup driver: the task that takes one backup at a time and serves status requests.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! What others hold of the backups of a node.
+//! The handle that sends requests to the backup driver.
 
 use skep_broker_api::{BackupError, BackupId, BackupStatus, RestoreRange};
 use tokio::sync::{mpsc, oneshot};

@@ -1,4 +1,4 @@
-//! What operators ask about backups, in the form that travels between nodes.
+//! Serves management requests about backups.
 
 use serde_json::Value;
 use skep_broker_api::{BackupCall, ManageResult, Refusal};

@@ -1,4 +1,4 @@
-//! A backup that this node takes: asks partitions until each has its part in the store.
+//! A backup in progress: polls the partitions until each has its part in the store.
 
 use std::collections::BTreeMap;
 use std::io;

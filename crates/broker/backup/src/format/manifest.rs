@@ -1,4 +1,4 @@
-//! What a backup consists of, as JSON: written last, and nothing is a backup without it.
+//! The manifest of a backup, as JSON. It is written last, and a backup without one is incomplete.
 
 use std::io;
 use std::io::Read;

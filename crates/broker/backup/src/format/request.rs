@@ -1,4 +1,4 @@
-//! Who takes a backup, kept in the store, so that every node can tell how it is.
+//! `request.json`: the coordinator and lease of a backup in progress, so that any node can report its status.
 //!
 //! It is created exclusively, before the checkpoint. That reserves the backup id among all clusters of the store.
 

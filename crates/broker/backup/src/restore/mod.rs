@@ -1,4 +1,4 @@
-//! A data folder from a backup, before the first start of a node.
+//! Restores a data folder from a backup, before the node's first start.
 //!
 //! Everything is checked before anything is written, and the folder is a data folder only when it
 //! is complete: whatever interrupts a restore, nothing can be started that is half restored. The

@@ -4,7 +4,7 @@
 //! and nodes connect only within the same. A new or restored folder has none until its cluster forms.
 //!
 //! - `local`: this node's durable state.
-//! - `verdict`: what a broker does about a peer's claim.
+//! - `fencing`: what a broker does about a peer's claim.
 //! - `formation`: when brokers without an incarnation begin one.
 
 mod fencing;

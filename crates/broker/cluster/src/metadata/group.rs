@@ -1,4 +1,4 @@
-//! The metadata group: decides on the next cluster configuration, one at a time.
+//! The metadata group: the Raft group that commits each version of the cluster configuration.
 //!
 //! A proposal is a whole document. It is decided when its entry commits: taken when its version
 //! follows the version before it in the log, refused otherwise. So of two that were derived from
@@ -270,7 +270,7 @@ impl<R: Replication> MetadataReplica<R> {
     async fn run(mut self) -> Result<(), ReplicaEnded> {
         let result = loop {
             while let Some(event) = self.replication.events().pop() {
-                if let Err(ended) = self.hear(event).await {
+                if let Err(ended) = self.handle(event).await {
                     self.follow();
                     return Err(ended);
                 }
@@ -304,7 +304,7 @@ impl<R: Replication> MetadataReplica<R> {
         }
     }
 
-    async fn hear(&mut self, event: ReplicationEvent) -> Result<(), ReplicaEnded> {
+    async fn handle(&mut self, event: ReplicationEvent) -> Result<(), ReplicaEnded> {
         match event {
             ReplicationEvent::Committed { entry, batch, own } if !batch.is_empty() => {
                 let decision = self.decide(entry, &batch).await;

@@ -1,4 +1,4 @@
-//! What the coordinator asks of the nodes, and what each node does about its own replicas.
+//! The coordinator's interface to the nodes, and the reconciliation of a node's replicas with the configuration.
 
 use std::collections::{BTreeMap, BTreeSet};
 

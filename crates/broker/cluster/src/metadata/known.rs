@@ -1,4 +1,4 @@
-//! The newest cluster configuration that a node knows, however it heard of it.
+//! The newest cluster configuration that a node has received from any source.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! What operators ask of the cluster: answered by the coordinator, wherever they ask.
+//! The coordinator's handlers of management requests.
 
 use std::sync::Arc;
 

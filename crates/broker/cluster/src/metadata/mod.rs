@@ -1,4 +1,4 @@
-//! The cluster configuration and who decides about it.
+//! Replicates and changes the cluster configuration.
 //!
 //! [`ClusterConfig`] is the document; [`plan`] makes operations of a wish; the metadata group
 //! ([`MetadataGroup`]) replicates the document as partition 0; the [`Coordinator`] on its leader

@@ -1,4 +1,4 @@
-//! Which brokers hold which partitions.
+//! Replica placement.
 //!
 //! A new cluster is filled round robin. Later the placement follows the brokers with as few moves
 //! as the balance allows: each partition on distinct brokers, the numbers of replicas and of first

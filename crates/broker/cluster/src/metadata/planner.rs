@@ -1,4 +1,4 @@
-//! From what is wanted to an ordered list of operations.
+//! The planner: turns a requested topology change into an ordered list of operations.
 //!
 //! Pure: the current configuration and the wish in, the operations and the configuration that they
 //! lead to out, or a refusal. Replicas join before others leave, so that no partition ever has

@@ -1,4 +1,4 @@
-//! One step of the change that is under way.
+//! Executes one step of the pending cluster change.
 //!
 //! A step looks at the configuration and at the cluster and does the next thing, which may have
 //! been done before: every operation is a state to be reached, not an action. First the document

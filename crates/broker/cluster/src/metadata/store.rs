@@ -1,5 +1,5 @@
-//! What a node remembers of the cluster configuration: the newest document that it knows, and, on
-//! members of the metadata group, the document as of a place of the replicated log.
+//! Stores the cluster configuration: the newest known version and, on members of the metadata group, the checkpoint of
+//! its log.
 
 use std::io;
 use std::io::{Cursor, Read};

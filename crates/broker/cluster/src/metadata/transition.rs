@@ -1,3 +1,5 @@
+//! State transitions of a cluster change.
+//!
 //! How operations change the configuration: what is written before an operation has effects, what
 //! when it is done, and what remains to be done when a change is cancelled. Pure.
 

@@ -1,4 +1,4 @@
-//! The cluster configuration as operators see it, in the shape of the cluster API.
+//! The cluster configuration as the JSON of the cluster API.
 
 use serde_json::{Value, json};
 use skep_broker_api::{Change, ClusterConfig, CompletedOperation, FinishedChange, Operation};

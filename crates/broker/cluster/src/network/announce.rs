@@ -1,4 +1,4 @@
-//! What this node tells the others about itself without being asked.
+//! Broadcasts this node's roles and job streams to the other nodes.
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, Weak};

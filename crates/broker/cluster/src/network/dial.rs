@@ -1,3 +1,5 @@
+//! Outbound connections.
+//!
 //! Nodes that this one dials: brokers dial those with higher numbers and introduce themselves to the
 //! others; gateways dial all, and so does a broker that was removed, whom the others do not dial any
 //! more and whose clients may still be there. A broker that missed its removal finds out by dialling one whose

@@ -36,14 +36,14 @@ impl Cluster {
 
     pub(super) fn learn_protection(&self, protection: Protection) {
         if self.parts.protection.learn(protection) {
-            self.parts.members.tell_changed();
+            self.parts.members.notify_changed();
         }
     }
 
     /// Drops the nodes that cannot follow, and notifies the others.
     pub fn level_changed(&self) {
         self.links().iter().for_each(|link| self.drop_if_unsupported(link));
-        self.parts.members.tell_changed();
+        self.parts.members.notify_changed();
     }
 
     pub(super) fn drop_if_unsupported(&self, link: &Link) {

@@ -1,4 +1,4 @@
-//! The first frames of a connection: who is there, and may it come in.
+//! The handshake of a connection: identifies the peer, and admits or rejects it.
 //!
 //! The dialling side says hello, the other answers with its own hello or a refusal, and the dialling side
 //! confirms with a heartbeat when it wants the connection to stay.

@@ -1,4 +1,4 @@
-//! The life of a link, from the handshake to its end.
+//! The lifecycle of a link, from the handshake to its close.
 
 use std::sync::Arc;
 

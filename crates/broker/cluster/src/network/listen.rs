@@ -1,4 +1,4 @@
-//! Nodes that dial this one.
+//! Inbound connections.
 
 use std::sync::Arc;
 use std::time::Duration;

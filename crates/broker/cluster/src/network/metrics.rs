@@ -1,4 +1,4 @@
-//! What links count and measure; each has a row in `docs/operating/metrics.md`.
+//! Link metrics; each has a row in `docs/operating/metrics.md`.
 
 /// See the page.
 pub(crate) const LINKS: &str = "skep_links";

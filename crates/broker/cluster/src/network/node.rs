@@ -1,4 +1,4 @@
-//! This node in its cluster: its links, what it knows of the others, and its own part.
+//! This node's handle to the cluster: its links, its view of the others and its local replicas.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};

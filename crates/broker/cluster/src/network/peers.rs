@@ -1,4 +1,4 @@
-//! The way of a replica to the replicas of its partition: frames on the links.
+//! Raft's transport over the links.
 
 use std::sync::Weak;
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! Requests to the leader of a partition, wherever it is.
+//! Routes requests to the leader of a partition.
 //!
 //! What was certainly not taken is tried again until the caller's patience ends; what may have been taken is
 //! answered as such, and never sent twice.

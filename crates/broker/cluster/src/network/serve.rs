@@ -1,4 +1,4 @@
-//! What this node does with the frames of the others.
+//! Handles the frames that other nodes send.
 
 use std::sync::{Arc, Weak};
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! Begins to be one of the cluster.
+//! Binds the cluster port and starts the network tasks.
 
 use std::io::ErrorKind;
 use std::sync::Arc;

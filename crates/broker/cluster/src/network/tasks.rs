@@ -1,4 +1,4 @@
-//! The tasks that end with a node.
+//! Background tasks that are aborted when the node stops.
 
 use parking_lot::Mutex;
 use skep_env::task;

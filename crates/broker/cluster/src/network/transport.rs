@@ -1,4 +1,4 @@
-//! Commands from partition to partition, over links.
+//! The transport of commands between partitions, over links.
 
 use std::sync::{Arc, Weak};
 

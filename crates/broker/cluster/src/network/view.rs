@@ -1,4 +1,4 @@
-//! What this node knows of the others: who is connected, and who leads what.
+//! This node's view of the cluster: connected brokers and partition leaders.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! Backups of this node: the task that takes them, and how its partitions write their parts.
+//! Starts the backup driver, its scheduler and the log archive.
 
 use std::sync::{Arc, Weak};
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! Exporters of this node for operators: what they shall do, and what those of all brokers tell.
+//! Exporter control: the desired state on this node, and the status from all brokers.
 
 mod dead_letters;
 

@@ -1,4 +1,4 @@
-//! Requests of operators about the cluster.
+//! Dispatches management requests.
 
 use skep_broker_api::{ManageRequest, ManageResult, Refusal};
 use skep_cluster::{change_view, cluster_view};

@@ -1,4 +1,4 @@
-//! A node: opens the data folder, runs the replicas, and is the handle that others hold.
+//! [`RunningNode`]: the handle to a broker or gateway, and its shared state.
 
 mod backups;
 mod control;

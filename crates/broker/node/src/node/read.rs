@@ -1,4 +1,4 @@
-//! Questions about the state of partitions, asked of their leaders wherever they are.
+//! Routes state queries to partition leaders.
 //!
 //! A question changes nothing, so it is asked again until a leader answers or the caller's patience ends.
 

@@ -1,4 +1,4 @@
-//! What brokers tell people about themselves, wherever those ask.
+//! Collects the status reports of all brokers.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

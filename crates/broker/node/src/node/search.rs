@@ -1,4 +1,4 @@
-//! Questions to the views of partitions. Every replica has one: this node asks its own, and else the leader's.
+//! Routes view queries: to the local replica if there is one, else to the leader.
 
 use std::time::Duration;
 

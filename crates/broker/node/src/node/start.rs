@@ -1,4 +1,4 @@
-//! Start of a node: settings checked, data folder, cluster, one body for each replica.
+//! Starts a node: validates the settings, opens the data folder, joins the cluster and starts the replicas.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! Virtual time: the clock is moved, and what became due is done before the mover goes on.
+//! Virtual time: moves the clock, and waits until the work that became due is done.
 
 use skep_broker_api::{BrokerError, NodeClock};
 use skep_partition::Control;

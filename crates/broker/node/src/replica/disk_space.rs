@@ -1,4 +1,4 @@
-//! How much room the data of a node has.
+//! The disk budget of a node's replicas.
 //!
 //! The log and the states of all partitions share one disk. What a partition has taken on takes room in the log
 //! at once, and in the state with the next checkpoint, before the log can be purged. So that is set aside, and
@@ -23,7 +23,7 @@ use skep_view::{SpaceDemand, View, limits as view_limits};
 
 use crate::limits;
 
-/// See the module.
+/// The free space of a node's disk, and what its replicas are about to write.
 pub(crate) struct Space {
     disk: Arc<dyn Disk>,
     folder: PathBuf,

@@ -1,4 +1,4 @@
-//! The life of one replica on this node: a body of its own, from its store and log to its end.
+//! Starts one replica on its own thread: state store, Raft, log readers and stream processor.
 
 mod checkpoint_writer;
 mod disk_space;

@@ -2,7 +2,7 @@
 //!
 //! The leader of a partition names a committed entry, and every replica computes the digest of its state as of that entry
 //! (`digest`), when `schedule` says so. Each replica then gets all digests and judges itself (`verdict`). The requests
-//! between nodes are in `node/state_check.rs`, the repair in `node/resync.rs`.
+//! between nodes and the repair are in `skep-node` (`state_check`, `resync`).
 
 mod digest;
 mod findings;

@@ -1,4 +1,4 @@
-//! When a leader compares the replicas of a partition next.
+//! The schedule of a leader's state comparisons.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

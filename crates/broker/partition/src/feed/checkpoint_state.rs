@@ -1,4 +1,4 @@
-//! The state of a replica as its last checkpoint has it, for readers that come after the beginning of the log.
+//! The state at the last checkpoint, for readers that start after the log was compacted.
 
 use std::sync::Arc;
 
@@ -8,7 +8,7 @@ use skep_protocol::Record;
 
 use crate::state::{CheckpointSnapshot, Store};
 
-/// See the module.
+/// A pinned checkpoint that a reader starts from.
 pub(super) struct CheckpointState {
     place: Place,
     purge_position: u64,

@@ -1,4 +1,4 @@
-//! One reader's way through the log of one replica.
+//! One reader's cursor over a replica's log.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -83,7 +83,7 @@ pub enum ReadError {
     Unreachable,
 }
 
-/// See the module.
+/// A reader's position in the log, and the sources that it reads from.
 pub(crate) struct Cursor {
     pub(super) partition: PartitionId,
     pub(super) name: String,

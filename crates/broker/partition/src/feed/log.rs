@@ -1,4 +1,4 @@
-//! The end of a replica's committed log, kept for its readers.
+//! An in-memory cache of the newest committed entries, for log readers.
 
 use std::collections::VecDeque;
 

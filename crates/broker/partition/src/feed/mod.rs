@@ -1,4 +1,4 @@
-//! The committed log as a feed: what a node's readers are given, and what they hold.
+//! Log readers: the view and the exporters consume the committed log through this feed.
 //!
 //! A partition hands each committed entry to its `CommittedLog`, which keeps the newest ones; a reader that is
 //! behind them reads the journal. Readers run on threads of their own, so whatever they do costs the partition a

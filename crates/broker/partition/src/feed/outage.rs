@@ -1,4 +1,4 @@
-//! Cuts a reader off from the log on purpose.
+//! Fault injection that disconnects a reader from the log.
 
 use std::sync::Arc;
 

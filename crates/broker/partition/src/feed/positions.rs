@@ -1,4 +1,4 @@
-//! How far the readers of a replica have come.
+//! The acknowledged positions of a replica's log readers.
 //!
 //! Readers that run on every replica have a place on each: it is kept in a file beside the state, written with
 //! each checkpoint, before the log behind it may go. The place of one that runs on leaders is state of the

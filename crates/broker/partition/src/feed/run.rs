@@ -1,4 +1,4 @@
-//! The readers of a replica at work.
+//! Starts and runs the log readers of a replica.
 
 use std::io;
 use std::path::PathBuf;

@@ -1,4 +1,4 @@
-//! What waits for a partition, and the one signal that wakes it.
+//! A partition's inbox: queues of requests, commands and control messages, with one wake-up signal.
 
 use std::collections::VecDeque;
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! What others may know about a partition.
+//! A replica's role, health and committed position, shared with other threads.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};

@@ -1,4 +1,4 @@
-//! Activated jobs that nobody has taken yet.
+//! Activated jobs in transit, which are yielded again unless their delivery is confirmed.
 
 use skep_broker_api::Delivery;
 use std::sync::Arc;

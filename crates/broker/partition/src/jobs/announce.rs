@@ -1,4 +1,4 @@
-//! Polls that wait for jobs (`docs/adr/0036-fewer-thread-handovers.md`).
+//! Long polls for jobs (`docs/adr/0036-fewer-thread-handovers.md`).
 //!
 //! A poll subscribes, asks the partitions, and parks if they have nothing. A partition of this node activates new jobs for
 //! a parked poll in the round that creates them. It announces those that are left, and so do other nodes.

@@ -1,4 +1,4 @@
-//! The streams of a node: who gets the next jobs of a type.
+//! The job streams of a node, with round-robin assignment and credit-based flow control.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicUsize, Ordering};

@@ -1,4 +1,4 @@
-//! Jobs on their way to workers: announcements for polls, streams for pushes.
+//! Job delivery to workers: notifications for long polls, and streams for pushes.
 
 mod access;
 mod activated;

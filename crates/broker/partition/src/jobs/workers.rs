@@ -1,4 +1,4 @@
-//! Who asked for jobs lately. A worker that polls has no connection of its own: it is there as long as it asks.
+//! Recently seen polling workers. They have no connection of their own, so they expire after their last poll.
 
 use std::collections::BTreeMap;
 
@@ -7,7 +7,7 @@ use tokio::time::Instant;
 
 use crate::limits::{WORKER_GONE_AFTER, WORKERS_KNOWN_MAX};
 
-/// See the module.
+/// The workers that have polled recently.
 #[derive(Default)]
 pub struct Workers {
     /// When each asked last, by job type and name.

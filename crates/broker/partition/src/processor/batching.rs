@@ -95,7 +95,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
 
     /// How long the next round waits at most, if it does.
     pub(super) fn batching_delay(&self) -> Option<Duration> {
-        if !(self.turns.is_empty() && self.commands.is_empty())
+        if !(self.scheduler.is_empty() && self.commands.is_empty())
             || self.is_stopping()
             || self.leading.is_none()
         {
@@ -112,6 +112,6 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             _ if self.due.is_empty() => self.parts.inbox.len(),
             _ => return None,
         };
-        self.batching.delay(!self.held.is_empty(), waiting)
+        self.batching.delay(!self.in_flight.is_empty(), waiting)
     }
 }

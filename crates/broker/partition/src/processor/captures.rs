@@ -1,4 +1,4 @@
-//! Parts of backups: what they are made of is taken at the right moment, and kept while it is copied.
+//! Captures a partition's part of a backup, and retains its log until it is copied.
 //!
 //! A part is the state of the last stored checkpoint and the log from there to CHECKPOINT CREATED.
 //! From the moment that CHECKPOINT CREATED is committed until that log is copied no checkpoint goes

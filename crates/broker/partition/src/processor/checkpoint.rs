@@ -1,4 +1,4 @@
-//! Checkpoints: what changed goes to the store in the background, then the log before it may go.
+//! Checkpoints: changed rows are written to the state store in the background, then the log is compacted.
 //!
 //! A checkpoint is frozen at the end of a round. It is written when that round is committed, not
 //! before: the store must never hold what the log may still lose.
@@ -166,7 +166,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
     /// Purges the log that readers have acknowledged since the last checkpoint. While new work is rejected no
     /// further checkpoint would do that, and the disk would stay full.
     async fn purge_behind_readers(&mut self) -> Step {
-        let is_stored = self.held.is_empty() && self.is_checkpointed();
+        let is_stored = self.in_flight.is_empty() && self.is_checkpointed();
         let Some(entry) = self.checkpoints.last.filter(|_| is_stored) else { return Ok(()) };
         let needed = self.parts.feeds.keep(|| self.engine.readers()).needed;
         if self.checkpoints.purged.replace((entry, needed)) != Some((entry, needed)) {
@@ -185,7 +185,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             || (news && self.parts.status.is_checkpoint_wanted())
             || (news && self.checkpoints.is_late)
             || (news && self.is_space_low() && since_us >= LOW_PAUSE_US)
-            || (news && self.is_stopping() && self.held.is_empty())
+            || (news && self.is_stopping() && self.in_flight.is_empty())
     }
 
     fn begin_checkpoint(&mut self, now_us: u64) {

@@ -1,3 +1,5 @@
+//! Reports unacknowledged distributions.
+//!
 //! What other partitions have not acknowledged: looked at now and then, shown to operators as a
 //! status, as metrics and, when it takes too long, as a warning.
 

@@ -1,4 +1,4 @@
-//! The loop of a partition.
+//! The event loop of a stream processor.
 
 use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
@@ -141,10 +141,10 @@ pub struct Partition<E, R> {
     pub(super) next_request: u64,
     pub(super) slots_sweep_at: usize,
     /// Rounds whose effects wait for their commit, in order.
-    pub(super) held: VecDeque<Round>,
-    pub(super) held_bytes: usize,
+    pub(super) in_flight: VecDeque<Round>,
+    pub(super) in_flight_bytes: usize,
     /// Requests that wait for their turn.
-    pub(super) turns: FairScheduler,
+    pub(super) scheduler: FairScheduler,
     pub(super) commands: VecDeque<Command>,
     pub(super) due: DueQueue,
     /// The engine had nothing due at this time, and nothing has changed since.
@@ -224,9 +224,9 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             slots: HashMap::new(),
             next_request: 1,
             slots_sweep_at: SLOTS_SWEEP_MIN,
-            held: VecDeque::new(),
-            held_bytes: 0,
-            turns: FairScheduler::new(parts.limiter.clone()),
+            in_flight: VecDeque::new(),
+            in_flight_bytes: 0,
+            scheduler: FairScheduler::new(parts.limiter.clone()),
             commands: VecDeque::new(),
             due: DueQueue::default(),
             nothing_due_at_ms: None,
@@ -284,7 +284,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
 
     /// Arms the watchdog for the oldest uncommitted round, or else for work that begins now.
     fn arm_watchdog(&self, is_working: bool) {
-        let proposed_us = self.held.front().map(|round| round.proposed_us);
+        let proposed_us = self.in_flight.front().map(|round| round.proposed_us);
         let now_us = || is_working.then(|| self.parts.clock.monotonic_us());
         self.parts.status.watchdog.set_busy_since(proposed_us.or_else(now_us));
     }
@@ -308,7 +308,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         self.answer_readers();
         self.watch_space();
         self.show_distributions();
-        self.turn_away();
+        self.return_misrouted();
         if self.may_process() && self.batching_delay().is_none() {
             self.round().await?;
         }
@@ -436,15 +436,15 @@ impl<E: Processing, R: Replication> Partition<E, R> {
     /// Drops what was processed and not committed; callers hear that they have to look.
     pub(super) fn abandon(&mut self, reason: &str) {
         let now_us = self.parts.clock.monotonic_us();
-        for round in self.held.drain(..) {
+        for round in self.in_flight.drain(..) {
             for taken in round.requests {
                 self.parts.limiter.done(taken.bytes, None, now_us);
             }
         }
-        self.held_bytes = 0;
+        self.in_flight_bytes = 0;
         skep_env::simulation::probe("rounds.in-flight", self.parts.id, 0);
         self.reads.abandon(reason);
-        self.incident_log.tell_rest(self.parts.id);
+        self.incident_log.flush(self.parts.id);
         let mut slots: Vec<_> = self.slots.drain().collect();
         // In the order of the requests: a simulation repeats itself.
         slots.sort_unstable_by_key(|(request, _)| *request);
@@ -458,7 +458,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
                 }
             }
         }
-        for request in self.turns.take_all() {
+        for request in self.scheduler.take_all() {
             self.hand_back(request);
         }
         self.commands.clear();
@@ -467,7 +467,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
 
     /// What comes in while another node leads goes back to its callers, who know where to go on; and so does
     /// heavy work when this node stops.
-    fn turn_away(&mut self) {
+    fn return_misrouted(&mut self) {
         if self.leading.is_none() {
             for request in self.parts.inbox.take_requests() {
                 self.hand_back(request);
@@ -475,7 +475,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         }
         if self.stopping {
             // Another node, or the next life of this one, has more time for them.
-            for request in self.turns.take_heavy() {
+            for request in self.scheduler.take_heavy() {
                 self.hand_back(request);
             }
         }
@@ -501,8 +501,8 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             && self.stalled.is_none()
             && !self.parts.status.is_paused()
             && !self.handing_over
-            && self.held.len() < skep_env::knob!(limits::ROUNDS_IN_FLIGHT_MAX)
-            && self.held_bytes < limits::ROUNDS_IN_FLIGHT_BYTES_MAX
+            && self.in_flight.len() < skep_env::knob!(limits::ROUNDS_IN_FLIGHT_MAX)
+            && self.in_flight_bytes < limits::ROUNDS_IN_FLIGHT_BYTES_MAX
             && self.parts.keys.has_room(self.engine.last_position().ahead_of(self.applied.position))
     }
 
@@ -515,8 +515,8 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             || (self.may_process()
                 && !is_batching
                 // A heavy command waits until everything before it has its answer.
-                && (!self.turns.is_heavy_next() || self.held.is_empty())
-                && (!self.turns.is_empty()
+                && (!self.scheduler.is_heavy_next() || self.in_flight.is_empty())
+                && (!self.scheduler.is_empty()
                     || self.first_command.is_some()
                     || !self.commands.is_empty()
                     || !self.due.is_empty()
@@ -534,9 +534,9 @@ impl<E: Processing, R: Replication> Partition<E, R> {
 
     fn has_drained(&mut self) -> bool {
         let is_queue_empty =
-            self.turns.is_empty() && self.commands.is_empty() && self.parts.inbox.is_empty();
+            self.scheduler.is_empty() && self.commands.is_empty() && self.parts.inbox.is_empty();
         // A paused partition hands its queue back when it ends.
-        let idle = self.held.is_empty() && (is_queue_empty || self.parts.status.is_paused());
+        let idle = self.in_flight.is_empty() && (is_queue_empty || self.parts.status.is_paused());
         // What a full disk holds up was never acknowledged.
         self.stalled.is_some() || self.leading.is_none() || (idle && self.is_checkpointed())
     }
@@ -546,7 +546,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
     }
 
     fn answer_quiesce(&mut self) {
-        if self.held.is_empty() && !self.quiesce.is_empty() {
+        if self.in_flight.is_empty() && !self.quiesce.is_empty() {
             for reply in self.quiesce.drain(..) {
                 let _ = reply.send(self.activity);
             }
@@ -554,7 +554,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
     }
 
     fn answer_inspections(&mut self) {
-        if self.held.is_empty() && !self.needs_rebuild {
+        if self.in_flight.is_empty() && !self.needs_rebuild {
             for inspector in std::mem::take(&mut self.inspections) {
                 self.show(inspector);
             }
@@ -615,7 +615,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         metrics.requests_queued.set(figure(self.parts.inbox.requests() as u64));
         metrics.requests_in_flight.set(figure(in_flight as u64));
         metrics.requests_limit.set(figure(limit as u64));
-        metrics.rounds_in_flight.set(figure(self.held.len() as u64));
+        metrics.rounds_in_flight.set(figure(self.in_flight.len() as u64));
         metrics.last_position.set(figure(self.applied.position.get()));
         metrics.dirty_bytes.set(figure(self.engine.dirty_bytes() as u64));
     }

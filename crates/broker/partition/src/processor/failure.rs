@@ -1,4 +1,4 @@
-//! Why a replica cannot go on.
+//! Failures that stop a replica.
 
 use skep_engine::BackingError;
 use skep_raft::{OpenError, ReplicationError};

@@ -1,3 +1,5 @@
+//! Rate-limited logging of incidents.
+//!
 //! Warnings of new incidents. Of those that are alike the first is told and the others are counted: a
 //! mistake in a model or a worker that is down raises thousands.
 
@@ -60,12 +62,12 @@ impl IncidentLog {
     /// Tells how many there were besides, when the period is over.
     pub(super) fn end_period(&mut self, partition: PartitionId, now_us: u64) {
         if !self.more.is_empty() && now_us.saturating_sub(self.began_us) >= INCIDENT_LOG_PERIOD_US {
-            self.tell_rest(partition);
+            self.flush(partition);
         }
     }
 
     /// Tells how many there were besides.
-    pub(super) fn tell_rest(&mut self, partition: PartitionId) {
+    pub(super) fn flush(&mut self, partition: PartitionId) {
         for ((process, element, error_type), more) in std::mem::take(&mut self.more) {
             if more > 0 {
                 let error_type = IncidentRecord { error_type, ..IncidentRecord::default() };

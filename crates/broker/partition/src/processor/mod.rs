@@ -1,4 +1,4 @@
-//! One partition: inbox, stream processor, checkpoints.
+//! The stream processor of a partition.
 //!
 //! Everything of a partition runs on one thread. [`Partition::run`] is the loop: it hears what the
 //! replication did, processes a round of commands, proposes its records, and releases the effects

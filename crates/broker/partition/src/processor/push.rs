@@ -1,3 +1,5 @@
+//! Job push.
+//!
 //! Jobs that became available in a round are activated for waiting streams and polls in the same round, so
 //! that creating and pushing a job share one entry and one flush.
 

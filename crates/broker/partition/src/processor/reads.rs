@@ -1,3 +1,5 @@
+//! State queries.
+//!
 //! Questions about the state: worked out in slices between two rounds, and answered when everything that
 //! they saw is committed. Only the leader answers: it has all that was ever acknowledged.
 
@@ -15,7 +17,7 @@ use crate::state::{Processed, Processing};
 /// The questions of one partition.
 #[derive(Default)]
 pub(super) struct Reads {
-    /// They take turns.
+    /// They take scheduler.
     under_way: VecDeque<(Reading, ReadReply)>,
     /// Answers, and the position that has to be committed before they go out.
     answered: VecDeque<(Processed, Finding, ReadReply)>,

@@ -1,4 +1,4 @@
-//! What is committed takes effect: answers, pushes, commands to other partitions.
+//! Releases the effects of committed rounds: responses, job pushes and commands for other partitions.
 
 use std::time::Duration;
 
@@ -34,20 +34,20 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         if bytes == 0 {
             return;
         }
-        while let Some(round) = self.held.pop_front() {
+        while let Some(round) = self.in_flight.pop_front() {
             let proposed = round.proposed;
             if proposed {
-                self.held_bytes -= round.bytes;
+                self.in_flight_bytes -= round.bytes;
                 skep_env::simulation::probe(
                     "rounds.in-flight",
                     self.parts.id,
-                    self.held_bytes as u64,
+                    self.in_flight_bytes as u64,
                 );
                 self.applied.position = Committed::after_round(round.last_position);
                 self.parts.status.set_position(self.applied.position);
                 let latency_us = now_us.saturating_sub(round.proposed_us);
                 self.metrics.commit.record(seconds(latency_us));
-                if self.held_bytes == 0 {
+                if self.in_flight_bytes == 0 {
                     self.batching.committed(Duration::from_micros(latency_us));
                 }
             }
@@ -56,7 +56,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
                 break;
             }
         }
-        while let Some(round) = self.held.pop_front_if(|round| !round.proposed) {
+        while let Some(round) = self.in_flight.pop_front_if(|round| !round.proposed) {
             self.release(round, now_us);
         }
         self.checkpoints.committed(entry, self.applied.position, bytes);
@@ -68,7 +68,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         for ProcessedRequest { bytes, accepted_us } in round.requests {
             let latency_us = now_us.saturating_sub(accepted_us);
             self.metrics.request.record(seconds(latency_us));
-            let judged_us = Some(latency_us).filter(|_| !self.turns.was_held_up(accepted_us));
+            let judged_us = Some(latency_us).filter(|_| !self.scheduler.was_delayed(accepted_us));
             self.parts.limiter.done(bytes, judged_us, now_us);
         }
         for (key, incident) in &round.incidents {

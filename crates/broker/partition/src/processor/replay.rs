@@ -1,4 +1,4 @@
-//! State from the log: entries of other leaders and of earlier lives are applied, not decided.
+//! Replays committed entries of other leaders and earlier processes, and rebuilds the engine.
 
 use bytes::Bytes;
 use skep_protocol::EntryId;

@@ -1,4 +1,4 @@
-//! One round: what waits is processed, and its records are proposed together.
+//! One round: processes queued commands, and proposes their records as one entry.
 
 use std::collections::VecDeque;
 
@@ -36,7 +36,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         if let Some(command) = self.first_command.take() {
             self.process(command, None, now_ms, &mut Outcome::default(), &mut round);
         }
-        self.ask_for_due(now_ms, &mut round);
+        self.poll_due_work(now_ms, &mut round);
         self.fill();
         self.process_waiting(now_ms, &mut round);
         self.push_jobs(now_ms, &mut round);
@@ -55,7 +55,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
     }
 
     /// Due work waits in a queue of its own, so that a burst of it shares rounds with clients.
-    fn ask_for_due(&mut self, now_ms: i64, round: &mut Round) {
+    fn poll_due_work(&mut self, now_ms: i64, round: &mut Round) {
         if !self.due.is_empty() || !self.is_due() {
             return;
         }
@@ -72,7 +72,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
     /// Takes what came in. Heavy commands wait apart and leave their place to others.
     fn fill(&mut self) {
         loop {
-            let waiting = self.turns.ordinary().max(self.commands.len());
+            let waiting = self.scheduler.ordinary().max(self.commands.len());
             let max = skep_env::knob!(limits::ROUND_COMMANDS_MAX).saturating_sub(waiting);
             let mut requests = VecDeque::new();
             self.parts.inbox.take(max, &mut requests, &mut self.commands);
@@ -88,7 +88,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
     /// A request waits for its turn.
     pub(super) fn add_request(&mut self, request: Box<Request>) {
         let engine = &self.engine;
-        if let Err(refused) = self.turns.add(request, &|command| engine.subject_of(command)) {
+        if let Err(refused) = self.scheduler.add(request, &|command| engine.subject_of(command)) {
             self.refuse_all(vec![refused]);
         }
     }
@@ -103,22 +103,22 @@ impl<E: Processing, R: Replication> Partition<E, R> {
     fn process_waiting(&mut self, now_ms: i64, round: &mut Round) {
         let mut outcome = Outcome::default();
         let due_max = skep_env::knob!(limits::ROUND_DUE_COMMANDS_MAX);
-        self.turns.forget(round.at_us);
+        self.scheduler.forget(round.at_us);
         while self.failure.is_none() && !self.is_full(round) {
-            if self.turns.is_heavy_next() {
-                if self.turns.take_internal_slot() {
+            if self.scheduler.is_heavy_next() {
+                if self.scheduler.take_internal_slot() {
                     self.process_internal(now_ms, &mut outcome, round);
                 }
-                if round.commands == 0 && self.held.is_empty() {
+                if round.commands == 0 && self.in_flight.is_empty() {
                     self.process_next_request(now_ms, &mut outcome, round);
                 }
                 return;
             }
-            let own_turn = self.turns.is_even();
+            let own_turn = self.scheduler.is_even();
             let any_request = self.process_next_request(now_ms, &mut outcome, round);
             let round_us = round.at_us.saturating_sub(round.began_us);
             let is_spent = round.due_commands > 0
-                && self.turns.is_empty()
+                && self.scheduler.is_empty()
                 && pacing::is_spent(round_us, round.requests.len());
             let command = if own_turn { self.commands.pop_front() } else { None };
             let has_due =
@@ -133,8 +133,8 @@ impl<E: Processing, R: Replication> Partition<E, R> {
                 round.due_commands += 1;
                 self.process(due, None, now_ms, &mut outcome, round);
                 // The engine lists a backlog in small parts, and it has to keep up with many clients.
-                if round.due_commands < due_max && !self.turns.is_empty() {
-                    self.ask_for_due(now_ms, round);
+                if round.due_commands < due_max && !self.scheduler.is_empty() {
+                    self.poll_due_work(now_ms, round);
                 }
             }
         }
@@ -170,7 +170,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         outcome: &mut Outcome,
         round: &mut Round,
     ) -> bool {
-        let Some(request) = self.turns.next() else { return false };
+        let Some(request) = self.scheduler.next() else { return false };
         if request.reply.is_closed() {
             // The caller gave up while it waited: nobody wants this done any more.
             self.parts.limiter.done(request.bytes, None, round.at_us);
@@ -294,11 +294,11 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         round.at_us = now_us;
         self.due.charge(spent_us);
         let is_heavy = spent_us >= limits::HEAVY_COMMAND_US;
-        let is_asked = is_heavy || self.turns.knows_heavy();
+        let is_asked = is_heavy || self.scheduler.knows_heavy();
         let subject = if is_asked { skep_engine::subject(&outcome.records) } else { None };
-        if self.turns.spent(spent_us, subject.as_deref(), now_us) {
+        if self.scheduler.spent(spent_us, subject.as_deref(), now_us) {
             let engine = &self.engine;
-            let refused = self.turns.sort(&|command| engine.subject_of(command));
+            let refused = self.scheduler.sort(&|command| engine.subject_of(command));
             self.refuse_all(refused);
         }
     }
@@ -308,10 +308,10 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         round.proposed_us = now_us;
         if round.batch.is_empty() {
             // It changed nothing, but it may tell of what is not committed yet.
-            if self.held.is_empty() {
+            if self.in_flight.is_empty() {
                 self.release(round, now_us);
             } else {
-                self.held.push_back(round);
+                self.in_flight.push_back(round);
             }
             return Ok(());
         }
@@ -320,17 +320,19 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         self.metrics.append_bytes.record(figure(round.bytes as u64));
         let batch = Bytes::from(std::mem::take(&mut round.batch));
         self.begin_batching(&round, now_us);
-        self.held_bytes += round.bytes;
-        self.held.push_back(round);
-        skep_env::simulation::probe("rounds.in-flight", self.parts.id, self.held_bytes as u64);
+        self.in_flight_bytes += round.bytes;
+        self.in_flight.push_back(round);
+        skep_env::simulation::probe("rounds.in-flight", self.parts.id, self.in_flight_bytes as u64);
         #[cfg(feature = "mutation")]
         if skep_engine::mutation::is("answers come before their commit")
-            && let Some(round) = self.held.back_mut()
+            && let Some(round) = self.in_flight.back_mut()
         {
             let effects = std::mem::take(&mut round.effects);
             self.release(Round { effects, ..Round::default() }, now_us);
         }
-        self.parts.replication.set_idle(self.held.len() == 1 && self.batching_delay().is_some());
+        self.parts
+            .replication
+            .set_idle(self.in_flight.len() == 1 && self.batching_delay().is_some());
         self.parts.replication.propose(term, batch).await?;
         Ok(())
     }

@@ -1,9 +1,9 @@
-//! In which order clients have their turn.
+//! Fair scheduler: expensive commands get one queue per process.
 //!
 //! First come, first served, until a command takes longer than a whole round should. What is about the same
-//! process (message, signal, decision) waits in a line of its own from then on. The lines together get as much
+//! process (message, signal, decision) waits in a queue of its own from then on. The queues together get as much
 //! time as everybody else, and each as much as any other, so that heavy work is paid for by those who sent it.
-//! Commands about one process keep their order, except cancellations. A line whose commands have become light ends.
+//! Commands about one process keep their order, except cancellations. A queue whose commands have become light ends.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -24,10 +24,10 @@ pub(super) type Refused = (Box<Request>, BrokerError);
 pub(super) struct FairScheduler {
     limiter: Arc<Limiter>,
     ordinary: VecDeque<Box<Request>>,
-    lines: BTreeMap<String, Queue>,
-    /// Requests in lines.
-    aside: usize,
-    /// The line of the request that has its turn.
+    queues: BTreeMap<String, Queue>,
+    /// Requests in queues.
+    queued: usize,
+    /// The queue of the request that has its turn.
     current: Option<String>,
     /// Time that heavy commands have had and others have not had since, in microseconds.
     ahead_us: u64,
@@ -43,7 +43,7 @@ struct Queue {
     waiting: VecDeque<Box<Request>>,
     /// What one of its commands takes, lately.
     cost_us: u64,
-    /// What all of them took, with a head start for the lines before it.
+    /// What all of them took, with a head start for the queues before it.
     used_us: u64,
     /// When one of them was processed last.
     seen_us: u64,
@@ -54,8 +54,8 @@ impl FairScheduler {
         Self {
             limiter,
             ordinary: VecDeque::new(),
-            lines: BTreeMap::new(),
-            aside: 0,
+            queues: BTreeMap::new(),
+            queued: 0,
             current: None,
             ahead_us: 0,
             heavy_at_us: 0,
@@ -69,13 +69,13 @@ impl FairScheduler {
     }
 
     pub(super) fn is_empty(&self) -> bool {
-        self.ordinary.is_empty() && self.aside == 0
+        self.ordinary.is_empty() && self.queued == 0
     }
 
     /// The next turn is that of a heavy command. It should have a round of its own, and begin when everything
     /// before it has its answer: nothing else happens in the partition meanwhile.
     pub(super) fn is_heavy_next(&self) -> bool {
-        self.aside > 0 && (self.ordinary.is_empty() || self.ahead_us == 0)
+        self.queued > 0 && (self.ordinary.is_empty() || self.ahead_us == 0)
     }
 
     /// Whether work of the node itself has its turn: it may be heavy, too.
@@ -85,7 +85,7 @@ impl FairScheduler {
 
     /// Whether a request that was accepted then is or was beside heavy work: that it took long says nothing about
     /// how many requests are answered in time.
-    pub(super) fn was_held_up(&self, accepted_us: u64) -> bool {
+    pub(super) fn was_delayed(&self, accepted_us: u64) -> bool {
         accepted_us < self.heavy_at_us
     }
 
@@ -100,19 +100,19 @@ impl FairScheduler {
             request.command.payload,
             Payload::ProcessInstance(ProcessInstanceIntent::Cancel, _)
         );
-        let line = match cancels || self.lines.is_empty() {
+        let queue = match cancels || self.queues.is_empty() {
             true => None,
-            false => subject(&request.command).and_then(|name| self.lines.get_mut(&name)),
+            false => subject(&request.command).and_then(|name| self.queues.get_mut(&name)),
         };
-        let Some(line) = line else {
+        let Some(queue) = queue else {
             self.ordinary.push_back(request);
             return Ok(());
         };
-        if let Err(error) = self.limiter.set_aside(line.cost_us) {
+        if let Err(error) = self.limiter.set_aside(queue.cost_us) {
             return Err((request, error));
         }
-        line.waiting.push_back(request);
-        self.aside += 1;
+        queue.waiting.push_back(request);
+        self.queued += 1;
         Ok(())
     }
 
@@ -122,23 +122,23 @@ impl FairScheduler {
         if !self.is_heavy_next() {
             return self.ordinary.pop_front();
         }
-        let waiting = self.lines.iter_mut().filter(|(_, line)| !line.waiting.is_empty());
-        let (name, line) = waiting.min_by_key(|(_, line)| line.used_us)?;
-        let request = line.waiting.pop_front()?;
+        let waiting = self.queues.iter_mut().filter(|(_, queue)| !queue.waiting.is_empty());
+        let (name, queue) = waiting.min_by_key(|(_, queue)| queue.used_us)?;
+        let request = queue.waiting.pop_front()?;
         self.current = Some(name.clone());
-        self.aside -= 1;
+        self.queued -= 1;
         self.has_internal_slot = true;
         self.limiter.take_back();
         Some(request)
     }
 
-    /// A command has taken so long; `subject` is what its records are about. Says whether there is a new line,
+    /// A command has taken so long; `subject` is what its records are about. Says whether there is a new queue,
     /// into which some that wait belong ([`FairScheduler::sort`]).
     pub(super) fn spent(&mut self, us: u64, subject: Option<&str>, now_us: u64) -> bool {
         let current = self.current.take();
         if us < limits::HEAVY_COMMAND_US && current.is_none() {
             self.ahead_us = self.ahead_us.saturating_sub(us);
-            // Due work has its turn without a line, and shows as well whether it is heavy.
+            // Due work has its turn without a queue, and shows as well whether it is heavy.
             if let Some(name) = subject {
                 self.learn(name, us, now_us);
             }
@@ -148,48 +148,48 @@ impl FairScheduler {
         let gap_us = now_us.saturating_sub(us).saturating_sub(self.heavy_at_us);
         self.heavy_at_us = now_us;
         let Some(name) = current.as_deref().or(subject) else { return false };
-        let is_new = !self.lines.contains_key(name);
+        let is_new = !self.queues.contains_key(name);
         if is_new {
             // Page faults or the allocator can stall any command. That is no reason to reject a backlog.
-            let may_overflow = self.limiter.usage().0 + self.aside > limits::HEAVY_REQUESTS_MAX;
+            let may_overflow = self.limiter.usage().0 + self.queued > limits::HEAVY_REQUESTS_MAX;
             if may_overflow && gap_us > us * limits::HEAVY_OUTLIER_FACTOR {
                 return false;
             }
-            if self.lines.len() >= limits::HEAVY_QUEUES_MAX && !self.forget_one() {
+            if self.queues.len() >= limits::HEAVY_QUEUES_MAX && !self.forget_one() {
                 return false;
             }
-            let used_us = self.lines.values().map(|line| line.used_us).min().unwrap_or(0);
-            let line = Queue { cost_us: us, used_us, ..Queue::default() };
-            self.lines.insert(name.to_owned(), line);
+            let used_us = self.queues.values().map(|queue| queue.used_us).min().unwrap_or(0);
+            let queue = Queue { cost_us: us, used_us, ..Queue::default() };
+            self.queues.insert(name.to_owned(), queue);
         }
         self.learn(name, us, now_us);
         is_new
     }
 
-    /// What a command of a line took, if there is such a line.
+    /// What a command of a queue took, if there is such a queue.
     fn learn(&mut self, name: &str, us: u64, now_us: u64) {
-        let Some(line) = self.lines.get_mut(name) else { return };
-        line.cost_us = (line.cost_us * 3 + us) / 4;
-        line.used_us += us;
-        line.seen_us = now_us;
-        if line.cost_us < limits::HEAVY_COMMAND_US / 2 {
-            self.end_line(name);
+        let Some(queue) = self.queues.get_mut(name) else { return };
+        queue.cost_us = (queue.cost_us * 3 + us) / 4;
+        queue.used_us += us;
+        queue.seen_us = now_us;
+        if queue.cost_us < limits::HEAVY_COMMAND_US / 2 {
+            self.remove_queue(name);
         }
     }
 
     /// Whether anything is known to be heavy.
     pub(super) fn knows_heavy(&self) -> bool {
-        !self.lines.is_empty()
+        !self.queues.is_empty()
     }
 
-    fn end_line(&mut self, name: &str) {
-        let Some(line) = self.lines.remove(name) else { return };
-        self.aside -= line.waiting.len();
-        line.waiting.iter().for_each(|_| self.limiter.take_back());
-        self.ordinary.extend(line.waiting);
+    fn remove_queue(&mut self, name: &str) {
+        let Some(queue) = self.queues.remove(name) else { return };
+        self.queued -= queue.waiting.len();
+        queue.waiting.iter().for_each(|_| self.limiter.take_back());
+        self.ordinary.extend(queue.waiting);
     }
 
-    /// Lets everybody who waits wait in the right line.
+    /// Lets everybody who waits wait in the right queue.
     pub(super) fn sort(&mut self, subject: Subject<'_>) -> Vec<Refused> {
         let waiting = std::mem::take(&mut self.ordinary);
         waiting.into_iter().filter_map(|request| self.add(request, subject).err()).collect()
@@ -200,35 +200,36 @@ impl FairScheduler {
         std::mem::take(&mut self.has_internal_slot)
     }
 
-    /// Forgets lines that nobody came to for a while.
+    /// Forgets queues that nobody came to for a while.
     pub(super) fn forget(&mut self, now_us: u64) {
-        let is_used = |line: &Queue| {
-            !line.waiting.is_empty()
-                || now_us.saturating_sub(line.seen_us) < limits::HEAVY_REMEMBERED_US
+        let is_used = |queue: &Queue| {
+            !queue.waiting.is_empty()
+                || now_us.saturating_sub(queue.seen_us) < limits::HEAVY_REMEMBERED_US
         };
-        self.lines.retain(|_, line| is_used(line));
+        self.queues.retain(|_, queue| is_used(queue));
     }
 
-    /// Forgets the line that nobody came to for longest; false when somebody waits in each.
+    /// Forgets the queue that nobody came to for longest; false when somebody waits in each.
     fn forget_one(&mut self) -> bool {
-        let unused = self.lines.iter().filter(|(_, line)| line.waiting.is_empty());
-        let oldest = unused.min_by_key(|(_, line)| line.seen_us).map(|(name, _)| name.clone());
-        oldest.is_some_and(|name| self.lines.remove(&name).is_some())
+        let unused = self.queues.iter().filter(|(_, queue)| queue.waiting.is_empty());
+        let oldest = unused.min_by_key(|(_, queue)| queue.seen_us).map(|(name, _)| name.clone());
+        oldest.is_some_and(|name| self.queues.remove(&name).is_some())
     }
 
     /// Takes out everybody who waits for something heavy.
     pub(super) fn take_heavy(&mut self) -> VecDeque<Box<Request>> {
-        let lines = self.lines.values_mut();
-        let heavy: VecDeque<_> = lines.flat_map(|line| std::mem::take(&mut line.waiting)).collect();
+        let queues = self.queues.values_mut();
+        let heavy: VecDeque<_> =
+            queues.flat_map(|queue| std::mem::take(&mut queue.waiting)).collect();
         heavy.iter().for_each(|_| self.limiter.take_back());
-        self.aside = 0;
+        self.queued = 0;
         heavy
     }
 
     /// Takes out everybody, in the order in which they came.
     pub(super) fn take_all(&mut self) -> VecDeque<Box<Request>> {
-        let names: Vec<String> = self.lines.keys().cloned().collect();
-        names.iter().for_each(|name| self.end_line(name));
+        let names: Vec<String> = self.queues.keys().cloned().collect();
+        names.iter().for_each(|name| self.remove_queue(name));
         let mut all = std::mem::take(&mut self.ordinary);
         all.make_contiguous().sort_by_key(|request| request.accepted_us);
         all
@@ -259,15 +260,19 @@ mod tests {
     }
 
     /// Processes everything that waits; says who had their turn, in which order.
-    fn run(turns: &mut FairScheduler, costs: &[(&str, u64)], count: usize) -> Vec<(String, u64)> {
+    fn run(
+        scheduler: &mut FairScheduler,
+        costs: &[(&str, u64)],
+        count: usize,
+    ) -> Vec<(String, u64)> {
         let mut served = Vec::new();
         while served.len() < count
-            && let Some(request) = turns.next()
+            && let Some(request) = scheduler.next()
         {
             let name = name_of(&request.command).unwrap();
             let cost = costs.iter().find(|(other, _)| *other == name).unwrap().1;
-            if turns.spent(cost, Some(&name), 0) {
-                assert!(turns.sort(&name_of).is_empty());
+            if scheduler.spent(cost, Some(&name), 0) {
+                assert!(scheduler.sort(&name_of).is_empty());
             }
             served.push((name, request.accepted_us));
         }
@@ -279,8 +284,8 @@ mod tests {
         let mut scheduler = FairScheduler::new(limiter);
         for (at_us, name) in requests.into_iter().enumerate() {
             let request = request(name, at_us as u64);
-            turns.limiter.accept(&request.command.payload, 1).unwrap();
-            turns.add(request, &name_of).map_err(|(_, reason)| reason).unwrap();
+            scheduler.limiter.accept(&request.command.payload, 1).unwrap();
+            scheduler.add(request, &name_of).map_err(|(_, reason)| reason).unwrap();
         }
         scheduler
     }
@@ -291,20 +296,20 @@ mod tests {
 
     #[test]
     fn light_commands_are_served_as_they_came() {
-        let mut scheduler = waiting(["a", "b", "a", "c", "b"]);
+        let mut turns = waiting(["a", "b", "a", "c", "b"]);
         let served = run(&mut scheduler, &[("a", 20), ("b", 900), ("c", 5_000)], 10);
         assert_eq!(names(&served), ["a", "b", "a", "c", "b"]);
     }
 
     #[test]
     fn whoever_waits_beside_heavy_work_waits_for_one_command_of_it() {
-        let mut scheduler = waiting(["heavy", "heavy", "heavy", "light", "heavy", "light"]);
+        let mut turns = waiting(["heavy", "heavy", "heavy", "light", "heavy", "light"]);
         let served = run(&mut scheduler, &[("heavy", HEAVY_US), ("light", 50)], 10);
         assert_eq!(names(&served), ["heavy", "light", "light", "heavy", "heavy", "heavy"]);
         let heavy: Vec<u64> =
             served.iter().filter(|(name, _)| name == "heavy").map(|(_, at_us)| *at_us).collect();
-        assert_eq!(heavy, [0, 1, 2, 4], "each keeps its place in its line");
-        assert!(turns.is_empty());
+        assert_eq!(heavy, [0, 1, 2, 4], "each keeps its place in its queue");
+        assert!(scheduler.is_empty());
     }
 
     #[test]
@@ -312,7 +317,7 @@ mod tests {
         let kinds = ["slow", "slower", "light"];
         let mut scheduler = waiting((0..900).map(|number| kinds[number % 3]));
         let costs = [("slow", 20_000), ("slower", 80_000), ("light", 2_000)];
-        let served = run(&mut turns, &costs, 250);
+        let served = run(&mut scheduler, &costs, 250);
         let count = |name| served.iter().filter(|(other, _)| other == name).count() as u64;
         let (slow, slower, light) = (count("slow"), count("slower"), count("light"));
         assert!((3..=5).contains(&(slow / slower)), "{slow} {slower}");
@@ -324,74 +329,74 @@ mod tests {
     }
 
     #[test]
-    fn a_queue_whose_commands_have_become_light_ends() {
-        let mut scheduler = waiting(["a", "a", "a", "a", "a", "a", "b"]);
+    fn a_line_whose_commands_have_become_light_ends() {
+        let mut turns = waiting(["a", "a", "a", "a", "a", "a", "b"]);
         run(&mut scheduler, &[("a", limits::HEAVY_COMMAND_US), ("b", 1)], 2);
         assert_eq!(
-            (turns.lines.len(), turns.limiter.usage().0),
+            (scheduler.queues.len(), scheduler.limiter.usage().0),
             (1, 2),
-            "those in a line do not count"
+            "those in a queue do not count"
         );
-        run(&mut turns, &[("a", 10), ("b", 1)], 4);
-        assert!(turns.lines.is_empty());
-        assert_eq!(turns.ordinary(), 1);
+        run(&mut scheduler, &[("a", 10), ("b", 1)], 4);
+        assert!(scheduler.queues.is_empty());
+        assert_eq!(scheduler.ordinary(), 1);
     }
 
     #[test]
     fn cancellations_and_internal_work_do_not_wait_for_a_heavy_queue() {
-        let mut scheduler = waiting(["a"; 4]);
+        let mut turns = waiting(["a"; 4]);
         run(&mut scheduler, &[("a", HEAVY_US)], 2);
         assert!(scheduler.take_internal_slot() && !scheduler.take_internal_slot());
         let mut cancel = request("a", 9);
         cancel.command.payload =
             Payload::ProcessInstance(ProcessInstanceIntent::Cancel, Default::default());
-        assert!(turns.add(cancel, &|_| Some("a".to_owned())).is_ok());
-        assert_eq!(turns.next().unwrap().accepted_us, 9);
+        assert!(scheduler.add(cancel, &|_| Some("a".to_owned())).is_ok());
+        assert_eq!(scheduler.next().unwrap().accepted_us, 9);
     }
 
     #[test]
-    fn a_new_heavy_process_takes_the_queue_of_one_that_is_not_used() {
-        let mut scheduler = waiting([]);
-        for number in 0..limits::HEAVY_QUEUES_MAX as u64 {
+    fn a_new_heavy_process_takes_the_line_of_one_that_is_not_used() {
+        let mut turns = waiting([]);
+        for number in 0..limits::HEAVY_LINES_MAX as u64 {
             scheduler.spent(HEAVY_US, Some(&number.to_string()), number + 1);
         }
-        assert!(turns.spent(HEAVY_US, Some("new"), 1_000));
-        assert_eq!(turns.lines.len(), limits::HEAVY_QUEUES_MAX);
-        assert!(turns.lines.contains_key("new") && !turns.lines.contains_key("0"));
-        assert!(turns.was_held_up(999) && !turns.was_held_up(1_000));
+        assert!(scheduler.spent(HEAVY_US, Some("new"), 1_000));
+        assert_eq!(scheduler.queues.len(), limits::HEAVY_QUEUES_MAX);
+        assert!(scheduler.queues.contains_key("new") && !scheduler.queues.contains_key("0"));
+        assert!(scheduler.was_delayed(999) && !scheduler.was_delayed(1_000));
     }
 
     #[test]
     fn a_backlog_is_rejected_after_repeated_heavy_commands_but_not_after_an_outlier() {
-        let mut scheduler = waiting([]);
+        let mut turns = waiting([]);
         scheduler.limiter.set_limit(Some(limits::REQUESTS_MAX));
         for _ in 0..limits::HEAVY_REQUESTS_MAX + 7 {
-            turns.limiter.accept(&request("a", 0).command.payload, 1).unwrap();
-            assert!(turns.add(request("a", 0), &name_of).is_ok());
+            scheduler.limiter.accept(&request("a", 0).command.payload, 1).unwrap();
+            assert!(scheduler.add(request("a", 0), &name_of).is_ok());
         }
         for now_us in [10 * HEAVY_US, 20 * HEAVY_US] {
-            assert!(!turns.spent(HEAVY_US, Some("a"), now_us));
-            assert!(turns.sort(&name_of).is_empty());
+            assert!(!scheduler.spent(HEAVY_US, Some("a"), now_us));
+            assert!(scheduler.sort(&name_of).is_empty());
         }
-        assert!(turns.spent(HEAVY_US, Some("a"), 22 * HEAVY_US));
-        assert_eq!(turns.sort(&name_of).len(), 7);
+        assert!(scheduler.spent(HEAVY_US, Some("a"), 22 * HEAVY_US));
+        assert_eq!(scheduler.sort(&name_of).len(), 7);
     }
 
     #[test]
     fn lines_are_bounded_and_forgotten() {
-        let mut scheduler = waiting(["a"; 2]);
+        let mut turns = waiting(["a"; 2]);
         run(&mut scheduler, &[("a", HEAVY_US)], 1);
         while scheduler.limiter.accept(&request("a", 0).command.payload, 1).is_ok() {
             if let Err((_, error)) = scheduler.add(request("a", 0), &name_of) {
                 let reason = error.to_string();
                 assert!(reason.contains("200 ms"), "{reason}");
-                assert_eq!(turns.aside, limits::HEAVY_REQUESTS_MAX);
-                turns.take_all();
-                turns.forget(limits::HEAVY_REMEMBERED_US);
-                assert!(turns.lines.is_empty());
+                assert_eq!(scheduler.queued, limits::HEAVY_REQUESTS_MAX);
+                scheduler.take_all();
+                scheduler.forget(limits::HEAVY_REMEMBERED_US);
+                assert!(scheduler.queues.is_empty());
                 return;
             }
         }
-        panic!("lines take room from others");
+        panic!("queues take room from others");
     }
 }

@@ -1,4 +1,4 @@
-//! What a partition takes on while its disk is short of space.
+//! Admission control while disk space is low.
 //!
 //! Log and state need room for everything new, and so does getting rid of something: cancelling an instance is
 //! written to the log, and frees nothing before the next checkpoint. So new work ends while there is still room
@@ -45,7 +45,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
     pub(super) fn watch_space(&mut self) {
         let pending = PendingBytes {
             state_bytes: (self.engine.dirty_bytes() + self.checkpoints.unwritten_bytes()) as u64,
-            log_bytes: self.held_bytes as u64,
+            log_bytes: self.in_flight_bytes as u64,
         };
         let room = (self.parts.room)(pending);
         if room != self.room {
@@ -66,7 +66,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             return;
         };
         self.parts.status.set_health(PartitionHealth::Unhealthy { reason: reason.clone() });
-        let mut waiting = self.turns.take_all();
+        let mut waiting = self.scheduler.take_all();
         waiting.extend(self.parts.inbox.take_requests());
         for request in waiting {
             if admits.takes(&request.command.payload) {

@@ -1,4 +1,4 @@
-//! What a checkpoint stores besides the tables.
+//! Checkpoint metadata: the entry, and the metadata of Raft and the engine.
 
 use std::path::PathBuf;
 

@@ -1,4 +1,4 @@
-//! What a replica may do that has no data.
+//! Voting rules for a replica that is new or has lost its disk.
 //!
 //! A new group begins with the same first entry on every member. But a node without data may also be
 //! a member that lost its disk: it may have voted in a term, or made an entry durable that was
@@ -8,12 +8,12 @@
 //!
 //! 1. It waits until replies from its earlier life are not under way any more. Then it takes over the
 //!    newest vote that so many others know that every quorum it may have been part of is among them
-//!    (`promises` says how many and whose): leaders and candidates of terms in which it may have voted
+//!    (`vote_recovery` says how many and whose): leaders and candidates of terms in which it may have voted
 //!    are refused, and so is whoever leads an older term.
 //! 2. It follows: entries and snapshots are taken and acknowledged, which is true of what it stores
 //!    now. It grants no vote and does not campaign.
 //!    Except in a group of two, which has no leader without it: there it may help to elect who has at least
-//!    the log of the other one (`promises` says why).
+//!    the log of the other one (`vote_recovery` says why).
 //! 3. When it has everything that a leader says is committed, in the leader's own term, it is a member
 //!    like every other. In a group of two the log of the other one is enough: from then on it would vote for the
 //!    same candidates anyway, and it has to campaign when its log is the longer one.
@@ -31,7 +31,7 @@ use tokio::time::Instant;
 use crate::replica::hard_state::{HardState, HardStateStore};
 use crate::replica::types::{LogId, TypeConfig};
 
-/// See the module.
+/// Decides whether this replica may vote.
 pub(crate) struct Admission {
     hard: HardStateStore,
     started: AtomicBool,

@@ -1,4 +1,4 @@
-//! Appends to one follower, many at a time.
+//! Pipelined AppendEntries requests to one follower.
 //!
 //! Every append is sent as soon as openraft makes it, until the window is full; replies are handed
 //! over in the order of the appends, whatever the order in which they come. The first reply that is

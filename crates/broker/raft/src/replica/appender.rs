@@ -1,4 +1,4 @@
-//! Appends to the journal that outlive a full disk, and a process without file descriptors.
+//! Journal appends that are retried while the disk is full or file descriptors are exhausted.
 //!
 //! openraft gives a node up when an append fails. What passes is no reason for that: appends that
 //! failed for such a cause are kept, in order, and repeated until it has gone. They were never

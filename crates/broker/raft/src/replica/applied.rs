@@ -1,4 +1,4 @@
-//! How far a replica has applied its log.
+//! The applied index, with the memberships and batch sequence numbers since the last checkpoint.
 
 use std::collections::VecDeque;
 use std::io;

@@ -1,4 +1,4 @@
-//! A node without data finds out whether its group exists.
+//! Bootstrap: an empty replica probes its peers, then initialises the group or recovers into it.
 //!
 //! See `admission` for why it matters. It asks all others until it knows:
 //! - one of them has a leader, or entries: the group exists, and this node recovers;
@@ -18,7 +18,7 @@
 //! only they know. It begins when most of them say that they have no replica.
 //!
 //! A node that recovers asks those that are members now, whoever was at the beginning: see
-//! `promises`.
+//! `vote_recovery`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -164,17 +164,17 @@ impl Core {
     /// What this node has to keep to, as far as others have to tell; waits until it is enough.
     async fn promised(&self, others: &[u64]) -> RecoveredVote {
         self.admission.settled().await;
-        let mut promises = VoteRecovery::of(self.node_id);
+        let mut recovery = VoteRecovery::of(self.node_id);
         let started = Instant::now();
         let mut is_told = false;
         // Since when each node has said, without a break, that it has no replica.
         let mut absent_since = BTreeMap::new();
         loop {
-            let nodes = self.and_known(others.iter().copied().chain(promises.named()));
+            let nodes = self.and_known(others.iter().copied().chain(recovery.named()));
             let absent_before = std::mem::take(&mut absent_since);
             for (node, answer) in self.ask(Request::Standing, nodes).await {
                 match answer {
-                    Ok(Reply::Standing(standing)) => promises.hear(node, standing),
+                    Ok(Reply::Standing(reply)) => recovery.add_reply(node, reply),
                     Err(PeerError::NoReplica(_)) => {
                         let since = absent_before.get(&node).copied();
                         absent_since.insert(node, since.unwrap_or_else(Instant::now));
@@ -186,15 +186,15 @@ impl Core {
             let settled = Duration::from_millis(timing::PROBE_ALL_MS);
             let left = absent_since.iter().filter(|(_, since)| since.elapsed() >= settled);
             let left = left.map(|(node, _)| *node).collect();
-            promises.confirm_pair(&self.and_known(std::iter::empty()), &left);
-            if let Some(vote) = promises.vote() {
-                return RecoveredVote { vote, helps: promises.helps() };
+            recovery.confirm_pair(&self.and_known(std::iter::empty()), &left);
+            if let Some(vote) = recovery.vote() {
+                return RecoveredVote { vote, helps: recovery.helps() };
             }
             let waited = started.elapsed() >= Duration::from_millis(timing::PROBE_ALL_MS);
             if waited && !is_told {
                 is_told = true;
                 tracing::warn!(
-                    missing = ?promises.missing(),
+                    missing = ?recovery.missing(),
                     "this replica cannot recover its last vote until more members of its Raft \
                      group respond; start them. If they are lost for good, see `skep recover --dry-run`"
                 );

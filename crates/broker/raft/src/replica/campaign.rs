@@ -1,4 +1,4 @@
-//! Elections that do not wait for a timeout: a leader whose connection broke is most likely gone.
+//! Fast elections: a broken connection to the leader starts a campaign without waiting for a timeout.
 //!
 //! The node lifts the lease of the lost leader, for itself alone, and asks the others whether they
 //! would elect it (pre-vote, which disturbs nobody). Those who still hear from the leader refuse, so

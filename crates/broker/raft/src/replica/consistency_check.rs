@@ -1,4 +1,4 @@
-//! Whether a replica's log and state belong together: what lies between them would be lost without a word.
+//! Start-up check that a replica's log and state leave no gap between them.
 
 use std::io;
 

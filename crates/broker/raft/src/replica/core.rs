@@ -1,4 +1,4 @@
-//! What the tasks of a replica share.
+//! The state that the tasks of a replica share.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -26,7 +26,7 @@ use crate::replica::types::{TypeConfig, Vote, new_log_id, new_vote};
 /// A candidate that does not exist. A vote for it is a vote against everybody else in its term.
 pub(crate) const NOBODY: u64 = u64::MAX;
 
-/// See the module.
+/// openraft's handle, and the state around it.
 pub(crate) struct Core {
     pub(crate) node_id: u64,
     pub(crate) raft: Raft<TypeConfig, StateMachine>,

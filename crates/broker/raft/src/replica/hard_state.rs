@@ -1,4 +1,4 @@
-//! What must survive besides the entries of the log.
+//! Raft's hard state: the vote, the purged index and the recovery flags.
 
 use std::io;
 use std::sync::Arc;
@@ -10,7 +10,7 @@ use skep_storage::StreamHandle;
 use crate::replica::log_storage::durable;
 use crate::replica::types::{LogId, Vote};
 
-/// See the module.
+/// What a replica stores besides its entries.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct HardState {
     /// Who this node voted for, or follows.

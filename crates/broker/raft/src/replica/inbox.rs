@@ -1,4 +1,4 @@
-//! Requests of other replicas, in the order in which they came.
+//! Serves the requests of other replicas, in arrival order.
 //!
 //! [`crate::replica::RaftReplication::receive`] may be called from any thread; one task of the replica hands
 //! the requests to openraft one after the other and does not wait for the answers, so that appends

@@ -1,4 +1,4 @@
-//! Who belongs to the group. Only the leader can change it, and every call may be repeated.
+//! Membership changes. Only the leader makes them, and every call is idempotent.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

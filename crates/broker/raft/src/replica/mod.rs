@@ -8,7 +8,7 @@
 //! What goes over the network is in `wire`, how it gets there in `network`, `append_stream` and
 //! `snapshot_send`, what arrives in `inbox`. Who leads, and when a leader is given up, is in `timing`,
 //! `campaign`, `observe` and `transfer`; what a node without data may do in `admission`, `bootstrap`
-//! and `promises`.
+//! and `vote_recovery`.
 
 mod admission;
 mod append_stream;

@@ -1,5 +1,4 @@
-//! Watches openraft: what others may know, leadership that ends without a vote, leaders without a
-//! quorum. It also stands in for openraft's ticks where it can; see `ticks`.
+//! Watches openraft's metrics: publishes the status, and handles lost leadership and lost quorums.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;

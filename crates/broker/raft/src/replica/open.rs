@@ -1,4 +1,4 @@
-//! A replica begins.
+//! Opens a replica and starts its tasks.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

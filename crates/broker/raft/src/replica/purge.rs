@@ -1,4 +1,4 @@
-//! The log before a checkpoint goes.
+//! Log compaction after a checkpoint.
 //!
 //! Not all of it while there are other members: one that was away for a moment should get the
 //! entries it lacks, not the whole state. What lies between the last two checkpoints stays, unless

@@ -1,4 +1,4 @@
-//! A replica that begins with a restored state: as if everything up to one entry had been a snapshot.
+//! The Raft state of a restored replica, which starts as if it had installed a snapshot.
 
 use std::collections::BTreeSet;
 use std::io;

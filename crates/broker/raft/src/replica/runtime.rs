@@ -43,7 +43,7 @@ impl rand_core::TryRng for ThreadRandom {
     }
 }
 
-/// See the module.
+/// openraft's runtime over `env`.
 #[derive(Debug)]
 pub(crate) struct Runtime(TokioRuntime);
 

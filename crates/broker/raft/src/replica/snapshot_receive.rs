@@ -1,4 +1,4 @@
-//! A snapshot that arrives in pieces.
+//! Receives a snapshot in chunks.
 //!
 //! The pieces go to a file; the state changes when the last one is there and the whole is checked,
 //! and not before. One transfer at a time: a new one drops what came of the one before, but is

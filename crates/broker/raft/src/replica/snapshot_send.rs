@@ -1,4 +1,4 @@
-//! A snapshot on its way to a follower: pieces, each acknowledged before the next one is sent.
+//! Sends a snapshot to a follower in chunks, each acknowledged before the next.
 //!
 //! Reading the state takes long and must not keep the leader's thread from its heartbeats, so a body
 //! of its own reads ahead by one piece. A piece without a reply is sent again; a follower that lost

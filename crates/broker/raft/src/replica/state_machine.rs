@@ -1,4 +1,4 @@
-//! openraft's state machine: says what is committed, and leaves the doing to the partition.
+//! openraft's state machine: it turns committed entries into events, which the partition applies.
 
 use std::io;
 use std::io::Read;

@@ -1,4 +1,4 @@
-//! What others may know about a replica.
+//! The Raft status of a replica: term, leader, membership and lag.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! When a leader is given up, and openraft's settings for it.
+//! Election and heartbeat timing, and openraft's configuration.
 //!
 //! What openraft really does: a follower that hears from its leader grants no vote and asks for none
 //! for `election_timeout_max` (the lease); it asks for votes when, after the lease, a random time

@@ -1,3 +1,5 @@
+//! Leadership transfer.
+//!
 //! Leadership is handed to another member, with as short a gap as possible: the other one is caught
 //! up and may vote before the leader pauses, what the leader has proposed is committed and answered before it
 //! gives way, and the other one needs no timeout to be elected.

@@ -1,5 +1,5 @@
-//! What a replica that lost its data has promised, as far as others know: a vote that is at least as
-//! new as every vote that it gave and that counted.
+//! Vote recovery: a replica that lost its disk learns from its peers a vote that is at least as new as every vote of
+//! its own that counted.
 //!
 //! Every leader that was elected with its vote, and every entry that was committed with its
 //! acknowledgement, had a quorum: a majority of each set of voters of the membership that the leader
@@ -71,19 +71,19 @@ use crate::replica::wire::VoteAndMembership;
 /// What others have answered. Answers stay: a vote that was given does not go back.
 pub(crate) struct VoteRecovery {
     node_id: u64,
-    heard: BTreeMap<u64, VoteAndMembership>,
+    replies: BTreeMap<u64, VoteAndMembership>,
 }
 
 impl VoteRecovery {
     /// Those of this node; nothing is known yet.
     pub(crate) fn of(node_id: u64) -> Self {
-        Self { node_id, heard: BTreeMap::new() }
+        Self { node_id, replies: BTreeMap::new() }
     }
 
     /// Another node has answered.
-    pub(crate) fn hear(&mut self, node: u64, standing: VoteAndMembership) {
-        if standing.votes {
-            self.heard.insert(node, standing);
+    pub(crate) fn add_reply(&mut self, node: u64, reply: VoteAndMembership) {
+        if reply.votes {
+            self.replies.insert(node, reply);
         }
     }
 
@@ -91,8 +91,8 @@ impl VoteRecovery {
     fn newest(&self) -> Option<(u64, &VoteAndMembership)> {
         // Of two that know the same entries, the one that knows more of them to be committed.
         let key = |it: &VoteAndMembership| (it.last_log_id, std::cmp::Reverse(it.voters.len()));
-        let newest = self.heard.iter().max_by_key(|(_, standing)| key(standing));
-        newest.map(|(node, standing)| (*node, standing))
+        let newest = self.replies.iter().max_by_key(|(_, reply)| key(reply));
+        newest.map(|(node, reply)| (*node, reply))
     }
 
     /// The sets of voters that count.
@@ -107,9 +107,9 @@ impl VoteRecovery {
         let (_, newest) = self.newest()?;
         let is_pair = |set: &BTreeSet<u64>| set.len() == 2 && set.contains(&self.node_id);
         let all_answered =
-            self.named().all(|node| node == self.node_id || self.heard.contains_key(&node));
+            self.named().all(|node| node == self.node_id || self.replies.contains_key(&node));
         // A learner may have more, but cannot be elected, and an entry that only it has is not committed.
-        let of_voters = self.named().filter_map(|node| self.heard.get(&node)?.last_log_id).max();
+        let of_voters = self.named().filter_map(|node| self.replies.get(&node)?.last_log_id).max();
         of_voters.filter(|_| all_answered && newest.voters.iter().any(is_pair))
     }
 
@@ -122,7 +122,7 @@ impl VoteRecovery {
             && newest.voters.contains(&the_two)
             && self.named().all(|node| the_two.contains(&node) || left.contains(&node))
         {
-            self.heard.entry(other).and_modify(|standing| standing.voters = vec![the_two]);
+            self.replies.entry(other).and_modify(|reply| reply.voters = vec![the_two]);
         }
     }
 
@@ -134,14 +134,14 @@ impl VoteRecovery {
     /// Who has not answered, of the sets that lack answers.
     pub(crate) fn missing(&self) -> BTreeSet<u64> {
         let lacking = self.voters().into_iter().flatten().filter(|set| !self.is_enough(set));
-        let silent = |node: &u64| *node != self.node_id && !self.heard.contains_key(node);
+        let silent = |node: &u64| *node != self.node_id && !self.replies.contains_key(node);
         lacking.flatten().copied().filter(silent).collect()
     }
 
     /// The newest vote of those who answered; none while more answers are needed.
     pub(crate) fn vote(&self) -> Option<Vote> {
         let enough = self.voters()?.iter().all(|set| self.is_enough(set));
-        let votes = self.heard.values().map(|standing| standing.vote);
+        let votes = self.replies.values().map(|reply| reply.vote);
         let newest = votes.max_by_key(|vote| (vote.leader_id.term, vote.committed));
         newest.filter(|_| enough)
     }
@@ -149,7 +149,7 @@ impl VoteRecovery {
     /// Whether every majority of this set that this node may have been part of has somebody who
     /// answered.
     fn is_enough(&self, set: &BTreeSet<u64>) -> bool {
-        let answers = |node: &&u64| **node != self.node_id && self.heard.contains_key(node);
+        let answers = |node: &&u64| **node != self.node_id && self.replies.contains_key(node);
         let heard = set.iter().filter(answers).count();
         heard >= fewest(set.len())
     }

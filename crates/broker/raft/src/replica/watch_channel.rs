@@ -1,10 +1,10 @@
-//! Watched values of openraft: those of `env`, whose receivers wake in order.
+//! openraft's watch channels over those of `env`, whose receivers wake in a deterministic order.
 
 use openraft::async_runtime::watch::{RecvError, SendError, Watch, WatchReceiver, WatchSender};
 use openraft::{OptionalSend, OptionalSync};
 use skep_env::watch;
 
-/// See the module.
+/// Creates the channels.
 pub(crate) struct EnvWatch;
 
 /// See [`watch::Sender`].

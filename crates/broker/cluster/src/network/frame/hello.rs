@@ -1,4 +1,4 @@
-//! What two nodes tell each other first.
+//! The handshake frames.
 
 use bytes::{BufMut, BytesMut};
 use skep_broker_api::{NodeName, Protection, Zone};

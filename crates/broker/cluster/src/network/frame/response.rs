@@ -1,4 +1,4 @@
-//! Answers of partitions in frames.
+//! The encoding of a partition's responses in frames.
 
 use bytes::{BufMut, BytesMut};
 use prost::Message;

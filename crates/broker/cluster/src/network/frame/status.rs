@@ -1,4 +1,4 @@
-//! What a node does for its partitions, as it tells the others.
+//! The status frame: a node's roles in its partitions.
 
 use bytes::{BufMut, BytesMut};
 use skep_broker_api::{

@@ -1,3 +1,5 @@
+//! Primitive encodings of frames.
+//!
 //! Numbers, texts and bytes in frames. All integers are little-endian; texts and byte strings begin
 //! with their length (u32).
 

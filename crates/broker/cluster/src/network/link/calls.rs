@@ -1,4 +1,4 @@
-//! Requests that wait for their answer on one link.
+//! The pending requests of one link.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! Which frames of the other side have come already.
+//! Deduplicates received frames with a sliding window.
 //!
 //! A connection does not repeat frames, but what carries it may (a proxy that retries, a fault that was
 //! armed, the simulated network). A request that is served twice could be refused once and taken once, and its

@@ -1,4 +1,4 @@
-//! Messages that are held for a while, because a fault delays them.
+//! A delay queue for messages that an injected fault holds back.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

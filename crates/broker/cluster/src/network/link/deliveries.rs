@@ -1,4 +1,4 @@
-//! Jobs that were sent to the other side and that no worker has taken yet.
+//! Job deliveries on one link that are not acknowledged yet.
 
 use std::collections::BTreeMap;
 

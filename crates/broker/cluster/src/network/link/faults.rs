@@ -1,4 +1,4 @@
-//! Faults of messages on one link, when this node has fault points.
+//! Fault injection for the messages of one link.
 
 use std::sync::Arc;
 

@@ -1,3 +1,5 @@
+//! Classifies frames for fault injection.
+//!
 //! What a frame is for, as faults of messages name it. Read from its bytes, and only while such a fault is
 //! armed.
 

@@ -1,5 +1,4 @@
-//! One connection to another node: what waits to go out, who waits for answers, and the two tasks
-//! that carry frames.
+//! One connection to another node: its send queue, its pending requests, and its reader and writer tasks.
 
 mod calls;
 mod deduplication;

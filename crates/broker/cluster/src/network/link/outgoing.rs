@@ -1,4 +1,4 @@
-//! What waits to go out on a link: the one place where every frame passes.
+//! The bounded send queue of a link. Every frame passes through it.
 
 use std::collections::VecDeque;
 

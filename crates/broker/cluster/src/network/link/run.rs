@@ -1,4 +1,4 @@
-//! The two tasks of a link: one writes what waits, one reads what comes.
+//! The reader and writer tasks of a link.
 
 use std::future::Future;
 use std::pin::pin;

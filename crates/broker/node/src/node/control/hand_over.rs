@@ -1,3 +1,5 @@
+//! Leadership transfer at shutdown.
+//!
 //! A broker that is stopped on purpose lets others lead first: what it leads moves on without an
 //! election's timeout, and before its last checkpoint takes its time.
 

@@ -1,4 +1,4 @@
-//! The coordinator's view of the nodes, over the links.
+//! The coordinator's requests to the nodes, over the links.
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, Weak};
@@ -23,7 +23,7 @@ const ANSWER_TIMEOUT: Duration = Duration::from_secs(15);
 /// Longest wait for a command of partition 1.
 const COMMAND_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// See the module.
+/// Implements [`ReplicaHost`] with requests over the links.
 pub(super) struct ClusterHost {
     inner: Weak<NodeState>,
     /// A configuration, and the position that views have to reach for it. Under load they would never reach a moving one.

@@ -1,3 +1,5 @@
+//! The control plane.
+//!
 //! This node's part in deciding about the cluster: its replica of the metadata group while it has one,
 //! the coordinator on top of it, and its own replicas made what the configuration says.
 
@@ -427,6 +429,6 @@ async fn tell_leading(group: MetadataGroup, members: Weak<ReplicaRegistry>) {
     let mut leading = group.leading();
     while leading.changed().await.is_ok() {
         let Some(members) = members.upgrade() else { return };
-        members.tell_changed();
+        members.notify_changed();
     }
 }

@@ -76,7 +76,7 @@ impl Transport for Sent {
     }
 }
 
-/// See the module.
+/// The replicas of one partition, connected in process.
 pub(super) struct Group {
     pub(super) network: InProcess,
     pub(super) nodes: BTreeMap<u64, Node>,

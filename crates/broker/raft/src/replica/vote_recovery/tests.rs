@@ -49,7 +49,7 @@ fn heard_of_all(size: usize) -> bool {
     let mut promises = VoteRecovery::of(1);
     let group = [(1..=size as u64).collect()];
     for node in 2..=size.max(2) as u64 {
-        promises.hear(node, standing(1, (1, 1), &group));
+        promises.add_reply(node, standing(1, (1, 1), &group));
     }
     promises.vote().is_some()
 }
@@ -58,22 +58,22 @@ fn heard_of_all(size: usize) -> bool {
 fn a_member_that_has_left_is_not_waited_for() {
     let mut promises = VoteRecovery::of(2);
     // At the beginning they were 1, 2 and 3; 1 has left and 4 has come.
-    promises.hear(3, standing(7, (7, 90), &[[2, 3, 4].into()]));
+    promises.add_reply(3, standing(7, (7, 90), &[[2, 3, 4].into()]));
     assert_eq!(promises.vote(), None);
     assert_eq!(promises.missing(), [4].into());
-    promises.hear(4, standing(6, (5, 80), &[[1, 2, 3].into(), [2, 3, 4].into()]));
+    promises.add_reply(4, standing(6, (5, 80), &[[1, 2, 3].into(), [2, 3, 4].into()]));
     assert_eq!(promises.vote(), Some(new_vote(7, 1, true)));
 }
 
 #[test]
 fn what_the_newest_log_says_counts_and_both_sides_of_a_change() {
     let mut promises = VoteRecovery::of(1);
-    promises.hear(2, standing(3, (3, 10), &[[1, 2].into()]));
+    promises.add_reply(2, standing(3, (3, 10), &[[1, 2].into()]));
     assert!(promises.vote().is_some());
-    promises.hear(3, standing(5, (4, 5), &[[1, 2].into(), [1, 3, 4].into()]));
+    promises.add_reply(3, standing(5, (4, 5), &[[1, 2].into(), [1, 3, 4].into()]));
     assert_eq!(promises.vote(), None, "the log of the other is longer, and older");
     assert_eq!(promises.named().collect::<Set>(), [1, 2, 3, 4].into());
-    promises.hear(4, standing(4, (4, 5), &[[1, 3, 4].into()]));
+    promises.add_reply(4, standing(4, (4, 5), &[[1, 3, 4].into()]));
     assert_eq!(promises.vote(), Some(new_vote(5, 1, true)));
 }
 
@@ -81,7 +81,7 @@ fn what_the_newest_log_says_counts_and_both_sides_of_a_change() {
 fn a_pair_is_confirmed_only_by_the_configuration_and_the_member_that_left() {
     let recovers = |configured: &[u64], left: &[u64]| {
         let mut promises = VoteRecovery::of(1);
-        promises.hear(2, standing(3, (3, 10), &[[1, 2].into(), [1, 2, 3].into()]));
+        promises.add_reply(2, standing(3, (3, 10), &[[1, 2].into(), [1, 2, 3].into()]));
         promises
             .confirm_pair(&configured.iter().copied().collect(), &left.iter().copied().collect());
         promises.vote().is_some() && promises.helps().is_some()
@@ -96,7 +96,7 @@ fn only_the_other_one_of_two_is_helped() {
     let helps = |answers: &[(u64, VoteAndMembership)]| {
         let mut promises = VoteRecovery::of(1);
         for (node, standing) in answers {
-            promises.hear(*node, standing.clone());
+            promises.add_reply(*node, standing.clone());
         }
         promises.helps()
     };
@@ -120,10 +120,10 @@ fn only_the_other_one_of_two_is_helped() {
 fn who_recovers_and_who_is_empty_says_nothing() {
     let mut promises = VoteRecovery::of(1);
     let group: [Set; 1] = [[1, 2, 3].into()];
-    promises.hear(2, VoteAndMembership { votes: false, ..standing(9, (9, 9), &group) });
-    promises.hear(3, VoteAndMembership { last_log_id: None, ..standing(2, (0, 0), &[]) });
+    promises.add_reply(2, VoteAndMembership { votes: false, ..standing(9, (9, 9), &group) });
+    promises.add_reply(3, VoteAndMembership { last_log_id: None, ..standing(2, (0, 0), &[]) });
     assert_eq!((promises.vote(), promises.missing()), (None, Set::new()));
-    promises.hear(2, standing(9, (9, 9), &group));
+    promises.add_reply(2, standing(9, (9, 9), &group));
     assert_eq!(promises.vote(), Some(new_vote(9, 1, true)), "an empty log is none of a lost one");
 }
 
@@ -356,7 +356,7 @@ fn none_is_forgotten(seeds: std::ops::Range<u64>) {
                 break new_vote(model.helped, 1, true);
             }
             let next = silent.swap_remove(model.random.random_range(0..silent.len()));
-            promises.hear(next, model.standing(next));
+            promises.add_reply(next, model.standing(next));
         };
         assert!(found.leader_id.term >= model.helped, "{seed}: {found} < {}", model.helped);
     }

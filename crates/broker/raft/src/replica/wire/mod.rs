@@ -1,4 +1,4 @@
-//! What replicas send each other, as bytes: version u8, kind u8, then the fields, little-endian.
+//! The wire format between replicas: version u8, kind u8, then the fields, little-endian.
 //!
 //! An optional field is a flag u8 and, when it is 1, the value. A log id is term u64, index u64. A
 //! vote is term u64, node u64, established u8. Entries are their bytes in the journal, each after its

@@ -1,4 +1,4 @@
-//! Bytes into messages.
+//! Decodes Raft messages.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! Messages into bytes.
+//! Encodes Raft messages.
 
 use std::collections::BTreeSet;
 use std::io;
