@@ -26,6 +26,8 @@ pub struct EventQueue {
 struct State {
     is_held: bool,
     replaced: Option<EntryId>,
+    /// The last entry that was reported as committed, or as part of a replaced state.
+    committed: Option<EntryId>,
     events: VecDeque<ReplicationEvent>,
     bytes: usize,
 }
@@ -38,9 +40,24 @@ impl EventQueue {
         Self { state: Mutex::default(), wake, room, drained }
     }
 
+    /// The last entry that was reported as committed since the start.
+    pub(crate) fn last_committed(&self) -> Option<EntryId> {
+        self.state.lock().committed
+    }
+
+    /// Reports a panic in its scope as a failure. openraft does not notice one in its tasks, so the replica would look healthy.
+    pub(crate) fn fail_on_panic(&self) -> impl Drop + '_ {
+        FailOnPanic(self)
+    }
+
     /// Adds an event.
     pub fn push(&self, event: ReplicationEvent) {
         let mut state = self.state.lock();
+        if let ReplicationEvent::Committed { entry, .. }
+        | ReplicationEvent::StateReplaced { entry } = event
+        {
+            state.committed = Some(entry);
+        }
         if let ReplicationEvent::StateReplaced { entry } = event {
             state.replaced = Some(entry);
             state.events.retain(|event| !matches!(event, ReplicationEvent::Committed { .. }));
@@ -103,6 +120,18 @@ impl EventQueue {
     pub async fn wait_for_room(&self) {
         while self.state.lock().bytes >= skep_env::knob!(limits::REPLAY_READ_BYTES) {
             self.room.notified().await;
+        }
+    }
+}
+
+struct FailOnPanic<'a>(&'a EventQueue);
+
+impl Drop for FailOnPanic<'_> {
+    fn drop(&mut self) {
+        if std::thread::panicking() {
+            let reason = "an invariant of the replicated log was violated; report the panic in this node's log, and \
+                          restart the node";
+            self.0.push(ReplicationEvent::Failed { reason: reason.to_owned() });
         }
     }
 }

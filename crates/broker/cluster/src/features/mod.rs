@@ -155,6 +155,7 @@ impl Features {
 
     fn publish(&self, level: FeatureLevel) {
         let before = self.current.swap(level.number(), Ordering::AcqRel);
+        assert!(before < level.number(), "the feature level goes from {before} to {level}");
         if before != 0 {
             tracing::info!(%level, "raised the feature level; a rollback is no longer possible");
         }

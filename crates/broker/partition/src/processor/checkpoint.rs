@@ -213,6 +213,15 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         log_bytes: u64,
         now_us: u64,
     ) {
+        assert!(
+            position.is_at(changes.position()),
+            "the checkpoint at {position:?} has uncommitted changes"
+        );
+        let (last, applied) = (self.checkpoints.last, self.applied.entry);
+        assert!(
+            last <= Some(entry) && Some(entry) <= applied,
+            "the checkpoint at {entry:?} is not between the last one at {last:?} and the applied {applied:?}"
+        );
         let needed = places.needed;
         let checkpoint = Checkpoint {
             changes: changes.clone(),

@@ -361,6 +361,11 @@ impl<E: Processing, R: Replication> Partition<E, R> {
             self.activity += 1;
             match event {
                 ReplicationEvent::Committed { entry, batch, own } => {
+                    let last = self.applied.entry;
+                    assert!(
+                        last.is_none_or(|it| it.index + 1 == entry.index && it.term <= entry.term),
+                        "the committed {entry:?} does not follow {last:?}"
+                    );
                     if own && self.leading == Some(entry.term) {
                         self.committed(entry, batch.len());
                     } else {
@@ -389,7 +394,21 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         Ok(())
     }
 
+    /// Asserts that the engine has the committed state: nothing more, and nothing less.
+    pub(super) fn assert_at_committed(&self) {
+        let (committed, processed) = (self.applied.position, self.engine.last_position());
+        assert!(committed.is_at(processed), "the engine is at {processed:?}, not at {committed:?}");
+    }
+
     fn lead(&mut self, term: u64) {
+        assert!(self.leading.is_none(), "term {term} begins while {:?} is led", self.leading);
+        assert!(self.in_flight.is_empty(), "term {term} begins with rounds in flight");
+        let last = self.applied.entry;
+        assert!(
+            last.is_none_or(|it| it.term <= term),
+            "term {term} is older than the applied {last:?}"
+        );
+        self.assert_at_committed();
         self.handing_over = false;
         let replay_us = self.parts.clock.monotonic_us().saturating_sub(self.started_us);
         tracing::info!(

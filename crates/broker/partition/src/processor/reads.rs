@@ -17,7 +17,7 @@ use crate::state::{Processed, Processing};
 /// The questions of one partition.
 #[derive(Default)]
 pub(super) struct Reads {
-    /// They take scheduler.
+    /// They take turns.
     under_way: VecDeque<(Reading, ReadReply)>,
     /// Answers, and the position that has to be committed before they go out.
     answered: VecDeque<(Processed, Finding, ReadReply)>,

@@ -34,36 +34,45 @@ impl<E: Processing, R: Replication> Partition<E, R> {
         if bytes == 0 {
             return;
         }
-        while let Some(round) = self.in_flight.pop_front() {
-            let proposed = round.proposed;
-            if proposed {
-                self.in_flight_bytes -= round.bytes;
-                skep_env::simulation::probe(
-                    "rounds.in-flight",
-                    self.parts.id,
-                    self.in_flight_bytes as u64,
-                );
-                self.applied.position = Committed::after_round(round.last_position);
-                self.parts.status.set_position(self.applied.position);
-                let latency_us = now_us.saturating_sub(round.proposed_us);
-                self.metrics.commit.record(seconds(latency_us));
-                if self.in_flight_bytes == 0 {
-                    self.batching.committed(Duration::from_micros(latency_us));
-                }
-            }
-            self.release(round, now_us);
-            if proposed {
-                break;
-            }
+        let Some(round) = self.in_flight.pop_front() else {
+            panic!("the own {entry:?} is committed, but no round is in flight");
+        };
+        assert!(
+            round.proposed && round.bytes == bytes,
+            "{entry:?} has {bytes} bytes, but the oldest round in flight has {}",
+            round.bytes
+        );
+        self.in_flight_bytes -= round.bytes;
+        skep_env::simulation::probe("rounds.in-flight", self.parts.id, self.in_flight_bytes as u64);
+        let (before, position) =
+            (self.applied.position, Committed::after_round(round.last_position));
+        assert!(before < position, "{entry:?} moves the position from {before:?} to {position:?}");
+        self.applied.position = position;
+        self.parts.status.set_position(position);
+        let latency_us = now_us.saturating_sub(round.proposed_us);
+        self.metrics.commit.record(seconds(latency_us));
+        if self.in_flight_bytes == 0 {
+            self.batching.committed(Duration::from_micros(latency_us));
         }
+        self.release(round, now_us);
         while let Some(round) = self.in_flight.pop_front_if(|round| !round.proposed) {
             self.release(round, now_us);
         }
+        assert_eq!(
+            self.in_flight.is_empty(),
+            self.in_flight_bytes == 0,
+            "bytes are in flight without a round"
+        );
         self.checkpoints.committed(entry, self.applied.position, bytes);
     }
 
     /// Everything before this round is committed, and it too.
     pub(super) fn release(&mut self, round: Round, now_us: u64) {
+        let (committed, processed) = (self.applied.position, round.last_position);
+        assert!(
+            committed.covers(processed),
+            "effects of {processed:?} are released at {committed:?}"
+        );
         skep_env::crash_point!("partition.committed");
         for ProcessedRequest { bytes, accepted_us } in round.requests {
             let latency_us = now_us.saturating_sub(accepted_us);

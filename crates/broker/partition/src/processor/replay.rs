@@ -16,7 +16,9 @@ impl<E: Processing, R: Replication> Partition<E, R> {
     pub(super) fn replay(&mut self, entry: EntryId, batch: Bytes) -> Step {
         let bytes = batch.len();
         if bytes > 0 {
+            assert!(self.in_flight.is_empty(), "{entry:?} is replayed onto uncommitted rounds");
             self.replay_batch(entry, batch)?;
+            self.assert_at_committed();
             self.nothing_due_at_ms = None;
         } else if self.leading == Some(entry.term) {
             skep_env::simulation::probe("membership.committed", self.parts.id, entry.index);
@@ -84,6 +86,7 @@ impl<E: Processing, R: Replication> Partition<E, R> {
                 }
             }
         }
+        self.assert_at_committed();
         self.parts.feeds.stored(self.checkpoints.last(), Committed::stored(&self.engine));
         // After a snapshot of an idle partition, no entry follows that would publish it.
         self.parts.status.set_position(self.applied.position);

@@ -139,6 +139,17 @@ impl LogReader {
     }
 }
 
+/// Asserts Raft's rules for successive votes of a replica.
+fn assert_follows(before: &Vote, next: &Vote) {
+    let (term, next_term) = (before.leader_id.term, next.leader_id.term);
+    assert!(term <= next_term, "the term goes back from {before} to {next}");
+    if term == next_term && before.leader_id != next.leader_id {
+        // The candidate that it voted for has lost, and it follows the winner.
+        assert!(next.committed, "two votes in one term: {before} and {next}");
+        assert!(!before.committed, "two leaders in one term: {before} and {next}");
+    }
+}
+
 fn bounds(range: &impl RangeBounds<u64>) -> (u64, u64) {
     let from = match range.start_bound() {
         Bound::Included(from) => *from,
@@ -239,7 +250,11 @@ impl RaftLogStorage<TypeConfig> for LogStorage {
     }
 
     async fn save_vote(&mut self, vote: &Vote) -> Result<(), io::Error> {
+        let _guard = self.events.fail_on_panic();
         let before = self.hard.read().vote;
+        if let Some(before) = &before {
+            assert_follows(before, vote);
+        }
         let is_own = vote.leader_id.voted_for == self.node_id;
         self.hold.during(self.hard.save_vote(*vote, is_own, self.appender.settled())).await?;
         let led = before.filter(|it| it.committed && it.leader_id.voted_for == self.node_id);
@@ -258,10 +273,19 @@ impl RaftLogStorage<TypeConfig> for LogStorage {
         I: IntoIterator<Item = Entry> + OptionalSend,
         I::IntoIter: OptionalSend,
     {
+        let _guard = self.events.fail_on_panic();
         let mut first_index = None;
         let mut encoded = Vec::new();
+        let mut previous = self.events.last_committed();
         for entry in entries {
-            first_index.get_or_insert(entry.log_id.index());
+            let id = types::entry_id(&entry.log_id);
+            let first = *first_index.get_or_insert(id.index);
+            assert_eq!(id.index, first + encoded.len() as u64, "an append has no gap");
+            assert!(
+                previous.is_none_or(|it| it.index < id.index && it.term <= id.term),
+                "{id:?} does not follow the committed or appended {previous:?}"
+            );
+            previous = Some(id);
             encoded.push(types::encode(&entry)?);
         }
         match first_index {
@@ -272,11 +296,17 @@ impl RaftLogStorage<TypeConfig> for LogStorage {
     }
 
     async fn truncate_after(&mut self, last_log_id: Option<LogId>) -> Result<(), io::Error> {
+        let _guard = self.events.fail_on_panic();
         let from = last_log_id.map_or(0, |last| last.index() + 1);
         #[cfg(feature = "mutation")]
         if skep_engine::mutation::is("entries of a deposed leader are not truncated") {
             return Ok(());
         }
+        let committed = self.events.last_committed();
+        assert!(
+            committed.is_none_or(|it| it.index < from),
+            "a truncation from entry {from} would remove the committed {committed:?}"
+        );
         self.appender.forget_from(from);
         self.hold.during(durable(|done| self.stream.truncate_from(from, done))).await
     }
@@ -299,5 +329,31 @@ impl RaftLogStorage<TypeConfig> for LogStorage {
             }
         }));
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::panic::{AssertUnwindSafe, catch_unwind};
+
+    use super::*;
+    use crate::replica::types::new_vote;
+
+    fn stops_replica(before: Vote, next: Vote) -> bool {
+        let events = EventQueue::new(Arc::default());
+        drop(catch_unwind(AssertUnwindSafe(|| {
+            let _guard = events.fail_on_panic();
+            assert_follows(&before, &next);
+        })));
+        matches!(events.pop(), Some(ReplicationEvent::Failed { .. }))
+    }
+
+    #[test]
+    fn a_vote_that_breaks_election_safety_stops_the_replica() {
+        assert!(!stops_replica(new_vote(1, 0, true), new_vote(2, 1, false)));
+        assert!(!stops_replica(new_vote(2, 0, false), new_vote(2, 1, true)));
+        assert!(stops_replica(new_vote(2, 0, false), new_vote(1, 0, true)));
+        assert!(stops_replica(new_vote(2, 0, false), new_vote(2, 1, false)));
+        assert!(stops_replica(new_vote(2, 0, true), new_vote(2, 1, true)));
     }
 }

@@ -236,6 +236,7 @@ impl RaftReplication {
 
     fn next_proposal(&self, term: u64, bytes: Bytes) -> Batch {
         let mut proposed = self.core.proposed.lock();
+        assert!(proposed.0 <= term, "a proposal of term {term} follows one of term {}", proposed.0);
         if proposed.0 != term {
             *proposed = (term, 0);
         }
@@ -321,8 +322,17 @@ impl Replication for RaftReplication {
     }
 
     async fn checkpointed(&self, entry: EntryId, needed: u64) -> Result<(), ReplicationError> {
+        let applied = self.core.applied.lock().last.as_ref().map(types::entry_id);
+        assert!(
+            Some(entry) <= applied,
+            "the checkpoint at {entry:?} is ahead of the applied {applied:?}"
+        );
         self.core.applied.lock().forget_before(entry);
         let before = self.core.checkpoint.lock().replace(entry.index);
+        assert!(
+            before <= Some(entry.index),
+            "the checkpoint at {entry:?} is older than that at {before:?}"
+        );
         self.core.raft.trigger().snapshot().await.map_err(stopped)?;
         let keeps_some =
             !self.core.look().is_alone(self.core.node_id) && !self.reader.needs_space();

@@ -166,8 +166,16 @@ impl StateMachine {
 
     /// Tells the partition about a committed entry; says whether it has to be replayed there.
     fn commit(&self, entry: Entry) -> bool {
+        let _guard = self.events.fail_on_panic();
         let id = types::entry_id(&entry.log_id);
         let mut applied = self.applied.lock();
+        let last = applied.last.as_ref().map(types::entry_id);
+        assert_eq!(
+            id.index,
+            last.map_or(0, |it| it.index + 1),
+            "entries are applied without a gap"
+        );
+        assert!(last < Some(id), "the term of {id:?} is lower than that of {last:?}");
         let (mut batch, mut own) = (Bytes::new(), false);
         let mut leads = false;
         match entry.payload {
@@ -177,6 +185,11 @@ impl StateMachine {
                 applied.take_other(id);
             }
             EntryPayload::Membership(membership) => {
+                let voters = membership.get_joint_config();
+                assert!(
+                    !voters.is_empty() && voters.iter().all(|set| !set.is_empty()),
+                    "the membership at {id:?} has no quorum: {voters:?}"
+                );
                 let stored = StoredMembership::new(Some(entry.log_id), membership);
                 applied.take_membership(stored);
                 skep_env::simulation::probe("membership.applied", 0, id.index);
@@ -238,6 +251,12 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         meta: &SnapshotMeta,
         snapshot: StateSnapshot,
     ) -> Result<(), io::Error> {
+        let _guard = self.events.fail_on_panic();
+        let applied = self.applied.lock().last;
+        assert!(
+            applied <= meta.last_log_id,
+            "the snapshot {meta} is older than the applied {applied:?}"
+        );
         if let Ok(open) = snapshot.open() {
             self.snapshots.receive_from(&mut open()?)?;
         }

@@ -286,6 +286,8 @@ async fn state_that_the_leader_sent_replaces_the_own() {
     with_local(async {
         let bench = Bench::start(u64::MAX);
         bench.settle().await;
+        // The snapshot overtakes these entries.
+        (0..=99).for_each(|_| bench.replication.commit_membership());
         let mut batch = WriteBatch::new();
         batch.put(1, "m", 41u64.to_le_bytes());
         let entry = EntryId { term: 1, index: 99 };
