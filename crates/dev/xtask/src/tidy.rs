@@ -9,6 +9,7 @@ mod functions;
 mod limit_reasons;
 mod manifests;
 mod metrics;
+mod module_cycles;
 mod orphans;
 mod source;
 mod words;
@@ -75,6 +76,7 @@ fn offences() -> Result<Vec<String>, String> {
     let tree = Tree::read(&workspace::root())?;
     let mut offences = Vec::new();
     dependencies::check(&tree, &mut offences);
+    module_cycles::check(&tree, &mut offences);
     manifests::check(&tree, &mut offences);
     files::check(&tree, &mut offences);
     functions::check(&tree, &mut offences)?;

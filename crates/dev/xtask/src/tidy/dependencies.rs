@@ -1,4 +1,4 @@
-//! Dependencies point one way: surface -> runtime -> pure (docs/ARCHITECTURE.md). A new edge between crates is
+//! Dependencies point one way: surface -> broker -> runtime -> pure (docs/ARCHITECTURE.md). A new edge between crates is
 //! a decision, not a line in a manifest.
 
 use super::Tree;
@@ -6,7 +6,7 @@ use super::Tree;
 /// What each crate may depend on among the crates of the workspace.
 ///
 /// Changing this table needs a decision record in `docs/adr/`.
-const LAW: [(&str, &[&str]); 34] = [
+const LAW: &[(&str, &[&str])] = &[
     ("testing", &[]),
     ("yaml", &["text"]),
     ("http", &["text", "env"]),
@@ -26,29 +26,65 @@ const LAW: [(&str, &[&str]); 34] = [
     ("feed", &["protocol"]),
     ("exporter", &["protocol", "feel", "feed", "env", "http"]),
     ("view", &["text", "protocol", "search", "feel", "bpmn", "feed", "exporter", "env"]),
+    ("broker-api", &["bpmn", "engine", "env", "feed", "protocol", "view"]),
+    ("raft", &["engine", "env", "protocol", "storage"]),
+    ("partition", &["broker-api", "engine", "env", "feed", "protocol", "raft", "storage"]),
     (
-        "broker",
+        "cluster",
         &[
-            "protocol",
-            "feel",
-            "dmn",
-            "bpmn",
+            "broker-api",
             "engine",
             "env",
-            "storage",
             "feed",
-            "exporter",
+            "partition",
+            "protocol",
+            "raft",
+            "storage",
             "view",
-            "documents",
         ],
     ),
-    ("object-storage", &["broker", "documents", "http"]),
+    ("data-folder", &["broker-api", "cluster", "env", "partition", "protocol", "storage"]),
+    (
+        "backup",
+        &[
+            "broker-api",
+            "cluster",
+            "data-folder",
+            "documents",
+            "engine",
+            "env",
+            "feed",
+            "partition",
+            "protocol",
+            "raft",
+            "storage",
+            "view",
+        ],
+    ),
+    (
+        "node",
+        &[
+            "backup",
+            "broker-api",
+            "cluster",
+            "data-folder",
+            "engine",
+            "env",
+            "feed",
+            "partition",
+            "protocol",
+            "raft",
+            "storage",
+            "view",
+        ],
+    ),
+    ("object-storage", &["broker-api", "documents", "http"]),
     (
         "gateway",
         &[
             "text",
             "feel",
-            "broker",
+            "broker-api",
             "view",
             "search",
             "protocol",
@@ -76,7 +112,7 @@ const LAW: [(&str, &[&str]); 34] = [
             "env",
             "exporter",
             "view",
-            "broker",
+            "broker-api",
             "gateway",
             "terminal",
             "tls",
@@ -93,7 +129,8 @@ const LAW: [(&str, &[&str]); 34] = [
             "feed",
             "exporter",
             "view",
-            "broker",
+            "broker-api",
+            "node",
             "gateway",
             "check",
             "documents",
@@ -105,7 +142,7 @@ const LAW: [(&str, &[&str]); 34] = [
             "connectors",
         ],
     ),
-    ("lab", &["http", "terminal", "protocol", "env", "broker", "client", "chaos", "check"]),
+    ("lab", &["http", "terminal", "protocol", "env", "broker-api", "client", "chaos", "check"]),
     (
         "cli",
         &[
@@ -116,7 +153,9 @@ const LAW: [(&str, &[&str]); 34] = [
             "bpmn",
             "engine",
             "env",
-            "broker",
+            "broker-api",
+            "backup",
+            "node",
             "gateway",
             "client",
             "chaos",
