@@ -183,7 +183,7 @@ impl ReplicaRegistry {
     }
 
     /// Something about the replicas has changed that others should hear of.
-    pub(crate) fn notify_changed(&self) {
+    pub fn notify_changed(&self) {
         self.changed.notify_one();
     }
 

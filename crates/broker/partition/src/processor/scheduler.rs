@@ -296,14 +296,14 @@ mod tests {
 
     #[test]
     fn light_commands_are_served_as_they_came() {
-        let mut turns = waiting(["a", "b", "a", "c", "b"]);
+        let mut scheduler = waiting(["a", "b", "a", "c", "b"]);
         let served = run(&mut scheduler, &[("a", 20), ("b", 900), ("c", 5_000)], 10);
         assert_eq!(names(&served), ["a", "b", "a", "c", "b"]);
     }
 
     #[test]
     fn whoever_waits_beside_heavy_work_waits_for_one_command_of_it() {
-        let mut turns = waiting(["heavy", "heavy", "heavy", "light", "heavy", "light"]);
+        let mut scheduler = waiting(["heavy", "heavy", "heavy", "light", "heavy", "light"]);
         let served = run(&mut scheduler, &[("heavy", HEAVY_US), ("light", 50)], 10);
         assert_eq!(names(&served), ["heavy", "light", "light", "heavy", "heavy", "heavy"]);
         let heavy: Vec<u64> =
@@ -329,8 +329,8 @@ mod tests {
     }
 
     #[test]
-    fn a_line_whose_commands_have_become_light_ends() {
-        let mut turns = waiting(["a", "a", "a", "a", "a", "a", "b"]);
+    fn a_queue_whose_commands_have_become_light_ends() {
+        let mut scheduler = waiting(["a", "a", "a", "a", "a", "a", "b"]);
         run(&mut scheduler, &[("a", limits::HEAVY_COMMAND_US), ("b", 1)], 2);
         assert_eq!(
             (scheduler.queues.len(), scheduler.limiter.usage().0),
@@ -344,7 +344,7 @@ mod tests {
 
     #[test]
     fn cancellations_and_internal_work_do_not_wait_for_a_heavy_queue() {
-        let mut turns = waiting(["a"; 4]);
+        let mut scheduler = waiting(["a"; 4]);
         run(&mut scheduler, &[("a", HEAVY_US)], 2);
         assert!(scheduler.take_internal_slot() && !scheduler.take_internal_slot());
         let mut cancel = request("a", 9);
@@ -355,9 +355,9 @@ mod tests {
     }
 
     #[test]
-    fn a_new_heavy_process_takes_the_line_of_one_that_is_not_used() {
-        let mut turns = waiting([]);
-        for number in 0..limits::HEAVY_LINES_MAX as u64 {
+    fn a_new_heavy_process_takes_the_queue_of_one_that_is_not_used() {
+        let mut scheduler = waiting([]);
+        for number in 0..limits::HEAVY_QUEUES_MAX as u64 {
             scheduler.spent(HEAVY_US, Some(&number.to_string()), number + 1);
         }
         assert!(scheduler.spent(HEAVY_US, Some("new"), 1_000));
@@ -368,7 +368,7 @@ mod tests {
 
     #[test]
     fn a_backlog_is_rejected_after_repeated_heavy_commands_but_not_after_an_outlier() {
-        let mut turns = waiting([]);
+        let mut scheduler = waiting([]);
         scheduler.limiter.set_limit(Some(limits::REQUESTS_MAX));
         for _ in 0..limits::HEAVY_REQUESTS_MAX + 7 {
             scheduler.limiter.accept(&request("a", 0).command.payload, 1).unwrap();
@@ -384,7 +384,7 @@ mod tests {
 
     #[test]
     fn lines_are_bounded_and_forgotten() {
-        let mut turns = waiting(["a"; 2]);
+        let mut scheduler = waiting(["a"; 2]);
         run(&mut scheduler, &[("a", HEAVY_US)], 1);
         while scheduler.limiter.accept(&request("a", 0).command.payload, 1).is_ok() {
             if let Err((_, error)) = scheduler.add(request("a", 0), &name_of) {
