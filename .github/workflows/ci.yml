@@ -52,5 +52,6 @@ jobs:
           apt-get update
           apt-get install --yes --no-install-recommends python3-venv
           go install helm.sh/helm/v4/cmd/helm@v4.2.0
+      - run: cargo install --locked mdbook@0.5.2 mdbook-mermaid@0.17.0
       - run: .ci/run
       - run: cargo xtask portable

@@ -19,6 +19,7 @@ mod crash;
 mod demo;
 mod deny;
 mod dist;
+mod docs;
 mod fuzz;
 mod http;
 mod install;
@@ -78,6 +79,8 @@ enum Task {
         #[arg(long)]
         fix: bool,
     },
+    /// Check the links and generated pages of the manual, and build it as a site in target/manual
+    Docs(docs::Options),
     /// Lint and test the code for systems other than Linux, and the build without the lab feature
     Portable,
     /// Check the crates that we depend on against deny.toml: bans, licences, sources, advisories
@@ -168,6 +171,7 @@ fn main() -> ExitCode {
         Task::Demo { arguments } => demo::run(&arguments),
         Task::Test { arguments } => suite::run(&arguments),
         Task::Tidy { fix } => tidy::run(fix),
+        Task::Docs(options) => docs::run(&options),
         Task::Portable => portable::run(),
         Task::Deny { advisories } => deny::run(advisories),
         Task::Lint => lint::run(),

@@ -1,0 +1,122 @@
+//! `cargo xtask docs`: checks the manual, and builds it as a site with mdBook.
+
+mod adr_index;
+mod constants;
+mod limits_page;
+mod links;
+mod markdown;
+mod site;
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use crate::shell::Outcome;
+use crate::workspace;
+
+/// Arguments of `cargo xtask docs`.
+#[derive(clap::Args)]
+pub(crate) struct Options {
+    /// Only check the links and the generated pages; needs no mdBook
+    #[arg(long)]
+    check: bool,
+    /// Regenerate the limits page and the ADR index, then check; needs no mdBook
+    #[arg(long)]
+    fix: bool,
+}
+
+/// The files of the repository, by their path below its root.
+struct Repository(BTreeMap<String, Vec<u8>>);
+
+impl Repository {
+    fn read(root: &Path) -> Result<Self, String> {
+        let read = |path: std::path::PathBuf| match std::fs::read(root.join(&path)) {
+            Ok(bytes) => Ok((path.to_string_lossy().into_owned(), bytes)),
+            Err(error) => Err(format!("cannot read {}: {error}", path.display())),
+        };
+        workspace::files(root)?.into_iter().map(read).collect::<Result<_, _>>().map(Self)
+    }
+
+    fn text(&self, path: &str) -> Option<&str> {
+        std::str::from_utf8(self.0.get(path)?).ok()
+    }
+
+    /// Path and content of every text file.
+    fn texts(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.0.keys().filter_map(|path| Some((path.as_str(), self.text(path)?)))
+    }
+
+    /// The files at any depth below a folder.
+    fn below(&self, folder: &str) -> Vec<&str> {
+        let prefix = format!("{folder}/");
+        let paths = self.0.range(prefix.clone()..).map(|(path, _)| path.as_str());
+        paths.take_while(|path| path.starts_with(&prefix)).collect()
+    }
+
+    #[cfg(test)]
+    fn of(files: &[(&str, &str)]) -> Self {
+        Self(
+            files.iter().map(|(path, text)| ((*path).to_owned(), text.as_bytes().into())).collect(),
+        )
+    }
+}
+
+/// Checks the manual, and builds the site unless the options say otherwise.
+pub(crate) fn run(options: &Options) -> Outcome {
+    let root = workspace::root();
+    if options.fix {
+        for (path, page) in generated(&Repository::read(&root)?)? {
+            write(&root.join(path), page.as_bytes())?;
+        }
+    }
+    let repository = Repository::read(&root)?;
+    let problems = problems(&repository)?;
+    if !problems.is_empty() {
+        return Err(format!(
+            "the manual has {} problems:\n{}",
+            problems.len(),
+            problems.join("\n")
+        ));
+    }
+    println!("all links resolve, and the generated pages are current");
+    if options.check || options.fix {
+        return Ok(());
+    }
+    site::build(&repository, &workspace::metadata(false)?.target_directory.join("manual"))
+}
+
+/// Path and expected content of each page that this task generates.
+fn generated(repository: &Repository) -> Result<[(&'static str, String); 2], String> {
+    Ok([
+        (limits_page::PATH, limits_page::render(repository)?),
+        (adr_index::PATH, adr_index::render(repository)),
+    ])
+}
+
+fn problems(repository: &Repository) -> Result<Vec<String>, String> {
+    let mut problems = links::broken(repository);
+    problems.extend(site::unlisted(repository));
+    for (path, page) in generated(repository)? {
+        if repository.text(path) != Some(&page) {
+            problems.push(format!("{path}: is stale; run `cargo xtask docs --fix`"));
+        }
+    }
+    Ok(problems)
+}
+
+fn write(path: &Path, content: &[u8]) -> Outcome {
+    let created = path.parent().map_or(Ok(()), std::fs::create_dir_all);
+    created
+        .and_then(|()| std::fs::write(path, content))
+        .map_err(|error| format!("cannot write {}: {error}", path.display()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_manual_has_no_broken_link_and_no_stale_page() {
+        let problems = problems(&Repository::read(&workspace::root()).unwrap()).unwrap();
+        assert!(problems.is_empty(), "{}", problems.join("\n"));
+    }
+}
