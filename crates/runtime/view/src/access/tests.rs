@@ -152,6 +152,13 @@ fn one_activation_counts_in_the_tenant_of_each_job() {
 }
 
 #[test]
+fn a_restricted_selection_of_keys_has_more_time_than_a_search() {
+    let (jobs, all) = (page(&entity::JOBS, &[], None), Rights::unrestricted());
+    let limit = |query| asked(query, Some(&all)).question.unwrap().time_limit();
+    assert!(limit(Question::Keys(jobs.clone())) > limit(Question::Search(jobs)));
+}
+
+#[test]
 fn a_query_that_cannot_be_restricted_is_rejected() {
     let (partition, all) = (partition(""), Rights::unrestricted());
     let run = |question| partition.answer(&asked(question, Some(&all)), None);
