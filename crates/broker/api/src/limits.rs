@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-/// An idle link says that it lives this often: a tenth of the silence that breaks it.
+/// Heartbeat interval of an idle link: a tenth of the silence that breaks it.
 pub const HEARTBEAT: Duration = Duration::from_millis(100);
 
 /// A link that hears nothing for this long is broken, unless a long election timeout extends it. A stopped process must be noticed before clients
@@ -13,8 +13,8 @@ pub const SILENCE_MAX: Duration = Duration::from_secs(1);
 /// and a timer can fire this much early after a failover.
 pub const CLOCK_SKEW_MAX_MS: u64 = 500;
 
-/// A distribution that is pending for longer than this is told as a warning, in milliseconds: a
-/// partition has another leader after one or two seconds.
+/// Age from which a pending distribution is reported as a warning, in milliseconds: a failover takes one or two
+/// seconds.
 pub const DISTRIBUTION_LATE_MS: u64 = 30_000;
 
 /// Interval at which the backup scheduler reads the clock: the resolution of cron.

@@ -4,10 +4,10 @@
 /// length is no allocation.
 pub const BACKUP_ENTRY_BYTES_MAX: usize = 32 * 1024 * 1024;
 
-/// Questions about backups that wait; a person or a script asks one at a time.
+/// Queued requests to the backup driver; an operator or a script sends one at a time.
 pub const BACKUP_ASKS_MAX: usize = 64;
 
-/// Pause between two looks for parts in the store, in milliseconds.
+/// Interval at which the store is polled for the parts of a backup, in milliseconds.
 pub const BACKUP_POLL_MS: u64 = 100;
 
 /// The same for object storage, where each poll is a billed request.
@@ -53,10 +53,10 @@ pub const BACKUP_US_MAX: u64 = 3_600_000_000;
 /// The same for object storage, where every request has a timeout: the largest file takes a day at 2.5 MB/s.
 pub const BACKUP_REMOTE_US_MAX: u64 = 24 * BACKUP_US_MAX;
 
-/// How long other nodes believe a driver to be alive that says nothing, in milliseconds.
+/// Lease of a backup's coordinator, in milliseconds; after it, other nodes report the backup as incomplete.
 pub const BACKUP_DRIVER_LEASE_MS: i64 = 20_000;
 
-/// How often a driver says that it is alive, in microseconds.
+/// Interval at which the coordinator renews that lease, in microseconds.
 pub const BACKUP_LEASE_RENEWAL_US: u64 = 5_000_000;
 
 /// Skew up to which a backup's date or id is not "in the future", in milliseconds: far more than NTP leaves.

@@ -6,8 +6,8 @@ use std::time::Duration;
 /// [`SILENCE_MAX`] to know that an earlier life of this node is over.
 pub const HANDSHAKE_TIMEOUT: Duration = Duration::from_millis(1_500);
 
-/// Connections that have not said yet who they are: every broker of a large cluster at a time. Whoever comes
-/// then waits until one of them has, or until [`HANDSHAKE_TIMEOUT`] is over.
+/// Connections before the end of their handshake: every broker of a large cluster at once. Further ones wait, at most
+/// for [`HANDSHAKE_TIMEOUT`].
 pub const STRANGERS_MAX: usize = 64;
 
 /// First pause before a node that did not answer is dialled again.
@@ -32,26 +32,25 @@ pub const LINK_QUEUE_BYTES_MAX: usize = 64 * 1024 * 1024;
 /// that is dropped silently would leave its caller waiting.
 pub const LINK_ANSWERS_FACTOR: usize = 2;
 
-/// Requests that wait for their answer on one link: as many as the other side's partitions accept
-/// would not be answered in time anyway.
+/// Pending requests on one link: more than the peer's partitions could serve in time.
 pub const LINK_REQUESTS_MAX: usize = 100_000;
 
 /// Numbers of requests and of deliveries of jobs that a link remembers, to serve none twice: 8 KiB for each. As
 /// far as a frame is overtaken at the rates of one link within [`SILENCE_MAX`].
 pub const SEEN_NUMBERS: u64 = 65_536;
 
-/// Every node tells its roles this often, although nothing has changed: heals a lost change.
+/// Interval at which a node repeats its roles, in case a change was lost.
 pub const STATUS_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Every node tells brokers this often of the streams that its clients have open, and asks again for what it waits
-/// for: heals a word that a fault of messages has lost, which a connection that works does not do.
+/// Interval at which a node repeats its job streams and long polls to the brokers, in case an injected fault has
+/// dropped a frame.
 pub const REPEAT_INTERVAL: Duration = Duration::from_secs(5);
 
-/// How long a request waits for a leader that takes it. An election takes less than a second; a cluster
-/// without a leader for longer is a fact that the client should hear.
+/// Longest wait of a request for a leader. An election takes less than a second; a longer outage is reported to the
+/// client.
 pub const LEADER_WAIT_MAX: Duration = Duration::from_secs(5);
 
-/// Pause before a node that refused a request is asked again although nothing has changed.
+/// Pause before a request is retried at a node that rejected it.
 pub const RETRY_PAUSE: Duration = Duration::from_millis(25);
 
 /// Bytes that a fault holds back on one direction of a link: as many as wait for a link that does not
@@ -97,8 +96,7 @@ pub const CLUSTER_CONFIG_BYTES_MAX: u64 = 8 * 1024 * 1024;
 /// one at a time, operators have a few.
 pub const METADATA_PROPOSALS_MAX: usize = 16;
 
-/// Longest time that a decision of the metadata group takes before its proposer hears that it may
-/// be lost, in milliseconds: several elections.
+/// Timeout of a proposal to the metadata group, in milliseconds: several elections. Its outcome is then unknown.
 pub const METADATA_DECISION_TIMEOUT_MS: u64 = 5_000;
 
 /// Entries that a new replica may lack when it becomes a voter: less than a tenth of a second of
@@ -109,8 +107,8 @@ pub const LEARNER_LAG_MAX: u64 = 128;
 /// many take about 100 kB.
 pub const GIVEN_UP_MAX: usize = 256;
 
-/// Pause between two looks at an operation of a cluster change that waits, in milliseconds: a
-/// change takes seconds, and looking costs a message to a leader.
+/// Poll interval of a waiting operation of a cluster change, in milliseconds: a change takes seconds, and each poll is
+/// a request to a leader.
 pub const CHANGE_STEP_PAUSE_MS: u64 = 50;
 
 /// Keys by which a new incarnation's floor rises per millisecond: ten times what a partition can issue. The floor stays

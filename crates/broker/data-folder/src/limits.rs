@@ -7,8 +7,8 @@ pub const SMALL_DISK_BYTES: u64 = 1024 * 1024 * 1024;
 /// and the largest entry is half of one, which has to hold the largest outcome of a command.
 pub const SMALL_SEGMENT_BYTES: u32 = 32 * 1024 * 1024;
 
-/// The part of a node's memory that keeps what was read of stored state lately: one in so many.
+/// The state caches get the node's memory divided by this.
 pub(crate) const STATE_CACHE_SHARE: usize = 16;
 
-/// Least memory for what was read lately of the state of one partition, in bytes: the way to some hundred thousand rows.
+/// Smallest state cache of a partition, in bytes: the inner nodes for some hundred thousand rows.
 pub(crate) const STATE_CACHE_BYTES_MIN: usize = 1024 * 1024;

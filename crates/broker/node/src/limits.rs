@@ -18,11 +18,10 @@ pub const CHECKPOINT_INTERVAL_MS: u64 = 30_000;
 /// less: cancelling an instance takes some hundred bytes.
 pub const LOG_RESERVE_BYTES: u64 = 16 * 1024 * 1024;
 
-/// Pause between two looks at the space on the disk, in microseconds: a fast disk takes some megabytes
-/// meanwhile.
+/// Interval at which free disk space is read, in microseconds: a fast disk writes some megabytes meanwhile.
 pub const SPACE_LOOK_US: u64 = 10_000;
 
-/// Answer of a partition to CHECKPOINT CREATE is waited for this long, in milliseconds.
+/// Timeout of a partition's response to CHECKPOINT CREATE, in milliseconds.
 pub const BACKUP_CREATE_WAIT_MS: u64 = 10_000;
 
 /// How often a broker of a new cluster with zones looks whether it can spread the replicas: less than an election takes.
@@ -32,10 +31,10 @@ pub(crate) const ZONE_BOOTSTRAP_POLL: std::time::Duration = std::time::Duration:
 /// time in which new features are still rejected after the last upgrade.
 pub const FEATURE_LEVEL_POLL_INTERVAL: std::time::Duration = std::time::Duration::from_millis(250);
 
-/// Longest wait for a view that has not seen yet what a search has to see. Beyond it another replica is asked.
+/// Longest wait for a view to reach the position that a search needs. Beyond it another replica is queried.
 pub(crate) const VIEW_WAIT_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(3);
 
-/// How long a search waits for the leader to say what is committed: as long as it takes to notice that a node is gone.
+/// Timeout of a search's request for the leader's commit position: as long as it takes to detect a lost node.
 pub(crate) const COMMIT_POSITION_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(1);
 
 /// How often a node looks for comparisons that are due.

@@ -3,7 +3,7 @@
 /// Brokers of one cluster. Far above real clusters; bounds what a link may make a node remember.
 pub const BROKERS_MAX: usize = 256;
 
-/// Job types that one node may wait for on another; beyond it polls find jobs by asking again.
+/// Job types that one node can long-poll on another; beyond it, polls find jobs by polling again.
 pub const INTERESTS_MAX: usize = 10_000;
 
 /// Commands that one round of a partition processes before it proposes: bounds how long the first
@@ -56,8 +56,8 @@ pub(crate) const THREAD_TIME_AGE_US_MAX: u64 = 4_000;
 /// announcement, and shows that the worker is there.
 pub(crate) const EMPTY_POLL_TRUSTED: std::time::Duration = std::time::Duration::from_secs(1);
 
-/// Time after which a round ends, in microseconds: a full round of usual commands takes half of it, and
-/// answers, heartbeats and followers do not wait longer for commands that are not usual.
+/// Processing time after which a round ends, in microseconds. A full round of typical commands takes half of it;
+/// responses and heartbeats wait no longer behind expensive ones.
 pub const ROUND_TIME_US: u64 = 10_000;
 
 /// How long due work is paced after a request, in microseconds.
@@ -78,26 +78,26 @@ pub(crate) const PACED_BURST_US_MAX: u64 = 180_000_000;
 /// Time that a round gives to due work for each request, in microseconds: worth the fixed cost of a round.
 pub(crate) const ROUND_DUE_TIME_US: u64 = 1_000;
 
-/// A command that takes as long as a whole round is heavy, in microseconds: those like it wait in a line of
-/// their own.
+/// Processing time from which a command is heavy, in microseconds: a whole round. Further commands of its process get
+/// their own queue.
 pub const HEAVY_COMMAND_US: u64 = ROUND_TIME_US;
 
-/// Lines of heavy commands. Beyond it heavy commands wait among all others.
+/// Queues of heavy commands. Beyond it, heavy commands share the ordinary queue.
 pub const HEAVY_QUEUES_MAX: usize = 64;
 
-/// Requests that wait in all lines of heavy commands: at 20 ms each more than anybody waits for.
+/// Requests in all queues of heavy commands: at 20 ms each, longer than any client waits.
 pub const HEAVY_REQUESTS_MAX: usize = 1_024;
 
 /// A heavy command is an outlier if none preceded it for so many times its duration: such commands take a fifth of the
 /// time at most.
 pub(crate) const HEAVY_OUTLIER_FACTOR: u64 = 4;
 
-/// Time that heavy commands may have had before others make up for it, in microseconds: longer than nearly
-/// every command, short enough that heavy ones go on, too.
+/// Largest lead of heavy commands over ordinary ones, in microseconds: longer than nearly every command, and short
+/// enough that heavy ones are not starved.
 pub const HEAVY_AHEAD_US_MAX: u64 = 1_000_000;
 
-/// How long it is known that commands about something are heavy, in microseconds: ten minutes. Each time it has
-/// to be found out, others wait for it once more.
+/// How long an idle queue of heavy commands is kept, in microseconds. Detecting one again delays the other requests
+/// once more.
 pub const HEAVY_REMEMBERED_US: u64 = 600_000_000;
 
 /// Rounds that may be in flight; more only means that the disk is behind and memory grows.
@@ -106,15 +106,15 @@ pub const ROUNDS_IN_FLIGHT_MAX: usize = 256;
 /// Bytes of rounds in flight: what a partition may hold in memory for a slow disk.
 pub const ROUNDS_IN_FLIGHT_BYTES_MAX: usize = 64 * 1024 * 1024;
 
-/// Commands that a round takes from due work before client commands have their turn again.
+/// Due commands in one round, after which client requests are processed again.
 pub const ROUND_DUE_COMMANDS_MAX: usize = 64;
 
 /// Time for the due work of one process before that of the others runs, in microseconds: one round, which is enough
 /// for a full list of ordinary timers.
 pub const DUE_QUANTUM_US: u64 = ROUND_TIME_US;
 
-/// Requests of clients that a partition accepts before earlier ones are committed, at most. 4096
-/// waiting commands take about 100 ms; more waiting would only be waiting.
+/// Highest limit on a partition's accepted, uncommitted requests. So many take about 100 ms; a longer queue would only
+/// add latency.
 pub const REQUESTS_MAX: usize = 4096;
 
 /// The limit on accepted requests never falls below this: slow disks still serve.
@@ -134,35 +134,34 @@ pub const LATENCY_TARGET_US: u64 = 500_000;
 /// inbox is bounded all the same.
 pub const EXEMPT_FACTOR: usize = 4;
 
-/// Rows of state that a partition looks at for a question before commands have their turn again: a
-/// quarter of a millisecond, a tenth of what a full round takes.
+/// Rows that a state query reads before commands are processed again: a quarter of a millisecond, a tenth of a full
+/// round.
 pub const READ_SLICE_ROWS: usize = 256;
 
-/// Questions that a partition works on at a time; each keeps at most two pages in memory.
+/// Concurrent state queries of a partition; each keeps at most two pages in memory.
 pub const READS_MAX: usize = 256;
 
-/// Time in which incidents that are alike are told once and counted, in microseconds: a minute.
+/// Period in which similar incidents are logged once and then only counted, in microseconds.
 pub const INCIDENT_LOG_PERIOD_US: u64 = 60_000_000;
 
-/// Kinds of incidents that the log tells apart in such a time; the others are counted together.
+/// Kinds of incidents that are logged separately in such a period; the others are counted together.
 pub const INCIDENT_KINDS_MAX: usize = 100;
 
 /// Characters of an incident's cause that the log shows: all of usual ones, and a line stays readable.
 pub const INCIDENT_CAUSE_CHARS_MAX: usize = 1_000;
 
-/// Pause between two looks at distributions that are pending, in microseconds: they are counted, and
-/// people look at them.
+/// Interval at which pending distributions are counted for metrics and the console, in microseconds.
 pub const DISTRIBUTION_LOOK_US: u64 = 500_000;
 
-/// Retries of a distribution between two warnings, once the first few have been told: one warning in
-/// about ten seconds for a partition that is away.
+/// Retries of a distribution between two warnings, after the first few: about one in ten seconds for an unreachable
+/// partition.
 pub const RETRIES_PER_WARNING: u32 = 40;
 
 /// Commands of other partitions and of the node itself that wait in an inbox. Beyond it they are
 /// dropped; the engine of the sender repeats them.
 pub const INTERNAL_COMMANDS_MAX: usize = 65_536;
 
-/// Answers that a partition may owe at a time; results that are awaited stay for long.
+/// Pending responses of a partition; those that await an instance's result stay for long.
 pub const ANSWERS_PENDING_MAX: usize = 100_000;
 
 /// Jobs that are pushed to one stream and not taken by its transport yet.
@@ -171,14 +170,13 @@ pub const STREAM_JOBS_MAX: u32 = 256;
 /// Jobs of one push, so that several streams of a type share the work.
 pub const PUSH_JOBS_MAX: u32 = 32;
 
-/// Job streams of one node: each costs memory and a turn.
+/// Job streams of one node: each costs memory and a scheduling slot.
 pub const STREAMS_MAX: usize = 10_000;
 
-/// How long a worker counts as connected after it asked for jobs last: three times the ten seconds after which a poll that
-/// waits asks again.
+/// How long a worker counts as connected after its last poll: three times the default timeout of a long poll.
 pub const WORKER_GONE_AFTER: std::time::Duration = std::time::Duration::from_secs(30);
 
-/// Workers that are remembered by name and job type; only pages for people miss those beyond.
+/// Workers that are tracked by name and job type; further ones are only missing from the console.
 pub const WORKERS_KNOWN_MAX: usize = 10_000;
 
 /// Longest sleep of a partition that waits for a due date, in milliseconds: a wall clock that jumps
@@ -198,8 +196,8 @@ pub const SPACE_MARGIN_BYTES: u64 = 8 * 1024 * 1024;
 /// full load. Who is further behind reads the journal.
 pub const FEED_BYTES: usize = 4 * 1024 * 1024;
 
-/// Pause after which the partition is told how far a reader on its leader has come, in milliseconds: so much is
-/// read again after a change of leaders.
+/// Interval at which a reader on the leader commits its position, in milliseconds: so much is read again after a
+/// failover.
 pub const FEED_TELL_MS: u64 = 1_000;
 
 /// Longest wait for the commit of a reader's values, in milliseconds: several slow flushes.
@@ -221,7 +219,7 @@ pub const BACKFILL_RETRY_MS: u64 = 100;
 /// Longest wait for readers of the log when a replica ends, in milliseconds.
 pub const FEED_END_MS: u64 = 5_000;
 
-/// Milliseconds between two looks of a reader that is cut off from the log on purpose.
+/// Poll interval of a reader that an injected fault has disconnected from the log, in milliseconds.
 pub const FEED_OUTAGE_LOOK_MS: u64 = 50;
 
 /// Parts that a partition has to capture at a time; one driver asks for one after another.

@@ -61,8 +61,8 @@ pub const RAFT_BACKOFF_MIN_MS: u64 = 10;
 /// nothing while it is not connected, and waiting costs availability when it is.
 pub const RAFT_BACKOFF_MAX_MS: u64 = 160;
 
-/// Requests of other replicas that wait for their turn. Beyond it they are refused; leaders have
-/// windows, so only a broken peer sends more.
+/// Queued requests of other replicas. Beyond it they are rejected; leaders have windows, so only a broken peer sends
+/// more.
 pub const RAFT_INBOX_REQUESTS: usize = 4_096;
 
 /// Entries that a reader of the log gets at a time, in bytes, or one.
