@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 /// How long the other side may take for its part of a handshake: it may have to wait for
-/// [`SILENCE_MAX`] to know that an earlier life of this node is over.
+/// `SILENCE_MAX` to know that an earlier life of this node is over.
 pub const HANDSHAKE_TIMEOUT: Duration = Duration::from_millis(1_500);
 
 /// Connections before the end of their handshake: every broker of a large cluster at once. Further ones wait, at most
@@ -36,7 +36,7 @@ pub const LINK_ANSWERS_FACTOR: usize = 2;
 pub const LINK_REQUESTS_MAX: usize = 100_000;
 
 /// Numbers of requests and of deliveries of jobs that a link remembers, to serve none twice: 8 KiB for each. As
-/// far as a frame is overtaken at the rates of one link within [`SILENCE_MAX`].
+/// far as a frame is overtaken at the rates of one link within `SILENCE_MAX`.
 pub const SEEN_NUMBERS: u64 = 65_536;
 
 /// Interval at which a node repeats its roles, in case a change was lost.

@@ -252,7 +252,7 @@ pub(crate) const RESYNC_PAUSE: std::time::Duration = std::time::Duration::from_s
 /// for a last round.
 pub(crate) const LEADER_KEY_GAP: u64 = 1 << 16;
 
-/// Successive terms whose leaders skip different multiples of that gap. The average takes [`KEYS_PER_MS`] 0.3 seconds,
+/// Successive terms whose leaders skip different multiples of that gap. The average takes `KEYS_PER_MS` 0.3 seconds,
 /// so elections do not outrun the floor of a later incarnation.
 pub(crate) const LEADER_KEY_GAP_TERMS: u64 = 8;
 
