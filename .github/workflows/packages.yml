@@ -8,7 +8,7 @@ on:
       - crates/dev/xtask/src/dist.rs
       - crates/dev/xtask/src/package*
       - crates/dev/xtask/src/package/**
-      - crates/dev/xtask/tests/packages/**
+      - crates/dev/system-tests/tests/system/packages/**
       - deploy/debian/**
       - deploy/docker/**
   workflow_call:

@@ -7,6 +7,9 @@
 #![forbid(unsafe_code)]
 #![allow(clippy::disallowed_methods, reason = "tests read the environment")]
 
+#[cfg(feature = "port-forward")]
+pub mod port_forward;
+
 use std::fmt::Display;
 use std::io::Write;
 

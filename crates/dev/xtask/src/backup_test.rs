@@ -1,9 +1,9 @@
-//! `cargo xtask backup-test`: the tests of `tests/backup`, against SeaweedFS.
+//! `cargo xtask backup-test`: the system tests of `backup`, against SeaweedFS.
 
 use crate::compat;
 use crate::profile::Profile;
 use crate::shell::{self, Outcome};
-use crate::workspace;
+use crate::{system_test, workspace};
 
 /// Arguments of `backup-test`.
 #[derive(clap::Args)]
@@ -28,8 +28,10 @@ enum Part {
 impl Part {
     fn test(self) -> &'static str {
         match self {
-            Self::Documents => "documents_are_shared_through_s3_and_restored_with_their_tenants",
-            Self::Backups => "a_cluster_is_backed_up_to_s3_and_restored_with_its_history",
+            Self::Documents => {
+                "backup::documents_are_shared_through_s3_and_restored_with_their_tenants"
+            }
+            Self::Backups => "backup::a_cluster_is_backed_up_to_s3_and_restored_with_its_history",
         }
     }
 }
@@ -41,9 +43,8 @@ pub(crate) fn run(options: &Options) -> Outcome {
     let binary = compat::build(&root, &target, Profile::of_test(options.debug))?;
     let run = |part: &Part| {
         shell::run(
-            shell::cargo(&root)
-                .args(["test", "--locked", "--package", "skep-xtask", "--test", "backup", "--"])
-                .args(["--nocapture", "--ignored", "--exact", part.test()])
+            system_test::command()
+                .args(["--", "--nocapture", "--ignored", "--exact", part.test()])
                 .env("SKEP_BACKUP_TEST_BINARY", &binary)
                 .env("SKEP_BACKUP_TEST_PORT", options.first_port.to_string()),
         )

@@ -1,9 +1,9 @@
-//! `cargo xtask cluster-test` and `cluster-bench`: the cluster of `tests/cluster`, with every scenario and an optimised server.
+//! `cargo xtask cluster-test` and `cluster-bench`: the system test `cluster`, with every scenario and an optimised server.
 
 use crate::compat;
 use crate::profile::Profile;
 use crate::shell::{self, Outcome};
-use crate::workspace;
+use crate::{system_test, workspace};
 use std::path::PathBuf;
 use std::process::Command;
 
@@ -102,8 +102,7 @@ fn run(common: &Common, profile: Profile, settle: impl Fn(&mut Command)) -> Outc
     std::fs::create_dir_all(&folder)
         .map_err(|error| format!("cannot make {}: {error}", folder.display()))?;
     let report = folder.join("report.json");
-    let mut command = shell::cargo(&root);
-    command.args(["test", "--locked", "--package", "skep-xtask", "--test", "cluster"]);
+    let mut command = system_test::command();
     // The load is part of what is measured.
     command.args(profile.arguments()).arg("--");
     settle(&mut command);

@@ -12,9 +12,9 @@ pub(crate) mod toolchains;
 pub(crate) mod workers;
 
 use crate::profile::Profile;
-use crate::server::{Ports, Server};
 use crate::shell::{self, Outcome};
 use crate::workspace;
+use skep_system_tests::server::{Ports, Server};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::Mutex;

@@ -8,9 +8,9 @@ use std::process::Command;
 use serde::Deserialize;
 
 use crate::profile::Profile;
-use crate::server::{Ports, Server};
 use crate::shell::{self, Outcome};
 use crate::{compat, workspace};
+use skep_system_tests::server::{Ports, Server};
 
 /// The oldest Node that Vite runs on.
 const NODE_MIN: (u32, u32) = (20, 19);

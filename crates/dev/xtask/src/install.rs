@@ -3,11 +3,11 @@
 //! A fresh clone has to run the demo. The binaries from the archive and from `cargo install --git` have to run the
 //! demo, pass the `manual` test, which runs the README and the tutorial, and serve the console.
 
-mod commands;
-
 use std::fs;
 use std::path::Path;
 use std::process::{Command, Stdio};
+
+use skep_system_tests::readme;
 
 use crate::shell::{self, Outcome};
 use crate::{dist, workspace};
@@ -33,12 +33,12 @@ pub(crate) fn run() -> Outcome {
         command.args(line.split(' ').skip(1).map(|word| if word == "URL" { &url } else { word }));
         command
     };
-    shell::run(cargo(commands::DEMO, &clone).env("CARGO_TARGET_DIR", clone.join("target")))?;
+    shell::run(cargo(readme::DEMO, &clone).env("CARGO_TARGET_DIR", clone.join("target")))?;
     println!("ok   a fresh clone runs the demo");
 
     let installed = scratch.join("installed");
     shell::run(
-        cargo(commands::INSTALL, &scratch)
+        cargo(readme::INSTALL, &scratch)
             .arg("--root")
             .arg(&installed)
             // Shares the dependencies with the release build below.
@@ -48,8 +48,8 @@ pub(crate) fn run() -> Outcome {
     test_binary(&installed.join("bin/skep"), &clone.join("models"))?;
     println!("ok   the binary from cargo install");
 
-    shell::run(&mut cargo(commands::RELEASE, &root))?;
-    println!("$ {}", commands::DIST);
+    shell::run(&mut cargo(readme::RELEASE, &root))?;
+    println!("$ {}", readme::DIST);
     let archive = dist::archive()?;
     let unpack = ["--strip-components", "1", "-xzf"];
     shell::run(Command::new("tar").args(unpack).arg(&archive).arg("-C").arg(&unpacked))?;
@@ -63,7 +63,7 @@ fn test_binary(binary: &Path, models: &Path) -> Outcome {
     shell::run(
         shell::cargo(&workspace::root())
             // `--workspace` reuses the artifacts of `cargo xtask test`.
-            .args(["test", "--locked", "--workspace", "--test", "manual"])
+            .args(["test", "--locked", "--workspace", "--test", "system", "manual::"])
             .env("SKEP_MANUAL_BINARY", binary)
             .env("SKEP_MANUAL_MODELS", models)
             .env("SKEP_MANUAL_CONSOLE", "required"),

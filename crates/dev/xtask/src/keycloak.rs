@@ -7,9 +7,9 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
-use crate::http::Http;
-use crate::server::Ports;
 use crate::shell::run_quietly;
+use skep_system_tests::http::Http;
+use skep_system_tests::server::Ports;
 
 const VERSION: &str = "26.7.3";
 const REALM_PATH: &str = "/realms/skep";

@@ -1,9 +1,9 @@
-//! `cargo xtask kube-test`: the Helm chart on the Kubernetes control plane of `tests/kube`.
+//! `cargo xtask kube-test`: the Helm chart on the Kubernetes control plane of the system test `kube`.
 
 use crate::compat;
 use crate::profile::Profile;
 use crate::shell::{self, Outcome};
-use crate::workspace;
+use crate::{system_test, workspace};
 use std::path::{Path, PathBuf};
 
 /// Arguments of `kube-test`.
@@ -46,8 +46,7 @@ pub(crate) fn run(options: &Options) -> Outcome {
         }
     };
     let test = if options.keep { "keep_a_cluster" } else { "the_chart_runs_a_cluster" };
-    let mut command = shell::cargo(&root);
-    command.args(["test", "--locked", "--package", "skep-xtask", "--test", "kube"]);
+    let mut command = system_test::command();
     command.args(["--", "--nocapture", "--ignored", test]).env("SKEP_KUBE_TEST_BINARY", binary);
     command.envs(options.only.iter().map(|only| ("SKEP_KUBE_TEST_ONLY", only)));
     command.envs(options.port.map(|port| ("SKEP_KUBE_TEST_PORT", port.to_string())));

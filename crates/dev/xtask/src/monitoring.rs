@@ -1,9 +1,9 @@
-//! `cargo xtask monitoring-test`: the dashboard and the alert rules against a real Prometheus; see `tests/monitoring`.
+//! `cargo xtask monitoring-test`: the dashboard and the alert rules against a real Prometheus.
 
 use std::path::PathBuf;
 
 use crate::shell::{self, Outcome};
-use crate::workspace;
+use crate::system_test;
 
 /// Arguments of `monitoring-test`.
 #[derive(clap::Args)]
@@ -18,9 +18,8 @@ pub(crate) struct Options {
 
 /// Runs the quick checks and the live test.
 pub(crate) fn run(options: &Options) -> Outcome {
-    let mut command = shell::cargo(&workspace::root());
-    command.args(["test", "--locked", "--package", "skep-xtask", "--test", "monitoring", "--"]);
-    command.args(["--nocapture", "--include-ignored"]);
+    let mut command = system_test::command();
+    command.args(["--", "--nocapture", "--include-ignored", "monitoring::"]);
     if let Some(binary) = &options.binary {
         let binary = std::fs::canonicalize(binary)
             .map_err(|error| format!("cannot find {}: {error}", binary.display()))?;

@@ -12,10 +12,10 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::{Duration, SystemTime};
 
-use crate::http::Http;
-use crate::server::{Ports, Server};
 use crate::shell::{self, Outcome};
 use crate::{notices, workspace};
+use skep_system_tests::http::Http;
+use skep_system_tests::server::{Ports, Server};
 
 /// Each shell, the file that it looks for, and that file's path in a Debian system.
 const COMPLETIONS: [(&str, &str, &str); 3] = [

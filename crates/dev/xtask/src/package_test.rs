@@ -1,14 +1,14 @@
-//! `cargo xtask package-test`: runs the tests of `tests/packages` on the output of `cargo xtask dist`.
+//! `cargo xtask package-test`: runs the system tests of `packages` on the output of `cargo xtask dist`.
 
 use serde_json::json;
 
 use crate::shell::{self, Outcome};
-use crate::{dist, workspace};
+use crate::{dist, system_test};
 
 /// Arguments of `cargo xtask package-test`.
 #[derive(clap::Args)]
 pub(crate) struct Options {
-    /// Only tests with this in their name: archive, debian, image, compose, workflows
+    /// Only tests whose name starts with this: archive, debian, image, compose, workflows
     #[arg(long, value_name = "NAME")]
     only: Option<String>,
     /// Build as this user, and run the tests through sudo
@@ -33,11 +33,11 @@ pub(crate) fn run(options: &Options) -> Outcome {
     runner.extend(["unshare", "--mount", "--net", "--pid", "--kill-child", "--mount-proc", "env"]);
     runner.extend(variables.iter().map(String::as_str));
     shell::run(
-        shell::cargo(&workspace::root())
-            .args(["test", "--locked", "--package", "skep-xtask", "--test", "packages", "--config"])
+        system_test::command()
+            .arg("--config")
             .arg(format!("target.'cfg(unix)'.runner={}", json!(runner)))
             // The servers use the default ports.
             .args(["--", "--ignored", "--test-threads=1"])
-            .args(&options.only),
+            .arg(format!("packages::{}", options.only.as_deref().unwrap_or_default())),
     )
 }

@@ -1,9 +1,9 @@
-//! `cargo xtask upgrade-test`: a rolling upgrade from the previous release, in `tests/cluster/upgrade`.
+//! `cargo xtask upgrade-test`: a rolling upgrade from the previous release.
 
 use crate::compat;
 use crate::profile::Profile;
 use crate::shell::{self, Outcome};
-use crate::{revision, workspace};
+use crate::{revision, system_test, workspace};
 use std::path::PathBuf;
 
 /// The commit of the previous release.
@@ -53,10 +53,9 @@ pub(crate) fn run(options: &Options) -> Outcome {
         Some(binary) => find(binary)?,
         None => compat::build(&root, &target, profile)?,
     };
-    let mut command = shell::cargo(&root);
+    let mut command = system_test::command();
     command
-        .args(["test", "--locked", "--package", "skep-xtask", "--test", "cluster", "--"])
-        .args(["--nocapture", "--ignored", "rolling_upgrade"])
+        .args(["--", "--nocapture", "--ignored", "rolling_upgrade"])
         .env("SKEP_CLUSTER_TEST_FROM_BINARY", from_binary)
         .env("SKEP_CLUSTER_TEST_BINARY", binary)
         .env("SKEP_CLUSTER_TEST_RATE", options.rate.to_string())

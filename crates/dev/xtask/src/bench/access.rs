@@ -11,10 +11,10 @@ use std::time::{Duration, Instant};
 
 use super::load::{Load, Run};
 use super::system::Instance;
-use crate::http::Http;
 use crate::keycloak::{self, Keycloak};
-use crate::server::Ports;
 use crate::shell::run_quietly;
+use skep_system_tests::http::Http;
+use skep_system_tests::server::Ports;
 
 /// Measurements of each ratio, on new servers.
 const ROUNDS: usize = 5;

@@ -7,9 +7,9 @@ use std::time::{Duration, Instant};
 use serde_json::{Value, json};
 
 use crate::bench::system::Instance;
-use crate::http::Http;
 use crate::package::files;
-use crate::server::Ports;
+use skep_system_tests::http::Http;
+use skep_system_tests::server::Ports;
 
 /// Brokers, and the replication factor.
 pub(super) const COUNT: u16 = 3;

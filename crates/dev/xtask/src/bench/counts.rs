@@ -12,10 +12,10 @@ use serde_json::json;
 use super::Build;
 use super::load::{Load, Run};
 use super::system::Instance;
-use crate::http::Http;
 use crate::package::files;
-use crate::server::Ports;
 use crate::shell;
+use skep_system_tests::http::Http;
+use skep_system_tests::server::Ports;
 
 /// Name, workload, payload and the instances of the shorter run. The longer one has three times as many.
 const WORKLOADS: [(&str, &str, &str, u64); 3] = [

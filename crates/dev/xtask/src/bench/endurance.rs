@@ -7,7 +7,7 @@ use super::Build;
 use super::load::{Load, Run};
 use super::system::Instance;
 use crate::package::files;
-use crate::server::Ports;
+use skep_system_tests::server::Ports;
 
 /// Offered load of `--overload`, as a multiple of the capacity.
 const OVERLOAD: u32 = 10;

@@ -1,7 +1,7 @@
 //! What is measured: Skep, or something that serves already.
 
 use super::load::Load;
-use crate::server::{Ports, Server};
+use skep_system_tests::server::{Ports, Server};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::{Duration, Instant};

@@ -3,10 +3,10 @@
 
 use super::load::{Load, Run};
 use super::system::Instance;
-use crate::http::Http;
-use crate::server::Ports;
 use crate::shell;
 use serde_json::{Value, json};
+use skep_system_tests::http::Http;
+use skep_system_tests::server::Ports;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::{Duration, Instant};

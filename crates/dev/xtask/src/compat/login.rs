@@ -15,9 +15,9 @@ use serde_json::json;
 use super::{Session, Verdict, conclude};
 use crate::keycloak::{self, Keycloak};
 use crate::profile::Profile;
-use crate::server::{Ports, Server};
 use crate::shell::{self, Outcome, run_quietly};
 use crate::workspace;
+use skep_system_tests::server::{Ports, Server};
 
 /// Lifetime of access tokens.
 const TOKEN_LIFETIME: Duration = Duration::from_secs(5);

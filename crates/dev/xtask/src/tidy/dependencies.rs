@@ -6,7 +6,7 @@ use super::Tree;
 /// What each crate may depend on among the crates of the workspace.
 ///
 /// Changing this table needs a decision record in `docs/adr/`.
-const LAW: [(&str, &[&str]); 34] = [
+const LAW: [(&str, &[&str]); 35] = [
     ("testing", &[]),
     ("yaml", &["text"]),
     ("http", &["text", "env"]),
@@ -131,7 +131,8 @@ const LAW: [(&str, &[&str]); 34] = [
             "connectors",
         ],
     ),
-    ("xtask", &["client"]),
+    ("system-tests", &[]),
+    ("xtask", &["system-tests"]),
 ];
 
 /// Crates that may depend on anything, and that nothing may depend on.

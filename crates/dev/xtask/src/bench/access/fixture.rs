@@ -6,10 +6,10 @@ use std::process::Command;
 use serde_json::{Value, json};
 
 use super::REQUEST_TIMEOUT;
-use crate::http::Http;
 use crate::keycloak::{OPERATOR, WORKER};
-use crate::server::Ports;
 use crate::shell::{Outcome, run_quietly};
+use skep_system_tests::http::Http;
+use skep_system_tests::server::Ports;
 
 const AUTHORIZATIONS: usize = 10_000;
 

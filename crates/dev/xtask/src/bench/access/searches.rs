@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
-use crate::http::Http;
+use skep_system_tests::http::Http;
 
 /// Runs of each search by each caller, in alternation.
 const RUNS: usize = 101;

@@ -6,7 +6,7 @@ use std::process::Command;
 use super::nano::{self, Nano};
 use crate::bench::system::Instance;
 use crate::package::files;
-use crate::server::{Ports, Server};
+use skep_system_tests::server::{Ports, Server};
 
 pub(super) enum Contender {
     Skep { name: String, binary: PathBuf },

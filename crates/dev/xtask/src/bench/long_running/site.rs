@@ -7,8 +7,8 @@ use std::time::{Duration, Instant};
 use serde_json::{Value, json};
 
 use crate::bench::brokers::Brokers;
-use crate::http::Http;
 use crate::shell::Outcome;
+use skep_system_tests::http::Http;
 
 /// `--memory` of each broker.
 pub(super) const MEMORY: &str = "256MB";

@@ -6,9 +6,9 @@ use std::time::{Duration, Instant};
 use super::{Node, Setup, TOKEN_LIFETIME};
 use crate::compat::workers::{self, CHECKS, Check, Fixture, GO, JAVA, NODE, PYTHON};
 use crate::compat::{Places, Suite};
-use crate::http::Http;
 use crate::keycloak::{AUDIENCE, OPERATOR, SECRET, WORKER};
 use crate::shell::Outcome;
+use skep_system_tests::http::Http;
 
 /// Token lifetimes that a worker has to outlast. pyzeebe gives up at the tenth error of some kinds, and
 /// pauses for another lifetime before it reopens a stream, so this ends twelve of its streams.

@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::runtime::Runtime;
 
-use super::port_forward;
+use skep_testing::port_forward;
 
 #[derive(Default)]
 pub(super) struct State {

@@ -1,7 +1,6 @@
 //! The Kubernetes backend of the chaos commands, against a mock API server. `cargo xtask kube-test` uses a real one.
 
 mod mock;
-mod port_forward;
 
 use std::process::Command;
 
