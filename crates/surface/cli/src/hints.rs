@@ -2,6 +2,7 @@
 //! node in this call finds it named in the recommended one too.
 
 use clap::CommandFactory;
+pub(crate) use skep_terminal::output::quoted;
 
 use crate::Cli;
 
@@ -104,12 +105,6 @@ fn takes(command: &str, option: &str) -> bool {
         at = inner;
     }
     at.get_arguments().any(|argument| argument.get_long() == Some(option))
-}
-
-/// The text as one shell word.
-pub(crate) fn quoted(text: &str) -> String {
-    // Only a NUL cannot be quoted, and no argument contains one.
-    shlex::try_quote(text).map_or_else(|_| text.to_owned(), Into::into)
 }
 
 #[cfg(test)]

@@ -66,6 +66,7 @@ Examples:
   skep --output json create instance order | jq -r .processInstanceKey";
 
 fn main() -> ExitCode {
+    skep_terminal::output::set_hint_rewriter(hints::placed);
     let cli = help::parse();
     match cli.command.run(&cli.connection, cli.output) {
         Ok(()) => ExitCode::SUCCESS,

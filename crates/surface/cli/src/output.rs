@@ -1,72 +1,10 @@
-//! Results on stdout: a table for people or JSON for programs.
-//!
-//! The JSON follows the REST v2 vocabulary: camelCase names, keys as decimal strings (they do not
-//! fit into the numbers of every JSON reader). Fields are only ever added.
+//! The output helpers of `skep-terminal` under one path, and the tenant column of tables.
 
-use std::process::ExitCode;
+use serde_json::Value;
 
-use clap::ValueEnum;
-use serde_json::{Value, json};
-use skep_terminal::table::fields_as_table;
-
+pub(crate) use skep_terminal::output::Format;
 pub(crate) use skep_terminal::print::{is_gone, note, print_line};
 pub(crate) use skep_terminal::table::{rows_as_cut_table, rows_as_table};
-
-use crate::failure::Failure;
-use crate::hints::placed;
-
-/// How results are printed.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub(crate) enum Format {
-    Table,
-    Json,
-}
-
-impl Format {
-    /// Prints one thing: its fields, one a line, or the JSON object.
-    pub(crate) fn record(self, json: &Value) -> Result<(), Failure> {
-        match self {
-            Self::Json => self.json(json),
-            Self::Table => print_line(&fields_as_table(json)),
-        }
-    }
-
-    /// Prints many things of one kind: a row each, or a JSON array. `columns` are the field names
-    /// that the table shows.
-    pub(crate) fn list(self, columns: &[&str], rows: &[Value]) -> Result<(), Failure> {
-        match self {
-            Self::Json => self.json(&Value::Array(rows.to_vec())),
-            Self::Table => print_line(&rows_as_table(columns, rows)),
-        }
-    }
-
-    /// Prints a sentence for people, or the JSON object for programs.
-    pub(crate) fn done(self, sentence: &str, json: &Value) -> Result<(), Failure> {
-        match self {
-            Self::Json => self.json(json),
-            Self::Table => print_line(&placed(sentence)),
-        }
-    }
-
-    /// Prints why a command failed on stderr, and answers its exit code.
-    pub(crate) fn failed(self, failure: &Failure) -> ExitCode {
-        let message = placed(failure.message().trim_end());
-        let advice = placed(failure.advice());
-        match self {
-            _ if matches!(failure, Failure::Said(_)) => {}
-            Self::Table => note!("error: {message}\n{advice}"),
-            Self::Json => {
-                let error = json!({"kind": failure.kind(), "message": message, "advice": advice});
-                note!("{}", json!({"error": error}));
-            }
-        }
-        ExitCode::from(failure.exit_code())
-    }
-
-    fn json(self, json: &Value) -> Result<(), Failure> {
-        print_line(&format!("{json:#}"))
-    }
-}
 
 /// The columns, with `tenant` as the second one if an item's `tenantId` is not the default tenant.
 pub(crate) fn with_tenant_column<'a>(
@@ -84,6 +22,8 @@ pub(crate) fn with_tenant_column<'a>(
 
 #[cfg(test)]
 mod tests {
+    use serde_json::json;
+
     use super::*;
 
     #[test]

@@ -3,6 +3,7 @@
 //!
 //! | module | contents |
 //! |---|---|
+//! | [`command`] | arguments and output of `skep cluster`, `chaos`, `zbchaos` and `testbench` |
 //! | [`cluster`] | starts the nodes of a local cluster, one process each; injects and heals faults |
 //! | [`kubernetes`] | finds, reaches and replaces the pods of a Helm release |
 //! | [`zbchaos`] | zbchaos-compatible commands and arguments |
@@ -21,6 +22,7 @@
 
 mod automation;
 pub mod cluster;
+pub mod command;
 pub mod evidence;
 mod experiments;
 pub mod kubernetes;

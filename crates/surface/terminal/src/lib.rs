@@ -15,6 +15,7 @@ pub mod duration;
 pub mod failure;
 pub mod http;
 mod limits;
+pub mod output;
 pub mod print;
 pub mod server;
 pub mod signals;

@@ -105,7 +105,13 @@ const LAW: [(&str, &[&str]); 35] = [
             "connectors",
         ],
     ),
-    ("lab", &["http", "terminal", "protocol", "env", "broker", "client", "chaos", "check"]),
+    (
+        "lab",
+        &[
+            "text", "tls", "http", "terminal", "protocol", "env", "broker", "client", "chaos",
+            "check",
+        ],
+    ),
     (
         "cli",
         &[

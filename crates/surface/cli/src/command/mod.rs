@@ -25,8 +25,6 @@ mod exporters;
 mod fail;
 mod gateway;
 mod health;
-#[cfg(all(feature = "lab", target_os = "linux"))]
-mod lab;
 mod lint;
 mod list;
 mod man;
@@ -68,7 +66,7 @@ pub(crate) enum Command {
     Demo(Box<demo::DemoArgs>),
     #[cfg(all(feature = "lab", target_os = "linux"))]
     #[command(flatten)]
-    Lab(lab::LabCommand),
+    Lab(skep_lab::command::LabCommand),
     /// Show the cluster topology: brokers, partitions and leaders
     Status(status::StatusArgs),
     /// Check the health of the server on this machine or in this container

@@ -1,0 +1,315 @@
+//! `skep chaos faults`: faults of both back-ends as one list.
+
+mod spec;
+
+use std::path::PathBuf;
+
+use clap::{Args, Subcommand};
+use serde_json::{Value, json};
+use skep_env::fault::FaultKind;
+use skep_terminal::connection::GlobalConnection;
+use skep_terminal::failure::Failure;
+use skep_terminal::output::Format;
+use spec::SpecArgs;
+
+use crate::cluster::admin;
+use crate::cluster::faults::node::NodePort;
+use crate::cluster::faults::remote::Remote;
+use crate::cluster::faults::{self, ClusterFault, Which, node};
+use crate::command::release::ReleaseArgs;
+
+/// What can be done with faults.
+#[derive(Debug, Subcommand)]
+pub(crate) enum FaultsCommand {
+    /// List the active faults
+    List(ListArgs),
+    /// Inject a fault; returns when it is active
+    Add(Box<AddArgs>),
+    /// Clear faults; returns when they are inactive
+    Clear(ClearArgs),
+    /// List the crash points, and the commands that a fault can target
+    Points(PointsArgs),
+}
+
+impl FaultsCommand {
+    pub(crate) fn run(self, format: Format) -> Result<(), Failure> {
+        match self {
+            Self::List(args) => args.run(format),
+            Self::Add(args) => args.run(format),
+            Self::Clear(args) => args.run(format),
+            Self::Points(args) => args.run(format),
+        }
+    }
+}
+
+/// Where the faults are: a cluster on this machine, a release on Kubernetes, or one node anywhere.
+#[derive(Debug, Args)]
+struct WhereArgs {
+    /// Folder of the local cluster
+    #[arg(
+        long,
+        env = "SKEP_CLUSTER_DIR",
+        value_name = "FOLDER",
+        default_value = "skep-cluster",
+        conflicts_with = "namespace"
+    )]
+    dir: PathBuf,
+
+    /// Management address of a node started with --chaos, instead of --dir; requires its token in
+    /// SKEP_CHAOS_TOKEN
+    #[arg(long, value_name = "ADDRESS", conflicts_with = "namespace")]
+    management: Option<String>,
+
+    #[arg(
+        long,
+        env = "SKEP_CHAOS_TOKEN",
+        value_name = "TOKEN",
+        hide = true,
+        hide_env_values = true
+    )]
+    chaos_token: Option<String>,
+
+    #[command(flatten)]
+    connection: GlobalConnection,
+
+    #[command(flatten)]
+    release: ReleaseArgs,
+}
+
+impl WhereArgs {
+    /// Calls `act` with the fault points of the release, if one is named.
+    fn on_release<T>(
+        &self,
+        act: impl FnOnce(&Remote) -> Result<T, Failure>,
+    ) -> Result<Option<T>, Failure> {
+        let Some(release) = self.release.find(&self.connection)? else { return Ok(None) };
+        let points = release.fault_points(self.chaos_token.as_deref())?;
+        act(&points).map(Some).map_err(|failure| release.explain(failure))
+    }
+
+    /// The one node that is meant, unless it is a folder.
+    fn port(&self) -> Result<Option<NodePort>, Failure> {
+        let Some(text) = &self.management else { return Ok(None) };
+        let address = self.connection.management(text)?.into_iter().next().ok_or_else(|| {
+            Failure::Usage(format!("{text:?} is not an address like 127.0.0.1:9600"))
+        })?;
+        let token = self.chaos_token.clone().ok_or_else(|| {
+            Failure::Usage(
+                "set SKEP_CHAOS_TOKEN to the token that the node was started with".to_owned(),
+            )
+        })?;
+        Ok(Some(NodePort { name: address.to_string(), address, token, process: None }))
+    }
+}
+
+#[derive(Debug, Args)]
+#[command(
+    after_help = "Examples:\n  skep chaos faults list\n  skep --output json chaos faults list"
+)]
+pub(crate) struct ListArgs {
+    #[command(flatten)]
+    place: WhereArgs,
+}
+
+impl ListArgs {
+    fn run(self, format: Format) -> Result<(), Failure> {
+        let faults = match (self.place.on_release(Remote::list)?, self.place.port()?) {
+            (Some(faults), _) => faults,
+            (None, Some(port)) => node::list(&port)?,
+            (None, None) => faults::list(&self.place.dir)?,
+        };
+        if faults.is_empty() && format == Format::Table {
+            return format.done("No fault is active.", &Value::Null);
+        }
+        show(format, &faults)
+    }
+}
+
+fn show(format: Format, faults: &[ClusterFault]) -> Result<(), Failure> {
+    let rows: Vec<Value> = faults.iter().map(|fault| json!(fault)).collect();
+    format.list(&["id", "backend", "node", "text", "remainingMs", "hits"], &rows)
+}
+
+#[derive(Debug, Args)]
+#[command(after_help = ADD_HELP)]
+pub(crate) struct AddArgs {
+    #[command(flatten)]
+    spec: SpecArgs,
+
+    #[command(flatten)]
+    place: WhereArgs,
+}
+
+const ADD_HELP: &str = "\
+block partitions the network between nodes. It uses network namespaces if the cluster was started with
+--netns, and fault points otherwise. All other faults use fault points, which require --chaos.
+
+Examples:
+  skep chaos faults add block --from broker-0 --to broker-2
+  skep chaos faults add drop --from broker-2 --to broker-0 --message acknowledgement --count 2
+  skep chaos faults add delay --from broker-0 --to any --message append --delay 200ms --jitter 50ms
+  skep chaos faults add duplicate --from broker-0 --to broker-1 --name DEPLOYMENT.DISTRIBUTE
+  skep chaos faults add reorder --from broker-0 --to broker-1 --probability 0.1 --seed 7
+  skep chaos faults add corrupt --from broker-1 --to broker-2 --count 1
+  skep chaos faults add disk-full --node broker-0 --room-bytes 65536 --ttl 30s
+  skep chaos faults add slow-fsync --node broker-0 --delay 100ms
+  skep chaos faults add disk-error --node broker-0 --operation sync
+  skep chaos faults add clock --node broker-0 --offset-ms -60000
+  skep chaos faults add pause --node broker-0 --ttl 5s
+  skep chaos faults add crash --node broker-0 --point journal.appended --skip 10";
+
+impl AddArgs {
+    fn add_to_release(&self, points: &Remote) -> Result<Vec<ClusterFault>, Failure> {
+        if self.spec.is_block() {
+            let (from, to) = self.spec.ends()?;
+            let ([from], [to]) = (from.as_slice(), to.as_slice()) else {
+                let message = "on Kubernetes, block takes one node in --from and one in --to";
+                return Err(Failure::Usage(message.to_owned()));
+            };
+            return points.block(from, to, self.spec.both, self.spec.ttl);
+        }
+        let spec = self.spec.read()?;
+        match &self.spec.node {
+            Some(node) => Ok(vec![points.add_at(node, &spec)?]),
+            None if spec.fault.is_of_messages() => Ok(vec![points.add(&spec)?]),
+            None => Err(Failure::Usage(format!("{} requires --node", spec.fault.name()))),
+        }
+    }
+
+    fn run(self, format: Format) -> Result<(), Failure> {
+        if self.place.release.is_given() && !self.spec.is_block() {
+            refuse_signal(self.spec.read()?.fault)?;
+        }
+        if let Some(made) = self.place.on_release(|points| self.add_to_release(points))? {
+            return show(format, &made);
+        }
+        let port = self.place.port()?;
+        if self.spec.is_block() {
+            if port.is_some() {
+                return Err(Failure::Usage(
+                    "block requires a local cluster (--dir); for a single node, use the drop fault"
+                        .to_owned(),
+                ));
+            }
+            let (from, to) = self.spec.ends()?;
+            let made = faults::block(&self.place.dir, &from, &to, self.spec.both, self.spec.ttl)?;
+            return show(format, &made);
+        }
+        let spec = self.spec.read()?;
+        let made = match port {
+            Some(port) => vec![node::add(&port, &spec)?],
+            None => faults::add(&self.place.dir, self.spec.node.as_deref(), &spec)?,
+        };
+        show(format, &made)
+    }
+}
+
+/// These faults signal the node's own process, and the kernel discards SIGSTOP and SIGKILL that PID 1 sends to itself.
+fn refuse_signal(fault: FaultKind) -> Result<(), Failure> {
+    if !matches!(fault, FaultKind::Pause | FaultKind::Crash) {
+        return Ok(());
+    }
+    Err(Failure::guided(
+        2,
+        format!(
+            "{} is not available on Kubernetes: the node is PID 1 of its container",
+            fault.name()
+        ),
+        "Nothing was armed. Use `skep zbchaos terminate` or `skep zbchaos disconnect`.",
+    ))
+}
+
+#[derive(Debug, Args)]
+#[command(
+    after_help = "Examples:\n  skep chaos faults clear drop-1\n  skep chaos faults clear --from broker-0 --to broker-2\n  skep chaos faults clear --all"
+)]
+pub(crate) struct ClearArgs {
+    /// Fault ID, as shown by `skep chaos faults list`
+    #[arg(value_name = "ID", required_unless_present_any = ["all", "from"])]
+    id: Option<String>,
+
+    /// Clear all faults
+    #[arg(long, conflicts_with = "id")]
+    all: bool,
+
+    /// Clear the faults between these nodes and those of --to
+    #[arg(long, value_name = "NODES", requires = "to", conflicts_with_all = ["id", "all"])]
+    from: Option<String>,
+
+    /// The other side of --from; both directions are cleared
+    #[arg(long, value_name = "NODES", requires = "from")]
+    to: Option<String>,
+
+    #[command(flatten)]
+    place: WhereArgs,
+}
+
+impl ClearArgs {
+    fn run(self, format: Format) -> Result<(), Failure> {
+        let which = match (&self.id, &self.from, &self.to) {
+            (Some(id), ..) => Which::Id(id.clone()),
+            (None, Some(from), Some(to)) => Which::Between(faults::names(from), faults::names(to)),
+            _ => Which::All,
+        };
+        let ended = match (self.place.on_release(|it| it.clear(&which))?, self.place.port()?) {
+            (Some(ended), _) => ended,
+            (None, Some(port)) => clear_at(&port, &which)?,
+            (None, None) => faults::clear(&self.place.dir, &which)?,
+        };
+        let json: Vec<Value> = ended.iter().map(|fault| json!(fault)).collect();
+        let lines = ended.iter().map(|fault| match fault.hits {
+            Some(hits) => format!("Cleared: {} ({}, {hits} hits)", fault.text, fault.node),
+            None => format!("Cleared: {}", fault.text),
+        });
+        let text = lines.collect::<Vec<_>>().join("\n");
+        let text = if text.is_empty() { "No matching fault is active.".to_owned() } else { text };
+        format.done(&text, &json!({"ended": json}))
+    }
+}
+
+fn clear_at(port: &NodePort, which: &Which) -> Result<Vec<ClusterFault>, Failure> {
+    let mut ended = Vec::new();
+    for fault in node::list(port)? {
+        if *which == Which::All || *which == Which::Id(fault.id.clone()) {
+            ended.extend(node::clear(port, &fault.id)?);
+        }
+    }
+    Ok(ended)
+}
+
+#[derive(Debug, Args)]
+#[command(after_help = "Example:\n  skep chaos faults points")]
+pub(crate) struct PointsArgs {
+    #[command(flatten)]
+    place: WhereArgs,
+}
+
+impl PointsArgs {
+    fn run(self, format: Format) -> Result<(), Failure> {
+        let of_release = self.place.on_release(|it| it.first().map(node::points).transpose())?;
+        let all = match (of_release, self.place.port()?) {
+            (Some(all), _) => all,
+            (None, Some(port)) => Some(node::points(&port)?),
+            (None, None) => {
+                let cluster = admin::existing(&admin::full_path(&self.place.dir)?)?;
+                // Brokers have all of them.
+                faults::ports(&cluster)?.first().map(node::points).transpose()?
+            }
+        };
+        let Some(all) = all else {
+            return Err(Failure::guided(
+                5,
+                "no running node of this cluster has fault points".to_owned(),
+                "Run `skep cluster stop`, then `skep cluster start --chaos`; the data is kept.",
+            ));
+        };
+        if format == Format::Json {
+            return format.done("", &all);
+        }
+        let rows = |value: &Value| value.as_array().cloned().unwrap_or_default();
+        format.list(&["name", "place"], &rows(&all["points"]))?;
+        let commands = rows(&all["commands"]);
+        let commands: Vec<&str> = commands.iter().filter_map(Value::as_str).collect();
+        format.done(&format!("\nCommands for --name:\n  {}", commands.join("\n  ")), &Value::Null)
+    }
+}
