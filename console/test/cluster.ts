@@ -1,6 +1,7 @@
 /** A cluster of three brokers on loopback, each with a replica of all three partitions. */
+import { reservePorts } from "./ports.ts";
 import { RestClient } from "./rest-client.ts";
-import { freePorts, ServerProcess } from "./server-process.ts";
+import { ServerProcess } from "./server-process.ts";
 import { until } from "./until.ts";
 
 const SIZE = 3;
@@ -21,7 +22,7 @@ export class Cluster {
   }
 
   static async start(): Promise<Cluster> {
-    const ports = await freePorts(2 * SIZE);
+    const ports = await reservePorts(2 * SIZE);
     const peers = ports.slice(SIZE).map((port, node) => `${node}=127.0.0.1:${port}`);
     const shape = ["--peers", peers.join(), `--partitions=${SIZE}`, `--replication-factor=${SIZE}`];
     const spawn = (port: number, node: number) =>

@@ -1,11 +1,10 @@
 /** A `skep serve` child process on loopback, with a temporary data folder. */
 import { type ChildProcess, spawn } from "node:child_process";
-import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
-import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
+import { reservePorts } from "./ports.ts";
 import { until } from "./until.ts";
 
 export const ROOT = fileURLToPath(new URL("../..", import.meta.url));
@@ -14,19 +13,10 @@ export const ROOT = fileURLToPath(new URL("../..", import.meta.url));
 const BINARY =
   process.env.SKEP_BINARY ?? resolve(ROOT, process.env.CARGO_TARGET_DIR ?? "target", "debug/skep");
 
-/** Distinct free ports on loopback. */
-export async function freePorts(count: number): Promise<number[]> {
-  const probes = Array.from({ length: count }, () => createServer().listen(0, "127.0.0.1"));
-  await Promise.all(probes.map((it) => once(it, "listening")));
-  const ports = probes.map((it) => (it.address() as AddressInfo).port);
-  await Promise.all(probes.map((it) => once(it.close(), "close")));
-  return ports;
-}
-
 interface Options {
   binary?: string | undefined;
   env?: Record<string, string>;
-  /** The REST port; by default a free one. */
+  /** The REST port; by default a reserved one. */
   port?: number;
 }
 
@@ -60,7 +50,7 @@ export class ServerProcess {
 
   /** Starts a server without waiting for it: a broker of a cluster is not ready without its peers. */
   static async spawn(flags: readonly string[], options: Options = {}): Promise<ServerProcess> {
-    return new ServerProcess(flags, options.port ?? Number((await freePorts(1))[0]), options);
+    return new ServerProcess(flags, options.port ?? Number((await reservePorts(1))[0]), options);
   }
 
   static async start(flags: readonly string[], options: Options = {}): Promise<ServerProcess> {

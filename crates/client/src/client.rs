@@ -379,9 +379,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_closed_port_is_unavailable_and_not_accepted() {
-        let listener = std::net::TcpListener::bind("127.0.0.1:0").expect("a free port");
-        let address = listener.local_addr().expect("bound").to_string();
-        drop(listener);
+        let address = skep_ports::address().expect("a free port").to_string();
         let error = Client::connect(&address, Options::default()).await.expect_err("closed");
         assert_eq!(error.kind(), ErrorKind::Unavailable);
         assert!(error.is_not_accepted());

@@ -70,7 +70,7 @@ async fn a_token_function_is_called_again_after_a_rejection() {
 #[tokio::test]
 async fn provider_errors_have_their_cause_and_no_secret() {
     let mock = Mock::start(None).await;
-    let closed = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+    let closed = skep_ports::address().unwrap();
     for (oauth, kind, cause) in [
         (mock.oauth("/rejects"), ErrorKind::Invalid, "401 Unauthorized: invalid_client"),
         (mock.oauth("/page"), ErrorKind::Invalid, "sent no access_token"),

@@ -1,7 +1,6 @@
 //! A real `skep serve` process on free ports of this machine, ended with its value.
 
 use std::fs::File;
-use std::net::{Ipv4Addr, TcpListener};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
@@ -26,18 +25,10 @@ pub struct Ports {
 }
 
 impl Ports {
-    /// Three ports that nobody listens on right now.
-    pub fn free() -> Result<Self, String> {
-        let failed = |error| format!("cannot find a free port: {error}");
-        // Held together, so that they differ.
-        let listeners = [(); 3].map(|()| TcpListener::bind((Ipv4Addr::LOCALHOST, 0)));
-        let mut ports = Vec::new();
-        for listener in &listeners {
-            let listener =
-                listener.as_ref().map_err(|error| format!("cannot find a free port: {error}"))?;
-            ports.push(listener.local_addr().map_err(failed)?.port());
-        }
-        Ok(Self { rest: ports[0], grpc: ports[1], management: ports[2] })
+    /// Three ports that are reserved until this process exits, so a server can restart on them.
+    pub fn reserve() -> Result<Self, String> {
+        let first = skep_ports::reserve(3).map_err(|error| error.to_string())?;
+        Ok(Self { rest: first, grpc: first + 1, management: first + 2 })
     }
 }
 

@@ -8,9 +8,9 @@ use crate::{system_test, workspace};
 /// Arguments of `backup-test`.
 #[derive(clap::Args)]
 pub(crate) struct Options {
-    /// First of 30 free loopback ports
-    #[arg(long, default_value_t = 24_000)]
-    first_port: u16,
+    /// First of 30 free loopback ports [default: reserved ones]
+    #[arg(long)]
+    first_port: Option<u16>,
     /// Use a build without optimisation
     #[arg(long)]
     debug: bool,
@@ -46,7 +46,7 @@ pub(crate) fn run(options: &Options) -> Outcome {
             system_test::command()
                 .args(["--", "--nocapture", "--ignored", "--exact", part.test()])
                 .env("SKEP_BACKUP_TEST_BINARY", &binary)
-                .env("SKEP_BACKUP_TEST_PORT", options.first_port.to_string()),
+                .envs(options.first_port.map(|port| ("SKEP_BACKUP_TEST_PORT", port.to_string()))),
         )
     };
     // One failure does not hide the result of the other part.

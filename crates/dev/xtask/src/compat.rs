@@ -355,7 +355,7 @@ fn execute_on_own_server(
 ) -> Result<(String, Duration), String> {
     let data = places.made.join(format!("servers-{}", std::process::id()));
     let start = |name: &str, flags: &[&str]| -> Result<(Server, Ports), String> {
-        let (log, ports) = (places.made.join(format!("{name}.log")), Ports::free()?);
+        let (log, ports) = (places.made.join(format!("{name}.log")), Ports::reserve()?);
         let _ = std::fs::remove_file(&log);
         Ok((Server::start(session.binary, &data.join(name), &log, ports, flags)?, ports))
     };

@@ -106,12 +106,11 @@ pub(crate) fn test() -> Result<Counts, String> {
     let data = made.join(format!("server-{}", std::process::id()));
     let log = made.join("server.log");
     let _ = std::fs::remove_file(&log);
-    let pages = Server::start(&binary, &data, &log, Ports::free()?, &["--virtual-time"]).and_then(
-        |server| {
+    let pages = Server::start(&binary, &data, &log, Ports::reserve()?, &["--virtual-time"])
+        .and_then(|server| {
             let address = format!("http://{}", server.rest_address());
             vitest("pages", &[("SKEP_REST_ADDRESS", &address), ("SKEP_BROWSER", browser)])
-        },
-    );
+        });
     let _ = std::fs::remove_dir_all(&data);
     let pages = pages?;
     counts.passed += pages.passed;

@@ -57,7 +57,7 @@ impl Keycloak {
         let realm = realm(token_lifetime).to_string();
         std::fs::write(home.join("data/import/skep-realm.json"), realm).map_err(failed)?;
 
-        let port = Ports::free()?.rest;
+        let port = Ports::reserve()?.rest;
         let log = folder.join("keycloak.log");
         let output = File::create(&log).map_err(failed)?;
         let child = script(&home)

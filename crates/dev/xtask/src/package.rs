@@ -111,7 +111,7 @@ impl Contents {
 
 /// Starts the binary, because only a server shows whether it has the console, and serves that console's licences.
 fn console_licences(binary: &Path, work: &Path) -> Result<String, String> {
-    let (ports, data) = (Ports::free()?, work.join("data"));
+    let (ports, data) = (Ports::reserve()?, work.join("data"));
     let server = Server::start(binary, &data, &work.join("serve.log"), ports, &["--in-memory"])?;
     let http = Http::to(ports.rest, Duration::from_secs(60));
     let text = http.succeed("GET", "/console/licences.txt", "")?;

@@ -254,7 +254,7 @@ async fn failures_are_classified_and_name_no_secret() {
         _ => None,
     })
     .await;
-    let closed = TcpListener::bind("127.0.0.1:0").await.unwrap().local_addr().unwrap().to_string();
+    let closed = skep_ports::address().unwrap().to_string();
     let (open, short) = (&server.address, Some(Duration::from_millis(50)));
     for (address, path, options, kind) in [
         (&closed, "", options(), ErrorKind::Connect),

@@ -63,7 +63,7 @@ async fn an_open_loop_completes_every_instance_once() {
 #[tokio::test]
 async fn a_server_that_is_not_there_is_named() {
     let local = tokio::task::LocalSet::new();
-    let closed = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+    let closed = skep_ports::address().unwrap();
     let opened = local.run_until(GrpcConnection::open(&closed.into())).await;
     let Err(skep_terminal::failure::Failure::Unreachable(message)) = opened else {
         panic!("refused")

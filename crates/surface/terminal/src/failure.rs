@@ -155,9 +155,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_cluster_that_is_down_is_code_7_and_says_so() {
-        let listener = std::net::TcpListener::bind("127.0.0.1:0").expect("a free port");
-        let address = listener.local_addr().expect("bound").to_string();
-        drop(listener);
+        let address = skep_ports::address().expect("a free port").to_string();
         let options = skep_client::Options::default();
         let error = skep_client::Client::connect(&address, options).await.expect_err("closed");
         let failure = Failure::from(error);

@@ -306,7 +306,7 @@ mod tests {
     fn a_change_is_asked_of_one_node() {
         let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
         let silent = listener.local_addr().unwrap();
-        let closed = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+        let closed = skep_ports::address().unwrap().into();
         let ask = |method| {
             let (nodes, patience) =
                 ([closed, silent, silent].map(Server::from), Duration::from_millis(500));

@@ -1,8 +1,6 @@
 //! Clusters, and a process of one task in them.
 
 use std::collections::BTreeMap;
-use std::net::TcpListener;
-use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -25,23 +23,9 @@ pub(crate) const CLUSTER_ID: &str = "test";
 
 const MODEL: &str = include_str!("../../../../../models/test/one_task.bpmn");
 
-/// Ports below those that the system gives to outgoing connections, which could be in the way.
-const PORTS: std::ops::Range<u32> = 12_000..30_000;
-
-/// Addresses that nobody listens on right now, and that no other test of this process gets.
+/// Reserved addresses, by node id.
 pub(crate) fn free_addresses(count: u32) -> BTreeMap<u32, String> {
-    static NEXT: AtomicU32 = AtomicU32::new(0);
-    let mut addresses = BTreeMap::new();
-    while addresses.len() < count as usize {
-        // Tests of other processes begin elsewhere.
-        let begin = std::process::id().wrapping_mul(97);
-        let step = begin.wrapping_add(NEXT.fetch_add(1, Ordering::Relaxed));
-        let address = format!("127.0.0.1:{}", PORTS.start + step % (PORTS.end - PORTS.start));
-        if TcpListener::bind(&address).is_ok() {
-            addresses.insert(u32::try_from(addresses.len()).unwrap(), address);
-        }
-    }
-    addresses
+    (0..count).map(|id| (id, skep_ports::address().unwrap().to_string())).collect()
 }
 
 /// What a broker of a cluster in memory is started with.

@@ -1,7 +1,6 @@
 //! Brokers on loopback ports, with disks of memory.
 
 use std::collections::BTreeMap;
-use std::net::TcpListener;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
@@ -49,8 +48,7 @@ pub(crate) struct Cluster {
 }
 
 fn free_address() -> String {
-    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-    listener.local_addr().unwrap().to_string()
+    skep_ports::address().unwrap().to_string()
 }
 
 impl Cluster {

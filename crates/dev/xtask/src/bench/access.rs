@@ -166,7 +166,7 @@ impl Bench<'_> {
 }
 
 fn start(binary: &Path, data: &Path, flags: &[&str]) -> Result<(Instance, Ports), String> {
-    let (log, ports) = (data.with_extension("log"), Ports::free()?);
+    let (log, ports) = (data.with_extension("log"), Ports::reserve()?);
     Ok((Instance::launch(Command::new(binary), data, &log, ports, flags)?, ports))
 }
 

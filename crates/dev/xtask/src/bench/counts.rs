@@ -70,7 +70,7 @@ pub(super) fn run(
 fn count(binary: &Path, load: &Load, run: &Run) -> Result<Counts, String> {
     let folder = load.folder.join("counts");
     files::empty_folder(&folder)?;
-    let (data, log, ports) = (folder.join("data"), folder.join("server.log"), Ports::free()?);
+    let (data, log, ports) = (folder.join("data"), folder.join("server.log"), Ports::reserve()?);
     let profile = folder.join("callgrind.out");
     let mut valgrind = Command::new("valgrind");
     valgrind.args(["--tool=callgrind", "--fair-sched=yes", "--compress-strings=no"]);

@@ -89,6 +89,6 @@ pub(super) fn drift(binary: &Path, load: &Load, minutes: u32) -> Result<String, 
 fn start(binary: &Path, folder: &Path, arguments: &[&str]) -> Result<Instance, String> {
     let folder = folder.join("endurance");
     files::empty_folder(&folder)?;
-    let (data, log, ports) = (folder.join("data"), folder.join("server.log"), Ports::free()?);
+    let (data, log, ports) = (folder.join("data"), folder.join("server.log"), Ports::reserve()?);
     Instance::launch(Command::new(binary), &data, &log, ports, arguments)
 }

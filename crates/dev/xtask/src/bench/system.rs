@@ -64,7 +64,7 @@ impl System {
                 .map_err(|error| format!("cannot empty {}: {error}", data.display()))?;
         }
         let settings =
-            Settings { data, log: folder.join("server.log"), ports: Ports::free()?, partitions };
+            Settings { data, log: folder.join("server.log"), ports: Ports::reserve()?, partitions };
         self.start_with(settings)
     }
 

@@ -103,7 +103,7 @@ impl Measured<'_> {
     }
 
     fn start(&self, data: &Path, view: &str) -> Result<(Instance, Ports), String> {
-        let ports = Ports::free()?;
+        let ports = Ports::reserve()?;
         let log = self.load.folder.join("server.log");
         Ok((
             Instance::launch(Command::new(self.binary), data, &log, ports, &["--view", view])?,

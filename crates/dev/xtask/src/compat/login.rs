@@ -148,7 +148,7 @@ impl<'a> Setup<'a> {
     }
 
     fn serve(&self, name: &str) -> Result<(Server, Node), String> {
-        let node = Node { ports: Ports::free()?, folder: self.folder.join(name) };
+        let node = Node { ports: Ports::reserve()?, folder: self.folder.join(name) };
         std::fs::create_dir_all(&node.folder)
             .map_err(|error| format!("cannot create {}: {error}", node.folder.display()))?;
         let flags = [

@@ -6,7 +6,7 @@ use super::Tree;
 /// What each crate may depend on among the crates of the workspace.
 ///
 /// Changing this table needs a decision record in `docs/adr/`.
-const LAW: [(&str, &[&str]); 35] = [
+const LAW: [(&str, &[&str]); 36] = [
     ("testing", &[]),
     ("yaml", &["text"]),
     ("http", &["text", "env"]),
@@ -108,8 +108,8 @@ const LAW: [(&str, &[&str]); 35] = [
     (
         "lab",
         &[
-            "text", "tls", "http", "terminal", "protocol", "env", "broker", "client", "chaos",
-            "check",
+            "ports", "text", "tls", "http", "terminal", "protocol", "env", "broker", "client",
+            "chaos", "check",
         ],
     ),
     (
@@ -137,7 +137,8 @@ const LAW: [(&str, &[&str]); 35] = [
             "connectors",
         ],
     ),
-    ("system-tests", &[]),
+    ("ports", &[]),
+    ("system-tests", &["ports"]),
     ("xtask", &["system-tests"]),
 ];
 

@@ -106,7 +106,7 @@ mod tests {
 
     #[tokio::test]
     async fn the_next_url_is_used_after_no_response_or_a_server_error() {
-        let closed = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+        let closed = skep_ports::address().unwrap();
         let (sick, healthy) = (Mock::start(|_| (503, "sick")), Mock::start(|_| (429, "later")));
         let urls = format!("http://{closed}, {},{}/es/", sick.url, healthy.url);
         let mut client =

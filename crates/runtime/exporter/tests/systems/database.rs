@@ -1,7 +1,6 @@
 //! A server of PostgreSQL in a folder of its own, as long as a test needs it. It offers TLS; `pg_hba.conf` is the test's.
 
 use std::io::{BufRead, BufReader};
-use std::net::TcpListener;
 use std::os::unix::fs::{PermissionsExt, chown};
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
@@ -58,7 +57,7 @@ impl Database {
                 chown(&own, Some(NOBODY), Some(NOBODY)).unwrap();
             }
         }
-        let port = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
+        let port = skep_ports::reserve(1).unwrap();
         let mut server = program("postgres")
             .args(["-h", "127.0.0.1", "-p", &port.to_string(), "-k"])
             .arg(folder.path())
@@ -67,7 +66,12 @@ impl Database {
             .spawn()
             .unwrap();
         let mut lines = BufReader::new(server.stderr.take().unwrap()).lines().map_while(Result::ok);
-        assert!(lines.any(|line| line.contains("ready to accept connections")), "it did not start");
+        let mut log = Vec::new();
+        let is_up = lines
+            .by_ref()
+            .inspect(|it| log.push(it.clone()))
+            .any(|it| it.contains("ready to accept connections"));
+        assert!(is_up, "it did not start:\n{}", log.join("\n"));
         std::thread::spawn(move || lines.for_each(drop));
         Some(Self { server, port, folder })
     }

@@ -2,7 +2,6 @@
 //! that any reliance on session state fails.
 
 use std::io::{BufRead, BufReader};
-use std::net::TcpListener;
 use std::os::unix::process::CommandExt;
 use std::process::{Child, Command, Stdio};
 
@@ -25,7 +24,7 @@ impl Pooler {
             return None;
         };
         let folder = tempfile::tempdir().unwrap();
-        let port = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
+        let port = skep_ports::reserve(1).unwrap();
         let settings = format!(
             "[databases]\npostgres = host=127.0.0.1 port={} user=skep\n[pgbouncer]\nlisten_addr = 127.0.0.1\n\
              listen_port = {port}\nunix_socket_dir =\nauth_type = any\npool_mode = transaction\n\
@@ -42,7 +41,10 @@ impl Pooler {
         let mut process = command.arg(file).stderr(Stdio::piped()).spawn().unwrap();
         let mut lines =
             BufReader::new(process.stderr.take().unwrap()).lines().map_while(Result::ok);
-        assert!(lines.any(|line| line.contains("process up")), "it did not start");
+        let mut log = Vec::new();
+        let is_up =
+            lines.by_ref().inspect(|it| log.push(it.clone())).any(|it| it.contains("process up"));
+        assert!(is_up, "it did not start:\n{}", log.join("\n"));
         std::thread::spawn(move || lines.for_each(drop));
         let url = format!("postgresql://skep@127.0.0.1:{port}/postgres");
         Some(Self { process, url, _folder: folder })

@@ -64,10 +64,15 @@ fn is_running(pid: &Value) -> bool {
     stat.contains("(skep") && !stat.contains(") Z")
 }
 
+/// For a single node that restarts: while it is down, only this process can keep its ports.
+fn base_port() -> String {
+    skep_ports::reserve(10).unwrap().to_string()
+}
+
 #[test]
 fn a_cluster_is_started_stopped_started_again_and_wiped() {
     let cluster = Cluster::new();
-    let started = cluster.json(&["start", "--plan", "development"]);
+    let started = cluster.json(&["start", "--plan", "development", "--base-port", &base_port()]);
     assert_eq!(started["cluster"]["nodes"][0]["name"], "broker-0");
     let node = cluster.node();
     assert_eq!((&node["state"], &node["health"]), (&"running".into(), &"ready".into()));
@@ -116,7 +121,7 @@ fn gateways_share_the_access_settings_of_a_file() {
 #[test]
 fn a_node_is_paused_resumed_killed_restarted_and_wiped() {
     let cluster = Cluster::new();
-    cluster.json(&["start", "--plan", "development"]);
+    cluster.json(&["start", "--plan", "development", "--base-port", &base_port()]);
     let first = cluster.node()["pid"].clone();
     assert_eq!(cluster.json(&["pause", "broker-0"])["changed"], true);
     assert_eq!(cluster.json(&["pause", "broker-0"])["changed"], false);

@@ -1,7 +1,7 @@
 //! A server as a container runtime runs it: probed and stopped during its start, and on a read-only root.
 
 use std::io::{BufRead, BufReader};
-use std::net::{Ipv4Addr, TcpListener};
+use std::net::SocketAddr;
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
@@ -20,7 +20,7 @@ fn a_long_recovery_is_live_but_not_ready_and_ends_on_sigterm() {
     // Opening a FIFO blocks the recovery for good.
     let version = folder.path().join("skep.version");
     assert!(Command::new("mkfifo").arg(version).status().unwrap().success());
-    let management = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap().local_addr().unwrap();
+    let management = SocketAddr::from(skep_ports::address().unwrap());
     let mut process = Command::new(SKEP)
         .args(["serve", "--grpc-port", "0", "--rest-port", "0", "--data-dir"])
         .arg(folder.path())

@@ -55,7 +55,7 @@ fn positions(records: &[Value]) -> Vec<u64> {
 fn records_leave_and_operators_see_and_steer_it() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("records.jsonl");
-    let nobody = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+    let nobody = skep_ports::address().unwrap();
     let settings = format!(
         "exporters:\n  audit:\n    type: file\n    path: {}\n    mask: card\n  away:\n    type: webhook\n    \
          url: http://{nobody}/\n  apps:\n    type: pull\n",

@@ -32,7 +32,7 @@ fn a_serving_node_passes_every_probe() {
 #[test]
 fn a_broker_without_a_quorum_is_live_but_not_ready() {
     let silent = TcpListener::bind("127.0.0.1:0").unwrap();
-    let own = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+    let own = skep_ports::address().unwrap();
     let peers = format!("0={own},1={}", silent.local_addr().unwrap());
     let server = Server::start(&["--node-id", "0", "--peers", &peers, "--replication-factor", "2"]);
     assert_eq!(health(server.management.port(), "liveness").0, Some(0));

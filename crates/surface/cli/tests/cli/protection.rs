@@ -1,6 +1,5 @@
 //! Data that has run protected is not served openly because a flag is missing.
 
-use std::net::TcpListener;
 use std::process::{Command, Output};
 
 use crate::server::Server;
@@ -68,7 +67,7 @@ fn a_folder_and_its_backups_need_an_explicit_setting() {
 
 #[test]
 fn running_nodes_refuse_requests_once_another_is_protected() {
-    let address = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().to_string();
+    let address = skep_ports::address().unwrap().to_string();
     let broker = Server::start(&["--data-dir", "data", "--peers", &format!("0={address}")]);
     let gateway = |options: &[&str]| {
         Server::start_as("gateway", &[&["--brokers", &address], options].concat(), &[])

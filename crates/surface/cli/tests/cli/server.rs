@@ -6,6 +6,7 @@ use std::path::Path;
 use std::process::{Child, Command, Output, Stdio};
 
 use serde_json::Value;
+use tempfile::NamedTempFile;
 
 pub(crate) struct Server {
     process: Child,
@@ -14,6 +15,7 @@ pub(crate) struct Server {
     pub(crate) management: SocketAddr,
     /// The working directory of the server and of commands.
     folder: tempfile::TempDir,
+    stderr: NamedTempFile,
 }
 
 impl Server {
@@ -37,23 +39,27 @@ impl Server {
     }
 
     fn spawn(mut skep: Command, role: &str, folder: tempfile::TempDir, options: &[&str]) -> Self {
+        let stderr = NamedTempFile::new().unwrap();
         let mut process = skep
             .args([role, "--grpc-port", "0", "--rest-port", "0", "--management-port", "0"])
             .args(options)
             .current_dir(folder.path())
             .stdout(Stdio::piped())
+            .stderr(stderr.reopen().unwrap())
             .spawn()
             .unwrap();
         let mut lines =
             BufReader::new(process.stdout.take().unwrap()).lines().map_while(Result::ok);
         let mut banner = |label: &str| {
             let value = |line: String| Some(line.trim().strip_prefix(label)?.trim().to_owned());
-            lines.find_map(value).unwrap()
+            lines
+                .find_map(value)
+                .unwrap_or_else(|| panic!("`skep {role}` did not start:\n{}", read(&stderr)))
         };
         let grpc = banner("gRPC ");
         let [rest, management] = ["REST ", "management "]
             .map(|label| banner(label).split('/').nth(2).unwrap().parse().unwrap());
-        Self { process, grpc, rest, management, folder }
+        Self { process, grpc, rest, management, folder, stderr }
     }
 
     pub(crate) fn folder(&self) -> &Path {
@@ -131,7 +137,14 @@ impl Drop for Server {
     fn drop(&mut self) {
         let _ = self.process.kill();
         let _ = self.process.wait();
+        if std::thread::panicking() {
+            eprintln!("stderr of the server at {}:\n{}", self.grpc, read(&self.stderr));
+        }
     }
+}
+
+fn read(log: &NamedTempFile) -> String {
+    String::from_utf8_lossy(&std::fs::read(log).unwrap_or_default()).into_owned()
 }
 
 pub(crate) fn flow(from: &str, to: &str) -> String {

@@ -253,7 +253,13 @@ impl Admin {
         let seat = self.state.next_seat(kind);
         let addresses = match &self.state.network {
             Some(place) => place.addresses(seat),
-            None => free_ports(1).map_err(Failure::Local)?.remove(0),
+            // The ports of a node that is down look free.
+            None => loop {
+                let new = free_ports(1).map_err(Failure::Local)?.remove(0);
+                if self.state.nodes.iter().all(|node| node.addresses.grpc != new.grpc) {
+                    break new;
+                }
+            },
         };
         let place = self.state.network.clone();
         let node = Node::new(&self.folder, seat, addresses, place.as_ref());

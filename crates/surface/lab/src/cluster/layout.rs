@@ -1,6 +1,6 @@
 //! Names, ports and addresses of the nodes of a cluster, decided once when the cluster is made.
 
-use std::net::{Ipv4Addr, SocketAddrV4, TcpListener};
+use std::net::{Ipv4Addr, SocketAddrV4};
 use std::path::Path;
 
 use serde::{Deserialize, Serialize};
@@ -72,29 +72,15 @@ pub fn seats(plan: Plan) -> Vec<Seat> {
     brokers.chain(gateways).collect()
 }
 
-/// Ports of loopback that nobody listens on right now, four for each node.
+/// Four loopback ports for each node. They are reserved while this process runs, or any node beside them listens.
 pub fn free_ports(nodes: usize) -> Result<Vec<Addresses>, String> {
-    let failed = |error: std::io::Error| format!("cannot find a free port: {error}");
-    // Held together, so that they differ.
-    let listeners = (0..nodes * 4)
-        .map(|_| TcpListener::bind((Ipv4Addr::LOCALHOST, 0)))
-        .collect::<Result<Vec<_>, _>>()
-        .map_err(failed)?;
-    let ports = listeners
-        .iter()
-        .map(|listener| Ok(listener.local_addr()?.port()))
-        .collect::<Result<Vec<u16>, _>>()
-        .map_err(failed)?;
-    let at = |port: u16| SocketAddrV4::new(Ipv4Addr::LOCALHOST, port);
-    Ok(ports
-        .chunks_exact(4)
-        .map(|ports| Addresses {
-            grpc: at(ports[0]),
-            rest: at(ports[1]),
-            management: at(ports[2]),
-            cluster: at(ports[3]),
-        })
-        .collect())
+    let node = |_| {
+        let first = skep_ports::reserve(4).map_err(|error| error.to_string())?;
+        let [grpc, rest, management, cluster] =
+            [0, 1, 2, 3].map(|offset| SocketAddrV4::new(Ipv4Addr::LOCALHOST, first + offset));
+        Ok(Addresses { grpc, rest, management, cluster })
+    };
+    (0..nodes).map(node).collect()
 }
 
 /// Ports of loopback counted from `base`: gateways first, so that the base itself is where a client

@@ -8,6 +8,7 @@ mod s3;
 
 use std::collections::BTreeSet;
 use std::path::Path;
+use std::sync::LazyLock;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
@@ -28,7 +29,11 @@ const ENDED: u64 = 2_000;
 const INTERVAL_MS: u64 = 10_000;
 
 fn port(offset: u16) -> u16 {
-    std::env::var("SKEP_BACKUP_TEST_PORT").map_or(24_000, |first| first.parse().unwrap()) + offset
+    static FIRST: LazyLock<u16> = LazyLock::new(|| {
+        std::env::var("SKEP_BACKUP_TEST_PORT")
+            .map_or_else(|_| skep_ports::reserve(30).unwrap(), |first| first.parse().unwrap())
+    });
+    *FIRST + offset
 }
 
 fn until<T>(what: &str, mut look: impl FnMut() -> Option<T>) -> T {

@@ -46,7 +46,7 @@ fn killed_server_loses_nothing_and_duplicates_nothing() {
 /// Loads and kills a server `rounds` times, lets everything finish, and returns what was wrong.
 fn run(binary: &Path, folder: &Path, rounds: u32, seed: u64) -> Vec<String> {
     let mut random = StdRng::seed_from_u64(seed);
-    let ports = Ports::free().expect("there are free ports");
+    let ports = Ports::reserve().expect("there are free ports");
     let start = || {
         Server::start(
             binary,

@@ -1,7 +1,6 @@
 //! Runs the drill of the page "Disaster recovery": its `sh` blocks in one shell, and each `text` block as their output.
 #![cfg(target_os = "linux")]
 
-use std::net::TcpListener;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
@@ -30,13 +29,6 @@ fn blocks() -> Vec<(&'static str, Vec<&'static str>)> {
     blocks
 }
 
-/// Below the ports that the system gives to outgoing connections, and above those of other tests.
-fn free_ports() -> u16 {
-    let is_free =
-        |first: &u16| (0..PORTS).all(|it| TcpListener::bind(("127.0.0.1", first + it)).is_ok());
-    (30_000..32_000).step_by(PORTS.into()).find(is_free).expect("free ports")
-}
-
 #[test]
 fn the_drill_does_what_the_page_says() {
     let folder =
@@ -54,7 +46,10 @@ fn the_drill_does_what_the_page_says() {
         .args(["600", "sh", "-ec", &script])
         .current_dir(&folder)
         .env_clear()
-        .envs([("PATH", path), ("PORT", free_ports().to_string())])
+        .envs([
+            ("PATH", path),
+            ("PORT", skep_ports::reserve(PORTS).expect("free ports").to_string()),
+        ])
         .stdin(Stdio::null())
         .output()
         .expect("a shell");

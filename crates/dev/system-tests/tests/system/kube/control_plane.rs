@@ -4,7 +4,7 @@ use crate::kube::program::Daemon;
 use crate::kube::{Outcome, cluster};
 use serde_json::json;
 use std::io::Read;
-use std::net::{Ipv4Addr, TcpListener, TcpStream};
+use std::net::{Ipv4Addr, TcpStream};
 use std::path::{Path, PathBuf};
 
 /// Without the node lifecycle controller, nodes need no heartbeats.
@@ -24,14 +24,8 @@ pub(crate) struct ControlPlane {
 impl ControlPlane {
     /// Starts etcd and the API server on three ports from `first_port`, or on free ones.
     pub(crate) fn start(folder: &Path, first_port: Option<u16>) -> Outcome<Self> {
-        let bind = |index| {
-            let port = first_port.map_or(0, |first| first + index);
-            TcpListener::bind((Ipv4Addr::LOCALHOST, port))
-                .map_err(|it| format!("port {port}: {it}"))
-        };
-        let listeners = [bind(0)?, bind(1)?, bind(2)?, bind(3)?];
-        let [api, etcd, peer, kubelet_port] =
-            listeners.map(|it| it.local_addr().map_or(0, |address| address.port()));
+        let first = first_port.map_or_else(|| skep_ports::reserve(4), Ok)?;
+        let [api, etcd, peer, kubelet_port] = [0, 1, 2, 3].map(|offset| first + offset);
         let kubeconfig = write_credentials(folder, api)?;
         let mut this = Self { kubeconfig, kubelet_port, folder: folder.into(), daemons: vec![] };
         let (etcd, peer) = (format!("http://127.0.0.1:{etcd}"), format!("http://127.0.0.1:{peer}"));

@@ -1,7 +1,6 @@
 //! The processes under test.
 
 use std::fs::File;
-use std::net::TcpListener;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
@@ -18,12 +17,9 @@ const CHAOS_TOKEN: &str = "token-of-the-monitoring-test";
 
 /// Distinct ports: consecutive ones from `SKEP_MONITORING_FIRST_PORT`, or else free ones.
 pub(crate) fn ports(count: u16) -> Vec<u16> {
-    let first =
-        std::env::var("SKEP_MONITORING_FIRST_PORT").ok().map(|it| it.parse::<u16>().unwrap());
-    let bind =
-        |index| TcpListener::bind(("127.0.0.1", first.map_or(0, |first| first + index))).unwrap();
-    let listeners: Vec<_> = (0..count).map(bind).collect();
-    listeners.iter().map(|listener| listener.local_addr().unwrap().port()).collect()
+    let first = std::env::var("SKEP_MONITORING_FIRST_PORT")
+        .map_or_else(|_| skep_ports::reserve(count).unwrap(), |it| it.parse().unwrap());
+    (first..first + count).collect()
 }
 
 /// Polls until `check` succeeds, and fails with its last error.

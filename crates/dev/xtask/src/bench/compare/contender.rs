@@ -34,7 +34,8 @@ impl Contender {
 
     /// Starts it with default settings in an empty folder. `preload` is a library for `LD_PRELOAD`.
     pub(super) fn start(&self, folder: &Path, preload: Option<&Path>) -> Result<Instance, String> {
-        let (data, log, ports) = (folder.join("data"), folder.join("server.log"), Ports::free()?);
+        let (data, log, ports) =
+            (folder.join("data"), folder.join("server.log"), Ports::reserve()?);
         let preload = preload.map(|library| ("LD_PRELOAD", library));
         Ok(match self {
             Self::Skep { binary, .. } => {

@@ -115,8 +115,9 @@ async fn chunks_and_redirections_are_followed() {
 
 #[tokio::test]
 async fn nobody_there_is_a_failure() {
-    let listener = TcpListener::bind("127.0.0.1:0").expect("a free port");
-    let url = format!("http://{}", listener.local_addr().expect("bound"));
+    let address = skep_ports::address().expect("a free port");
+    let listener = TcpListener::bind(address).expect("the port is reserved");
+    let url = format!("http://{address}");
     let slow = called(json!({"url": url, "timeout": [5, 0.01]})).await.expect_err("no answer");
     assert_eq!(slow, Failure::Failed("activity took too long to complete".to_owned()));
     drop(listener);

@@ -154,7 +154,6 @@ fn read(port: &NodePort, answer: Value) -> Result<ClusterFault, Failure> {
 
 #[cfg(test)]
 mod tests {
-    use std::net::TcpListener;
     use std::process::Command;
 
     use skep_env::process::ProcessIdentity;
@@ -163,7 +162,7 @@ mod tests {
 
     #[test]
     fn a_node_that_has_ended_has_no_faults_and_is_not_waited_for() {
-        let free = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+        let free = skep_ports::address().unwrap();
         let mut child = Command::new("true").spawn().unwrap();
         let identity = ProcessIdentity::of(child.id()).unwrap();
         child.wait().unwrap();
