@@ -1,18 +1,28 @@
 //! `cargo xtask demo`: builds Skep without optimisation and runs `skep demo`.
 
-use crate::profile::Profile;
 use crate::shell::{self, Outcome};
-use crate::{compat, workspace};
+use crate::workspace;
 use std::process::Command;
 
-/// Builds the binary that `cargo xtask test` uses too, and runs its demo.
+/// Cargo's arguments for the demo's binary. It has every command, but no Kubernetes client, which is slow to compile.
+/// The dependencies get the features of the whole workspace, so that `cargo xtask test` reuses them.
+pub(crate) const SELECTION: [&str; 6] = [
+    "--workspace",
+    "--bin",
+    "skep",
+    "--no-default-features",
+    "--features",
+    "skep-cli/lab,skep-system-tests/unify-with-kube",
+];
+
+/// Builds the binary, and runs its demo.
 pub(crate) fn run(arguments: &[String]) -> Outcome {
     let root = workspace::root();
-    let target = workspace::metadata(false)?.target_directory;
-    if !target.join("debug").join("skep").exists() {
+    let binary = workspace::metadata(false)?.target_directory.join("debug").join("skep");
+    if !binary.exists() {
         eprintln!("Building Skep without optimisation. The first build takes a few minutes.");
     }
-    let binary = compat::build(&root, &target, Profile::Debug)?;
+    shell::run(shell::cargo(&root).args(["build", "--locked"]).args(SELECTION))?;
     // Keeps the terminal's input: the demo may be asked to leave its server running.
     shell::run(Command::new(binary).arg("demo").args(arguments).current_dir(root))
 }

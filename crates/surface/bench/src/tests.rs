@@ -64,7 +64,8 @@ async fn an_open_loop_completes_every_instance_once() {
 async fn a_server_that_is_not_there_is_named() {
     let local = tokio::task::LocalSet::new();
     let closed = skep_ports::address().unwrap();
-    let opened = local.run_until(GrpcConnection::open(&closed.into())).await;
+    let opened =
+        local.run_until(GrpcConnection::open(&std::net::SocketAddr::from(closed).into())).await;
     let Err(skep_terminal::failure::Failure::Unreachable(message)) = opened else {
         panic!("refused")
     };

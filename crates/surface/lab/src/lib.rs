@@ -25,6 +25,10 @@ pub mod cluster;
 pub mod command;
 pub mod evidence;
 mod experiments;
+#[cfg(feature = "kubernetes")]
+pub mod kubernetes;
+#[cfg(not(feature = "kubernetes"))]
+#[path = "kubernetes/disabled.rs"]
 pub mod kubernetes;
 pub mod lock_file;
 mod quiet;

@@ -14,7 +14,7 @@ mod exporters;
 mod health;
 mod identity;
 mod instances;
-#[cfg(all(feature = "lab", target_os = "linux"))]
+#[cfg(all(feature = "kubernetes", target_os = "linux"))]
 mod kubernetes;
 mod models;
 mod protection;
