@@ -5,12 +5,17 @@ on:
     branches: [main]
   pull_request:
   workflow_call:
+    inputs:
+      full:
+        description: Also run the slow steps and tests
+        type: boolean
+        default: false
 
 permissions:
   contents: read
 
 concurrency:
-  group: ci-${{ github.ref }}
+  group: ci-${{ github.ref }}-${{ inputs.full && 'full' || 'quick' }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
@@ -52,5 +57,5 @@ jobs:
           apt-get update
           apt-get install --yes --no-install-recommends python3-venv
           go install helm.sh/helm/v4/cmd/helm@v4.2.0
-      - run: .ci/run
+      - run: .ci/run ${{ inputs.full && '--full' || '' }}
       - run: cargo xtask portable

@@ -10,6 +10,11 @@ permissions:
   contents: read
 
 jobs:
+  verify:
+    uses: ./.github/workflows/ci.yml
+    with:
+      full: true
+
   check:
     strategy:
       fail-fast: false

@@ -11,4 +11,18 @@ pub mod poll;
 pub mod readme;
 pub mod server;
 
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
 pub use binary::binary;
+
+/// While it exists, no other test of this process starts servers.
+#[must_use = "the next test starts when it is dropped"]
+pub struct Exclusive {
+    _guard: MutexGuard<'static, ()>,
+}
+
+/// Waits until no other test runs servers. On a small machine, two clusters at once would miss their election timeouts.
+pub fn exclusive() -> Exclusive {
+    static LOCK: Mutex<()> = Mutex::new(());
+    Exclusive { _guard: LOCK.lock().unwrap_or_else(PoisonError::into_inner) }
+}

@@ -214,6 +214,15 @@ pub(crate) fn run(options: &Options) -> Outcome {
     run_suites(options, options.against().as_ref())
 }
 
+/// Downloads and builds the clients ahead of [`run`], which reports what fails here.
+pub(crate) fn prefetch(options: &Options) -> Outcome {
+    let (root, target) = (workspace::root(), workspace::metadata(false)?.target_directory);
+    for suite in chosen(&options.clients, false)?.iter().filter(|suite| !suite.is_worker) {
+        let _ = suite.build(&root, &target);
+    }
+    Ok(())
+}
+
 /// Runs the suites that are asked for, each on a server of its own or all on the one that is there, and prints a table.
 fn run_suites(options: &Options, against: Option<&Against>) -> Outcome {
     let suites = chosen(&options.clients, options.searches.is_some())?;

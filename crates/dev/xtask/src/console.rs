@@ -24,6 +24,17 @@ const BROWSERS: [&str; 5] = [
     "google-chrome-stable",
 ];
 
+/// The browser tests of a quick run: every page once, the login, and the main actions.
+const QUICK_FILES: [&str; 7] = [
+    "test/access.test.ts",
+    "test/actions.test.ts",
+    "test/base-path.test.ts",
+    "test/instance-diagram.test.ts",
+    "test/page-errors.test.ts",
+    "test/pages.test.ts",
+    "test/tasks.test.ts",
+];
+
 /// Tests by how they ended.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Counts {
@@ -40,7 +51,8 @@ pub(crate) fn run(test: bool) -> Outcome {
         return Ok(());
     }
     check()?;
-    let counts = self::test()?;
+    let target = workspace::metadata(false)?.target_directory;
+    let counts = self::test(&compat::build(&workspace::root(), &target, Profile::Debug)?, false)?;
     println!("{} passed, {} failed", counts.passed, counts.failed);
     if counts.failed == 0 { Ok(()) } else { Err("the console's tests failed".to_owned()) }
 }
@@ -90,26 +102,33 @@ pub(crate) fn check() -> Outcome {
     npm(&["run", "check", "--silent"])
 }
 
-/// The tests of the parts, and those in a browser where there is one.
-pub(crate) fn test() -> Result<Counts, String> {
-    let mut counts = vitest("parts", &[])?;
+/// The tests of the parts, and those in a browser against this `skep` binary. Each file that is left out counts as one
+/// skipped test.
+pub(crate) fn test(binary: &Path, quick: bool) -> Result<Counts, String> {
+    let mut counts = vitest("parts", &[], &[])?;
     let Some(browser) = BROWSERS.iter().find(|name| shell::is_installed(name, "--version")) else {
         shell::skip_missing("console browser tests", "Chromium is not installed")?;
         counts.skipped += test_files(&folder().join("test"));
         return Ok(counts);
     };
     let target = workspace::metadata(false)?.target_directory;
-    let binary = compat::build(&workspace::root(), &target, Profile::Debug)?;
+    let files: &[&str] = if quick { &QUICK_FILES } else { &[] };
+    if quick {
+        counts.skipped += test_files(&folder().join("test")).saturating_sub(files.len() as u64);
+    }
     let made = target.join("console");
     std::fs::create_dir_all(&made)
         .map_err(|error| format!("cannot create {}: {error}", made.display()))?;
     let data = made.join(format!("server-{}", std::process::id()));
     let log = made.join("server.log");
     let _ = std::fs::remove_file(&log);
-    let pages = Server::start(&binary, &data, &log, Ports::reserve()?, &["--virtual-time"])
+    let pages = Server::start(binary, &data, &log, Ports::reserve()?, &["--virtual-time"])
         .and_then(|server| {
             let address = format!("http://{}", server.rest_address());
-            vitest("pages", &[("SKEP_REST_ADDRESS", &address), ("SKEP_BROWSER", browser)])
+            let mut environment =
+                vec![("SKEP_REST_ADDRESS", address.as_str()), ("SKEP_BROWSER", browser)];
+            environment.extend(quick.then_some(("SKEP_FILL", "off")));
+            vitest("pages", files, &environment)
         });
     let _ = std::fs::remove_dir_all(&data);
     let pages = pages?;
@@ -141,8 +160,8 @@ struct Report {
     num_failed_test_suites: u64,
 }
 
-/// Runs a project of `console/vitest.config.ts`.
-fn vitest(project: &str, environment: &[(&str, &str)]) -> Result<Counts, String> {
+/// Runs a project of `console/vitest.config.ts`: these files, or all if there are none.
+fn vitest(project: &str, files: &[&str], environment: &[(&str, &str)]) -> Result<Counts, String> {
     let report = folder().join("node_modules").join(format!(".{project}.json"));
     let _ = std::fs::remove_file(&report);
     let outcome = shell::run(
@@ -150,6 +169,7 @@ fn vitest(project: &str, environment: &[(&str, &str)]) -> Result<Counts, String>
             .args(["--no-install", "vitest", "run", "--project", project])
             .args(["--reporter=default", "--reporter=json"])
             .arg(format!("--outputFile.json={}", report.display()))
+            .args(files)
             .envs(environment.iter().copied())
             .current_dir(folder()),
     );
@@ -164,6 +184,18 @@ fn vitest(project: &str, environment: &[(&str, &str)]) -> Result<Counts, String>
         Err(message) if failed == 0 => Err(message),
         _ => {
             Ok(Counts { passed: found.num_passed_tests, failed, skipped: found.num_pending_tests })
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_files_of_a_quick_run_exist() {
+        for file in QUICK_FILES {
+            assert!(folder().join(file).is_file(), "{file}");
         }
     }
 }

@@ -67,6 +67,9 @@ enum Task {
     },
     /// Run every test of the workspace
     Test {
+        /// Leave out the slow tests, as CI does
+        #[arg(long, conflicts_with = "arguments")]
+        quick: bool,
         /// Arguments handed to `cargo test`
         #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
         arguments: Vec<String>,
@@ -158,6 +161,9 @@ enum Task {
         /// Leave out a step; may be given several times
         #[arg(long, value_name = "STEP")]
         skip: Vec<verify::Step>,
+        /// Leave out the slow steps, clients and tests, as CI does; `nightly` runs them
+        #[arg(long)]
+        quick: bool,
     },
 }
 
@@ -165,7 +171,8 @@ fn main() -> ExitCode {
     let outcome = match Arguments::parse().task {
         Task::Console { test } => console::run(test),
         Task::Demo { arguments } => demo::run(&arguments),
-        Task::Test { arguments } => suite::run(&arguments),
+        Task::Test { quick, arguments } if arguments.is_empty() => suite::run(quick),
+        Task::Test { arguments, .. } => suite::run_selected(&arguments),
         Task::Tidy { fix } => tidy::run(fix),
         Task::Portable => portable::run(),
         Task::Deny { advisories } => deny::run(advisories),
@@ -189,7 +196,7 @@ fn main() -> ExitCode {
         Task::Bench(options) => bench::run(options),
         Task::Fuzz(options) => fuzz::run(&options),
         Task::Nightly(options) => nightly::run(&options),
-        Task::Verify { skip } => verify::run(&skip),
+        Task::Verify { skip, quick } => verify::run(&skip, quick),
     };
     match outcome {
         Ok(()) => ExitCode::SUCCESS,

@@ -1,4 +1,4 @@
-//! `cargo xtask nightly`: the checks that are too long for `verify`, or need more than it installs.
+//! `cargo xtask nightly`: the checks that are too long for `.ci/run`, or need more than it installs.
 //!
 //! Each step runs other tasks as child processes, so the summary names a command that reproduces a failure.
 
@@ -17,6 +17,7 @@ const SEEDS: u64 = 10_000;
 /// A step, in the order in which they run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum Step {
+    Verify,
     Advisories,
     Sim,
     Mutations,
@@ -38,6 +39,7 @@ impl Step {
     /// Its command lines of `cargo xtask`.
     fn tasks(self, seed: u64) -> Vec<String> {
         match self {
+            Self::Verify => vec!["verify".to_owned()],
             Self::Advisories => vec!["deny --advisories".to_owned()],
             Self::Sim => vec![format!("sim --seed {seed} --seeds {SEEDS}")],
             // The seed budget of the mutations is measured from the default seed.
@@ -146,6 +148,10 @@ fn run_step(step: Step, seed: u64) -> Vec<String> {
         let mut command = shell::cargo(&workspace::root());
         // With CI=true a missing program fails a test.
         command.arg("xtask").args(task.split(' ')).env("CI", "true");
+        if step == Step::Verify {
+            // Its tests may skip the public data that is kept outside the repository.
+            return Vec::from_iter(shell::run(&mut command).err());
+        }
         problems_of(&mut command).unwrap_or_else(|error| vec![error])
     };
     step.tasks(seed).iter().flat_map(run_task).collect()
@@ -181,9 +187,12 @@ mod tests {
             assert!(crate::Arguments::try_parse_from(words).is_ok(), "{task}");
         }
         let workflow = workspace::root().join(".github/workflows/nightly.yml");
-        let names: Vec<_> = Step::value_variants().iter().map(|step| step.name()).collect();
+        let workflow = std::fs::read_to_string(workflow).unwrap();
+        // `verify` is a job of its own, with the set-up of the CI workflow.
+        let steps = Step::value_variants().iter().filter(|step| **step != Step::Verify);
+        let names: Vec<_> = steps.map(|step| step.name()).collect();
         let matrix = format!("step: [{}]", names.join(", "));
-        assert!(std::fs::read_to_string(workflow).unwrap().contains(&matrix), "{matrix}");
+        assert!(workflow.contains(&matrix) && workflow.contains("full: true"), "{matrix}");
     }
 
     #[cfg(unix)]

@@ -9,21 +9,56 @@ pub(crate) type Outcome = Result<(), String>;
 /// What `cargo run` tells this task about its own crate, by how the names begin.
 const ABOUT_THIS_CRATE: [&str; 2] = ["CARGO_PKG_", "CARGO_MANIFEST_"];
 
+const INCREMENTAL: &str = "CARGO_PROFILE_DEV_INCREMENTAL";
+
 /// The cargo that runs this task, so that a pinned toolchain stays pinned.
-///
-/// It does not see the variables about this crate: `ring` and all that needs it would be built again whenever a build by
-/// a task follows one by hand.
 pub(crate) fn cargo(directory: &Path) -> Command {
     let program = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
     let mut command = Command::new(program);
     command.current_dir(directory).stdin(Stdio::null());
+    set_build_environment(&mut command);
+    command
+}
+
+/// Gives all builds of all tasks one environment, so that they reuse each other's artifacts.
+///
+/// They do not see the variables about this crate: `ring` and all that needs it would be built again whenever a build by
+/// a task follows one by hand. They are not incremental unless the user asks, because that slows a first build.
+pub(crate) fn set_build_environment(command: &mut Command) {
+    if std::env::var_os(INCREMENTAL).is_none() {
+        command.env(INCREMENTAL, "false");
+    }
     for (name, _) in std::env::vars_os() {
         let name = name.to_string_lossy();
         if ABOUT_THIS_CRATE.iter().any(|beginning| name.starts_with(beginning)) {
             command.env_remove(name.as_ref());
         }
     }
-    command
+}
+
+/// The same command under `nice`, without input: it gets the CPU time that other processes leave idle.
+pub(crate) fn at_low_priority(command: &Command) -> Command {
+    let mut nice = Command::new("nice");
+    nice.args(["-n", "19"]).arg(command.get_program()).args(command.get_args());
+    for (name, value) in command.get_envs() {
+        match value {
+            Some(value) => nice.env(name, value),
+            None => nice.env_remove(name),
+        };
+    }
+    nice.current_dir(command.get_current_dir().unwrap_or(Path::new("."))).stdin(Stdio::null());
+    nice
+}
+
+/// Runs two functions on two threads, and waits for both.
+pub(crate) fn concurrently<A: Send, B>(
+    one: impl FnOnce() -> A + Send,
+    other: impl FnOnce() -> B,
+) -> (A, B) {
+    std::thread::scope(|scope| {
+        let (one, other) = (scope.spawn(one), other());
+        (one.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)), other)
+    })
 }
 
 /// The command as a person would type it.

@@ -1,71 +1,129 @@
-//! `cargo xtask test`: the tests of the whole workspace, closed by one line that sums them up.
+//! `cargo xtask test`: the tests of the workspace and the console. The last line is their sum, for scripts to read.
 //!
-//! Plain `cargo test`, so that a newcomer has nothing to install. It prints a summary per test binary;
-//! the sum over all of them is the last line, alone and without decoration, so that a script can read it.
+//! Tests with timeouts run one binary at a time, so that they do not starve each other. Work that only computes runs
+//! beside them at the lowest priority, on the CPU time that they leave idle: first the build of the test binaries
+//! beside the browser tests, then the tests of the pure crates and the simulator beside all others. cargo-nextest has
+//! no such priorities, and a newcomer would have to install it.
 
-use crate::shell::{self, Outcome};
-use crate::{console, workspace};
-use std::collections::BTreeSet;
+mod binaries;
+mod slow;
+mod tally;
+
+use std::fs::File;
 use std::io::{BufRead, BufReader, Write};
-use std::process::Stdio;
+use std::path::Path;
+use std::process::{Command, Stdio};
+use std::time::{Duration, Instant};
 
-/// Tests counted over all binaries.
-#[derive(Debug, Default, PartialEq, Eq)]
-struct Tally {
-    passed: u64,
-    failed: u64,
-    skipped: u64,
-    /// Tests of the current binary that skipped themselves (`skep-testing`), which its summary counts as passed.
-    skipping: BTreeSet<String>,
+use crate::profile::Profile;
+use crate::shell::{self, Outcome};
+use crate::{compat, console, workspace};
+use binaries::Binary;
+use tally::Tally;
+
+/// The result of a test binary, or of another part of the suite.
+struct Report {
+    label: String,
+    time: Duration,
+    tally: Tally,
+    outcome: Outcome,
 }
 
-impl Tally {
-    /// Adds a line such as `test result: ok. 12 passed; 0 failed; 1 ignored; 0 measured; ...`.
-    fn add_line(&mut self, line: &str) {
-        if let Some((test, _)) =
-            line.strip_prefix("SKIPPED ").and_then(|rest| rest.split_once(": "))
-        {
-            self.skipping.insert(test.to_owned());
-        }
-        let Some(result) = line.strip_prefix("test result: ") else { return };
-        let skipping = std::mem::take(&mut self.skipping).len() as u64;
-        for part in result.split([';', '.']) {
-            let mut words = part.split_whitespace();
-            let (Some(number), Some(what)) = (words.next(), words.next()) else { continue };
-            let Ok(number) = number.parse::<u64>() else { continue };
-            match what {
-                "passed" => {
-                    let skipped = skipping.min(number);
-                    self.passed += number - skipped;
-                    self.skipped += skipped;
-                }
-                "failed" => self.failed += number,
-                "ignored" => self.skipped += number,
-                _ => {}
-            }
-        }
+impl Report {
+    fn of(label: &str, run: impl FnOnce(&mut Tally) -> Outcome) -> Self {
+        let (started, mut tally) = (Instant::now(), Tally::default());
+        let outcome = run(&mut tally);
+        Self { label: label.to_owned(), time: started.elapsed(), tally, outcome }
     }
 }
 
-/// Runs the tests of the workspace and the console, or `cargo test --workspace` with these arguments, and prints the
-/// sum as the last line.
-pub(crate) fn run(arguments: &[String]) -> Outcome {
-    let mut tally = Tally::default();
-    let outcomes = if arguments.is_empty() {
-        // Without `--tests`, Cargo would also link every example.
-        vec![
-            cargo_test(&["--tests".to_owned()], &mut tally),
-            cargo_test(&["--doc".to_owned()], &mut tally),
-            test_console(&mut tally),
-        ]
-    } else {
-        vec![cargo_test(arguments, &mut tally)]
-    };
-    println!("{} passed, {} failed, {} skipped", tally.passed, tally.failed, tally.skipped);
-    if tally.failed > 0 {
-        return Err(format!("{} tests failed; their output is above", tally.failed));
+/// Runs all tests, or with `quick` all but the slow ones.
+pub(crate) fn run(quick: bool) -> Outcome {
+    let started = Instant::now();
+    let target = workspace::metadata(false)?.target_directory;
+    let logs = target.join("test-logs");
+    std::fs::create_dir_all(&logs)
+        .map_err(|error| format!("cannot create {}: {error}", logs.display()))?;
+
+    let mut server = None;
+    let mut reports = vec![Report::of("build of skep", |_| {
+        server = Some(compat::build(&workspace::root(), &target, Profile::Debug)?);
+        Ok(())
+    })];
+    let Some(server) = server else { return conclude(&reports) };
+
+    let mut binaries = Vec::new();
+    let (built, console) = shell::concurrently(
+        || Report::of("build of the tests", |_| binaries::build().map(|built| binaries = built)),
+        || Report::of("console", |tally| test_console(&server, quick, tally)),
+    );
+    let is_built = built.outcome.is_ok();
+    reports.extend([built, console]);
+    if is_built {
+        let (background, foreground) = test_rust(&binaries, quick, &logs);
+        reports.extend(background.into_iter().chain(foreground));
     }
-    outcomes.into_iter().collect()
+    for report in &mut reports {
+        report.tally.skipped += report.tally.filtered;
+    }
+    reports.sort_by_key(|report| report.time);
+    println!("\n{:>8}  part (some run concurrently)", "seconds");
+    for Report { label, time, outcome, .. } in &reports {
+        let verdict = if outcome.is_ok() { "" } else { "  FAILED" };
+        println!("{:>8.1}  {label}{verdict}", time.as_secs_f64());
+    }
+    println!("{:>8.1}  in all\n", started.elapsed().as_secs_f64());
+    conclude(&reports)
+}
+
+/// Runs `cargo test --workspace` with these arguments, and prints the sum.
+pub(crate) fn run_selected(arguments: &[String]) -> Outcome {
+    conclude(&[Report::of("cargo test", |tally| cargo_test(arguments, tally))])
+}
+
+fn conclude(reports: &[Report]) -> Outcome {
+    let sum = |count: fn(&Tally) -> u64| reports.iter().map(|it| count(&it.tally)).sum::<u64>();
+    let failed = sum(|it| it.failed);
+    println!("{} passed, {failed} failed, {} skipped", sum(|it| it.passed), sum(|it| it.skipped));
+    if failed > 0 {
+        return Err(format!("{failed} tests failed; their output is above"));
+    }
+    reports.iter().try_for_each(|report| report.outcome.clone())
+}
+
+/// The reports of the background and of the foreground.
+fn test_rust(binaries: &[Binary], quick: bool, logs: &Path) -> (Vec<Report>, Vec<Report>) {
+    let (cpu_bound, others): (Vec<_>, Vec<_>) = binaries.iter().partition(|it| it.is_cpu_bound());
+    let mut doctests = shell::cargo(&workspace::root());
+    doctests.args(["test", "--workspace", "--doc", "--no-fail-fast"]);
+    let background = cpu_bound.iter().map(|binary| (binary.label(), binary.command(quick)));
+    let background = background.chain([("doctests".to_owned(), doctests)]);
+    shell::concurrently(
+        || {
+            background
+                .map(|(label, it)| run_logged(&label, shell::at_low_priority(&it), logs))
+                .collect()
+        },
+        || others.iter().map(|it| run_logged(&it.label(), it.command(quick), logs)).collect(),
+    )
+}
+
+/// Runs a command, and prints its output in one piece. That goes through a file: a server that a test leaves behind
+/// would keep a pipe open.
+fn run_logged(label: &str, mut command: Command, logs: &Path) -> Report {
+    let path = logs.join(format!("{}.log", label.replace('/', "-")));
+    let failed = |error| format!("cannot run {label} with the log {}: {error}", path.display());
+    println!("--> {label}");
+    Report::of(label, |tally| {
+        let log = File::create(&path).map_err(failed)?;
+        command.stdin(Stdio::null()).stderr(log.try_clone().map_err(failed)?).stdout(log);
+        let status = command.status().map_err(failed)?;
+        let output = std::fs::read(&path).map_err(failed)?;
+        let output = String::from_utf8_lossy(&output);
+        output.lines().for_each(|line| tally.add_line(line));
+        println!("<-- {label}\n{output}");
+        if status.success() { Ok(()) } else { Err(format!("{label} failed ({status}); see above")) }
+    })
 }
 
 fn cargo_test(arguments: &[String], tally: &mut Tally) -> Outcome {
@@ -90,44 +148,15 @@ fn cargo_test(arguments: &[String], tally: &mut Tally) -> Outcome {
     if status.success() { Ok(()) } else { Err(format!("`{text}` failed ({status}); see above")) }
 }
 
-fn test_console(tally: &mut Tally) -> Outcome {
+fn test_console(server: &Path, quick: bool, tally: &mut Tally) -> Outcome {
     if let Some(reason) = console::lacks() {
         tally.skipped += console::all_skipped();
         return shell::skip_missing("console tests", &reason);
     }
     console::build()?;
-    let counts = console::test()?;
+    let counts = console::test(server, quick)?;
     tally.passed += counts.passed;
     tally.failed += counts.failed;
     tally.skipped += counts.skipped;
-    Ok(())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::Tally;
-
-    #[test]
-    fn sums_the_summaries_of_all_binaries() {
-        let mut tally = Tally::default();
-        tally.add_line("running 3 tests");
-        tally.add_line(
-            "test result: ok. 3 passed; 0 failed; 1 ignored; 0 measured; 7 filtered out; finished in 0.00s",
-        );
-        tally.add_line(
-            "test result: FAILED. 10 passed; 2 failed; 0 ignored; 0 measured; 0 filtered out",
-        );
-        assert_eq!(tally, Tally { passed: 13, failed: 2, skipped: 1, ..Tally::default() });
-    }
-
-    #[test]
-    fn a_test_that_skips_itself_has_not_passed() {
-        let mut tally = Tally::default();
-        for _binary in 0..2 {
-            tally.add_line("SKIPPED postgres::pooler: needs PostgreSQL");
-            tally.add_line("SKIPPED postgres::pooler: needs PgBouncer");
-            tally.add_line("test result: ok. 3 passed; 0 failed; 0 ignored");
-        }
-        assert_eq!(tally, Tally { passed: 4, skipped: 2, ..Tally::default() });
-    }
+    if counts.failed == 0 { Ok(()) } else { Err("the console's tests failed".to_owned()) }
 }

@@ -1,7 +1,7 @@
 //! `cargo xtask verify`: everything that a change has to pass, read-only, each step with its time.
 
 use crate::shell::{self, Outcome};
-use crate::{chaos_compat, compat, console, deny, lint, portable, suite, tidy, workspace};
+use crate::{chaos_compat, compat, console, demo, deny, lint, portable, suite, tidy, workspace};
 use std::time::Instant;
 
 /// A step of the gate, in the order in which they run: what fails fast comes first.
@@ -46,39 +46,61 @@ const STEPS: [Step; 11] = [
     Step::Test,
 ];
 
+/// The steps that `--quick` leaves to `cargo xtask nightly`.
+const SLOW_STEPS: [Step; 3] = [Step::Portable, Step::Doc, Step::ChaosCompat];
+
+/// The clients of a quick run: one for each language, the REST contract, and the connectors.
+const QUICK_CLIENTS: [&str; 6] = ["java-8.8", "node", "python", "go", "contract", "connectors"];
+
 /// Runs the steps but those to be skipped, and stops at the first that fails.
-pub(crate) fn run(skip: &[Step]) -> Outcome {
-    for step in STEPS.into_iter().filter(|step| !skip.contains(step)) {
-        let name = format!("{step:?}").to_lowercase();
-        println!("==> {name}");
-        let started = Instant::now();
-        let outcome = run_step(step);
-        let seconds = started.elapsed().as_secs();
-        if let Err(message) = outcome {
-            return Err(format!("{name} failed after {seconds} s: {message}"));
-        }
-        // The tests end with their summary and nothing after it.
-        if step != Step::Test {
-            println!("<== {name}: {seconds} s");
-        }
+pub(crate) fn run(skip: &[Step], quick: bool) -> Outcome {
+    let is_left_out = |step: &Step| skip.contains(step) || (quick && SLOW_STEPS.contains(step));
+    let run_those = |is_due: fn(&Step) -> bool| {
+        let mut steps = STEPS.into_iter().filter(|step| is_due(step) && !is_left_out(step));
+        steps.try_for_each(|step| run_timed(step, quick))
+    };
+    // The examples and the clients wait for downloads, while the other checks keep the compiler busy.
+    let (downloads, checks) = shell::concurrently(
+        || {
+            run_those(|step| *step == Step::Lint)?;
+            if is_left_out(&Step::Compat) { Ok(()) } else { compat::prefetch(&clients(quick)) }
+        },
+        || run_those(|step| *step != Step::Lint && !needs_a_server(step)),
+    );
+    checks.and(downloads)?;
+    run_those(needs_a_server)
+}
+
+fn needs_a_server(step: &Step) -> bool {
+    [Step::Compat, Step::ChaosCompat, Step::Test].contains(step)
+}
+
+fn clients(quick: bool) -> compat::Options {
+    compat::Options::of(if quick { &QUICK_CLIENTS } else { &[] })
+}
+
+fn run_timed(step: Step, quick: bool) -> Outcome {
+    let name = format!("{step:?}").to_lowercase();
+    println!("==> {name}");
+    let started = Instant::now();
+    let outcome = run_step(step, quick);
+    let seconds = started.elapsed().as_secs();
+    outcome.map_err(|message| format!("{name} failed after {seconds} s: {message}"))?;
+    // The tests print their own times, and end with their summary.
+    if step != Step::Test {
+        println!("<== {name}: {seconds} s");
     }
     Ok(())
 }
 
-fn run_step(step: Step) -> Outcome {
+fn run_step(step: Step, quick: bool) -> Outcome {
     let root = workspace::root();
     let mut cargo = shell::cargo(&root);
     match step {
         Step::Fmt => shell::run(cargo.args(["fmt", "--all", "--check"])),
-        Step::Clippy => shell::run(cargo.args([
-            "clippy",
-            "--workspace",
-            "--all-targets",
-            "--locked",
-            "--",
-            "-D",
-            "warnings",
-        ])),
+        Step::Clippy => {
+            clippy(&["--workspace", "--all-targets"]).and_then(|()| clippy(&demo::SELECTION))
+        }
         Step::Console => console::lacks().map_or_else(
             || console::build().and_then(|()| console::check()),
             |reason| shell::skip_missing("console", &reason),
@@ -92,10 +114,16 @@ fn run_step(step: Step) -> Outcome {
                 .args(["doc", "--workspace", "--no-deps", "--locked"])
                 .env("RUSTDOCFLAGS", "-D warnings"),
         ),
-        // Every client against one node; a cluster has to look the same to the quick ones.
-        Step::Compat => compat::run(&compat::Options::default())
+        Step::Compat if quick => compat::run(&clients(quick)),
+        // Every client against one node; a cluster has to look the same to three of them.
+        Step::Compat => compat::run(&clients(quick))
             .and_then(|()| compat::run(&compat::Options::on_cluster(&["go", "node", "python"]))),
         Step::ChaosCompat => chaos_compat::run(None, false),
-        Step::Test => suite::run(&[]),
+        Step::Test => suite::run(quick),
     }
+}
+
+fn clippy(selection: &[&str]) -> Outcome {
+    let mut cargo = shell::cargo(&workspace::root());
+    shell::run(cargo.args(["clippy", "--locked"]).args(selection).args(["--", "-D", "warnings"]))
 }

@@ -40,10 +40,15 @@ pub(crate) struct Options {
 }
 
 impl Options {
+    /// These clients, or all if there are none, each against a server of its own.
+    pub(crate) fn of(clients: &[&str]) -> Self {
+        let clients = clients.iter().map(|&client| client.to_owned()).collect();
+        Self { clients, ..Self::default() }
+    }
+
     /// These clients against a cluster.
     pub(crate) fn on_cluster(clients: &[&str]) -> Self {
-        let clients = clients.iter().map(|&client| client.to_owned()).collect();
-        Self { clients, cluster: true, ..Self::default() }
+        Self { cluster: true, ..Self::of(clients) }
     }
 
     /// The server that is there already.

@@ -101,6 +101,7 @@ impl Drop for Folder {
 
 #[test]
 fn the_tutorial_of_the_chaos_day_does_what_it_says() {
+    let _exclusive = skep_system_tests::exclusive();
     let folder = Folder::new();
     for example in examples(TUTORIAL) {
         let (good, text) = folder.run(example.command);

@@ -35,6 +35,7 @@ const DRAIN_MAX: Duration = Duration::from_secs(120);
 
 #[test]
 fn nothing_is_lost_or_doubled_whatever_happens_to_nodes_and_network() {
+    let _exclusive = skep_system_tests::exclusive();
     let settings = Settings::read();
     let wanted: Vec<&Scenario> =
         SCENARIOS.iter().filter(|scenario| settings.wants(scenario)).collect();

@@ -28,6 +28,7 @@ const DRAIN_MAX: Duration = Duration::from_secs(60);
 
 #[test]
 fn killed_server_loses_nothing_and_duplicates_nothing() {
+    let _exclusive = skep_system_tests::exclusive();
     let rounds = setting("SKEP_CRASH_ROUNDS").map_or(ROUNDS_DEFAULT, |rounds| rounds as u32);
     let seed = setting("SKEP_CRASH_SEED").unwrap_or(1);
     let folder =

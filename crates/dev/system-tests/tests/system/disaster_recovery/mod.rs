@@ -31,6 +31,7 @@ fn blocks() -> Vec<(&'static str, Vec<&'static str>)> {
 
 #[test]
 fn the_drill_does_what_the_page_says() {
+    let _exclusive = skep_system_tests::exclusive();
     let folder =
         Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("drill-{}", std::process::id()));
     std::fs::create_dir_all(&folder).expect("a folder");

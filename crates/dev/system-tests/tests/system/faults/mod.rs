@@ -12,6 +12,7 @@ const PATIENCE: Duration = Duration::from_secs(60);
 
 #[test]
 fn faults_are_in_force_and_end() {
+    let _exclusive = skep_system_tests::exclusive();
     let folder = Folder::new();
     let cluster = Cluster::start(&folder);
     only_the_owner_of_the_token_is_let_in(&cluster);

@@ -33,6 +33,7 @@ const RUN_ELSEWHERE: [(&str, &str); 5] = [
 
 #[tokio::test]
 async fn readme() {
+    let _exclusive = skep_system_tests::exclusive();
     let page = read("README.md");
     for (command, runner) in RUN_ELSEWHERE {
         let is_shown = page.commands().any(|shown| shown == command);
@@ -43,6 +44,7 @@ async fn readme() {
 
 #[tokio::test]
 async fn tutorial() {
+    let _exclusive = skep_system_tests::exclusive();
     follow("tutorial", &read("docs/tutorial.md")).await;
 }
 

@@ -73,6 +73,7 @@ fn words(line: &str) -> Vec<&str> {
 
 #[test]
 fn verbs_do_what_they_say_and_refuse_what_would_do_nothing() {
+    let _exclusive = skep_system_tests::exclusive();
     let cluster = Cluster::start();
     assert_eq!(cluster.verb("brokers"), "broker-0\nbroker-1\nbroker-2");
     assert_eq!(cluster.verb("verify readiness --settled"), "All Zeebe nodes are running.");
