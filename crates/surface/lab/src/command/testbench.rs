@@ -215,7 +215,7 @@ impl StartArgs {
 
 /// Tests once and prints what came of it, for commands without a runtime.
 pub(crate) fn once(settings: &Settings, format: Format) -> Result<(), Failure> {
-    super::worker_runtime()?.block_on(test(settings, format))
+    super::runtime()?.block_on(test(settings, format))
 }
 
 async fn test(settings: &Settings, format: Format) -> Result<(), Failure> {

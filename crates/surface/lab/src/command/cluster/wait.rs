@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use indicatif::{ProgressBar, ProgressStyle};
 use skep_terminal::failure::Failure;
-use skep_terminal::output::note;
+use skep_terminal::print::note;
 
 use crate::cluster::admin;
 use crate::cluster::health::{self, Health, Readiness};
