@@ -36,6 +36,7 @@ impl Remote {
     }
 
     /// Marks the nodes as the running pods of a release.
+    #[cfg(feature = "kubernetes")]
     pub(crate) fn discovered(self) -> Self {
         Self { is_discovered: true, ..self }
     }
