@@ -1,6 +1,5 @@
 //! Reads a range of a table: the frozen layer and the backing in pages, merged with the recent changes.
 
-use std::collections::BTreeMap;
 use std::ops::{Bound, ControlFlow};
 
 use super::{Slot, Table, TableValue};
@@ -94,18 +93,24 @@ impl<K: TableKey, V: TableValue> Table<K, V> {
         if frozen.peek().is_none() {
             return page;
         }
-        let mut merged: BTreeMap<K, Option<V>> = page.rows.into_iter().collect();
-        let mut last = None;
+        // A linear merge. A map would be a second B-tree to compile for every table.
+        let mut merged = Vec::with_capacity(page.rows.len());
+        let mut stored = page.rows.into_iter().peekable();
         for (key, slot) in frozen.by_ref().take(rows_max) {
-            last = Some(key);
-            merged.insert(key.clone(), slot.value.clone());
+            while let Some(row) = stored.next_if(|(other, _)| other <= key) {
+                if row.0 != *key {
+                    merged.push(row);
+                }
+            }
+            merged.push((key.clone(), slot.value.clone()));
         }
-        if let (Some(last), Some(_)) = (last, frozen.peek()) {
+        if frozen.peek().is_some() {
             // What is behind belongs to the next page, whichever layer it is in.
-            merged.retain(|key, _| key <= last);
-            page.next = Some(last.clone());
+            page.next = merged.last().map(|(key, _)| key.clone());
+        } else {
+            merged.extend(stored);
         }
-        page.rows = merged.into_iter().collect();
+        page.rows = merged;
         page
     }
 
