@@ -12,9 +12,9 @@ pub(crate) mod toolchains;
 pub(crate) mod workers;
 
 use crate::profile::Profile;
-use crate::server::{Ports, Server};
 use crate::shell::{self, Outcome};
 use crate::workspace;
+use skep_system_tests::server::{Ports, Server};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::Mutex;
@@ -214,6 +214,15 @@ pub(crate) fn run(options: &Options) -> Outcome {
     run_suites(options, options.against().as_ref())
 }
 
+/// Downloads and builds the clients ahead of [`run`], which reports what fails here.
+pub(crate) fn prefetch(options: &Options) -> Outcome {
+    let (root, target) = (workspace::root(), workspace::metadata(false)?.target_directory);
+    for suite in chosen(&options.clients, false)?.iter().filter(|suite| !suite.is_worker) {
+        let _ = suite.build(&root, &target);
+    }
+    Ok(())
+}
+
 /// Runs the suites that are asked for, each on a server of its own or all on the one that is there, and prints a table.
 fn run_suites(options: &Options, against: Option<&Against>) -> Outcome {
     let suites = chosen(&options.clients, options.searches.is_some())?;
@@ -355,7 +364,7 @@ fn execute_on_own_server(
 ) -> Result<(String, Duration), String> {
     let data = places.made.join(format!("servers-{}", std::process::id()));
     let start = |name: &str, flags: &[&str]| -> Result<(Server, Ports), String> {
-        let (log, ports) = (places.made.join(format!("{name}.log")), Ports::free()?);
+        let (log, ports) = (places.made.join(format!("{name}.log")), Ports::reserve()?);
         let _ = std::fs::remove_file(&log);
         Ok((Server::start(session.binary, &data.join(name), &log, ports, flags)?, ports))
     };

@@ -7,9 +7,9 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
-use crate::http::Http;
-use crate::server::Ports;
 use crate::shell::run_quietly;
+use skep_system_tests::http::Http;
+use skep_system_tests::server::Ports;
 
 const VERSION: &str = "26.7.3";
 const REALM_PATH: &str = "/realms/skep";
@@ -57,7 +57,7 @@ impl Keycloak {
         let realm = realm(token_lifetime).to_string();
         std::fs::write(home.join("data/import/skep-realm.json"), realm).map_err(failed)?;
 
-        let port = Ports::free()?.rest;
+        let port = Ports::reserve()?.rest;
         let log = folder.join("keycloak.log");
         let output = File::create(&log).map_err(failed)?;
         let child = script(&home)

@@ -21,7 +21,6 @@ mod deny;
 mod dist;
 mod docs;
 mod fuzz;
-mod http;
 mod install;
 mod keycloak;
 mod kube_test;
@@ -35,10 +34,10 @@ mod package_test;
 mod portable;
 mod profile;
 mod revision;
-mod server;
 mod shell;
 mod sim;
 mod suite;
+mod system_test;
 mod tidy;
 mod upgrade_test;
 mod verify;
@@ -69,6 +68,9 @@ enum Task {
     },
     /// Run every test of the workspace
     Test {
+        /// Leave out the slow tests, as CI does
+        #[arg(long, conflicts_with = "arguments")]
+        quick: bool,
         /// Arguments handed to `cargo test`
         #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
         arguments: Vec<String>,
@@ -162,6 +164,9 @@ enum Task {
         /// Leave out a step; may be given several times
         #[arg(long, value_name = "STEP")]
         skip: Vec<verify::Step>,
+        /// Leave out the slow steps, clients and tests, as CI does; `nightly` runs them
+        #[arg(long)]
+        quick: bool,
     },
 }
 
@@ -169,7 +174,8 @@ fn main() -> ExitCode {
     let outcome = match Arguments::parse().task {
         Task::Console { test } => console::run(test),
         Task::Demo { arguments } => demo::run(&arguments),
-        Task::Test { arguments } => suite::run(&arguments),
+        Task::Test { quick, arguments } if arguments.is_empty() => suite::run(quick),
+        Task::Test { arguments, .. } => suite::run_selected(&arguments),
         Task::Tidy { fix } => tidy::run(fix),
         Task::Docs(options) => docs::run(&options),
         Task::Portable => portable::run(),
@@ -194,7 +200,7 @@ fn main() -> ExitCode {
         Task::Bench(options) => bench::run(options),
         Task::Fuzz(options) => fuzz::run(&options),
         Task::Nightly(options) => nightly::run(&options),
-        Task::Verify { skip } => verify::run(&skip),
+        Task::Verify { skip, quick } => verify::run(&skip, quick),
     };
     match outcome {
         Ok(()) => ExitCode::SUCCESS,

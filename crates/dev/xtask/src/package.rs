@@ -12,10 +12,10 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::{Duration, SystemTime};
 
-use crate::http::Http;
-use crate::server::{Ports, Server};
 use crate::shell::{self, Outcome};
 use crate::{notices, workspace};
+use skep_system_tests::http::Http;
+use skep_system_tests::server::{Ports, Server};
 
 /// Each shell, the file that it looks for, and that file's path in a Debian system.
 const COMPLETIONS: [(&str, &str, &str); 3] = [
@@ -111,7 +111,7 @@ impl Contents {
 
 /// Starts the binary, because only a server shows whether it has the console, and serves that console's licences.
 fn console_licences(binary: &Path, work: &Path) -> Result<String, String> {
-    let (ports, data) = (Ports::free()?, work.join("data"));
+    let (ports, data) = (Ports::reserve()?, work.join("data"));
     let server = Server::start(binary, &data, &work.join("serve.log"), ports, &["--in-memory"])?;
     let http = Http::to(ports.rest, Duration::from_secs(60));
     let text = http.succeed("GET", "/console/licences.txt", "")?;

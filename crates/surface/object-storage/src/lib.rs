@@ -1,4 +1,4 @@
-//! A [`BackupStore`](skep_broker::backup::BackupStore) in S3, Google Cloud Storage or Azure Blob Storage, on the
+//! A [`BackupStore`](skep_broker_api::BackupStore) in S3, Google Cloud Storage or Azure Blob Storage, on the
 //! `object_store` crate. Keys are `PREFIX/ID/NAME`, the layout of a backup folder. See ADR 31.
 //! A bucket is also the [`Objects`](skep_documents::Objects) of a document store.
 //!

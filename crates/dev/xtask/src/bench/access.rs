@@ -11,10 +11,10 @@ use std::time::{Duration, Instant};
 
 use super::load::{Load, Run};
 use super::system::Instance;
-use crate::http::Http;
 use crate::keycloak::{self, Keycloak};
-use crate::server::Ports;
 use crate::shell::run_quietly;
+use skep_system_tests::http::Http;
+use skep_system_tests::server::Ports;
 
 /// Measurements of each ratio, on new servers.
 const ROUNDS: usize = 5;
@@ -166,7 +166,7 @@ impl Bench<'_> {
 }
 
 fn start(binary: &Path, data: &Path, flags: &[&str]) -> Result<(Instance, Ports), String> {
-    let (log, ports) = (data.with_extension("log"), Ports::free()?);
+    let (log, ports) = (data.with_extension("log"), Ports::reserve()?);
     Ok((Instance::launch(Command::new(binary), data, &log, ports, flags)?, ports))
 }
 

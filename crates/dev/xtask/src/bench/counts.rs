@@ -12,10 +12,10 @@ use serde_json::json;
 use super::Build;
 use super::load::{Load, Run};
 use super::system::Instance;
-use crate::http::Http;
 use crate::package::files;
-use crate::server::Ports;
 use crate::shell;
+use skep_system_tests::http::Http;
+use skep_system_tests::server::Ports;
 
 /// Name, workload, payload and the instances of the shorter run. The longer one has three times as many.
 const WORKLOADS: [(&str, &str, &str, u64); 3] = [
@@ -70,7 +70,7 @@ pub(super) fn run(
 fn count(binary: &Path, load: &Load, run: &Run) -> Result<Counts, String> {
     let folder = load.folder.join("counts");
     files::empty_folder(&folder)?;
-    let (data, log, ports) = (folder.join("data"), folder.join("server.log"), Ports::free()?);
+    let (data, log, ports) = (folder.join("data"), folder.join("server.log"), Ports::reserve()?);
     let profile = folder.join("callgrind.out");
     let mut valgrind = Command::new("valgrind");
     valgrind.args(["--tool=callgrind", "--fair-sched=yes", "--compress-strings=no"]);

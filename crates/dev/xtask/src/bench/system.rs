@@ -1,7 +1,7 @@
 //! What is measured: Skep, or something that serves already.
 
 use super::load::Load;
-use crate::server::{Ports, Server};
+use skep_system_tests::server::{Ports, Server};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::{Duration, Instant};
@@ -64,7 +64,7 @@ impl System {
                 .map_err(|error| format!("cannot empty {}: {error}", data.display()))?;
         }
         let settings =
-            Settings { data, log: folder.join("server.log"), ports: Ports::free()?, partitions };
+            Settings { data, log: folder.join("server.log"), ports: Ports::reserve()?, partitions };
         self.start_with(settings)
     }
 

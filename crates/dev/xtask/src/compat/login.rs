@@ -15,9 +15,9 @@ use serde_json::json;
 use super::{Session, Verdict, conclude};
 use crate::keycloak::{self, Keycloak};
 use crate::profile::Profile;
-use crate::server::{Ports, Server};
 use crate::shell::{self, Outcome, run_quietly};
 use crate::workspace;
+use skep_system_tests::server::{Ports, Server};
 
 /// Lifetime of access tokens.
 const TOKEN_LIFETIME: Duration = Duration::from_secs(5);
@@ -148,7 +148,7 @@ impl<'a> Setup<'a> {
     }
 
     fn serve(&self, name: &str) -> Result<(Server, Node), String> {
-        let node = Node { ports: Ports::free()?, folder: self.folder.join(name) };
+        let node = Node { ports: Ports::reserve()?, folder: self.folder.join(name) };
         std::fs::create_dir_all(&node.folder)
             .map_err(|error| format!("cannot create {}: {error}", node.folder.display()))?;
         let flags = [

@@ -142,7 +142,13 @@ const LAW: &[(&str, &[&str])] = &[
             "connectors",
         ],
     ),
-    ("lab", &["http", "terminal", "protocol", "env", "broker-api", "client", "chaos", "check"]),
+    (
+        "lab",
+        &[
+            "ports", "text", "tls", "http", "terminal", "protocol", "env", "broker-api", "client",
+            "chaos", "check",
+        ],
+    ),
     (
         "cli",
         &[
@@ -170,7 +176,9 @@ const LAW: &[(&str, &[&str])] = &[
             "connectors",
         ],
     ),
-    ("xtask", &["client"]),
+    ("ports", &[]),
+    ("system-tests", &["ports"]),
+    ("xtask", &["system-tests"]),
 ];
 
 /// Crates that may depend on anything, and that nothing may depend on.
