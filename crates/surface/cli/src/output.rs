@@ -68,6 +68,11 @@ impl Format {
     }
 }
 
+/// An optional field of a response as text.
+pub(crate) fn or_empty(field: Option<impl ToString>) -> String {
+    field.map(|it| it.to_string()).unwrap_or_default()
+}
+
 /// The columns, with `tenant` as the second one if an item's `tenantId` is not the default tenant.
 pub(crate) fn with_tenant_column<'a>(
     columns: &[&'a str],

@@ -3,8 +3,10 @@
 use std::time::Duration;
 
 use clap::Args;
+use serde::de::DeserializeOwned;
 use serde_json::Value;
 use skep_client::{Credentials, ErrorKind};
+use skep_rest_model::Problem;
 use skep_terminal::access;
 use skep_terminal::http::Response;
 use skep_terminal::server::Server;
@@ -77,6 +79,15 @@ impl RestArgs {
             None => discover(&connection.gateway()?, timeout),
         }
     }
+}
+
+/// The typed form of a response. `--output json` prints the response itself, which may have more fields.
+pub(crate) fn typed<T: DeserializeOwned>(json: &Value) -> Result<T, Failure> {
+    skep_rest_model::read(json).map_err(|error| {
+        Failure::Local(format!(
+            "unexpected response ({error}); use the `skep` of the server's release"
+        ))
+    })
 }
 
 fn send(
@@ -152,9 +163,9 @@ fn read(status: u16, text: &str) -> Result<Value, Failure> {
         400..500 => (3, ErrorKind::Invalid),
         _ => (1, ErrorKind::Internal),
     };
-    let detail = json.as_ref().and_then(|json| json["detail"].as_str());
-    let message = detail
-        .map_or_else(|| format!("the REST API responded with status {status}"), str::to_owned);
+    let problem = json.and_then(|json| typed::<Problem>(&json).ok());
+    let detail = problem.map(|it| it.detail).filter(|it| !it.is_empty());
+    let message = detail.unwrap_or_else(|| format!("the REST API responded with status {status}"));
     Err(Failure::guided(code, message, kind.advice()))
 }
 

@@ -1,12 +1,16 @@
 //! Searches of entities, page by page.
 
+use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use skep_client::Client;
 use skep_client::search_proto::{MissingPartition, SearchRequest};
+use skep_rest_model::Key;
+use skep_rest_model::search::{ElementInstance, SearchResult, WaitState};
 
 use crate::failure::Failure;
 use crate::limits::SEARCH_PAGE_MAX;
 use crate::output::note;
+use crate::rest::typed;
 
 /// Active elements that are looked at for those that keep their ids; an instance with more has them in few elements.
 const ELEMENTS_MAX: usize = 10_000;
@@ -55,7 +59,7 @@ async fn pages(
     history: bool,
 ) -> Result<Found, Failure> {
     let mut found = Found::default();
-    let mut after = Value::Null;
+    let mut after = None::<String>;
     // One answer has no room for many long texts: the others are on further pages.
     loop {
         let query = json!({
@@ -66,15 +70,13 @@ async fn pages(
         let (entity, query) = (entity.to_owned(), query.to_string());
         let request = SearchRequest { entity, query, partial: true, history };
         let page = client.search(request).await?;
-        let mut answer: Value = serde_json::from_str(&page.answer)
-            .map_err(|error| Failure::Local(format!("the response is not valid JSON: {error}")))?;
+        let answer: SearchResult = serde_json::from_str(&page.answer).map_err(|error| {
+            Failure::Local(format!("the response is no search result: {error}"))
+        })?;
         let before = found.items.len();
-        if let Value::Array(more) = answer["items"].take() {
-            found.items.extend(more);
-        }
-        let total = answer["page"]["totalItems"].as_u64();
-        found.total = total.and_then(|total| usize::try_from(total).ok()).unwrap_or_default();
-        found.has_more = answer["page"]["hasMoreTotalItems"] == true;
+        found.items.extend(answer.items);
+        found.total = usize::try_from(answer.page.total_items).unwrap_or_default();
+        found.has_more = answer.page.has_more_total_items;
         found.missing = page.missing;
         let is_all = found.items.len() >= max || !found.is_truncated();
         if is_all {
@@ -84,7 +86,7 @@ async fn pages(
             // The last page gives the exact total, also beyond the server's count limit.
             return Ok(Found { total: before, has_more: false, ..found });
         }
-        after = answer["page"]["endCursor"].take();
+        after = answer.page.end_cursor;
     }
 }
 
@@ -93,15 +95,14 @@ pub(crate) async fn active_elements(client: &Client, key: i64) -> Result<Vec<Str
     let filter = json!({"processInstanceKey": key.to_string(), "state": "ACTIVE"});
     let found =
         search(client, "element-instances", &filter, "elementInstanceKey", ELEMENTS_MAX).await?;
-    let is_inside = |item: &&Value| item["type"] != "PROCESS";
-    let ids = found.items.iter().filter(is_inside).filter_map(|item| item["elementId"].as_str());
-    let joins = search_joins(client, &filter["processInstanceKey"], ELEMENTS_MAX).await.items;
-    let joins = joins.iter().filter_map(|join| join["elementId"].as_str());
-    Ok(ids.chain(joins).map(str::to_owned).collect())
+    let elements = found.rows::<ElementInstance>()?.into_iter().filter(|it| it.r#type != "PROCESS");
+    let joins = search_joins(client, Key(key), ELEMENTS_MAX).await.rows::<WaitState>()?;
+    let ids = elements.map(|it| it.element_id).chain(joins.into_iter().map(|it| it.element_id));
+    Ok(ids.map(String::from).collect())
 }
 
 /// The wait states of the gateways at which tokens of an instance wait; none when the partition does not answer.
-pub(crate) async fn search_joins(client: &Client, instance_key: &Value, max: usize) -> Found {
+pub(crate) async fn search_joins(client: &Client, instance_key: Key, max: usize) -> Found {
     let gateways = json!({"$in": ["PARALLEL_GATEWAY", "INCLUSIVE_GATEWAY"]});
     let filter = json!({"processInstanceKey": instance_key, "elementType": gateways});
     let found = search(client, "wait-states", &filter, "elementInstanceKey", max).await;
@@ -120,6 +121,11 @@ pub(crate) fn most(text: &str) -> Result<usize, String> {
 }
 
 impl Found {
+    /// The items in their typed form.
+    pub(crate) fn rows<T: DeserializeOwned>(&self) -> Result<Vec<T>, Failure> {
+        self.items.iter().map(typed).collect()
+    }
+
     /// The same, when what it was searched by lacks these partitions, too.
     pub(crate) fn also_missing(mut self, missing: Vec<MissingPartition>) -> Self {
         for one in missing {

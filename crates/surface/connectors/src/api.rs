@@ -6,7 +6,9 @@ use std::time::Duration;
 use async_trait::async_trait;
 use bytes::Bytes;
 use http::{Method, Request, StatusCode, header};
+use serde::de::DeserializeOwned;
 use serde_json::Value;
+use skep_rest_model::Problem;
 use tokio::time::Instant;
 
 use crate::limits::{API_BACKOFF_MAX, API_RETRY_TIME, API_TIMEOUT, BODY_BYTES_MAX};
@@ -157,17 +159,20 @@ impl Api {
         if status.is_success() {
             return Ok(body);
         }
-        let problem: Value = serde_json::from_slice(&body).unwrap_or_default();
+        let problem: Problem = parse(&body).and_then(|json| typed(&json)).unwrap_or_default();
+        let detail = Some(problem.detail).filter(|it| !it.is_empty());
         Err(ApiError {
             status,
-            detail: problem["detail"]
-                .as_str()
-                .unwrap_or("the cluster rejected the request")
-                .to_owned(),
-            may_have_been_applied: problem["mayHaveBeenApplied"] != false,
-            is_duplicate: problem["title"] == "ALREADY_EXISTS",
+            detail: detail.unwrap_or_else(|| "the cluster rejected the request".to_owned()),
+            may_have_been_applied: problem.may_have_been_applied != Some(false),
+            is_duplicate: problem.title == "ALREADY_EXISTS",
         })
     }
+}
+
+/// The typed form of a response.
+pub(crate) fn typed<T: DeserializeOwned>(json: &Value) -> Result<T, ApiError> {
+    skep_rest_model::read(json).map_err(ApiError::unavailable)
 }
 
 /// The JSON of a response; null if it has no body.

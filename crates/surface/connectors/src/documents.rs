@@ -5,6 +5,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use http::{Method, StatusCode};
 use serde_json::{Value, json};
+use skep_rest_model::documents::DocumentLink;
 
 use crate::api::{self, Api, ApiError, Retry};
 use crate::failure::Failure;
@@ -81,7 +82,7 @@ pub(crate) async fn link(
 ) -> Result<Value, Failure> {
     let (path, body) = (path_of(reference, "/links")?, json!({"timeToLive": lifetime.as_millis()}));
     let response = send_as(api, tenant, Method::POST, &path, JSON, body.to_string().into()).await?;
-    Ok(api::parse(&response)?["url"].clone())
+    Ok(api::typed::<DocumentLink>(&api::parse(&response)?)?.url.into())
 }
 
 /// Limits a request to one tenant. The runtime is a member of all that it serves, and must not lend a model the others.

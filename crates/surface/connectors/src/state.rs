@@ -9,6 +9,7 @@ use http::{Method, StatusCode};
 use ring::digest::{SHA256, digest};
 use serde::Deserialize;
 use serde_json::{Value, json};
+use skep_rest_model::connectors::{Claim, Report, StoredToken, Swap};
 
 use crate::api::{self, Api, ApiError};
 
@@ -29,7 +30,7 @@ impl std::fmt::Display for StateError {
     }
 }
 
-/// The owner of a shared webhook path.
+/// The owner of a shared webhook path. Unlike in `skep_rest_model`, `hasOwner` has no default: it decides who gets events.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct Owner {
@@ -66,7 +67,8 @@ impl State {
         claimant: Option<&str>,
     ) -> Result<Owner, StateError> {
         let hash = BASE64_URL_SAFE_NO_PAD.encode(digest(&SHA256, path.as_bytes()));
-        let request = json!({"pathHash": hash, "processDefinitionKey": claimant});
+        let request =
+            json!(Claim { path_hash: hash, process_definition_key: claimant.map(str::to_owned) });
         let response = self.send(Method::POST, "webhook-paths/claim", &request).await?;
         let owner = Owner::deserialize(response)
             .map_err(|it| StateError::Failed(ApiError::unavailable(it)))?;
@@ -81,7 +83,7 @@ impl State {
         problems: &BTreeMap<String, String>,
     ) -> Result<(), StateError> {
         let path = format!("webhook-problems/{definition_key}");
-        self.send(Method::PUT, &path, &json!({"problems": problems})).await.map(drop)
+        self.send(Method::PUT, &path, &json!(Report { problems: problems.clone() })).await.map(drop)
     }
 
     /// Stores `value` if `expected` is stored, and returns what is stored afterwards. With two `None` it only reads.
@@ -91,12 +93,15 @@ impl State {
         expected: Option<&str>,
         value: Option<&str>,
     ) -> Result<Option<String>, StateError> {
-        let request = json!({
-            "id": id.capability, "tenantId": id.tenant_id, "processDefinitionId": id.process_id,
-            "expected": expected, "value": value,
+        let request = json!(Swap {
+            id: id.capability.clone(),
+            tenant_id: Some(id.tenant_id.clone()),
+            process_definition_id: id.process_id.clone(),
+            expected: expected.map(str::to_owned),
+            value: value.map(str::to_owned),
         });
         let response = self.send(Method::POST, "tokens/swap", &request).await?;
-        let stored = response["value"].as_str().map(str::to_owned);
+        let stored = api::typed::<StoredToken>(&response).map_err(StateError::Failed)?.value;
         self.is_supported.fetch_or(stored.is_some(), Ordering::Relaxed);
         Ok(stored)
     }

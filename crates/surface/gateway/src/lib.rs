@@ -30,7 +30,8 @@
 //! # Routes and OpenAPI
 //!
 //! The routes of the REST port are declared in `transport/rest/routes.rs` and
-//! `transport/console/routes.rs`. The same tables build the router and `GET /openapi.json`. The
+//! `transport/console/routes.rs`. The same tables build the router and `GET /openapi.json`, whose
+//! schemas are derived from the request and response types in `skep_rest_model`. The
 //! tests check their requests and responses against that document (`testing/conformance.rs`).
 //! Searches as CSV are a middleware over all search routes (`transport/rest/csv.rs`).
 //!

@@ -30,10 +30,12 @@ pub(crate) mod documents;
 mod identity;
 pub(crate) mod models;
 mod real;
+mod rows;
 
 pub(crate) use conformance::conforming;
 pub(crate) use identity::{FakeIdentity, user};
 pub(crate) use real::{real, real_with};
+pub(crate) use rows::assert_is_row_of;
 
 use crate::backend::{
     Backend, ClockControl, Delivery, JobStream, JobSubscription, OpenStream, SubmitError,

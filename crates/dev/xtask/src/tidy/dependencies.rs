@@ -6,7 +6,7 @@ use super::Tree;
 /// What each crate may depend on among the crates of the workspace.
 ///
 /// Changing this table needs a decision record in `docs/adr/`.
-const LAW: [(&str, &[&str]); 34] = [
+const LAW: [(&str, &[&str]); 35] = [
     ("testing", &[]),
     ("yaml", &["text"]),
     ("http", &["text", "env"]),
@@ -58,10 +58,12 @@ const LAW: [(&str, &[&str]); 34] = [
             "documents",
             "bpmn",
             "jwk",
+            "rest-model",
         ],
     ),
+    ("rest-model", &[]),
     ("client", &["http"]),
-    ("connectors", &["text", "feel", "bpmn", "env", "http", "jwk", "client"]),
+    ("connectors", &["text", "feel", "bpmn", "env", "http", "jwk", "client", "rest-model"]),
     ("chaos", &["text", "yaml", "http", "client", "env"]),
     ("check", &["protocol", "engine"]),
     ("random", &["text", "feel", "dmn", "bpmn"]),
@@ -105,7 +107,20 @@ const LAW: [(&str, &[&str]); 34] = [
             "connectors",
         ],
     ),
-    ("lab", &["http", "terminal", "protocol", "env", "broker", "client", "chaos", "check"]),
+    (
+        "lab",
+        &[
+            "http",
+            "terminal",
+            "protocol",
+            "env",
+            "broker",
+            "client",
+            "chaos",
+            "check",
+            "rest-model",
+        ],
+    ),
     (
         "cli",
         &[
@@ -123,6 +138,7 @@ const LAW: [(&str, &[&str]); 34] = [
             "terminal",
             "lab",
             "bench",
+            "rest-model",
             "config",
             "server",
             "tls",

@@ -6,9 +6,10 @@ use std::time::{Duration, Instant};
 
 use clap::{Args, Subcommand};
 use serde_json::{Value, json};
-use skep_broker::backup::{BackupError, BackupStatus, Offline};
+use skep_broker::backup::{BackupError, Offline};
 use skep_env::{Clock, SystemClock};
-use skep_gateway::management::{backup_json, ranges_json};
+use skep_gateway::management::{backup_response, ranges_response};
+use skep_rest_model::management::{Backup, ScheduledBackup};
 use skep_terminal::http;
 
 use super::backup_stopped::StoppedArgs;
@@ -18,6 +19,7 @@ use crate::connection::GlobalConnection;
 use crate::duration;
 use crate::failure::Failure;
 use crate::output::Format;
+use crate::rest::typed;
 
 /// How long a node may take to answer: it may have to wait for partition 1, or ask another node.
 const PATIENCE: Duration = Duration::from_secs(20);
@@ -185,11 +187,6 @@ impl TargetArgs {
     }
 }
 
-/// A backup as a node would report it.
-pub(super) fn reported(backup: &BackupStatus) -> Result<Value, Failure> {
-    serde_json::from_str(&backup_json(backup)).map_err(|error| Failure::Local(error.to_string()))
-}
-
 fn advice(status: u16) -> &'static str {
     match status {
         400 | 501 => "No backup was taken.",
@@ -210,9 +207,10 @@ impl CreateArgs {
             return format.done(&sentence, &json!({ "backupId": id, "state": "IN_PROGRESS" }));
         }
         let ended = self.wait_for(id)?;
-        if ended["state"] != "COMPLETED" {
-            let state = ended["state"].as_str().unwrap_or("").to_lowercase();
-            let reason = ended["failureReason"].as_str().unwrap_or("unknown reason");
+        let backup: Backup = typed(&ended)?;
+        if backup.state != "COMPLETED" {
+            let state = backup.state.to_lowercase();
+            let reason = backup.failure_reason.as_deref().unwrap_or("unknown reason");
             return Err(Failure::guided(
                 1,
                 format!("backup {id} is {state}: {reason}"),
@@ -221,11 +219,11 @@ impl CreateArgs {
                 ),
             ));
         }
-        let partitions = ended["details"].as_array().map_or(0, Vec::len);
-        let base = ended["baseBackupId"].as_u64().map(|it| format!(" of log since backup {it}"));
+        let partitions = backup.details.len();
+        let base = backup.base_backup_id.map(|it| format!(" of log since backup {it}"));
         let sentence = format!(
             "Backup {id} is complete: {partitions} partition(s), {} bytes{}.",
-            bytes_of(&ended),
+            bytes_of(&backup),
             base.unwrap_or_default()
         );
         format.done(&sentence, &ended)
@@ -237,7 +235,7 @@ impl CreateArgs {
         match self.target.ask("POST", "/actuator/backups", Some(&json!({ "backupId": id }))) {
             Err(conflict) if self.id.is_none() && conflict.exit_code() == 5 => {
                 match self.target.ask("POST", "/actuator/backups/next", None) {
-                    Ok(started) => started["backupId"].as_u64().ok_or(conflict),
+                    Ok(started) => typed::<ScheduledBackup>(&started)?.backup_id.ok_or(conflict),
                     Err(failure) if failure.exit_code() == 3 => Err(conflict),
                     Err(failure) => Err(failure),
                 }
@@ -252,7 +250,7 @@ impl CreateArgs {
             // A node that is restarted meanwhile is no reason to give up.
             let seen = self.target.show(id);
             if let Ok(backup) = &seen
-                && backup["state"] != "IN_PROGRESS"
+                && typed::<Backup>(backup)?.state != "IN_PROGRESS"
             {
                 return Ok(backup.clone());
             }
@@ -270,28 +268,25 @@ impl CreateArgs {
 }
 
 /// What the parts of a backup take together.
-pub(super) fn bytes_of(backup: &Value) -> u64 {
-    let parts = backup["details"].as_array().into_iter().flatten();
-    parts.filter_map(|part| part["bytes"].as_u64()).chain(backup["documentBytes"].as_u64()).sum()
+pub(super) fn bytes_of(backup: &Backup) -> u64 {
+    backup.details.iter().filter_map(|part| part.bytes).chain(backup.document_bytes).sum()
 }
 
 impl ListArgs {
     fn run(self, format: Format) -> Result<(), Failure> {
         let backups: Value = if self.store.has_flag() {
-            self.target
-                .offline(&self.store, |store| store.list())?
-                .iter()
-                .map(reported)
-                .collect::<Result<_, _>>()?
+            let stored = self.target.offline(&self.store, |store| store.list())?;
+            stored.iter().map(|backup| json!(backup_response(backup))).collect()
         } else {
             self.target.ask("GET", "/actuator/backups", None)?
         };
         let mut rows = backups.as_array().cloned().unwrap_or_default();
         if format == Format::Table {
             for row in &mut rows {
-                row["partitions"] = json!(row["details"].as_array().map_or(0, Vec::len));
-                row["bytes"] = json!(bytes_of(row));
-                row["base"] = row["baseBackupId"].clone();
+                let backup: Backup = typed(row)?;
+                row["partitions"] = json!(backup.details.len());
+                row["bytes"] = json!(bytes_of(&backup));
+                row["base"] = json!(backup.base_backup_id);
             }
         }
         format.list(
@@ -316,8 +311,7 @@ impl RangesArgs {
     fn run(self, format: Format) -> Result<(), Failure> {
         let ranges: Value = if self.store.has_flag() {
             let ranges = self.target.offline(&self.store, |store| store.ranges())?;
-            serde_json::from_str(&ranges_json(&ranges))
-                .map_err(|error| Failure::Local(error.to_string()))?
+            json!(ranges_response(&ranges))
         } else {
             self.target.ask("GET", "/actuator/backups/ranges", None)?
         };
@@ -331,7 +325,7 @@ impl RangesArgs {
 impl ShowArgs {
     fn run(self, format: Format) -> Result<(), Failure> {
         let backup = if self.store.has_flag() {
-            reported(&self.target.offline(&self.store, |store| store.get(self.id))?)?
+            json!(backup_response(&self.target.offline(&self.store, |store| store.get(self.id))?))
         } else {
             self.target.show(self.id)?
         };
@@ -368,7 +362,7 @@ mod tests {
     #[test]
     fn bytes_are_those_of_the_parts() {
         let backup = json!({ "details": [{ "bytes": 3 }, {}, { "bytes": 4 }] });
-        assert_eq!(bytes_of(&backup), 7);
-        assert_eq!(bytes_of(&json!({})), 0);
+        assert_eq!(bytes_of(&typed(&backup).unwrap()), 7);
+        assert_eq!(bytes_of(&typed(&json!({})).unwrap()), 0);
     }
 }

@@ -3,12 +3,14 @@
 use std::path::PathBuf;
 
 use clap::Args;
+use serde_json::json;
 use skep_broker::Environment;
 use skep_broker::backup::{BackupError, Offline, StoppedSettings, back_up_stopped};
 use skep_config::{DocumentLocation, DocumentOptions};
+use skep_gateway::management::backup_response;
 use skep_server as server;
 
-use super::backup::{bytes_of, reported};
+use super::backup::bytes_of;
 use super::backup_store::{StoreArgs, refused};
 use super::backup_verify::scratch_in;
 use crate::failure::Failure;
@@ -81,7 +83,8 @@ impl StoppedArgs {
             )
         })?;
         let (id, partitions) = (taken.manifest.backup_id, taken.manifest.partition_count);
-        let shown = reported(&Offline { store: &*store, now_ms: 0 }.get(id).map_err(refused)?)?;
+        let shown =
+            backup_response(&Offline { store: &*store, now_ms: 0 }.get(id).map_err(refused)?);
         if !taken.lacking_history.is_empty() && !self.without_history {
             eprintln!(
                 "warning: the history of partition(s) {:?} is missing or has gaps",
@@ -97,6 +100,6 @@ impl StoppedArgs {
             "Backup {id} is complete: {partitions} partition(s), {} bytes.",
             bytes_of(&shown)
         );
-        format.done(&sentence, &shown)
+        format.done(&sentence, &json!(shown))
     }
 }

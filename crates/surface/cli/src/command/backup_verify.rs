@@ -8,11 +8,13 @@ use serde_json::{Value, json};
 use skep_broker::Environment;
 use skep_broker::backup::{BackupError, BackupStore, FolderStore, Restored, verify};
 use skep_env::OsDisk;
+use skep_rest_model::management::Backup;
 
 use super::backup::TargetArgs;
 use super::backup_store::StoreArgs;
 use crate::failure::Failure;
 use crate::output::Format;
+use crate::rest::typed;
 use skep_server as server;
 
 #[derive(Debug, Args)]
@@ -82,11 +84,11 @@ impl VerifyArgs {
         if let Some(store) = self.store.find(None)? {
             return Ok(store);
         }
-        let backup = self.target.show(self.id)?;
-        if let Some(store) = self.store.find(backup["backupUrl"].as_str())? {
+        let backup: Backup = typed(&self.target.show(self.id)?)?;
+        if let Some(store) = self.store.find(backup.backup_url.as_deref())? {
             return Ok(store);
         }
-        let folder = backup["backupDir"].as_str().map(PathBuf::from);
+        let folder = backup.backup_dir.map(PathBuf::from);
         let folder = folder.filter(|folder| folder.join(self.id.to_string()).is_dir());
         folder.map(|it| Box::new(FolderStore::new(Arc::new(OsDisk), it)) as _).ok_or_else(|| {
             Failure::guided(

@@ -2,11 +2,12 @@
 
 use clap::Args;
 use serde_json::json;
+use skep_rest_model::identity::PermissionDecision;
 
 use crate::connection::ConnectionArgs;
 use crate::failure::Failure;
 use crate::output::Format;
-use crate::rest::RestArgs;
+use crate::rest::{RestArgs, typed};
 
 /// The exit code of a check that fails.
 const EXIT_NO: u8 = 8;
@@ -59,10 +60,10 @@ impl CanArgs {
         body[if self.client { "clientId" } else { "username" }] = self.user.into();
         let request = ("POST", "/v2/authorizations/check");
         let result = self.rest.call(connection, request, Some(&body.to_string()))?;
-        let is_allowed = result["allowed"] == true;
+        let PermissionDecision { allowed: is_allowed, reasons, .. } = typed(&result)?;
         let mut text = if is_allowed { "yes" } else { "no" }.to_owned();
-        for reason in result["reasons"].as_array().into_iter().flatten() {
-            text += &format!("\n  {}", reason.as_str().unwrap_or_default());
+        for reason in reasons {
+            text += &format!("\n  {reason}");
         }
         format.done(&text, &result)?;
         if is_allowed { Ok(()) } else { Err(Failure::Said(EXIT_NO)) }

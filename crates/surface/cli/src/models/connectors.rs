@@ -2,21 +2,23 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use serde::Serialize;
 use serde_json::{Value, json};
 use skep_bpmn::Violation;
 use skep_bpmn::connectors::usages;
 use skep_client::Client;
+use skep_rest_model::connectors::Connector;
 
 use super::ModelFile;
+use crate::rest::typed;
 use crate::search::search_history;
 
-/// The connectors of a deployed process; none if the server does not report them.
-pub(crate) async fn of_definition(client: &Client, key: &Value) -> Vec<Value> {
+/// The connectors of a deployed process, each with its JSON; none if the server does not report them.
+pub(crate) async fn of_definition(client: &Client, key: impl Serialize) -> Vec<(Connector, Value)> {
     let filter = json!({"processDefinitionKey": key});
-    search_history(client, "connectors", &filter, Value::Null, 1)
-        .await
-        .map(|it| it.items)
-        .unwrap_or_default()
+    let found = search_history(client, "connectors", &filter, Value::Null, 1).await;
+    let items = found.unwrap_or_default().items.into_iter();
+    items.filter_map(|json| Some((typed(&json).ok()?, json))).collect()
 }
 
 /// Warns of invalid settings, and of each type that is not `served`, at its first element in a file.
@@ -48,9 +50,11 @@ pub(crate) async fn warn_unserved(client: &Client, files: &mut [ModelFile], reso
         .collect();
     let mut served = BTreeSet::new();
     for (name, key) in samples {
-        if of_definition(client, key).await.iter().any(|it| {
-            it["type"] == name && (it["isServed"] == true || it["isMisconfigured"] == true)
-        }) {
+        let connectors = of_definition(client, key).await;
+        if connectors
+            .iter()
+            .any(|(it, _)| it.r#type == name && (it.is_served || it.is_misconfigured))
+        {
             served.insert(name);
         }
     }
@@ -60,9 +64,9 @@ pub(crate) async fn warn_unserved(client: &Client, files: &mut [ModelFile], reso
             // Only the server knows of a taken path or a missing secret.
             let is_valid = usage.inbound.is_some() && skep_connectors::check(usage).is_ok();
             let Some(key) = keys.get(&*usage.process_id).filter(|_| is_valid) else { continue };
-            for item in of_definition(client, key).await {
-                if item["elementId"] == usage.place.element_id && item["isMisconfigured"] == true {
-                    let reason = item["advice"].as_str().unwrap_or_default().to_owned();
+            for (item, _) in of_definition(client, key).await {
+                if item.element_id == usage.place.element_id && item.is_misconfigured {
+                    let reason = item.advice;
                     file.trial.warnings.push(Violation { reason, ..usage.place.clone() });
                 }
             }

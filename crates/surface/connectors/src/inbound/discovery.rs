@@ -7,13 +7,14 @@ use std::sync::Arc;
 use futures::{StreamExt, stream};
 use serde_json::{Value, json};
 use skep_bpmn::connectors::{WEBHOOK, usages};
+use skep_rest_model::search::SearchResult;
 use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::properties::Properties;
 use super::routes::{self, Definition, Listener, Routes, Version};
 use super::webhook::{self, Webhook};
-use crate::api::{Api, ApiError};
+use crate::api::{Api, ApiError, typed};
 use crate::limits::{
     API_BACKOFF_MAX, DISCOVERY_DOWNLOADS, DISCOVERY_INTERVAL, DISCOVERY_PAGE_ROWS, DISCOVERY_PAUSE,
     DISCOVERY_TIMEOUT, POLL_TIMEOUT,
@@ -147,7 +148,7 @@ impl Known {
         });
         let fingerprint = shared.api.post(SEARCH, &newest).await?;
         // A capped count hides deletions.
-        let is_exact = fingerprint["page"]["hasMoreTotalItems"] != true;
+        let is_exact = !typed::<SearchResult>(&fingerprint)?.page.has_more_total_items;
         if fingerprint == self.fingerprint
             && (is_exact || self.listed.is_some_and(|it| it.elapsed() < DISCOVERY_INTERVAL))
         {

@@ -9,9 +9,10 @@ use std::sync::Arc;
 use serde::Deserialize;
 use serde_json::json;
 use skep_bpmn::connectors::Inbound;
+use skep_rest_model::search::SearchResult;
 use tokio::sync::Semaphore;
 
-use crate::api::{Api, ApiError};
+use crate::api::{Api, ApiError, typed};
 use crate::limits::WEBHOOK_REQUESTS_MAX;
 
 #[derive(Clone, PartialEq, Eq, Hash, Deserialize)]
@@ -204,7 +205,7 @@ async fn is_awaited(
                 &json!({"filter": filter, "page": {"limit": 1}}),
             )
             .await?;
-        if !found["items"][0].is_null() {
+        if !typed::<SearchResult>(&found)?.items.is_empty() {
             return Ok(true);
         }
     }

@@ -5,10 +5,11 @@ use std::sync::LazyLock;
 use axum::Router;
 use axum::middleware::from_fn;
 use axum::response::Response;
+use skep_rest_model::Object;
 
 use crate::service::Gateway;
 use crate::transport::console::{self, Console};
-use crate::transport::http::openapi::{self, Schema};
+use crate::transport::http::openapi;
 use crate::transport::http::route::{self, Route, route, tagged};
 use crate::transport::http::{BasePath, json_response, login, problem};
 use crate::transport::{self, rest};
@@ -37,8 +38,7 @@ pub fn openapi_document() -> &'static str {
 }
 
 fn routes() -> Vec<Route> {
-    let document =
-        route("GET /openapi.json", "Get this document", serve).returns(Schema::Map(&Schema::Any));
+    let document = route("GET /openapi.json", "Get this document", serve).returns::<Object>();
     tagged([("Cluster", vec![document.needs_login()])])
         .into_iter()
         .chain(transport::login::routes())

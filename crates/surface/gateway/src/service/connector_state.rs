@@ -11,6 +11,7 @@ use skep_protocol::access::{Ids, Permission};
 use skep_protocol::{
     ClusterVariableIntent as Intent, ClusterVariableRecord, DEFAULT_TENANT, Payload, permission,
 };
+use skep_rest_model::connectors::WebhookPathOwner;
 use skep_view::entity::PROCESS_DEFINITIONS;
 
 use super::access::reads::forbidden;
@@ -18,7 +19,7 @@ use super::authentication::digest::{base64url, sha256};
 use super::command::FIRST_PARTITION;
 use super::{Scope, validate};
 use crate::error::{ErrorKind, GatewayError};
-use crate::json::Json;
+use crate::json::{Json, non_empty};
 use crate::limits::CONNECTOR_STATE_BYTES_MAX;
 use crate::transcode::value_to_msgpack;
 
@@ -76,10 +77,8 @@ impl Scope {
             owner = self.swap(&name, None, Some(tenant_id)).await?;
         }
         let is_visible = |id: &&str| self.rights().is_none_or(|it| it.has_tenant(id));
-        let mut json = Json::object();
-        json.boolean("hasOwner", owner.is_some());
-        json.string_or_null("tenantId", owner.as_deref().filter(is_visible).unwrap_or_default());
-        Ok(json)
+        let tenant_id = owner.as_deref().filter(is_visible).and_then(non_empty);
+        Ok(Json::of(&WebhookPathOwner { has_owner: owner.is_some(), tenant_id }))
     }
 
     /// A claim needs a deployed webhook with the path, and a permission to deliver its events.

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
+use skep_rest_model::cluster;
 use skep_terminal::http;
 
 use super::layout::NodeKind;
@@ -59,21 +60,20 @@ impl Topology {
     }
 
     fn parse(json: &Value) -> Option<Self> {
+        json.get("brokers")?;
+        let topology: cluster::Topology = skep_rest_model::read(json).ok()?;
         let mut roles = BTreeMap::new();
-        for broker in json["brokers"].as_array()? {
-            let id = broker["nodeId"].as_u64()?;
-            for partition in broker["partitions"].as_array()? {
-                let text = |name: &str| partition[name].as_str().unwrap_or("").to_lowercase();
+        for broker in topology.brokers {
+            for partition in broker.partitions {
                 roles.insert(
-                    (id, partition["partitionId"].as_u64()?),
-                    (text("role"), text("health")),
+                    (broker.node_id.cast_unsigned(), partition.partition_id.cast_unsigned()),
+                    (partition.role.to_lowercase(), partition.health.to_lowercase()),
                 );
             }
         }
-        let number = |name: &str| json[name].as_u64().unwrap_or(0);
         Some(Self {
-            partitions: number("partitionsCount"),
-            replication_factor: number("replicationFactor"),
+            partitions: topology.partitions_count.cast_unsigned(),
+            replication_factor: topology.replication_factor.cast_unsigned(),
             roles,
         })
     }

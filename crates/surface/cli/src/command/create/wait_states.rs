@@ -5,9 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use console::truncate_str;
 use serde_json::{Value, json};
 use skep_client::Client;
+use skep_rest_model::Key;
+use skep_rest_model::search::{ElementInstance, Incident, Wait, WaitState};
 
 use crate::failure::Failure;
-use crate::output::{Format, note, rows_as_table};
+use crate::output::{Format, note, or_empty, rows_as_table};
+use crate::rest::typed;
 use crate::search::{named, search, search_joins};
 
 /// Elements that are shown; an instance with more has them in few places.
@@ -37,18 +40,18 @@ pub(super) fn failure(key: i64, error: skep_client::Error) -> Failure {
 /// Tells where an instance stands. Only Skep answers: then the error alone has to do.
 pub(super) async fn tell(client: &Client, key: i64, format: Format) -> Result<(), Failure> {
     let Ok(elements) = active_elements(client, key).await else { return Ok(()) };
-    let joins = search_joins(client, &json!(key.to_string()), ELEMENTS_MAX).await.items;
+    let joins = search_joins(client, Key(key), ELEMENTS_MAX).await;
     match format {
         Format::Json => format.record(&json!({
             "processInstanceKey": key.to_string(),
             "completed": false,
             "activeElements": elements,
-            "joins": joins,
+            "joins": joins.items,
         })),
         Format::Table => {
-            let join_row = |join: &Value| json!({"element": join["elementId"], "waitsFor": join["details"]["expression"]});
-            let rows: Vec<Value> =
-                elements.iter().flat_map(rows).chain(joins.iter().map(join_row)).collect();
+            let join_row = |join: WaitState| json!({"element": join.element_id, "waitsFor": join.details.expression});
+            let mut rows = elements.iter().map(rows).collect::<Result<Vec<_>, _>>()?.concat();
+            rows.extend(joins.rows()?.into_iter().map(join_row));
             if !rows.is_empty() {
                 let table = rows_as_table(&["element", "since", "waitsFor"], &rows);
                 note!("process instance {key} is waiting at:\n{table}\n");
@@ -61,78 +64,71 @@ pub(super) async fn tell(client: &Client, key: i64, format: Format) -> Result<()
 /// The elements at which an instance stands, in called instances, too, each with its incident.
 async fn active_elements(client: &Client, key: i64) -> Result<Vec<Value>, Failure> {
     let mut elements: Vec<Value> = Vec::new();
-    let mut instances = vec![key.to_string()];
+    let mut instances = vec![Key(key)];
     let mut seen = BTreeSet::new();
     while let Some(instance) = instances.pop() {
         let left = ELEMENTS_MAX.saturating_sub(elements.len());
-        if left == 0 || seen.len() >= INSTANCES_MAX || !seen.insert(instance.clone()) {
+        if left == 0 || seen.len() >= INSTANCES_MAX || !seen.insert(instance) {
             continue;
         }
         let filter = json!({"processInstanceKey": instance});
         let found =
-            search(client, "element-instances", &filter, "elementInstanceKey", left).await?.items;
+            search(client, "element-instances", &filter, "elementInstanceKey", left).await?;
+        let rows = found.rows::<ElementInstance>()?;
         let mut incidents = BTreeMap::new();
-        if found.iter().any(|item| item["hasIncident"] == true) {
+        if rows.iter().any(|element| element.has_incident) {
             let found = search(client, "incidents", &filter, "incidentKey", ELEMENTS_MAX).await?;
             for incident in found.items {
-                incidents.insert(incident["incidentKey"].to_string(), incident);
+                incidents.insert(typed::<Incident>(&incident)?.incident_key, incident);
             }
         }
-        for mut element in found {
-            let waits = element["waitsFor"].as_array().into_iter().flatten();
-            instances.extend(
-                waits.filter_map(|wait| wait["processInstanceKey"].as_str()).map(str::to_owned),
-            );
-            element["incident"] =
-                incidents.remove(&element["incidentKey"].to_string()).unwrap_or_default();
-            elements.push(element);
+        for (mut json, element) in found.items.into_iter().zip(rows) {
+            instances.extend(element.waits_for.iter().filter_map(|wait| wait.process_instance_key));
+            json["incident"] =
+                element.incident_key.and_then(|key| incidents.remove(&key)).unwrap_or_default();
+            elements.push(json);
         }
     }
     Ok(elements)
 }
 
 /// A line for each thing that an element waits for. What only holds others has none.
-fn rows(element: &Value) -> Vec<Value> {
-    let text = |name: &str| element[name].as_str().unwrap_or_default();
-    let (id, name) = (text("elementId"), text("elementName"));
-    let place = named(id, name);
-    let incident = element["incident"].as_object().map(|incident| {
-        let text = |name: &str| incident.get(name).and_then(Value::as_str).unwrap_or_default();
-        let cause = text("errorMessage").lines().next().unwrap_or_default();
+fn rows(json: &Value) -> Result<Vec<Value>, Failure> {
+    let element: ElementInstance = typed(json)?;
+    let place = named(&element.element_id, &element.element_name);
+    let incident = typed::<Option<Incident>>(&json["incident"])?.map(|incident| {
+        let cause = incident.error_message.lines().next().unwrap_or_default();
         let cause = truncate_str(cause, CAUSE_WIDTH_MAX, "...");
-        format!("incident {} ({}: {cause})", text("incidentKey"), text("errorType"))
+        format!("incident {} ({}: {cause})", incident.incident_key, incident.error_type)
     });
-    let waits = element["waitsFor"].as_array().into_iter().flatten();
-    let reasons = incident.into_iter().chain(waits.map(|wait| {
-        let at = wait["elementId"].as_str().filter(|event| !event.is_empty() && *event != id);
+    let reasons = incident.into_iter().chain(element.waits_for.iter().map(|wait| {
+        let at = wait.element_id.as_ref().filter(|event| **event != element.element_id);
         at.map_or_else(|| reason(wait), |event| format!("{} (at {event})", reason(wait)))
     }));
     let row = |(at, reason): (usize, String)| match at {
-        0 => json!({"element": place, "since": element["startDate"], "waitsFor": reason}),
+        0 => json!({"element": place, "since": element.start_date, "waitsFor": reason}),
         _ => json!({"waitsFor": reason}),
     };
-    reasons.enumerate().map(row).collect()
+    Ok(reasons.enumerate().map(row).collect())
 }
 
-fn reason(wait: &Value) -> String {
-    let text = |name: &str| wait[name].as_str().unwrap_or_default();
-    match text("waitStateType") {
-        "JOB" if wait["retries"] == 0 => {
-            format!("job {} of type '{}', no retries left", text("jobKey"), text("jobType"))
+fn reason(wait: &Wait) -> String {
+    let (job, job_type) = (or_empty(wait.job_key), or_empty(wait.job_type.as_ref()));
+    match &*wait.wait_state_type {
+        "JOB" if wait.retries == Some(0) => {
+            format!("job {job} of type '{job_type}', no retries left")
         }
-        "JOB" => format!("a job worker for type '{}' (job {})", text("jobType"), text("jobKey")),
-        "MESSAGE" => {
-            format!(
-                "message '{}' with correlation key '{}'",
-                text("messageName"),
-                text("correlationKey")
-            )
-        }
-        "USER_TASK" => format!("completion of user task {}", text("taskKey")),
-        "TIMER" => format!("timer, due {}", text("dueDate")),
-        "SIGNAL" => format!("signal '{}'", text("signalName")),
-        "CONDITION" => format!("condition {}", text("expression")),
-        "PROCESS" => format!("called process instance {}", text("processInstanceKey")),
+        "JOB" => format!("a job worker for type '{job_type}' (job {job})"),
+        "MESSAGE" => format!(
+            "message '{}' with correlation key '{}'",
+            or_empty(wait.message_name.as_ref()),
+            or_empty(wait.correlation_key.as_ref())
+        ),
+        "USER_TASK" => format!("completion of user task {}", or_empty(wait.task_key)),
+        "TIMER" => format!("timer, due {}", or_empty(wait.due_date.as_ref().map(|it| &it.0))),
+        "SIGNAL" => format!("signal '{}'", or_empty(wait.signal_name.as_ref())),
+        "CONDITION" => format!("condition {}", or_empty(wait.expression.as_ref())),
+        "PROCESS" => format!("called process instance {}", or_empty(wait.process_instance_key)),
         other => other.to_lowercase(),
     }
 }
@@ -157,7 +153,7 @@ mod tests {
                 {"waitStateType": "JOB", "jobKey": "7", "jobType": "pay", "retries": 0, "elementId": null},
                 {"waitStateType": "TIMER", "dueDate": "then", "elementId": "late"},
             ],
-        }));
+        })).unwrap();
         let told: Vec<_> = rows.iter().filter_map(|row| row["waitsFor"].as_str()).collect();
         assert_eq!(
             told,

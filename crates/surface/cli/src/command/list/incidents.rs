@@ -5,12 +5,14 @@ use std::collections::BTreeMap;
 use clap::Args;
 use serde_json::{Value, json};
 use skep_client::{AccessProblem, Client};
+use skep_rest_model::search::{ElementInstance, Incident};
 
 use super::narrow::{NarrowArgs, keys};
 use super::place::PlaceArgs;
 use crate::connection::ConnectionArgs;
 use crate::failure::Failure;
 use crate::output::{Format, print_line, rows_as_table};
+use crate::rest::typed;
 use crate::search::{Found, most, named, search, search_history};
 
 const COLUMNS: &[&str] =
@@ -100,12 +102,12 @@ async fn with_names(client: &Client, mut found: Found) -> Result<Found, Failure>
         Err(failure) if failure.is(AccessProblem::PermissionDenied) => return Ok(found),
         elements => elements?,
     };
-    let key = |item: &Value| item["elementInstanceKey"].as_str().map(str::to_owned);
-    let names = elements.items.iter().map(|it| (key(it), &it["elementName"]));
-    let names: BTreeMap<_, _> = names.collect();
+    let elements = elements.rows::<ElementInstance>()?.into_iter();
+    let names: BTreeMap<_, _> =
+        elements.map(|it| (it.element_instance_key, it.element_name)).collect();
     for item in &mut found.items {
-        if let Some(name) = names.get(&key(item)) {
-            item["elementName"] = (*name).clone();
+        if let Some(name) = names.get(&typed::<Incident>(item)?.element_instance_key) {
+            item["elementName"] = json!(name);
         }
     }
     Ok(found)
@@ -119,18 +121,15 @@ fn print_table(found: &Found, columns: &[&str], rows: &[Value]) -> Result<(), Fa
     if let Some(rest) = found.rest() {
         print_line(&rest)?;
     }
-    match found.items.iter().find(|item| item["state"] == "ACTIVE") {
+    match found.rows::<Incident>()?.iter().find(|incident| incident.state == "ACTIVE") {
         Some(first) => Format::Table.done(&format!("\n{}", advice(first)), &Value::Null),
         None => Ok(()),
     }
 }
 
 /// An incident as a line, with the beginning of its cause: what is wrong, or the first of a list of reasons.
-fn row(item: &Value) -> Value {
-    let text = |name: &str| item[name].as_str().unwrap_or_default();
-    let (id, name) = (text("elementId"), text("elementName"));
-    let element = named(id, name);
-    let mut lines = text("errorMessage").lines();
+fn row(item: &Incident) -> Value {
+    let mut lines = item.error_message.lines();
     let mut cause = lines.next().unwrap_or_default().to_owned();
     if cause.ends_with(':') {
         cause.push(' ');
@@ -138,20 +137,20 @@ fn row(item: &Value) -> Value {
     }
     let more = if lines.next().is_some() { " ..." } else { "" };
     json!({
-        "incidentKey": item["incidentKey"],
-        "processInstanceKey": item["processInstanceKey"],
-        "process": item["processDefinitionId"],
-        "element": element,
-        "type": item["errorType"],
-        "state": item["state"],
+        "incidentKey": item.incident_key,
+        "processInstanceKey": item.process_instance_key,
+        "process": item.process_definition_id,
+        "element": named(&item.element_id, &item.element_name),
+        "type": item.error_type,
+        "state": item.state,
         "cause": format!("{cause}{more}"),
     })
 }
 
 /// How the instance of an incident goes on.
-fn advice(item: &Value) -> String {
-    let incident = item["incidentKey"].as_str().unwrap_or_default();
-    match item["jobKey"].as_str().filter(|_| item["errorType"] == "JOB_NO_RETRIES") {
+fn advice(item: &Incident) -> String {
+    let incident = item.incident_key;
+    match item.job_key.filter(|_| item.error_type == "JOB_NO_RETRIES") {
         Some(job) => format!(
             "To resolve the first incident, fix its cause, then run `skep update retries {job} 3` and \
              `skep resolve incident {incident}`. --output json has the full error messages."
@@ -167,12 +166,13 @@ fn advice(item: &Value) -> String {
 mod tests {
     use super::*;
 
-    fn incident() -> Value {
-        json!({
+    fn incident() -> Incident<'static> {
+        typed(&json!({
             "incidentKey": "7", "processInstanceKey": "5", "processDefinitionId": "order",
             "elementId": "pay", "elementName": "Pay the bill", "errorType": "JOB_NO_RETRIES",
             "errorMessage": "card expired\nat pay()", "jobKey": "6",
-        })
+        }))
+        .unwrap()
     }
 
     #[test]
@@ -181,7 +181,7 @@ mod tests {
         assert_eq!(row["element"], "pay (Pay the bill)");
         assert_eq!(row["cause"], "card expired ...");
         let mut of_an_expression = incident();
-        of_an_expression["errorMessage"] = json!("no boolean. Warnings:\nno variable 'totl'");
+        of_an_expression.error_message = "no boolean. Warnings:\nno variable 'totl'".into();
         assert_eq!(
             super::row(&of_an_expression)["cause"],
             "no boolean. Warnings: no variable 'totl'"
@@ -196,8 +196,7 @@ mod tests {
                 && text.contains("`skep resolve incident 7`")
         );
         let mut of_a_mapping = incident();
-        (of_a_mapping["errorType"], of_a_mapping["jobKey"]) =
-            (json!("IO_MAPPING_ERROR"), json!(null));
+        (of_a_mapping.error_type, of_a_mapping.job_key) = ("IO_MAPPING_ERROR".into(), None);
         assert!(!advice(&of_a_mapping).contains("retries"));
     }
 }

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use clap::Args;
+use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use skep_client::Client;
 
@@ -11,6 +12,7 @@ use super::csv::print_csv;
 use super::place::PlaceArgs;
 use crate::failure::Failure;
 use crate::output::{Format, note, print_line, with_tenant_column};
+use crate::rest::typed;
 use crate::search::{Found, search_history};
 
 /// Pause between two looks of `--watch`.
@@ -103,24 +105,24 @@ impl NarrowArgs {
     }
 
     /// Prints what was found: CSV or JSON as asked for, else as `table` does. `row` has what the headings name.
-    pub(super) fn print(
+    pub(super) fn print<T: DeserializeOwned>(
         &self,
         format: Format,
         found: &Found,
         headings: &[&str],
-        row: impl Fn(&Value) -> Value,
+        row: impl Fn(&T) -> Value,
         table: impl FnOnce(&[&str], &[Value]) -> Result<(), Failure>,
     ) -> Result<(), Failure> {
         let headings = &with_tenant_column(headings, &found.items, "tenant");
         let with_tenant = |item: &Value| {
-            let mut row = row(item);
+            let mut row = row(&typed(item)?);
             row["tenant"] = item["tenantId"].clone();
-            row
+            Ok(row)
         };
-        let rows = || found.items.iter().map(with_tenant).collect::<Vec<_>>();
+        let rows = || found.items.iter().map(with_tenant).collect::<Result<Vec<_>, Failure>>();
         if self.csv || format == Format::Json {
             if self.csv {
-                print_csv(headings, &rows())?;
+                print_csv(headings, &rows()?)?;
             } else {
                 format.list(&[], &found.items)?;
             }
@@ -133,7 +135,7 @@ impl NarrowArgs {
         if self.watch {
             print_line(CLEAR)?;
         }
-        table(headings, &rows())
+        table(headings, &rows()?)
     }
 }
 

@@ -4,6 +4,7 @@ use clap::Args;
 use futures::{StreamExt, TryStreamExt, stream};
 use serde_json::{Value, json};
 use skep_client::{AccessProblem, Client};
+use skep_rest_model::search::ProcessDefinition;
 
 use super::csv::print_csv;
 use crate::connection::ConnectionArgs;
@@ -66,7 +67,8 @@ impl ProcessesArgs {
         let sort = json!([{"field": "processDefinitionId"}]);
         let end = self.offset.saturating_add(self.max);
         let mut found = search_history(&client, "process-definitions", &filter, sort, end).await?;
-        let page = found.items.iter().skip(self.offset).map(|latest| process(&client, latest));
+        let definitions = found.rows::<ProcessDefinition>()?;
+        let page = definitions.iter().skip(self.offset).map(|latest| process(&client, latest));
         let page: Vec<_> =
             stream::iter(page).buffered(PROCESSES_COUNTED_CONCURRENTLY).try_collect().await?;
         let mut processes = Vec::new();
@@ -96,15 +98,15 @@ impl ProcessesArgs {
 /// A process with its counts, and the partitions that could not be counted.
 ///
 /// Terminated instances are left out: counting a rare final state scans the whole history of the process.
-async fn process(client: &Client, latest: &Value) -> Result<(Value, Found), Failure> {
-    let id = &latest["processDefinitionId"];
+async fn process(client: &Client, latest: &ProcessDefinition) -> Result<(Value, Found), Failure> {
+    let id = &latest.process_definition_id;
     let mut process = json!({
         "processDefinitionId": id,
-        "name": latest["name"],
-        "version": latest["version"],
-        "versionTag": latest["versionTag"],
-        "processDefinitionKey": latest["processDefinitionKey"],
-        "tenantId": latest["tenantId"],
+        "name": latest.name,
+        "version": latest.version,
+        "versionTag": latest.version_tag,
+        "processDefinitionKey": latest.process_definition_key,
+        "tenantId": latest.tenant_id,
     });
     let (mut capped, mut counted) = (Vec::new(), Found::default());
     for (name, mut filter) in [
@@ -114,7 +116,7 @@ async fn process(client: &Client, latest: &Value) -> Result<(Value, Found), Fail
         ("completed", json!({"state": "COMPLETED"})),
     ] {
         filter["processDefinitionId"] = json!({"$eq": id});
-        filter["tenantId"] = latest["tenantId"].clone();
+        filter["tenantId"] = json!(latest.tenant_id);
         let found = match search_history(client, "process-instances", &filter, json!([]), 0).await {
             Err(failure) if failure.is(AccessProblem::PermissionDenied) => {
                 process[name] = Value::Null;

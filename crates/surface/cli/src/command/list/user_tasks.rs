@@ -3,6 +3,7 @@
 use clap::Args;
 use serde_json::{Value, json};
 use skep_client::Client;
+use skep_rest_model::search::UserTask;
 
 use super::narrow::{NarrowArgs, keys};
 use super::place::PlaceArgs;
@@ -92,20 +93,17 @@ fn print_table(found: &Found, columns: &[&str], rows: &[Value]) -> Result<(), Fa
     found.rest().map_or(Ok(()), |rest| print_line(&rest))
 }
 
-fn row(item: &Value) -> Value {
-    let text = |name: &str| item[name].as_str().unwrap_or_default();
-    let names = |name: &str| item[name].as_array().into_iter().flatten().filter_map(Value::as_str);
-    let candidates: Vec<&str> = names("candidateUsers").chain(names("candidateGroups")).collect();
-    let (id, name) = (text("elementId"), text("name"));
+fn row(task: &UserTask) -> Value {
+    let candidates = [&*task.candidate_users, &*task.candidate_groups].concat().join(", ");
     json!({
-        "userTaskKey": item["userTaskKey"],
-        "processInstanceKey": item["processInstanceKey"],
-        "process": item["processDefinitionId"],
-        "task": named(id, name),
-        "state": text("state").to_lowercase(),
-        "assignee": item["assignee"],
-        "candidates": candidates.join(", "),
-        "due": item["dueDate"],
+        "userTaskKey": task.user_task_key,
+        "processInstanceKey": task.process_instance_key,
+        "process": task.process_definition_id,
+        "task": named(&task.element_id, task.name.as_deref().unwrap_or_default()),
+        "state": task.state.to_lowercase(),
+        "assignee": task.assignee,
+        "candidates": candidates,
+        "due": task.due_date,
     })
 }
 
@@ -115,10 +113,11 @@ mod tests {
 
     #[test]
     fn a_line_says_what_is_to_do_and_who_may() {
-        let row = row(&json!({
+        let task = json!({
             "userTaskKey": "7", "elementId": "check", "name": "Check it", "state": "CREATED",
             "candidateUsers": ["ada"], "candidateGroups": ["sales"], "assignee": null,
-        }));
+        });
+        let row = row(&skep_rest_model::read(&task).unwrap());
         assert_eq!(
             (&row["task"], &row["candidates"]),
             (&json!("check (Check it)"), &json!("ada, sales"))

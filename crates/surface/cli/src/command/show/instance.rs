@@ -4,33 +4,38 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value, json};
 use skep_client::Client;
+use skep_rest_model::Key;
+use skep_rest_model::connectors::Connector;
+use skep_rest_model::search::{
+    ElementInstance, Incident, ProcessInstance, Variable, Wait, WaitState,
+};
 
 use crate::failure::Failure;
 use crate::hints::placed;
 use crate::limits::SEARCH_PAGE_MAX;
 use crate::models::connectors;
-use crate::output::{Format, note, print_line, rows_as_cut_table, rows_as_table};
+use crate::output::{Format, note, or_empty, print_line, rows_as_cut_table, rows_as_table};
+use crate::rest::typed;
 use crate::search::{Found, named, search, search_history, search_joins};
 
 pub(super) struct Instance {
-    instance: Value,
+    instance: ProcessInstance,
+    /// The instance as the server sent it.
+    json: Value,
     elements: Found,
     joins: Found,
     incidents: Found,
     variables: Found,
     called: Found,
     /// The connectors that it waits for, and that nothing serves.
-    unserved: Vec<Value>,
+    unserved: Vec<(Connector, Value)>,
 }
 
 impl Instance {
     /// Reads at most `max` rows of each section.
-    pub(super) async fn read(
-        client: &Client,
-        instance: Value,
-        max: usize,
-    ) -> Result<Self, Failure> {
-        let key = &instance["processInstanceKey"];
+    pub(super) async fn read(client: &Client, json: Value, max: usize) -> Result<Self, Failure> {
+        let instance: ProcessInstance = typed(&json)?;
+        let key = instance.process_instance_key;
         let own = json!({"processInstanceKey": key});
         let active = json!({"processInstanceKey": key, "state": "ACTIVE"});
         let global = json!({"processInstanceKey": key, "scopeKey": key});
@@ -39,21 +44,22 @@ impl Instance {
         let read = async |entity, filters| section(client, entity, filters, max).await;
         let mut elements =
             read(("element-instances", "elementInstanceKey"), [&own, &active]).await?;
-        let mut wait_states = wait_states(client, &own, max).await;
+        let mut wait_states = wait_states(client, &own, max).await?;
         for element in &mut elements.items {
-            let key = text(element, "elementInstanceKey");
-            element["waitsFor"] = wait_states.remove(key).unwrap_or_default();
+            let key = typed::<ElementInstance>(element)?.element_instance_key;
+            element["waitsFor"] = wait_states.remove(&key).unwrap_or_default();
         }
         let mut variables = read(("variables", "variableKey"), [&own, &global]).await?;
-        add_scopes(client, &mut variables.items).await?;
+        add_scopes(client, &mut variables).await?;
         Ok(Self {
-            unserved: unserved(client, &instance, &elements.items).await,
+            unserved: unserved(client, &instance, &elements.rows()?).await,
             elements,
             variables,
             joins: search_joins(client, key, max).await,
             incidents: read(("incidents", "incidentKey"), [&own, &active]).await?,
             called: read(("process-instances", "processInstanceKey"), [&called, &running]).await?,
             instance,
+            json,
         })
     }
 
@@ -69,21 +75,22 @@ impl Instance {
     }
 
     pub(super) fn json(&self) -> Value {
-        let mut json = self.instance.clone();
+        let mut json = self.json.clone();
         let mut truncated = Vec::new();
         for (field, _, found) in self.sections() {
             json[field] = found.items.clone().into();
             truncated.extend(found.is_truncated().then_some(field));
         }
-        json["unservedConnectors"] = self.unserved.clone().into();
+        json["unservedConnectors"] = self.unserved.iter().map(|(_, json)| json.clone()).collect();
         json["truncated"] = truncated.into();
         json
     }
 
     pub(super) fn print_table(&self) -> Result<(), Failure> {
         print_line(&self.title())?;
-        let elements = self.elements.items.iter().map(element_row);
-        let elements: Vec<Value> = elements.chain(self.joins.items.iter().map(join_row)).collect();
+        let (elements, joins) = (self.elements.rows()?, self.joins.rows()?);
+        let elements: Vec<Value> =
+            elements.iter().map(element_row).chain(joins.iter().map(join_row)).collect();
         let columns = ["element", "type", "state", "waitsFor"];
         print_line(&format!("\n{}", rows_as_table(&columns, &elements)))?;
         if !self.called.items.is_empty() {
@@ -92,20 +99,20 @@ impl Instance {
             print_line(&format!("\ncalled instances:\n{table}"))?;
         }
         if !self.variables.items.is_empty() {
-            let rows: Vec<Value> = self.variables.items.iter().map(variable_row).collect();
+            let rows: Vec<Value> =
+                self.variables.items.iter().map(variable_row).collect::<Result<_, _>>()?;
             print_line(&format!("\n{}", rows_as_cut_table(&["name", "scope", "value"], &rows)))?;
         }
         super::print_unserved(&self.unserved)?;
-        for incident in self.incidents.items.iter().filter(|it| it["state"] == "ACTIVE") {
-            let key = text(incident, "incidentKey");
+        for incident in self.incidents.rows::<Incident>()?.iter().filter(|it| it.state == "ACTIVE")
+        {
+            let Incident { incident_key: key, element_id, error_type, error_message, .. } =
+                incident;
             print_line(&format!(
-                "\nincident {key} at '{}', {}:\n{}",
-                text(incident, "elementId"),
-                text(incident, "errorType"),
-                text(incident, "errorMessage"),
+                "\nincident {key} at '{element_id}', {error_type}:\n{error_message}"
             ))?;
-            let retries = match incident["jobKey"].as_str() {
-                Some(job) if text(incident, "errorType").ends_with("NO_RETRIES") => {
+            let retries = match incident.job_key {
+                Some(job) if error_type.ends_with("NO_RETRIES") => {
                     format!("`skep update retries {job} 1` and ")
                 }
                 _ => String::new(),
@@ -125,38 +132,31 @@ impl Instance {
             })
             .collect();
         if !counts.is_empty() {
-            let key = text(&self.instance, "processInstanceKey");
+            let key = self.instance.process_instance_key;
             let hint = placed(&format!("`skep show {key} --all` prints every row"));
             note!("\nshowing {}; {hint}", counts.join(", "));
         }
-        super::report_truncated_values(&self.variables.items);
+        super::report_truncated_values(&self.variables.rows()?);
         self.sections().into_iter().try_for_each(|(_, name, found)| found.unless_missing(name))
     }
 
     fn title(&self) -> String {
-        let text = |name| text(&self.instance, name);
-        let dates = ["endDate", "suspendedDate", "startDate"].map(text);
+        let instance = &self.instance;
+        let since = instance.end_date.as_ref().or(instance.suspended_date.as_ref());
         let mut title = format!(
             "process instance {} of {} version {}: {} since {}",
-            text("processInstanceKey"),
-            text("processDefinitionId"),
-            self.instance["processDefinitionVersion"],
-            text("state").to_lowercase(),
-            dates.into_iter().find(|date| !date.is_empty()).unwrap_or_default(),
+            instance.process_instance_key,
+            instance.process_definition_id,
+            instance.process_definition_version,
+            instance.state.to_lowercase(),
+            since.unwrap_or(&instance.start_date).0,
         );
-        for (name, label) in
-            [("businessId", "business id"), ("parentProcessInstanceKey", "called by instance")]
-        {
-            if !text(name).is_empty() {
-                title.push_str(&format!("\n{label} {}", text(name)));
-            }
-        }
+        title.extend(instance.business_id.as_ref().map(|id| format!("\nbusiness id {id}")));
+        title.extend(
+            instance.parent_process_instance_key.map(|key| format!("\ncalled by instance {key}")),
+        );
         title
     }
-}
-
-fn text<'a>(item: &'a Value, field: &str) -> &'a str {
-    item[field].as_str().unwrap_or_default()
 }
 
 /// At most `max` rows in key order. If there are more, those that match `preferred` are kept first, so that a long
@@ -176,99 +176,107 @@ async fn section(
     let mut rows = BTreeMap::new();
     for row in preferred.items.into_iter().chain(found.items) {
         if rows.len() < max {
-            rows.entry(text(&row, key).parse::<i64>().unwrap_or_default()).or_insert(row);
+            rows.entry(typed::<Key>(&row[key])?).or_insert(row);
         }
     }
     found.items = rows.into_values().collect();
     Ok(found.also_missing(preferred.missing))
 }
 
-async fn unserved(client: &Client, instance: &Value, elements: &[Value]) -> Vec<Value> {
-    let active = elements.iter().filter(|it| it["state"] == "ACTIVE");
-    // A boundary event is only a wait state of its activity.
-    let places = active.flat_map(|it| it["waitsFor"].as_array().into_iter().flatten().chain([it]));
-    let ids: BTreeSet<&str> = places.map(|it| text(it, "elementId")).collect();
-    let mut all = connectors::of_definition(client, &instance["processDefinitionKey"]).await;
-    all.retain(|it| it["isServed"] == false && ids.contains(text(it, "elementId")));
+async fn unserved(
+    client: &Client,
+    instance: &ProcessInstance,
+    elements: &[ElementInstance<'_>],
+) -> Vec<(Connector, Value)> {
+    let mut ids: BTreeSet<&str> = BTreeSet::new();
+    for element in elements.iter().filter(|it| it.state == "ACTIVE") {
+        ids.insert(&element.element_id);
+        // A boundary event is only a wait state of its activity.
+        ids.extend(element.waits_for.iter().filter_map(|wait| wait.element_id.as_deref()));
+    }
+    let mut all = connectors::of_definition(client, instance.process_definition_key).await;
+    all.retain(|(it, _)| !it.is_served && ids.contains(it.element_id.as_str()));
     all
 }
 
 /// Wait states by element instance key; empty while the partition has no leader.
-async fn wait_states(client: &Client, filter: &Value, max: usize) -> BTreeMap<String, Value> {
+async fn wait_states(
+    client: &Client,
+    filter: &Value,
+    max: usize,
+) -> Result<BTreeMap<Key, Value>, Failure> {
     let found = search(client, "element-instances", filter, "elementInstanceKey", max).await;
-    let items = found.map(|found| found.items).unwrap_or_default().into_iter();
-    items
-        .map(|mut item| (text(&item, "elementInstanceKey").to_owned(), item["waitsFor"].take()))
-        .collect()
+    let found = found.unwrap_or_default();
+    let keys = found.rows::<ElementInstance>()?.into_iter().map(|it| it.element_instance_key);
+    Ok(keys.zip(found.items.into_iter().map(|mut item| item["waitsFor"].take())).collect())
 }
 
 /// Adds `scopeElementId` to each variable; it is null in the process scope.
-async fn add_scopes(client: &Client, variables: &mut [Value]) -> Result<(), Failure> {
-    let local = variables.iter().filter(|it| it["scopeKey"] != it["processInstanceKey"]);
-    let keys: BTreeSet<&str> = local.map(|variable| text(variable, "scopeKey")).collect();
+async fn add_scopes(client: &Client, variables: &mut Found) -> Result<(), Failure> {
+    let rows = variables.rows::<Variable>()?;
+    let local = rows.iter().filter(|it| it.scope_key != it.process_instance_key);
+    let keys: BTreeSet<Key> = local.map(|variable| variable.scope_key).collect();
     let mut ids = BTreeMap::new();
     for keys in Vec::from_iter(keys).chunks(SEARCH_PAGE_MAX) {
         let filter = json!({"elementInstanceKey": {"$in": keys}});
         let found = search_history(client, "element-instances", &filter, json!([]), keys.len());
-        for mut scope in found.await?.items {
-            ids.insert(text(&scope, "elementInstanceKey").to_owned(), scope["elementId"].take());
-        }
+        let scopes = found.await?.rows::<ElementInstance>()?.into_iter();
+        ids.extend(scopes.map(|scope| (scope.element_instance_key, scope.element_id)));
     }
-    for variable in variables {
-        variable["scopeElementId"] =
-            ids.get(text(variable, "scopeKey")).cloned().unwrap_or_default();
+    for (json, variable) in variables.items.iter_mut().zip(rows) {
+        json["scopeElementId"] = json!(ids.get(&variable.scope_key));
     }
     Ok(())
 }
 
-fn variable_row(variable: &Value) -> Value {
-    let scope = if variable["scopeKey"] == variable["processInstanceKey"] {
+fn variable_row(json: &Value) -> Result<Value, Failure> {
+    let variable: Variable = typed(json)?;
+    let scope = if variable.scope_key == variable.process_instance_key {
         "process".to_owned()
     } else {
-        format!("{} {}", text(variable, "scopeElementId"), text(variable, "scopeKey"))
+        format!("{} {}", json["scopeElementId"].as_str().unwrap_or_default(), variable.scope_key)
     };
-    json!({"name": variable["name"], "scope": scope, "value": variable["value"]})
+    Ok(json!({"name": variable.name, "scope": scope, "value": variable.value}))
 }
 
-fn element_row(element: &Value) -> Value {
-    let text = |name: &str| element[name].as_str().unwrap_or_default();
-    let (id, name) = (text("elementId"), text("elementName"));
-    let state = if element["hasIncident"] == true { "INCIDENT" } else { text("state") };
-    let waits = element["waitsFor"].as_array().into_iter().flatten().map(wait);
+fn element_row(element: &ElementInstance) -> Value {
+    let state = if element.has_incident { "INCIDENT" } else { &element.state };
     json!({
-        "element": named(id, name),
-        "type": text("type").to_lowercase().replace('_', " "),
+        "element": named(&element.element_id, &element.element_name),
+        "type": element.r#type.to_lowercase().replace('_', " "),
         "state": state.to_lowercase(),
-        "waitsFor": waits.collect::<Vec<_>>().join(", "),
+        "waitsFor": element.waits_for.iter().map(wait).collect::<Vec<_>>().join(", "),
     })
 }
 
-fn join_row(join: &Value) -> Value {
+fn join_row(join: &WaitState) -> Value {
     json!({
-        "element": join["elementId"],
-        "type": join["elementType"].as_str().unwrap_or_default().to_lowercase().replace('_', " "),
+        "element": join.element_id,
+        "type": join.element_type.to_lowercase().replace('_', " "),
         "state": "waiting",
-        "waitsFor": join["details"]["expression"],
+        "waitsFor": join.details.expression,
     })
 }
 
 /// A short description of a wait state.
-fn wait(wait: &Value) -> String {
-    let text = |name: &str| wait[name].as_str().unwrap_or_default();
-    match text("waitStateType") {
-        "JOB" => {
-            format!("job {} '{}', retries {}", text("jobKey"), text("jobType"), wait["retries"])
-        }
+fn wait(wait: &Wait) -> String {
+    match &*wait.wait_state_type {
+        "JOB" => format!(
+            "job {} '{}', retries {}",
+            or_empty(wait.job_key),
+            or_empty(wait.job_type.as_ref()),
+            or_empty(wait.retries)
+        ),
         "MESSAGE" => format!(
             "message '{}', correlation key '{}'",
-            text("messageName"),
-            text("correlationKey")
+            or_empty(wait.message_name.as_ref()),
+            or_empty(wait.correlation_key.as_ref())
         ),
-        "USER_TASK" => format!("user task {}", text("taskKey")),
-        "TIMER" => format!("timer, due {}", text("dueDate")),
-        "SIGNAL" => format!("signal '{}'", text("signalName")),
-        "CONDITION" => format!("condition {}", text("expression")),
-        "PROCESS" => format!("process instance {}", text("processInstanceKey")),
+        "USER_TASK" => format!("user task {}", or_empty(wait.task_key)),
+        "TIMER" => format!("timer, due {}", or_empty(wait.due_date.as_ref().map(|it| &it.0))),
+        "SIGNAL" => format!("signal '{}'", or_empty(wait.signal_name.as_ref())),
+        "CONDITION" => format!("condition {}", or_empty(wait.expression.as_ref())),
+        "PROCESS" => format!("process instance {}", or_empty(wait.process_instance_key)),
         other => other.to_lowercase(),
     }
 }

@@ -5,12 +5,15 @@ mod instance;
 use clap::Args;
 use serde_json::{Value, json};
 use skep_client::Client;
+use skep_rest_model::connectors::Connector;
+use skep_rest_model::search::Variable;
 
 use crate::connection::ConnectionArgs;
 use crate::failure::Failure;
 use crate::hints::quoted;
 use crate::limits::SHOW_ROWS_DEFAULT;
 use crate::output::{Format, note, print_line, rows_as_table};
+use crate::rest::typed;
 use crate::search::{Found, most, search_history};
 use instance::Instance;
 
@@ -94,13 +97,14 @@ impl ShowArgs {
                     &entity["processDefinitionKey"],
                 )
                 .await;
-                all.retain(|it| {
-                    it["isServed"] == false
-                        && (name != "job" || it["elementId"] == entity["elementId"])
+                all.retain(|(it, _)| {
+                    !it.is_served && (name != "job" || entity["elementId"] == it.element_id)
                 });
                 print_unserved(&all)?;
             }
-            report_truncated_values(&[entity]);
+            if name == "variable" {
+                report_truncated_values(&[typed(&entity)?]);
+            }
             return Ok(());
         }
         let filter = json!({"businessId": {"$eq": id}, "tenantId": connection.tenant()});
@@ -121,10 +125,8 @@ impl ShowArgs {
     }
 }
 
-fn print_unserved(connectors: &[Value]) -> Result<(), Failure> {
-    connectors.iter().try_for_each(|connector| {
-        let [id, advice] =
-            ["elementId", "advice"].map(|name| connector[name].as_str().unwrap_or_default());
+fn print_unserved(connectors: &[(Connector, Value)]) -> Result<(), Failure> {
+    connectors.iter().try_for_each(|(Connector { element_id: id, advice, .. }, _)| {
         print_line(&format!("\n'{id}' needs a connector that is not connected. {advice}"))
     })
 }
@@ -204,12 +206,12 @@ fn print_with_matches(
 }
 
 /// Searches return only the beginning of a long variable value.
-fn report_truncated_values(variables: &[Value]) {
-    for variable in variables.iter().filter(|variable| variable["isTruncated"] == true) {
+fn report_truncated_values(variables: &[Variable]) {
+    for variable in variables.iter().filter(|variable| variable.is_truncated) {
         note!(
             "the value of {} is truncated; GET /v2/variables/{} of the REST API returns all of it",
-            variable["name"],
-            variable["variableKey"].as_str().unwrap_or_default()
+            json!(variable.name),
+            variable.variable_key
         );
     }
 }

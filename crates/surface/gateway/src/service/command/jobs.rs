@@ -1,8 +1,9 @@
 //! Commands on jobs, and the result that a task listener or an ad-hoc worker completes a job with.
 
 use skep_protocol::{ActivateElement, JobIntent, JobRecord, JobResultRecord, Payload};
+use skep_rest_model::user_tasks::TaskAttributes;
 
-use super::TaskAttributes;
+use super::changed_task;
 use crate::error::GatewayError;
 use crate::service::{Scope, validate};
 
@@ -62,7 +63,7 @@ impl JobResult {
         for element in &self.activate_elements {
             validate::name("the id of an element to activate", &element.element_id)?;
         }
-        let corrections = self.corrections.record()?;
+        let corrections = changed_task(self.corrections)?;
         Ok(Some(Box::new(JobResultRecord {
             denied: self.denied,
             denied_reason: self.denied_reason,

@@ -27,7 +27,7 @@ pub(crate) use self::evaluation::{Evaluated, value_out};
 pub(crate) use self::jobs::JobResult;
 pub(crate) use self::modification::{mapping, source};
 pub(crate) use self::resources::{WAIT_FOR, WaitFor};
-pub(crate) use self::user_tasks::TaskAttributes;
+pub(crate) use self::user_tasks::changed_task;
 use super::{Gateway, Scope};
 use crate::backend::SubmitError;
 use crate::error::{ErrorKind, GatewayError};

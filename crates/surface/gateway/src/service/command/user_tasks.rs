@@ -1,8 +1,7 @@
 //! Commands on user tasks, and the attributes that a client or a task listener can change.
 
-use schemars::JsonSchema;
-use serde::Deserialize;
 use skep_protocol::{Payload, UserTaskIntent, UserTaskRecord};
+use skep_rest_model::user_tasks::TaskAttributes;
 
 use crate::error::GatewayError;
 use crate::service::{Scope, validate};
@@ -24,59 +23,45 @@ impl Scope {
     }
 }
 
-/// An absent attribute is unchanged; an empty string or list clears it.
-#[derive(Clone, Debug, Default, PartialEq, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(crate) struct TaskAttributes {
-    pub(crate) assignee: Option<String>,
-    pub(crate) due_date: Option<String>,
-    pub(crate) follow_up_date: Option<String>,
-    pub(crate) candidate_groups: Option<Vec<String>>,
-    pub(crate) candidate_users: Option<Vec<String>>,
-    pub(crate) priority: Option<i32>,
-}
-
 /// Highest priority of a user task.
 const PRIORITY_MAX: i32 = 100;
 
-impl TaskAttributes {
-    /// The names of the attributes that are present.
-    pub(crate) fn names(&self) -> Vec<String> {
-        let present = [
-            ("assignee", self.assignee.is_some()),
-            ("candidateGroups", self.candidate_groups.is_some()),
-            ("candidateUsers", self.candidate_users.is_some()),
-            ("dueDate", self.due_date.is_some()),
-            ("followUpDate", self.follow_up_date.is_some()),
-            ("priority", self.priority.is_some()),
-        ];
-        present.into_iter().filter(|(_, is)| *is).map(|(name, _)| name.to_owned()).collect()
-    }
+/// The names of the attributes that are present.
+fn names(attributes: &TaskAttributes) -> Vec<String> {
+    let present = [
+        ("assignee", attributes.assignee.is_some()),
+        ("candidateGroups", attributes.candidate_groups.is_some()),
+        ("candidateUsers", attributes.candidate_users.is_some()),
+        ("dueDate", attributes.due_date.is_some()),
+        ("followUpDate", attributes.follow_up_date.is_some()),
+        ("priority", attributes.priority.is_some()),
+    ];
+    present.into_iter().filter(|(_, is)| *is).map(|(name, _)| name.to_owned()).collect()
+}
 
-    /// The validated record. The engine parses the dates.
-    pub(crate) fn record(self) -> Result<UserTaskRecord, GatewayError> {
-        let changed_attributes = self.names();
-        let record = UserTaskRecord {
-            assignee: self.assignee.unwrap_or_default(),
-            due_date: self.due_date.unwrap_or_default(),
-            follow_up_date: self.follow_up_date.unwrap_or_default(),
-            candidate_groups: self.candidate_groups.unwrap_or_default(),
-            candidate_users: self.candidate_users.unwrap_or_default(),
-            priority: self.priority.unwrap_or_default(),
-            changed_attributes,
-            ..UserTaskRecord::default()
-        };
-        validate::text("an assignee", &record.assignee)?;
-        validate::text("a due date", &record.due_date)?;
-        validate::text("a follow-up date", &record.follow_up_date)?;
-        validate::texts("a candidate group", &record.candidate_groups)?;
-        validate::texts("a candidate user", &record.candidate_users)?;
-        if !(0..=PRIORITY_MAX).contains(&record.priority) {
-            return Err(GatewayError::invalid(format!(
-                "Expected a priority from 0 to {PRIORITY_MAX}, but it was {}",
-                record.priority
-            )));
-        }
-        Ok(record)
+/// The validated record. The engine parses the dates.
+pub(crate) fn changed_task(attributes: TaskAttributes) -> Result<UserTaskRecord, GatewayError> {
+    let changed_attributes = names(&attributes);
+    let record = UserTaskRecord {
+        assignee: attributes.assignee.unwrap_or_default(),
+        due_date: attributes.due_date.unwrap_or_default(),
+        follow_up_date: attributes.follow_up_date.unwrap_or_default(),
+        candidate_groups: attributes.candidate_groups.unwrap_or_default(),
+        candidate_users: attributes.candidate_users.unwrap_or_default(),
+        priority: attributes.priority.unwrap_or_default(),
+        changed_attributes,
+        ..UserTaskRecord::default()
+    };
+    validate::text("an assignee", &record.assignee)?;
+    validate::text("a due date", &record.due_date)?;
+    validate::text("a follow-up date", &record.follow_up_date)?;
+    validate::texts("a candidate group", &record.candidate_groups)?;
+    validate::texts("a candidate user", &record.candidate_users)?;
+    if !(0..=PRIORITY_MAX).contains(&record.priority) {
+        return Err(GatewayError::invalid(format!(
+            "Expected a priority from 0 to {PRIORITY_MAX}, but it was {}",
+            record.priority
+        )));
     }
+    Ok(record)
 }

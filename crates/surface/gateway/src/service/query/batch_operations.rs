@@ -4,15 +4,15 @@ use std::collections::BTreeMap;
 
 use serde::Deserialize;
 use skep_broker::read::{BatchOperation, BatchOperationField};
-use skep_env::rfc3339;
 use skep_protocol::Key;
+use skep_rest_model::batch_operations as model;
 use skep_search::{Condition, Field, FieldKind as Kind, Test, Value};
 use skep_view::entity::{BATCH_OPERATIONS, BATCH_STATES, BATCH_TYPES};
 
 use super::request::Query;
 use super::{DELETED_WITH_HISTORY, Page, not_found};
 use crate::error::{ErrorKind, GatewayError};
-use crate::json::Json;
+use crate::json::{Json, non_empty, saturate, time};
 use crate::service::Scope;
 
 const ACTORS: &[&str] = &["ANONYMOUS", "CLIENT", "UNKNOWN", "USER"];
@@ -33,23 +33,19 @@ pub(crate) const FIELDS: &[Field] = &[
 ];
 
 fn json(operation: &BatchOperation) -> Json {
-    let mut json = Json::object();
-    json.key("batchOperationKey", operation.key);
-    json.string("state", &operation.state);
-    json.string("batchOperationType", operation.operation_type().name());
-    json.string("startDate", &rfc3339(operation.started_ms));
-    match operation.ended_ms {
-        0 => json.null("endDate"),
-        ended_ms => json.string("endDate", &rfc3339(ended_ms)),
-    }
-    json.string_or_null("actorType", operation.actor_type());
-    json.string_or_null("actorId", &operation.actor_id);
-    let count = |count: u64| i64::try_from(count).unwrap_or(i64::MAX);
-    json.integer("operationsTotalCount", count(operation.total));
-    json.integer("operationsFailedCount", count(operation.failed));
-    json.integer("operationsCompletedCount", count(operation.completed));
-    json.list("errors", []);
-    json
+    Json::of(&model::BatchOperation {
+        batch_operation_key: operation.key.into(),
+        state: operation.state.clone(),
+        batch_operation_type: operation.operation_type().name().to_owned(),
+        start_date: time(operation.started_ms),
+        end_date: (operation.ended_ms != 0).then(|| time(operation.ended_ms)),
+        actor_type: non_empty(operation.actor_type()),
+        actor_id: non_empty(&operation.actor_id),
+        operations_total_count: saturate(operation.total),
+        operations_failed_count: saturate(operation.failed),
+        operations_completed_count: saturate(operation.completed),
+        errors: Vec::new(),
+    })
 }
 
 impl Scope {

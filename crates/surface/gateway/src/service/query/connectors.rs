@@ -2,6 +2,8 @@
 
 use serde_json::Value;
 use skep_bpmn::connectors::{Usage, WEBHOOK, usages};
+use skep_rest_model::Items;
+use skep_rest_model::connectors::Connector;
 use skep_view::entity::PROCESS_DEFINITIONS;
 
 use super::workers::connected;
@@ -48,23 +50,16 @@ impl Scope {
             _ => Default::default(),
         };
         let item = |usage: &Usage| {
-            let mut json = Json::object();
-            json.string("elementId", &usage.place.element_id);
-            json.string("type", &usage.connector_type);
-            json.string("direction", if usage.inbound.is_some() { "INBOUND" } else { "OUTBOUND" });
             let problem = problems.get(&usage.place.element_id);
-            json.boolean(
-                "isServed",
-                problem.is_none() && workers.contains_key(&*usage.connector_type),
-            );
-            json.string("advice", &problem.cloned().unwrap_or_else(|| usage.advice()));
-            if problem.is_some() {
-                json.boolean("isMisconfigured", true);
+            Connector {
+                element_id: usage.place.element_id.clone(),
+                r#type: usage.connector_type.clone(),
+                direction: if usage.inbound.is_some() { "INBOUND" } else { "OUTBOUND" }.to_owned(),
+                is_served: problem.is_none() && workers.contains_key(&*usage.connector_type),
+                advice: problem.cloned().unwrap_or_else(|| usage.advice()),
+                is_misconfigured: problem.is_some(),
             }
-            json.end()
         };
-        let mut json = Json::object();
-        json.list("items", usages.iter().map(item));
-        Ok(json)
+        Ok(Json::of(&Items { items: usages.iter().map(item).collect() }))
     }
 }

@@ -5,12 +5,13 @@ use std::sync::Arc;
 use serde_json::{Value, json};
 use skep_protocol::access::{Ids, Permission, PermissionType, ResourceType, WILDCARD};
 use skep_protocol::{EntityType, IdentityRecord, permission};
+use skep_rest_model::identity as model;
 use skep_search::{Cell, Field, FieldKind as Kind, Row};
 
 use super::Page;
 use super::request::Query;
 use crate::error::{ErrorKind, GatewayError};
-use crate::json::Json;
+use crate::json::{Json, non_empty};
 use crate::service::Scope;
 use crate::service::access::Principal;
 use crate::service::identity::{Directory, Memberships, Ref, access_of};
@@ -78,38 +79,42 @@ pub(crate) fn member_fields(member_type: EntityType) -> Vec<Field> {
 
 /// An entity in a response.
 pub(crate) fn entity_json(row: &IdentityRecord) -> Json {
-    let mut json = Json::object();
-    json.string(row.entity_type().id_field(), &row.id);
+    let (id, name, description) = (row.id.clone(), row.name.clone(), non_empty(&row.description));
     match row.entity_type() {
-        EntityType::User => {
-            json.string_or_null("name", &row.name);
-            json.string_or_null("email", &row.email);
-        }
-        EntityType::MappingRule => {
-            json.string("name", &row.name);
-            json.string("claimName", &row.claim_name);
-            json.string("claimValue", &row.claim_value);
-        }
-        EntityType::Authorization => {
-            json.string("ownerId", &row.member_id);
-            json.string("ownerType", row.member_type().name());
-            json.string("resourceType", &row.resource_type);
-            json.string_or_null("resourceId", &row.resource_id);
-            json.string_or_null("resourcePropertyName", &row.resource_property_name);
-            json.strings("permissionTypes", &row.permission_types);
-        }
-        _ => {
-            json.string("name", &row.name);
-            json.string_or_null("description", &row.description);
-        }
+        EntityType::User => Json::of(&model::User {
+            username: id,
+            name: non_empty(&name),
+            email: non_empty(&row.email),
+        }),
+        EntityType::MappingRule => Json::of(&model::MappingRule {
+            mapping_rule_id: id,
+            name,
+            claim_name: row.claim_name.clone(),
+            claim_value: row.claim_value.clone(),
+        }),
+        EntityType::Authorization => Json::of(&model::Authorization {
+            authorization_key: id,
+            owner_id: row.member_id.clone(),
+            owner_type: row.member_type().name().to_owned(),
+            resource_type: row.resource_type.clone(),
+            resource_id: non_empty(&row.resource_id),
+            resource_property_name: non_empty(&row.resource_property_name),
+            permission_types: row.permission_types.clone(),
+        }),
+        EntityType::Role => Json::of(&model::Role { role_id: id, name, description }),
+        EntityType::Tenant => Json::of(&model::Tenant { tenant_id: id, name, description }),
+        _ => Json::of(&model::Group { group_id: id, name, description }),
     }
-    json
 }
 
-pub(crate) fn id_json(row: &IdentityRecord) -> Json {
-    let mut json = Json::object();
-    json.string(row.entity_type().id_field(), &row.id);
-    json
+/// A member that is listed by id.
+fn id_json(row: &IdentityRecord) -> Json {
+    let id = row.id.clone();
+    match row.entity_type() {
+        EntityType::User => Json::of(&model::UserMember { username: id }),
+        EntityType::Client => Json::of(&model::ClientMember { client_id: id }),
+        _ => Json::of(&model::GroupMember { group_id: id }),
+    }
 }
 
 struct Match(Arc<IdentityRecord>);
@@ -274,17 +279,16 @@ fn profile_json(principal: &Principal, components: &[String], directory: &Direct
     let tenants = memberships.ids(EntityType::Tenant);
     let tenants = tenants.filter_map(|id| directory.get(EntityType::Tenant, id));
 
-    let mut json = Json::object();
-    json.string("username", &principal.id);
-    let name = attribute("name", user.map(|it| &it.name));
-    json.string("displayName", name.as_ref().unwrap_or(&principal.id));
-    json.string_or_null("email", &attribute("email", user.map(|it| &it.email)).unwrap_or_default());
-    json.strings("authorizedComponents", components);
-    json.list("tenants", tenants.map(|tenant| entity_json(tenant).end()));
-    json.strings("groups", &ids(EntityType::Group));
-    json.strings("roles", &ids(EntityType::Role));
-    json.null("salesPlanType");
-    json.raw("c8Links", "{}");
-    json.boolean("canLogout", !principal.is_client);
-    json
+    Json::of(&model::Caller {
+        username: principal.id.clone(),
+        display_name: attribute("name", user.map(|it| &it.name))
+            .unwrap_or_else(|| principal.id.clone()),
+        email: attribute("email", user.map(|it| &it.email)),
+        authorized_components: components.to_vec(),
+        tenants: tenants.map(|tenant| entity_json(tenant)).collect(),
+        groups: ids(EntityType::Group),
+        roles: ids(EntityType::Role),
+        can_logout: !principal.is_client,
+        ..model::Caller::default()
+    })
 }

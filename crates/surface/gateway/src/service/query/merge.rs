@@ -2,6 +2,7 @@
 
 use futures::future::join_all;
 use skep_protocol::{PartitionId, key::partition_of};
+use skep_rest_model::search::{self, SearchResult};
 use skep_search::{Condition, Kind, Order, Row, Search, Test, Value, compare};
 use skep_view::{Found, Placed};
 
@@ -117,7 +118,7 @@ pub(super) async fn scan<F: Future<Output = Result<Chunk, GatewayError>>>(
 /// A row's JSON with its sort key.
 pub(super) fn keyed(order: &[Order], row: &impl Row, json: Json) -> Found {
     let place: Vec<Value> = order.iter().map(|order| row.cell(order.field).into()).collect();
-    Found { place, json: json.end() }
+    Found { place, json: json.into_string() }
 }
 
 impl Page {
@@ -194,19 +195,21 @@ impl Page {
         self.rows.iter().map(|row| row.json.as_str())
     }
 
-    /// The response body: `items` and `page`.
-    pub(crate) fn json(self) -> Json {
+    /// The rows, which stay serialized, with their count and cursors.
+    pub(crate) fn result(self) -> SearchResult<Json> {
         let window = SEARCH_WINDOW_MAX as u64;
-        let mut page = Json::object();
-        page.integer("totalItems", self.total.min(window).cast_signed());
-        page.boolean("hasMoreTotalItems", self.total > window);
-        for (name, row) in [("startCursor", self.rows.first()), ("endCursor", self.rows.last())] {
-            let cursor = row.map(|row| cursor::write(&self.order, row.place.clone()));
-            page.string_or_null(name, &cursor.unwrap_or_default());
-        }
-        let mut json = Json::object();
-        json.list("items", self.rows.into_iter().map(|row| row.json));
-        json.raw("page", &page.end());
-        json
+        let cursor = |row: &Found| cursor::write(&self.order, row.place.clone());
+        let page = search::Page {
+            total_items: self.total.min(window).cast_signed(),
+            has_more_total_items: self.total > window,
+            start_cursor: self.rows.first().map(cursor),
+            end_cursor: self.rows.last().map(cursor),
+        };
+        SearchResult { items: self.rows.into_iter().map(|row| row.json.into()).collect(), page }
+    }
+
+    /// The response body.
+    pub(crate) fn json(self) -> Json {
+        Json::of(&self.result())
     }
 }

@@ -1,5 +1,6 @@
 //! The change feed as server-sent events, which make open console pages refresh.
 
+use skep_rest_model::console::{Change, Watched};
 use std::collections::BTreeSet;
 use std::convert::Infallible;
 
@@ -8,8 +9,6 @@ use axum::body::Body;
 use axum::response::{IntoResponse, Response};
 use futures::stream;
 use http::{HeaderName, header};
-use schemars::JsonSchema;
-use serde::Deserialize;
 use skep_protocol::Key;
 
 use crate::json::Json;
@@ -17,17 +16,6 @@ use crate::limits::KEYS_WATCHED_MAX;
 use crate::service::query::changes::{ChangeFeed, Event, Subscription};
 use crate::service::{Call, Operation, Scope};
 use crate::transport::http::{Problem, Query};
-
-#[derive(Debug, Default, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub(super) struct Watched {
-    /// Comma-separated keys of process instances to watch.
-    #[serde(default)]
-    instances: String,
-    /// Comma-separated keys of process definitions to watch.
-    #[serde(default)]
-    definitions: String,
-}
 
 fn keys(text: &str) -> Result<BTreeSet<Key>, Problem> {
     let wrong = |key: &str| {
@@ -67,13 +55,13 @@ pub(super) async fn changes(
 fn encode(event: Event) -> String {
     // A heartbeat is a comment, which browsers ignore.
     let Event::Change(change) = event else { return ":\n\n".to_owned() };
-    let texts = |keys: &BTreeSet<Key>| keys.iter().map(Key::to_string).collect::<Vec<_>>();
     let positions = change.positions.iter();
     let positions: Vec<_> = positions.map(|(partition, it)| format!("{partition}@{it}")).collect();
-    let mut json = Json::object();
-    json.strings("instances", &texts(&change.instances));
-    json.strings("definitions", &texts(&change.definitions));
-    json.boolean("much", change.overflowed);
-    json.string("position", &positions.join(","));
-    format!("event: change\ndata: {}\n\n", json.end())
+    let json = Json::of(&Change {
+        instances: change.instances.iter().map(|key| (*key).into()).collect(),
+        definitions: change.definitions.iter().map(|key| (*key).into()).collect(),
+        much: change.overflowed,
+        position: positions.join(","),
+    });
+    format!("event: change\ndata: {}\n\n", json.into_string())
 }

@@ -3,14 +3,19 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use axum::Extension;
-use serde_json::{Value, json};
+use serde_json::Value;
 use skep_broker::metadata::ManageRequest;
 use skep_broker::{
     BrokerStatus, PartitionHealth, PartitionRole, PartitionStatus, Portrait, Topology,
 };
+use skep_rest_model::console::{
+    BrokerOverview, ClusterPage, DiskSpace, ExporterLag, ExporterOverview, JobTypeOverview,
+    ReplicaOverview, ViewLag,
+};
+use skep_rest_model::management::{Exporter, ExporterPartition};
 
 use crate::error::GatewayError;
-use crate::json::Json;
+use crate::json::{Json, saturate};
 use crate::limits::CONSOLE_QUERY_TIMEOUT;
 use crate::service::query::workers::{self, OpenJobsCache, Workload, Workloads};
 use crate::service::{Call, Operation, Scope, distributions};
@@ -32,27 +37,25 @@ async fn read(scope: &Scope, cache: &OpenJobsCache) -> Result<Json, GatewayError
     let (portraits, exporters, open_jobs) =
         tokio::join!(node.portraits(CONSOLE_QUERY_TIMEOUT), exporters, open_jobs);
     let topology = node.topology();
-    let mut json = Json::object();
-    json.string("version", SKEP_VERSION);
-    json.integer("clusterSize", topology.cluster_size.into());
-    json.integer("partitionsCount", topology.partition_count.into());
-    json.list("brokers", brokers(&topology, &portraits).iter().map(Value::to_string));
     let mut missing = unknown_parts(&topology, &portraits);
     let exporters = exporters.ok().and_then(Result::ok).unwrap_or_else(|| {
         missing.insert("exporters");
         Value::Null
     });
-    json.raw("exporters", &shown(&exporters).to_string());
     let work = open_jobs.ok().and_then(Result::ok).unwrap_or_else(|| {
         missing.insert("jobs");
         BTreeMap::new()
     });
-    json.raw("workers", &all(scope, work, &portraits).to_string());
-    if let Some(late) = distributions::late(scope.gateway()) {
-        json.string("lateDistributions", &late);
-    }
-    json.raw("missing", &json!(missing).to_string());
-    Ok(json)
+    Ok(Json::of(&ClusterPage {
+        version: SKEP_VERSION.to_owned(),
+        cluster_size: topology.cluster_size.into(),
+        partitions_count: topology.partition_count.into(),
+        brokers: brokers(&topology, &portraits),
+        exporters: shown(&exporters),
+        workers: all(scope, work, &portraits),
+        late_distributions: distributions::late(scope.gateway()),
+        missing: missing.into_iter().map(str::to_owned).collect(),
+    }))
 }
 
 /// The parts that an outage makes partial or stale, although their queries succeed.
@@ -79,7 +82,10 @@ fn unknown_parts(
 }
 
 /// All brokers, including unreachable ones.
-fn brokers(topology: &Topology, portraits: &BTreeMap<u32, Option<Portrait>>) -> Vec<Value> {
+fn brokers(
+    topology: &Topology,
+    portraits: &BTreeMap<u32, Option<Portrait>>,
+) -> Vec<BrokerOverview> {
     let known = topology.brokers.iter().map(|broker| (broker.node_id, Some(broker)));
     let mut brokers: BTreeMap<u32, Option<&BrokerStatus>> =
         portraits.keys().map(|node| (*node, None)).collect();
@@ -88,63 +94,64 @@ fn brokers(topology: &Topology, portraits: &BTreeMap<u32, Option<Portrait>>) -> 
         let portrait = portraits.get(&node).and_then(Option::as_ref);
         let disk = portrait.and_then(|portrait| portrait.disk);
         let partitions = status.map_or(&[][..], |status| &status.partitions);
-        json!({
-            "nodeId": node,
-            "version": status.map(|status| &status.version),
-            "isReachable": status.is_some() && portrait.is_some(),
-            "disk": disk.map(|disk| json!({"freeBytes": disk.free, "totalBytes": disk.total})),
-            "faults": portrait.map_or(&[][..], |portrait| &portrait.faults),
-            "partitions": partitions.iter().map(|it| replica(it, portrait)).collect::<Value>(),
-        })
+        BrokerOverview {
+            node_id: node.into(),
+            version: status.map(|status| status.version.clone()),
+            is_reachable: status.is_some() && portrait.is_some(),
+            disk: disk.map(|it| DiskSpace {
+                free_bytes: saturate(it.free),
+                total_bytes: saturate(it.total),
+            }),
+            faults: portrait.map(|portrait| portrait.faults.clone()).unwrap_or_default(),
+            partitions: partitions.iter().map(|it| replica(it, portrait)).collect(),
+        }
     });
     shown.collect()
 }
 
-fn replica(status: &PartitionStatus, portrait: Option<&Portrait>) -> Value {
+fn replica(status: &PartitionStatus, portrait: Option<&Portrait>) -> ReplicaOverview {
     let view = portrait.and_then(|it| it.views.iter().find(|view| view.partition == status.id));
-    json!({
-        "partitionId": status.id,
-        "role": match status.role {
-            PartitionRole::Leader => "leader",
-            PartitionRole::Follower => "follower",
-            PartitionRole::Inactive => "inactive",
-        },
-        "isHealthy": status.health == PartitionHealth::Healthy,
-        "view": view.map(|view| json!({
-            "state": view.state, "lagRecords": view.lag_records, "lagMs": view.lag_ms,
-        })),
-    })
+    let role = match status.role {
+        PartitionRole::Leader => "leader",
+        PartitionRole::Follower => "follower",
+        PartitionRole::Inactive => "inactive",
+    };
+    ReplicaOverview {
+        partition_id: status.id.into(),
+        role: role.to_owned(),
+        is_healthy: status.health == PartitionHealth::Healthy,
+        view: view.map(|view| ViewLag {
+            state: view.state.clone(),
+            lag_records: saturate(view.lag_records),
+            lag_ms: saturate(view.lag_ms),
+        }),
+    }
 }
 
 /// The exporter status that brokers report, reduced to what the page shows.
-fn shown(told: &Value) -> Value {
-    let told = told.as_array().into_iter().flatten();
-    told.map(|exporter| {
-        let partitions = exporter["partitions"].as_array().map_or(&[][..], Vec::as_slice);
-        let shown = |it: &Value| {
-            json!({
-                "partitionId": it["partitionId"],
-                "position": it["position"],
-                "lagRecords": it["lagRecords"],
-                "lagMs": it["lagMs"],
-                "error": if it["phase"] == "RETRYING" { it["lastError"].clone() } else { Value::Null },
-            })
-        };
-        json!({
-            "name": exporter["exporterId"],
-            "phase": phase(exporter, partitions),
-            "partitions": partitions.iter().map(shown).collect::<Value>(),
-        })
-    })
-    .collect()
+fn shown(reported: &Value) -> Vec<ExporterOverview> {
+    let exporters: Vec<Exporter> = skep_rest_model::read(reported).unwrap_or_default();
+    let lag = |it: ExporterPartition| ExporterLag {
+        partition_id: it.partition_id,
+        position: it.position,
+        lag_records: it.lag_records,
+        lag_ms: it.lag_ms,
+        error: it.last_error.filter(|_| it.phase == "RETRYING"),
+    };
+    let overview = |exporter: Exporter| ExporterOverview {
+        phase: phase(&exporter).to_owned(),
+        name: exporter.exporter_id,
+        partitions: exporter.partitions.into_iter().map(lag).collect(),
+    };
+    exporters.into_iter().map(overview).collect()
 }
 
 /// The state that an operator set, or else the worst state on any partition.
-fn phase(exporter: &Value, partitions: &[Value]) -> &'static str {
-    let is = |phase: &str| partitions.iter().any(|partition| partition["phase"] == phase);
-    if exporter["status"] == "DISABLED" {
+fn phase(exporter: &Exporter) -> &'static str {
+    let is = |phase: &str| exporter.partitions.iter().any(|partition| partition.phase == phase);
+    if exporter.status == "DISABLED" {
         "disabled"
-    } else if exporter["paused"] == true || is("PAUSED") {
+    } else if exporter.paused || is("PAUSED") {
         "paused"
     } else if is("RETRYING") {
         "retrying"
@@ -154,7 +161,11 @@ fn phase(exporter: &Value, partitions: &[Value]) -> &'static str {
 }
 
 /// Job types that have open jobs or workers. A restricted caller gets only the types of the jobs that it may read.
-fn all(scope: &Scope, mut work: Workloads, portraits: &BTreeMap<u32, Option<Portrait>>) -> Value {
+fn all(
+    scope: &Scope,
+    mut work: Workloads,
+    portraits: &BTreeMap<u32, Option<Portrait>>,
+) -> Vec<JobTypeOverview> {
     let reads_all = scope.reads_all_jobs();
     for (job_type, connected) in workers::connected(portraits.values().flatten()) {
         if reads_all || work.contains_key(job_type) {
@@ -168,19 +179,17 @@ fn all(scope: &Scope, mut work: Workloads, portraits: &BTreeMap<u32, Option<Port
     }
     let shown = work.into_iter().map(|(job_type, work)| {
         let Workload { connected, waiting, taken, failed } = work;
-        let mut shown = json!({
-            "jobType": job_type, "connected": connected, "waiting": waiting, "taken": taken, "failed": failed,
-        });
-        if let Some(names) = unauthorized.get(&job_type) {
-            shown["unauthorized"] = json!(names);
-        }
-        shown
+        let unauthorized =
+            unauthorized.get(&job_type).map(|names| names.iter().copied().cloned().collect());
+        JobTypeOverview { job_type, connected, waiting, taken, failed, unauthorized }
     });
     shown.collect()
 }
 
 #[cfg(test)]
 mod tests {
+    use serde_json::json;
+
     use super::*;
 
     #[test]
@@ -190,7 +199,7 @@ mod tests {
             "exporterId": "search", "status": "ENABLED", "paused": false,
             "partitions": [partition("EXPORTING"), partition("RETRYING")],
         });
-        let shown = shown(&json!([exporter]));
+        let shown = json!(shown(&json!([exporter])));
         assert_eq!((&shown[0]["name"], &shown[0]["phase"]), (&json!("search"), &json!("retrying")));
         let errors = [0, 1].map(|index| shown[0]["partitions"][index]["error"].clone());
         assert_eq!(errors, [Value::Null, json!("503")]);
@@ -239,10 +248,10 @@ mod tests {
         let topology = Topology::unknown(None);
         let shown = brokers(&topology, &[(2, None)].into());
         assert_eq!(
-            shown,
-            [json!({
+            json!(shown),
+            json!([{
                 "nodeId": 2, "version": null, "isReachable": false, "disk": null, "faults": [], "partitions": [],
-            })]
+            }])
         );
     }
 }

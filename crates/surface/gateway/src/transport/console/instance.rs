@@ -5,6 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use futures::future::try_join_all;
 use serde_json::{Value, json};
 use skep_broker::read::WaitState;
+use skep_rest_model::console::{InstancePage, InstanceWaitStates, JobTypeDemand};
+use skep_rest_model::search::{self as model, SearchResult};
 use skep_view::{Entity, Values, entity};
 
 use crate::error::GatewayError;
@@ -17,7 +19,6 @@ use crate::transport::http::PathKey;
 
 /// A list on the page.
 struct List {
-    name: &'static str,
     entity: &'static Entity,
     /// The field or relation that links its rows to the instance.
     of: &'static str,
@@ -26,58 +27,51 @@ struct List {
     rows_max: usize,
 }
 
+/// In the order of the fields of [`InstancePage`].
 const LISTS: [List; 8] = [
     List {
-        name: "elementInstances",
         entity: &entity::ELEMENT_INSTANCES,
         of: "processInstanceKey",
         order: &[("startDate", "DESC"), ("elementInstanceKey", "DESC")],
         rows_max: PAGE_ROWS_MANY,
     },
     List {
-        name: "incidents",
         entity: &entity::INCIDENTS,
         of: entity::OF_PROCESS_INSTANCE,
         order: &[("state", "ASC"), ("creationTime", "DESC"), ("incidentKey", "DESC")],
         rows_max: PAGE_ROWS_FEW,
     },
     List {
-        name: "variables",
         entity: &entity::VARIABLES,
         of: "processInstanceKey",
         order: &[("name", "ASC")],
         rows_max: PAGE_ROWS_MANY,
     },
     List {
-        name: "jobs",
         entity: &entity::JOBS,
         of: "processInstanceKey",
         order: &[("creationTime", "DESC"), ("jobKey", "DESC")],
         rows_max: PAGE_ROWS_MANY,
     },
     List {
-        name: "userTasks",
         entity: &entity::USER_TASKS,
         of: "processInstanceKey",
         order: &[("creationDate", "DESC"), ("userTaskKey", "DESC")],
         rows_max: PAGE_ROWS_FEW,
     },
     List {
-        name: "messageSubscriptions",
         entity: &entity::MESSAGE_SUBSCRIPTIONS,
         of: "processInstanceKey",
         order: &[("messageSubscriptionKey", "DESC")],
         rows_max: PAGE_ROWS_FEW,
     },
     List {
-        name: "decisions",
         entity: &entity::DECISION_INSTANCES,
         of: "processInstanceKey",
         order: &[("evaluationDate", "DESC"), ("decisionEvaluationInstanceKey", "DESC")],
         rows_max: PAGE_ROWS_FEW,
     },
     List {
-        name: "called",
         entity: &entity::PROCESS_INSTANCES,
         of: "parentProcessInstanceKey",
         order: &[("startDate", "DESC"), ("processInstanceKey", "DESC")],
@@ -86,11 +80,11 @@ const LISTS: [List; 8] = [
 ];
 
 impl List {
-    async fn read(&self, scope: &Scope, key: i64) -> Result<String, GatewayError> {
+    async fn read(&self, scope: &Scope, key: i64) -> Result<SearchResult<Json>, GatewayError> {
         let sort = self.order.iter().map(|(field, order)| json!({"field": field, "order": order}));
         let body = json!({"sort": sort.collect::<Value>(), "page": {"limit": self.rows_max}});
         let search = ViewSearch::read(self.entity, &body, Values::Cut)?.with_key(self.of, key);
-        Ok(scope.search_view(&search).await?.complete()?.json().end())
+        Ok(scope.search_view(&search).await?.complete()?.result())
     }
 }
 
@@ -104,22 +98,31 @@ async fn read(scope: &Scope, key: i64) -> Result<Json, GatewayError> {
     let waits = async { Ok(waits(scope, key).await) };
     let (callers, flows, lists, waits) =
         tokio::try_join!(scope.call_hierarchy(key), scope.sequence_flows(key), lists, waits)?;
-    let mut page = Json::object();
-    page.raw("instance", &instance.json);
-    page.list("callHierarchy", callers);
-    for (list, found) in LISTS.iter().zip(lists) {
-        page.raw(list.name, &found);
-    }
-    page.raw("waitStates", &waits.states);
-    page.list("sequenceFlows", flows);
-    page.raw("workers", &shown(&waits.work));
-    page.string("position", &format!("{}@{}", instance.partition, instance.position));
-    Ok(page)
+    let mut lists = lists.into_iter();
+    let mut next = || lists.next().unwrap_or_default();
+    let demand =
+        |work: Workload| JobTypeDemand { connected: work.connected, waiting: work.waiting };
+    Ok(Json::of(&InstancePage {
+        instance: instance.json.into(),
+        call_hierarchy: callers,
+        element_instances: next(),
+        incidents: next(),
+        variables: next(),
+        jobs: next(),
+        user_tasks: next(),
+        message_subscriptions: next(),
+        decisions: next(),
+        called: next(),
+        wait_states: waits.states,
+        sequence_flows: flows,
+        workers: waits.work.into_iter().map(|(job_type, work)| (job_type, demand(work))).collect(),
+        position: format!("{}@{}", instance.partition, instance.position),
+    }))
 }
 
 /// What the instance waits for.
 struct Waits {
-    states: String,
+    states: InstanceWaitStates<Json>,
     work: Workloads,
 }
 
@@ -132,10 +135,7 @@ async fn waits(scope: &Scope, key: i64) -> Waits {
         Ok(Err(error)) => error.message,
         Err(_) => "the partition did not respond in time".to_owned(),
     };
-    let page = json!({
-        "totalItems": 0, "hasMoreTotalItems": false, "startCursor": null, "endCursor": null,
-    });
-    let states = json!({"items": [], "page": page, "problem": problem}).to_string();
+    let states = InstanceWaitStates { found: SearchResult::default(), problem: Some(problem) };
     Waits { states, work: BTreeMap::new() }
 }
 
@@ -145,17 +145,10 @@ async fn read_waits(scope: &Scope, key: i64) -> Result<Waits, GatewayError> {
     });
     let page = scope.search_state::<WaitState>(&body).await?.complete()?;
     let job_type = |item: &str| {
-        let state: Value = serde_json::from_str(item).ok()?;
-        state["details"]["jobType"].as_str().map(str::to_owned)
+        let state: model::WaitState = serde_json::from_str(item).ok()?;
+        state.details.job_type.map(String::from)
     };
     let types: BTreeSet<String> = page.items().filter_map(job_type).collect();
     let work = scope.workloads(&types).await?;
-    Ok(Waits { states: page.json().end(), work })
-}
-
-fn shown(work: &Workloads) -> String {
-    let of_type = |(job_type, work): (&String, &Workload)| {
-        (job_type.clone(), json!({"connected": work.connected, "waiting": work.waiting}))
-    };
-    Value::Object(work.iter().map(of_type).collect()).to_string()
+    Ok(Waits { states: InstanceWaitStates { found: page.result(), problem: None }, work })
 }

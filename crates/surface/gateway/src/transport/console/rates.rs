@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 
 use serde_json::json;
 use skep_env::rfc3339;
+use skep_rest_model::console::{Rates, RatesMinute};
 
 use crate::error::GatewayError;
-use crate::json::Json;
+use crate::json::{Json, time};
 use crate::limits::RATES_MINUTES;
 use crate::service::query::statistics::Aggregation;
 use crate::service::query::statistics::reports::RATES;
@@ -27,18 +28,10 @@ async fn read(scope: &Scope) -> Result<Json, GatewayError> {
     let groups = scope.aggregate(&Aggregation::read(&RATES, &body)?).await?;
     let counted: BTreeMap<i64, (i64, i64)> =
         groups.iter().map(|it| (it.number(0), (it.number(1), it.number(2)))).collect();
-    let mut json = Json::object();
-    json.list(
-        "minutes",
-        (first..=last).map(|minute| {
-            let at = minute * MINUTE_MS;
-            let (started, ended) = counted.get(&at).copied().unwrap_or_default();
-            let mut minute = Json::object();
-            minute.string("at", &rfc3339(at));
-            minute.integer("started", started);
-            minute.integer("ended", ended);
-            minute.end()
-        }),
-    );
-    Ok(json)
+    let minutes = (first..=last).map(|minute| {
+        let at = minute * MINUTE_MS;
+        let (started, ended) = counted.get(&at).copied().unwrap_or_default();
+        RatesMinute { at: time(at), started, ended }
+    });
+    Ok(Json::of(&Rates { minutes: minutes.collect() }))
 }

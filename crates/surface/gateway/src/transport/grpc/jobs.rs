@@ -8,16 +8,16 @@ use skep_protocol::{
     ActivateElement, JobKind, JobRecord, JobResultRecord, Key, ListenerEvent, NO_KEY,
     UserTaskRecord,
 };
+use skep_rest_model::user_tasks::TaskAttributes;
 
 use super::convert::{document_out, key_out, tenant_out, version_out};
 use crate::backend::Delivery;
 use crate::error::GatewayError;
 use crate::limits::ANSWER_BYTES_MAX;
-use crate::proto;
 use crate::proto::activated_job as contract;
-use crate::service::command::{JobResult, TaskAttributes};
+use crate::service::command::JobResult;
 use crate::service::{Call, validate};
-use crate::transcode;
+use crate::{proto, transcode};
 
 /// `None` for an empty string.
 fn some(text: &str) -> Option<String> {

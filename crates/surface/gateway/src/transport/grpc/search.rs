@@ -89,7 +89,7 @@ async fn connectors(
         .and_then(|it| it.parse().ok());
     let key = key
         .ok_or_else(|| GatewayError::invalid("Expected a filter with one processDefinitionKey"))?;
-    Ok(SearchResponse { answer: scope.connectors(key).await?.end(), missing: Vec::new() })
+    Ok(SearchResponse { answer: scope.connectors(key).await?.into_string(), missing: Vec::new() })
 }
 
 /// Whether a deployed process has a job type.
@@ -122,7 +122,7 @@ fn response(page: Page) -> SearchResponse {
         partition_id: i32::try_from(*partition).unwrap_or(i32::MAX),
         reason: error.message.clone(),
     });
-    SearchResponse { missing: missing.collect(), answer: page.json().end() }
+    SearchResponse { missing: missing.collect(), answer: page.json().into_string() }
 }
 
 #[async_trait]

@@ -1,7 +1,6 @@
 //! Strict extractors: unknown fields are rejected, keys are decimal strings, and every rejection is
 //! a problem detail.
 
-use std::borrow::Cow;
 use std::fmt;
 
 use axum::extract::{FromRequest, FromRequestParts, Path, Request};
@@ -9,10 +8,9 @@ use bytes::Bytes;
 use http::request::Parts;
 use http::{StatusCode, header};
 use http_body_util::{BodyExt, Collected, LengthLimitError, Limited};
-use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
-use serde::Deserialize;
-use serde::de::{DeserializeOwned, Deserializer, Error as _, Visitor};
+use serde::de::DeserializeOwned;
 use serde_json::value::RawValue;
+use skep_rest_model::Key;
 
 use super::Problem;
 use super::strict::Strict;
@@ -158,96 +156,8 @@ impl<S: Send + Sync> FromRequestParts<S> for BatchKey {
     }
 }
 
-/// Longest key, in characters.
-const KEY_CHARS_MAX: usize = 25;
-
 fn parse_key(text: &str) -> Option<i64> {
-    // `parse` would accept a leading plus sign.
-    let is_key = !text.starts_with('+') && text.len() <= KEY_CHARS_MAX;
-    text.parse().ok().filter(|_| is_key)
-}
-
-/// A key in a body: decimal text, or the number that clients before 8.8 send.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct KeyText(pub(crate) i64);
-
-impl<'de> Deserialize<'de> for KeyText {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        struct KeyVisitor;
-
-        impl Visitor<'_> for KeyVisitor {
-            type Value = KeyText;
-
-            fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                f.write_str("a 64-bit decimal key")
-            }
-
-            fn visit_str<E: serde::de::Error>(self, text: &str) -> Result<KeyText, E> {
-                parse_key(text)
-                    .map(KeyText)
-                    .ok_or_else(|| E::custom(format!("'{text}' is not a 64-bit key")))
-            }
-
-            fn visit_i64<E: serde::de::Error>(self, key: i64) -> Result<KeyText, E> {
-                Ok(KeyText(key))
-            }
-
-            fn visit_u64<E: serde::de::Error>(self, key: u64) -> Result<KeyText, E> {
-                i64::try_from(key).map(KeyText).map_err(|_| E::custom("the key is too large"))
-            }
-        }
-
-        deserializer.deserialize_any(KeyVisitor)
-    }
-}
-
-impl JsonSchema for KeyText {
-    fn schema_name() -> Cow<'static, str> {
-        "Key".into()
-    }
-
-    fn json_schema(_: &mut SchemaGenerator) -> Schema {
-        json_schema!({"type": "string", "pattern": "^-?[0-9]+$"})
-    }
-}
-
-/// The schema of a field that is read as raw JSON and must be an object.
-pub(crate) type Object = serde_json::Map<String, serde_json::Value>;
-
-/// An operation reference: at least 1.
-#[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct OperationReference(pub(crate) u64);
-
-impl<'de> Deserialize<'de> for OperationReference {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        match Option::<i64>::deserialize(deserializer)? {
-            None => Ok(Self(0)),
-            Some(number) => match u64::try_from(number) {
-                Ok(number) if number > 0 => Ok(Self(number)),
-                _ => Err(D::Error::custom(format!(
-                    "operationReference must be at least 1, but it is {number}"
-                ))),
-            },
-        }
-    }
-}
-
-impl JsonSchema for OperationReference {
-    fn schema_name() -> Cow<'static, str> {
-        "OperationReference".into()
-    }
-
-    fn json_schema(_: &mut SchemaGenerator) -> Schema {
-        let description = "A number of the client's choice, which is stored with the command.";
-        json_schema!({"description": description, "type": "integer", "format": "int64", "minimum": 1})
-    }
-}
-
-#[derive(Debug, Default, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(crate) struct OnlyReference {
-    #[serde(default)]
-    pub(crate) operation_reference: OperationReference,
+    text.parse().ok().map(|Key(key)| key)
 }
 
 /// Transcodes variables. Absent ones are an empty object.

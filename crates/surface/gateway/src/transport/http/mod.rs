@@ -17,8 +17,7 @@ use http::{HeaderValue, header};
 
 pub use self::base_path::BasePath;
 pub(crate) use self::extract::{
-    BatchKey, Body, KeyText, Object, OnlyReference, OperationReference, OptionalBody, PathKey,
-    Query, document, parse, too_large,
+    BatchKey, Body, OptionalBody, PathKey, Query, document, parse, too_large,
 };
 pub(crate) use self::problem::Problem;
 use crate::json::Json;
@@ -34,7 +33,7 @@ impl FromRequestParts<Gateway> for Call {
 
 impl IntoResponse for Json {
     fn into_response(self) -> Response {
-        json_response(self.end())
+        json_response(self.into_bytes())
     }
 }
 

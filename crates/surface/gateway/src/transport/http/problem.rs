@@ -117,14 +117,15 @@ pub(crate) async fn complete_any(request: Request, next: Next) -> Response {
 /// Writes the body of a problem.
 pub(crate) fn write(mut response: Response, path: &str) -> Response {
     if let Some(problem) = response.extensions_mut().remove::<Problem>() {
-        let mut json = Json::object();
-        json.string("type", "about:blank");
-        json.string("title", problem.title);
-        json.integer("status", i64::from(problem.status.as_u16()));
-        json.string("detail", &problem.detail);
-        json.string("instance", path);
-        json.boolean("mayHaveBeenApplied", problem.may_have_been_applied);
-        *response.body_mut() = json.end().into();
+        let body = skep_rest_model::Problem {
+            r#type: "about:blank".to_owned(),
+            title: problem.title.to_owned(),
+            status: problem.status.as_u16().into(),
+            detail: problem.detail,
+            instance: path.to_owned(),
+            may_have_been_applied: Some(problem.may_have_been_applied),
+        };
+        *response.body_mut() = Json::of(&body).into_bytes().into();
         response
             .headers_mut()
             .insert(header::CONTENT_TYPE, HeaderValue::from_static("application/problem+json"));

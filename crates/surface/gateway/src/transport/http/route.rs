@@ -8,7 +8,7 @@ use http::{Extensions, HeaderMap, Method, Uri};
 use schemars::JsonSchema;
 use schemars::generate::SchemaSettings;
 use serde_json::Value;
-use skep_view::Entity;
+use skep_view::{Entity, Values};
 
 use super::openapi::{Schema, Searchable};
 use super::{BatchKey, Body, OptionalBody, PathKey, Query};
@@ -30,7 +30,7 @@ pub(crate) type Parameter = (&'static str, &'static str, Schema);
 pub(crate) const CSV_VARIABLE: Parameter = (
     "variable",
     "For a CSV export of process instances: adds the column `variables.NAME`. Repeatable. A Skep extension.",
-    Schema::List(&Schema::Text),
+    Schema::of::<Vec<String>>(),
 );
 
 /// A handler with its method, path and documentation.
@@ -69,7 +69,7 @@ pub(super) enum RequestBody {
     Search(Searchable),
     /// Its `filter` is that of this entity.
     Filtered(&'static Entity),
-    Multipart(Schema),
+    Multipart(fn() -> Value),
 }
 
 /// Declares a route from `"METHOD /path"`. Parameters and request body follow from the handler's
@@ -132,8 +132,18 @@ impl Route {
     }
 
     /// Responds with 200 and JSON.
-    pub(crate) fn returns(self, schema: Schema) -> Self {
-        self.responds(200, Some((JSON, schema)))
+    pub(crate) fn returns<T: JsonSchema>(self) -> Self {
+        self.responds(200, Some((JSON, Schema::of::<T>())))
+    }
+
+    /// Responds with 201 and JSON.
+    pub(crate) fn creates<T: JsonSchema>(self) -> Self {
+        self.responds(201, Some((JSON, Schema::of::<T>())))
+    }
+
+    /// Responds with 200 and one row of the view.
+    pub(crate) fn returns_row(self, entity: &'static Entity) -> Self {
+        self.responds(200, Some((JSON, Schema::Row(entity, Values::Alone))))
     }
 
     /// Responds with 200 and a body that is not JSON.
@@ -148,7 +158,7 @@ impl Route {
 
     /// Takes a search request and responds with a page of `item`.
     pub(crate) fn searches(self, searchable: Searchable, item: Schema) -> Self {
-        Self { paged: true, ..self.filters(searchable).returns(item) }
+        Self { paged: true, ..self.filters(searchable).responds(200, Some((JSON, item))) }
     }
 
     /// The body's `filter` selects rows of this entity.
@@ -156,8 +166,8 @@ impl Route {
         Self { body: Some(RequestBody::Filtered(entity)), ..self }
     }
 
-    pub(crate) fn multipart(self, parts: Schema) -> Self {
-        Self { body: Some(RequestBody::Multipart(parts)), ..self }
+    pub(crate) fn multipart<T: JsonSchema>(self) -> Self {
+        Self { body: Some(RequestBody::Multipart(schema_of::<T>)), ..self }
     }
 
     pub(crate) fn header(

@@ -12,29 +12,27 @@ use axum::extract::{Path, Request, State};
 use axum::response::{AppendHeaders, IntoResponse, Redirect, Response};
 use http::request::Parts;
 use http::{StatusCode, header};
-use serde_json::{Value, json};
+use skep_rest_model::console::{LoginProvider, Logout, Session, SessionUser};
 use url::form_urlencoded;
 
 use self::browser::{Browser, LOGIN_COOKIE, SESSION_COOKIE};
 use crate::error::{ErrorKind, GatewayError};
+use crate::json::Json;
 use crate::limits::{ANONYMOUS_BODY_TIMEOUT, CREDENTIALS_BYTES_MAX, LOGIN_NEXT_BYTES_MAX};
 use crate::service::Gateway;
 use crate::service::access::Principal;
 use crate::service::authentication::{Authenticator, CALLBACK_PATH, Callback};
-use crate::transport::http::openapi::Schema::{
-    self, Boolean, Choice, List, Nullable, Object, Text,
-};
+use crate::transport::http::BasePath;
 use crate::transport::http::route::{Route, route, tagged};
-use crate::transport::http::{BasePath, json_response};
 
 #[rustfmt::skip]
 pub(crate) fn routes() -> Vec<Route> {
     tagged([("Login", [
-        route("GET /console/api/session", "Get the login methods and the current user", session).returns(SESSION)
+        route("GET /console/api/session", "Get the login methods and the current user", session).returns::<Session>()
             .note("For the console only: it can change with any version."),
         route("POST /login", "Log in with a password", log_in).errors(&[400, 401, 404])
             .note("Takes `username` and `password` as a URL-encoded form or in the query, and sets the session cookie."),
-        route("POST /logout", "End the session", log_out).returns(LOGOUT).responds(204, None)
+        route("POST /logout", "End the session", log_out).returns::<Logout>().responds(204, None)
             .note("With status 200, the browser should open `url` to end the session at the OIDC provider too."),
         route("GET /oauth2/authorization/{provider}", "Start an OIDC login", start).responds(303, None)
             .errors(&[400, 404]).note("The query parameter `next` is the local path to open after the login."),
@@ -44,16 +42,6 @@ pub(crate) fn routes() -> Vec<Route> {
         route("GET /post-logout", "Return from the provider's logout", post_logout).responds(303, None),
     ].map(Route::public).into())])
 }
-
-#[rustfmt::skip]
-const SESSION: Schema = Object(&[
-    ("authentication", Choice(&["none", "basic", "oidc"])),
-    ("providers", List(&Object(&[("id", Text), ("name", Text), ("loginUrl", Text)]))),
-    ("authorizations", Boolean), ("multiTenancy", Boolean), ("exposed", Boolean), ("virtualTime", Boolean),
-    ("user", Nullable(&Object(&[("id", Text), ("isClient", Boolean)]))),
-]);
-
-const LOGOUT: Schema = Object(&[("url", Text)]);
 
 const NO_STORE: (header::HeaderName, &str) = (header::CACHE_CONTROL, "no-store");
 
@@ -94,22 +82,26 @@ async fn session(State(gateway): State<Gateway>, request: Request) -> Response {
         Ok(_) => ("basic", Vec::new()),
     };
     let user = request.extensions.get::<Arc<Principal>>();
-    let session = json!({
-        "authentication": method,
-        "providers": providers,
-        "authorizations": gateway.policy().authorizes,
-        "multiTenancy": gateway.policy().has_tenants,
-        "exposed": gateway.is_exposed(),
-        "virtualTime": gateway.virtual_clock().is_ok(),
-        "user": user.map(|user| json!({"id": user.id, "isClient": user.is_client})),
-    });
-    ([NO_STORE], json_response(session.to_string())).into_response()
+    let session = Session {
+        authentication: method.to_owned(),
+        providers,
+        authorizations: gateway.policy().authorizes,
+        multi_tenancy: gateway.policy().has_tenants,
+        exposed: gateway.is_exposed(),
+        virtual_time: gateway.virtual_clock().is_ok(),
+        user: user.map(|user| SessionUser { id: user.id.clone(), is_client: user.is_client }),
+    };
+    ([NO_STORE], Json::of(&session)).into_response()
 }
 
-fn providers(browser: &Browser<'_>) -> Vec<Value> {
+fn providers(browser: &Browser<'_>) -> Vec<LoginProvider> {
     let providers = browser.settings.providers.iter().filter_map(|provider| {
         let url = format!("{}/oauth2/authorization/{}", browser.base_path(), provider.id);
-        Some(json!({"id": provider.id, "name": provider.login.as_ref()?.name, "loginUrl": url}))
+        Some(LoginProvider {
+            id: provider.id.clone(),
+            name: provider.login.as_ref()?.name.clone(),
+            login_url: url,
+        })
     });
     providers.collect()
 }
@@ -156,7 +148,7 @@ async fn log_out(request: Request) -> Result<Response, GatewayError> {
     browser.check_same_origin()?;
     let session = browser.cookie(SESSION_COOKIE).unwrap_or_default();
     let response = match authenticator.log_out(&session, browser.address()).await {
-        Some(url) => json_response(json!({"url": url}).to_string()),
+        Some(url) => Json::of(&Logout { url }).into_response(),
         None => StatusCode::NO_CONTENT.into_response(),
     };
     Ok(([browser.set_cookie(SESSION_COOKIE, "")], [NO_STORE], response).into_response())

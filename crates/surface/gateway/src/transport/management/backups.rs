@@ -5,25 +5,18 @@
 use axum::extract::{Path, State};
 use axum::response::{IntoResponse, Response};
 use http::StatusCode;
-use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use skep_broker::backup::{BackupCall, BackupState, BackupStatus, PartStatus, RestoreRange};
 use skep_broker::metadata::ManageRequest;
-use skep_env::rfc3339;
+use skep_rest_model::management::{Backup, PartitionBackup, RecoveryWindow, ScheduledBackup, Take};
 
 use super::Management;
 use super::route::{Route, Rule, route};
-use crate::json::Json;
+use crate::json::{Json, non_empty, time};
 use crate::service::Operation;
 use crate::transport::http::{Body, Problem};
 
 type Reply = Result<Response, Problem>;
-
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-struct Take {
-    backup_id: u64,
-}
 
 async fn ask<T: DeserializeOwned>(management: &Management, call: BackupCall) -> Result<T, Problem> {
     let answer = management.gateway().node().manage(ManageRequest::Backups(call)).await?;
@@ -38,16 +31,15 @@ async fn start(management: &Management, id: u64) -> Reply {
         return Err(Problem::bad_request("Expected the id of a backup to be 1 or more, found 0"));
     }
     ask::<()>(management, BackupCall::Take { id }).await?;
-    Ok(started(id, Json::object()))
+    Ok(started(id, None))
 }
 
-fn started(id: u64, mut json: Json) -> Response {
-    let text = format!(
+fn started(id: u64, backup_id: Option<u64>) -> Response {
+    let message = format!(
         "A backup with id {id} has been scheduled. Use GET actuator/backups/{id} to monitor its \
          status."
     );
-    json.string("message", &text);
-    (StatusCode::ACCEPTED, json.into_response()).into_response()
+    (StatusCode::ACCEPTED, Json::of(&ScheduledBackup { backup_id, message })).into_response()
 }
 
 async fn take(State(management): State<Management>, Body(asked): Body<Take>) -> Reply {
@@ -57,27 +49,25 @@ async fn take(State(management): State<Management>, Body(asked): Body<Take>) -> 
 async fn take_named(State(management): State<Management>, Path(id): Path<String>) -> Reply {
     if id == "next" {
         let id: u64 = ask(&management, BackupCall::TakeNext).await?;
-        let mut json = Json::object();
-        json.raw("backupId", &id.to_string());
-        return Ok(started(id, json));
+        return Ok(started(id, Some(id)));
     }
     start(&management, number(&id)?).await
 }
 
 async fn list(State(management): State<Management>) -> Reply {
     let backups: Vec<BackupStatus> = ask(&management, BackupCall::List).await?;
-    let items: Vec<String> = backups.iter().map(backup_json).collect();
-    let text = format!("[{}]", items.join(","));
-    Ok(([(http::header::CONTENT_TYPE, "application/json")], text).into_response())
+    Ok(Json::of(&backups.iter().map(backup_response).collect::<Vec<_>>()).into_response())
 }
 
 async fn show(State(management): State<Management>, Path(id): Path<String>) -> Reply {
-    let text = if id == "ranges" {
-        ranges_json(&ask::<Vec<RestoreRange>>(&management, BackupCall::Ranges).await?)
+    let json = if id == "ranges" {
+        Json::of(&ranges_response(
+            &ask::<Vec<RestoreRange>>(&management, BackupCall::Ranges).await?,
+        ))
     } else {
-        backup_json(&ask(&management, BackupCall::Get { id: number(&id)? }).await?)
+        Json::of(&backup_response(&ask(&management, BackupCall::Get { id: number(&id)? }).await?))
     };
-    Ok(([(http::header::CONTENT_TYPE, "application/json")], text).into_response())
+    Ok(json.into_response())
 }
 
 async fn delete(State(management): State<Management>, Path(id): Path<String>) -> Reply {
@@ -104,71 +94,52 @@ fn state_name(state: BackupState) -> &'static str {
 
 /// A backup as the management API shows it.
 #[must_use]
-pub fn backup_json(backup: &BackupStatus) -> String {
-    let mut json = Json::object();
-    json.raw("backupId", &backup.backup_id.to_string());
-    json.string("state", state_name(backup.state));
-    json.string_or_null("failureReason", backup.failure_reason.as_deref().unwrap_or(""));
-    let created = backup.created_at_ms.map(rfc3339).unwrap_or_default();
-    json.string_or_null("createdAt", &created);
+pub fn backup_response(backup: &BackupStatus) -> Backup {
     let version = backup.skep_version.as_deref().unwrap_or("");
-    if let Some(folder) = &backup.backup_dir {
-        json.string("backupDir", folder);
+    Backup {
+        backup_id: backup.backup_id,
+        state: state_name(backup.state).to_owned(),
+        failure_reason: backup.failure_reason.as_deref().and_then(non_empty),
+        created_at: backup.created_at_ms.map(time),
+        backup_dir: backup.backup_dir.clone(),
+        backup_url: backup.backup_url.clone(),
+        document_bytes: backup.document_bytes,
+        cluster_id: backup.cluster_id.clone(),
+        lineage: backup.cluster_id.is_some().then(|| backup.lineage.unwrap_or_default().id),
+        own: backup.is_own,
+        base_backup_id: backup.base_backup_id,
+        details: backup.partitions.iter().map(|status| partition(status, version)).collect(),
     }
-    if let Some(url) = &backup.backup_url {
-        json.string("backupUrl", url);
-    }
-    if let Some(bytes) = backup.document_bytes {
-        json.integer("documentBytes", bytes.cast_signed());
-    }
-    if let Some(cluster_id) = &backup.cluster_id {
-        json.string("clusterId", cluster_id);
-        json.raw("lineage", &backup.lineage.unwrap_or_default().id.to_string());
-    }
-    if let Some(is_own) = backup.is_own {
-        json.boolean("own", is_own);
-    }
-    if let Some(base) = backup.base_backup_id {
-        json.raw("baseBackupId", &base.to_string());
-    }
-    json.list("details", backup.partitions.iter().map(|part| part_json(part, version)));
-    json.end()
 }
 
 /// The recovery windows as the management API shows them.
 #[must_use]
-pub fn ranges_json(ranges: &[RestoreRange]) -> String {
-    let item = |range: &RestoreRange| {
-        let mut json = Json::object();
-        json.string("clusterId", &range.cluster_id);
-        json.raw("lineage", &range.lineage.id.to_string());
-        if let Some(is_own) = range.is_own {
-            json.boolean("own", is_own);
-        }
-        json.string("from", &rfc3339(range.from_ms));
-        json.string("to", &rfc3339(range.to_ms));
-        json.integer("restorePoints", range.restore_points.cast_signed());
-        json.integer("longestGapMs", range.longest_gap_ms);
-        json.end()
+pub fn ranges_response(ranges: &[RestoreRange]) -> Vec<RecoveryWindow> {
+    let window = |range: &RestoreRange| RecoveryWindow {
+        cluster_id: range.cluster_id.clone(),
+        lineage: range.lineage.id,
+        own: range.is_own,
+        from: time(range.from_ms),
+        to: time(range.to_ms),
+        restore_points: range.restore_points,
+        longest_gap_ms: range.longest_gap_ms,
     };
-    format!("[{}]", ranges.iter().map(item).collect::<Vec<_>>().join(","))
+    ranges.iter().map(window).collect()
 }
 
-fn part_json(status: &PartStatus, version: &str) -> String {
-    let mut json = Json::object();
-    json.integer("partitionId", i64::from(status.partition_id));
-    json.string("state", state_name(status.state));
-    json.string_or_null("failureReason", status.failure_reason.as_deref().unwrap_or(""));
-    if let Some(part) = &status.part {
-        let at = rfc3339(part.created_at_ms);
-        json.string("createdAt", &at);
-        json.string("lastUpdatedAt", &at);
-        json.integer("checkpointPosition", part.checkpoint_position.cast_signed());
-        json.integer("brokerId", i64::from(part.node_id));
-        json.integer("bytes", part.bytes().cast_signed());
+fn partition(status: &PartStatus, version: &str) -> PartitionBackup {
+    let part = status.part.as_ref();
+    PartitionBackup {
+        partition_id: status.partition_id.into(),
+        state: state_name(status.state).to_owned(),
+        failure_reason: status.failure_reason.as_deref().and_then(non_empty),
+        created_at: part.map(|it| time(it.created_at_ms)),
+        last_updated_at: part.map(|it| time(it.created_at_ms)),
+        checkpoint_position: part.map(|it| it.checkpoint_position.cast_signed()),
+        broker_id: part.map(|it| it.node_id.into()),
+        bytes: part.map(|it| it.bytes()),
+        broker_version: version.to_owned(),
     }
-    json.string("brokerVersion", version);
-    json.end()
 }
 
 /// The routes, under each of the names that the API has had.

@@ -2,30 +2,15 @@
 
 use axum::extract::State;
 use axum::response::{IntoResponse, Response};
-use serde::Deserialize;
+use skep_rest_model::management::{Add, Clock, Pin};
 
 use super::Management;
-use crate::json::Json;
+use crate::json::{Json, time};
 use crate::transport::http::{Body, Problem};
-
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(super) struct Pin {
-    epoch_milli: i64,
-}
-
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(super) struct Add {
-    offset_milli: i64,
-}
 
 fn answer(management: &Management) -> Response {
     let now_ms = management.gateway().node().now_ms();
-    let mut json = Json::object();
-    json.integer("epochMilli", now_ms);
-    json.string("instant", &skep_env::rfc3339(now_ms));
-    json.into_response()
+    Json::of(&Clock { epoch_milli: now_ms, instant: time(now_ms) }).into_response()
 }
 
 pub(super) async fn now(State(management): State<Management>) -> Result<Response, Problem> {

@@ -2,9 +2,11 @@
 
 use axum::extract::State;
 use axum::response::{IntoResponse, Response};
+use skep_rest_model::Key;
+use skep_rest_model::management::{Distribution, Distributions};
 
 use super::Management;
-use crate::json::Json;
+use crate::json::{Json, saturate};
 use crate::service::distributions::{age_ms, is_late};
 
 /// `GET /actuator/distributions`: empty when all is well.
@@ -12,22 +14,18 @@ pub(super) async fn pending(State(management): State<Management>) -> Response {
     let backend = management.gateway().node();
     let now_ms = backend.now_ms();
     let distributions = backend.distributions();
-    let entries = distributions.iter().map(|one| {
-        let mut entry = Json::object();
-        entry.integer("partitionId", i64::from(one.partition));
-        entry.integer("receiver", i64::from(one.receiver));
-        entry.integer("pending", i64::try_from(one.count).unwrap_or(i64::MAX));
-        entry.string("valueType", &one.value_type);
-        entry.string("intent", &one.intent);
-        entry.string("oldestKey", &one.oldest_key.to_string());
-        entry.integer("oldestSince", one.oldest_since_ms);
-        entry.integer("oldestAgeMs", age_ms(one, now_ms));
-        entry.integer("attempts", i64::from(one.attempts));
-        entry.boolean("away", one.away);
-        entry.boolean("late", is_late(one, now_ms));
-        entry.end()
+    let entries = distributions.iter().map(|one| Distribution {
+        partition_id: one.partition.into(),
+        receiver: one.receiver.into(),
+        pending: saturate(one.count),
+        value_type: one.value_type.clone(),
+        intent: one.intent.clone(),
+        oldest_key: Key(one.oldest_key.cast_signed()),
+        oldest_since: one.oldest_since_ms,
+        oldest_age_ms: age_ms(one, now_ms),
+        attempts: one.attempts.into(),
+        away: one.away,
+        late: is_late(one, now_ms),
     });
-    let mut json = Json::object();
-    json.list("distributions", entries);
-    json.into_response()
+    Json::of(&Distributions { distributions: entries.collect() }).into_response()
 }

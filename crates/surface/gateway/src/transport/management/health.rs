@@ -13,19 +13,24 @@ use axum::extract::State;
 use axum::response::{IntoResponse, Response};
 use http::{Extensions, StatusCode};
 use skep_broker::{PartitionHealth, PartitionStatus, Topology};
+use skep_rest_model::OrderedMap;
+use skep_rest_model::management::{Health, HealthComponent};
 
 use super::Management;
 use crate::json::Json;
 use crate::service::{Call, Operation, Protocol, distributions};
 
-fn answer(up: bool, details: Option<String>) -> Response {
-    let mut json = Json::object();
-    json.string("status", if up { "UP" } else { "DOWN" });
-    if let Some(details) = details {
-        json.raw("components", &details);
-    }
+/// The components of a response, by name.
+pub(super) type Components = Vec<(String, HealthComponent)>;
+
+fn status_name(up: bool) -> String {
+    if up { "UP" } else { "DOWN" }.to_owned()
+}
+
+fn answer(up: bool, components: Option<Components>) -> Response {
+    let health = Health { status: status_name(up), components: components.map(OrderedMap) };
     let status = if up { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE };
-    (status, json.into_response()).into_response()
+    (status, Json::of(&health)).into_response()
 }
 
 fn topology(management: &Management) -> Topology {
@@ -58,17 +63,13 @@ fn may_read_reasons(management: &Management, request: &Extensions) -> bool {
     call.authorize(Operation::ReadManagement).is_ok()
 }
 
-fn add_component(components: &mut Json, name: &str, up: bool, reason: Option<&str>) {
-    let mut component = Json::object();
-    component.string("status", if up { "UP" } else { "DOWN" });
-    if let Some(reason) = reason {
-        component.string("reason", reason);
-    }
-    components.raw(name, &component.end());
+fn add_component(components: &mut Components, name: &str, up: bool, reason: Option<&str>) {
+    let (status, reason) = (status_name(up), reason.map(str::to_owned));
+    components.push((name.to_owned(), HealthComponent { status, reason, offsets: Vec::new() }));
 }
 
 /// Adds a component for each replica, and one for the node if it has a reason of its own. Returns whether it is ready.
-fn add_readiness(management: &Management, components: &mut Json) -> bool {
+fn add_readiness(management: &Management, components: &mut Components) -> bool {
     let (topology, not_ready) = (topology(management), management.gateway().node().not_ready());
     let local = topology.local().iter().map(|replica| replica.id);
     let partitions: BTreeSet<_> =
@@ -90,9 +91,9 @@ fn add_readiness(management: &Management, components: &mut Json) -> bool {
 /// The response of a node that refuses requests. Anybody may read this reason, and no other.
 fn refusal(management: &Management) -> Option<Response> {
     let error = management.gateway().check_protection().err()?;
-    let mut components = Json::object();
+    let mut components = Components::new();
     add_component(&mut components, "protection", false, Some(&error.message));
-    Some(answer(false, Some(components.end())))
+    Some(answer(false, Some(components)))
 }
 
 pub(super) async fn readiness(
@@ -103,9 +104,9 @@ pub(super) async fn readiness(
         return response;
     }
     let can_check_access = management.gateway().identity_replica().check().is_ok();
-    let mut components = Json::object();
+    let mut components = Components::new();
     let is_ready = add_readiness(&management, &mut components);
-    let details = (!is_ready && may_read_reasons(&management, &request)).then(|| components.end());
+    let details = (!is_ready && may_read_reasons(&management, &request)).then_some(components);
     answer(is_serving(&management) && can_check_access && is_ready, details)
 }
 
@@ -113,7 +114,7 @@ pub(super) async fn overall(State(management): State<Management>, request: Exten
     if let Some(response) = refusal(&management) {
         return response;
     }
-    let mut components = Json::object();
+    let mut components = Components::new();
     let mut up = add_readiness(&management, &mut components) && is_serving(&management);
     for loss in management.gateway().node().data_losses() {
         up &= loss.is_accepted;
@@ -123,41 +124,27 @@ pub(super) async fn overall(State(management): State<Management>, request: Exten
     for replica in management.gateway().node().replicas() {
         let Some(divergence) = replica.divergence else { continue };
         up &= divergence.is_repaired;
-        let mut component = Json::object();
-        component.string("status", if divergence.is_repaired { "UP" } else { "DOWN" });
-        component.string("reason", &divergence.reason);
-        components.raw(&format!("divergence-{}", replica.status.id), &component.end());
+        let name = format!("divergence-{}", replica.status.id);
+        add_component(&mut components, &name, divergence.is_repaired, Some(&divergence.reason));
     }
     let outages = management.gateway().node().outages();
     if !outages.is_empty() {
         up = false;
-        let mut component = Json::object();
-        component.string("status", "DOWN");
-        component.string("reason", &outages.join(". "));
-        components.raw("cluster", &component.end());
+        add_component(&mut components, "cluster", false, Some(&outages.join(". ")));
     }
     if let Some(failure) = management.gateway().node().fatal_error() {
         up = false;
-        let mut component = Json::object();
-        component.string("status", "DOWN");
         let reason = format!("{failure}; check the disk, and restart this broker");
-        component.string("reason", &reason);
-        components.raw("broker", &component.end());
+        add_component(&mut components, "broker", false, Some(&reason));
     }
     if let Err(error) = management.gateway().identity_replica().check() {
         up = false;
-        let mut component = Json::object();
-        component.string("status", "DOWN");
-        component.string("reason", &error.message);
-        components.raw("identity", &component.end());
+        add_component(&mut components, "identity", false, Some(&error.message));
     }
     // Degraded but up: some partitions lack a deployment.
     if let Some(late) = distributions::late(management.gateway()) {
-        let mut component = Json::object();
-        component.string("status", "UP");
-        component.string("reason", &late);
-        components.raw("distribution", &component.end());
+        add_component(&mut components, "distribution", true, Some(&late));
     }
     super::warnings::add_components(&management, &mut components);
-    answer(up, may_read_reasons(&management, &request).then(|| components.end()))
+    answer(up, may_read_reasons(&management, &request).then_some(components))
 }

@@ -5,6 +5,7 @@ use axum::response::{IntoResponse, Response};
 use http::header;
 use serde_json::{Value, json};
 use skep_protocol::DEFAULT_TENANT;
+use skep_rest_model::management::{JobStream, JobStreams};
 
 use super::Management;
 use crate::backend::OpenStream;
@@ -12,23 +13,18 @@ use crate::json::Json;
 
 pub(super) async fn all(State(management): State<Management>) -> Response {
     let streams = management.gateway().node().job_streams();
-    let entry = |stream: &OpenStream| {
-        let mut entry = Json::object();
-        entry.string("jobType", &stream.job_type);
-        entry.string("worker", &stream.worker);
-        entry.integer("timeoutMs", stream.timeout_ms);
-        entry.integer("jobsInFlight", i64::from(stream.jobs_in_flight));
-        if let Some(caller) = &stream.caller {
-            entry.string("caller", caller);
-            entry.boolean("isAuthorized", stream.is_authorized);
-        }
-        entry.end()
+    let entry = |stream: &OpenStream| JobStream {
+        job_type: stream.job_type.clone(),
+        worker: stream.worker.clone(),
+        timeout_ms: stream.timeout_ms,
+        jobs_in_flight: stream.jobs_in_flight.into(),
+        caller: stream.caller.clone(),
+        is_authorized: stream.caller.is_some().then_some(stream.is_authorized),
     };
-    let mut json = Json::object();
-    // `client`: streams of clients of this node; `remote`: of clients of other nodes, served by this one.
-    json.list("client", streams.iter().filter(|stream| !stream.elsewhere).map(entry));
-    json.list("remote", streams.iter().filter(|stream| stream.elsewhere).map(entry));
-    json.into_response()
+    let [client, remote] = [false, true].map(|elsewhere| {
+        streams.iter().filter(|it| it.elsewhere == elsewhere).map(entry).collect()
+    });
+    Json::of(&JobStreams { client, remote }).into_response()
 }
 
 /// The streams of clients of this node, and the brokers that push to them.

@@ -1,5 +1,6 @@
 //! Log levels, readable and changeable while the server runs.
 
+use skep_rest_model::management::{Change, Logger, Loggers};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -7,7 +8,6 @@ use axum::extract::{Path, State};
 use axum::response::{IntoResponse, Response};
 use http::StatusCode;
 use parking_lot::Mutex;
-use serde::Deserialize;
 
 use super::Management;
 use crate::json::Json;
@@ -162,41 +162,26 @@ fn directives(levels: &BTreeMap<String, LogLevel>) -> String {
     parts.join(",")
 }
 
-fn logger_json(logs: &LogControl, name: &str) -> String {
+fn logger(logs: &LogControl, name: &str) -> Logger {
     let (configured, effective) = logs.get(name);
-    let mut json = Json::object();
-    if let Some(configured) = configured {
-        json.string("configuredLevel", configured.name());
+    Logger {
+        configured_level: configured.map(|level| level.name().to_owned()),
+        effective_level: effective.name().to_owned(),
     }
-    json.string("effectiveLevel", effective.name());
-    json.end()
 }
 
 pub(super) async fn all(State(management): State<Management>) -> Response {
     let logs = &management.inner.logs;
-    let mut loggers = Json::object();
-    for name in logs.names() {
-        loggers.raw(&name, &logger_json(logs, &name));
-    }
-    let names: Vec<String> = LEVELS.iter().map(|(_, name)| (*name).to_owned()).collect();
-    let mut json = Json::object();
-    json.strings("levels", &names);
-    json.raw("loggers", &loggers.end());
-    json.into_response()
+    let loggers = logs.names().iter().map(|name| (name.clone(), logger(logs, name))).collect();
+    let levels = LEVELS.iter().map(|(_, name)| (*name).to_owned()).collect();
+    Json::of(&Loggers { levels, loggers }).into_response()
 }
 
 pub(super) async fn one(
     State(management): State<Management>,
     Path(name): Path<String>,
 ) -> Response {
-    let text = logger_json(&management.inner.logs, &name);
-    ([(http::header::CONTENT_TYPE, "application/json")], text).into_response()
-}
-
-#[derive(Default, Deserialize)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(super) struct Change {
-    configured_level: Option<String>,
+    Json::of(&logger(&management.inner.logs, &name)).into_response()
 }
 
 pub(super) async fn set(

@@ -30,7 +30,7 @@ use self::route::{READ, Route, Rule, route};
 use crate::service::authentication::LogLimit;
 use crate::service::{Gateway, Operation};
 use crate::transport::http::problem;
-pub use backups::{backup_json, ranges_json};
+pub use backups::{backup_response, ranges_response};
 pub use faults::Chaos;
 pub(crate) use health::probe_while_starting;
 pub use loggers::{LogControl, LogLevel};

@@ -3,13 +3,16 @@
 use axum::extract::{Path, State};
 use axum::response::{IntoResponse, Response};
 use http::StatusCode;
-use serde::Deserialize;
+use serde::Serialize;
 use skep_broker::metadata::{ExportingState, ManageRequest};
 use skep_broker::{PartitionHealth, PartitionRole, ReplicaControl, ReplicaReport};
+use skep_protocol::PartitionId;
+use skep_rest_model::OrderedMap;
+use skep_rest_model::management::{Flow, FlowControl, Replica, ReplicaState, RequestLimit};
 
 use super::Management;
 use super::route::{READ, Route, Rule, route};
-use crate::json::Json;
+use crate::json::{Json, non_empty, saturate};
 use crate::service::Operation;
 use crate::transport::http::{Body, Problem};
 
@@ -18,45 +21,37 @@ async fn partitions(State(management): State<Management>) -> Response {
     let exporting = management.gateway().node().manage(ManageRequest::Exporting { state: None });
     let exporting = exporting.await.ok();
     let exporting = exporting.as_ref().and_then(|answer| answer["state"].as_str());
-    let mut json = Json::object();
-    for replica in management.gateway().node().replicas() {
-        json.raw(&replica.status.id.to_string(), &entry(&replica, exporting));
-    }
-    json.into_response()
+    let replicas = management.gateway().node().replicas();
+    by_partition(replicas.iter().map(|replica| (replica.status.id, entry(replica, exporting))))
 }
 
-fn entry(replica: &ReplicaReport, exporting: Option<&str>) -> String {
-    let mut entry = Json::object();
-    entry.string(
-        "role",
-        match replica.status.role {
-            PartitionRole::Leader => "LEADER",
-            PartitionRole::Follower => "FOLLOWER",
-            PartitionRole::Inactive => "INACTIVE",
-        },
-    );
+fn by_partition<T: Serialize>(members: impl IntoIterator<Item = (PartitionId, T)>) -> Response {
+    Json::of(&OrderedMap::from_iter(members)).into_response()
+}
+
+fn entry(replica: &ReplicaReport, exporting: Option<&str>) -> Replica {
+    let (role, processing) = match replica.status.role {
+        PartitionRole::Leader => ("LEADER", "PROCESSING"),
+        PartitionRole::Follower => ("FOLLOWER", "REPLAY"),
+        PartitionRole::Inactive => ("INACTIVE", "FAILED"),
+    };
     let (health, reason) = match &replica.status.health {
         PartitionHealth::Healthy => ("HEALTHY", ""),
         PartitionHealth::Unhealthy { reason } => ("UNHEALTHY", reason.as_str()),
         PartitionHealth::Dead { reason } => ("DEAD", reason.as_str()),
     };
-    entry.string("health", health);
-    entry.string_or_null("reason", reason);
-    entry.integer("processedPosition", replica.status.last_position.cast_signed());
-    let processing = match replica.status.role {
-        _ if replica.processing_paused => "PAUSED",
-        PartitionRole::Leader => "PROCESSING",
-        PartitionRole::Follower => "REPLAY",
-        PartitionRole::Inactive => "FAILED",
-    };
-    entry.string("streamProcessorPhase", processing);
+    let processing = if replica.processing_paused { "PAUSED" } else { processing };
     let paused = ExportingState::Paused.name();
     let exporting = exporting.unwrap_or(ExportingState::Exporting.name());
-    entry.string("exporterPhase", if replica.exporting_paused { paused } else { exporting });
-    if let Some(divergence) = &replica.divergence {
-        entry.string("divergence", &divergence.reason);
+    Replica {
+        role: role.to_owned(),
+        health: health.to_owned(),
+        reason: non_empty(reason),
+        processed_position: replica.status.last_position.cast_signed(),
+        stream_processor_phase: processing.to_owned(),
+        exporter_phase: if replica.exporting_paused { paused } else { exporting }.to_owned(),
+        divergence: replica.divergence.as_ref().map(|it| it.reason.clone()),
     }
-    entry.end()
 }
 
 async fn control(
@@ -87,34 +82,20 @@ async fn control(
 /// Reads the whole state of each replica, row by row, so that replicas can be compared.
 async fn state(State(management): State<Management>) -> Response {
     let backend = management.gateway().node();
-    let mut json = Json::object();
+    let mut states = Vec::new();
     for replica in backend.replicas() {
         let Some(summary) = backend.summarize(replica.status.id).await else { continue };
-        let whole = |number: usize| i64::try_from(number).unwrap_or(i64::MAX);
-        let mut tables = Json::object();
-        for (name, rows) in &summary.tables {
-            tables.integer(name, whole(*rows));
-        }
-        let mut entry = Json::object();
-        entry.integer("position", summary.position.cast_signed());
-        entry.integer("rows", whole(summary.rows));
-        entry.string("digest", &format!("{:016x}", summary.digest));
-        entry.raw("tables", &tables.end());
-        json.raw(&replica.status.id.to_string(), &entry.end());
+        let tables =
+            summary.tables.iter().map(|(name, rows)| ((*name).to_owned(), saturate(*rows)));
+        let state = ReplicaState {
+            position: summary.position.cast_signed(),
+            rows: saturate(summary.rows),
+            digest: format!("{:016x}", summary.digest),
+            tables: tables.collect(),
+        };
+        states.push((replica.status.id, state));
     }
-    json.into_response()
-}
-
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
-struct Flow {
-    request: RequestFlow,
-}
-
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
-struct RequestFlow {
-    limit: Option<u32>,
+    by_partition(states)
 }
 
 async fn flow(State(management): State<Management>) -> Response {
@@ -122,17 +103,10 @@ async fn flow(State(management): State<Management>) -> Response {
 }
 
 fn flow_json(management: &Management) -> Response {
-    let mut json = Json::object();
-    for replica in management.gateway().node().replicas() {
-        let mut request = Json::object();
-        let whole = |number: usize| i64::try_from(number).unwrap_or(i64::MAX);
-        request.integer("inflight", whole(replica.requests));
-        request.integer("limit", whole(replica.requests_limit));
-        let mut entry = Json::object();
-        entry.raw("request", &request.end());
-        json.raw(&replica.status.id.to_string(), &entry.end());
-    }
-    json.into_response()
+    by_partition(management.gateway().node().replicas().iter().map(|replica| {
+        let (inflight, limit) = (saturate(replica.requests), saturate(replica.requests_limit));
+        (replica.status.id, FlowControl { request: RequestLimit { inflight, limit } })
+    }))
 }
 
 async fn set_flow(

@@ -2,43 +2,34 @@
 
 use axum::extract::State;
 use axum::response::{IntoResponse, Response};
-use skep_env::rfc3339;
+use skep_rest_model::management::{ViewStatus, Views};
 use skep_view::{Phase, Report};
 
 use super::Management;
-use crate::json::Json;
+use crate::json::{Json, non_empty, saturate, time};
 
 /// `GET /actuator/view`: empty without a view, and at a gateway.
 pub(super) async fn all(State(management): State<Management>) -> Response {
     let reports = management.gateway().node().views();
-    let mut json = Json::object();
-    json.list("view", reports.iter().map(of_partition));
-    json.into_response()
+    Json::of(&Views { view: reports.iter().map(of_partition).collect() }).into_response()
 }
 
-fn of_partition(report: &Report) -> String {
-    let number = |number: u64| i64::try_from(number).unwrap_or(i64::MAX);
-    let mut json = Json::object();
-    json.integer("partitionId", i64::from(report.partition));
-    let (state, reason) = match &report.phase {
-        Phase::Searchable(_) => ("searchable", ""),
-        Phase::Seeding => ("seeding", ""),
-        Phase::Stopped(reason) => ("stopped", reason.as_str()),
+fn of_partition(report: &Report) -> ViewStatus {
+    let (state, reason, position) = match &report.phase {
+        Phase::Searchable(position) => ("searchable", None, Some(saturate(*position))),
+        Phase::Seeding => ("seeding", None, None),
+        Phase::Stopped(reason) => ("stopped", non_empty(reason), None),
     };
-    json.string("state", state);
-    json.string_or_null("reason", reason);
-    match report.phase {
-        Phase::Searchable(position) => json.integer("position", number(position)),
-        Phase::Seeding | Phase::Stopped(_) => json.null("position"),
-    }
     let progress = &report.progress;
-    json.integer("lagRecords", number(progress.behind_records));
-    json.integer("lagMs", i64::try_from(progress.behind.as_millis()).unwrap_or(i64::MAX));
-    json.string_or_null("historySince", &progress.since_ms.map(rfc3339).unwrap_or_default());
-    json.boolean(
-        "historyComplete",
-        !progress.is_incomplete && !matches!(report.phase, Phase::Seeding),
-    );
-    json.integer("bytes", number(progress.bytes));
-    json.end()
+    ViewStatus {
+        partition_id: report.partition.into(),
+        state: state.to_owned(),
+        reason,
+        position,
+        lag_records: saturate(progress.behind_records),
+        lag_ms: saturate(progress.behind.as_millis()),
+        history_since: progress.since_ms.map(time),
+        history_complete: !progress.is_incomplete && !matches!(report.phase, Phase::Seeding),
+        bytes: saturate(progress.bytes),
+    }
 }

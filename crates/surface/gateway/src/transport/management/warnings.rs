@@ -3,18 +3,19 @@
 //! Each is present only while its condition holds, and leaves the status UP.
 
 use skep_broker::ClockOffset;
+use skep_rest_model::management::{self, HealthComponent};
 
 use super::Management;
-use crate::json::Json;
+use super::health::Components;
+use crate::json::saturate;
 
 /// Adds those that apply.
-pub(super) fn add_components(management: &Management, components: &mut Json) {
+pub(super) fn add_components(management: &Management, components: &mut Components) {
     let node = management.gateway().node();
     let offsets = node.clock_offsets();
     if let Some(skew) = ClockOffset::describe_skew(&offsets) {
-        let mut component = warning(&skew);
-        component.list("offsets", offsets.iter().map(offset));
-        components.raw("clock", &component.end());
+        let offsets = offsets.iter().map(offset).collect();
+        components.push(("clock".to_owned(), HealthComponent { offsets, ..warning(skew) }));
     }
     let replicas = node.replicas();
     for (name, resume, is_paused) in [
@@ -25,24 +26,21 @@ pub(super) fn add_components(management: &Management, components: &mut Json) {
             let reason = format!(
                 "{name} is paused on this broker; resume it with POST /actuator/partitions/{resume}"
             );
-            components.raw(name, &warning(&reason).end());
+            components.push((name.to_owned(), warning(reason)));
         }
     }
 }
 
-fn warning(reason: &str) -> Json {
-    let mut component = Json::object();
-    component.string("status", "UP");
-    component.string("reason", reason);
-    component
+fn warning(reason: String) -> HealthComponent {
+    HealthComponent { status: "UP".to_owned(), reason: Some(reason), offsets: Vec::new() }
 }
 
-fn offset(offset: &ClockOffset) -> String {
-    let mut json = Json::object();
-    json.integer("nodeId", offset.node_id.into());
-    json.integer("offsetMs", offset.offset_ms);
-    json.integer("uncertaintyMs", i64::try_from(offset.uncertainty_ms).unwrap_or(i64::MAX));
-    json.end()
+fn offset(offset: &ClockOffset) -> management::ClockOffset {
+    management::ClockOffset {
+        node_id: offset.node_id.into(),
+        offset_ms: offset.offset_ms,
+        uncertainty_ms: saturate(offset.uncertainty_ms),
+    }
 }
 
 #[cfg(test)]

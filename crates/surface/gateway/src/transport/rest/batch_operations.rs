@@ -1,79 +1,35 @@
 //! Creation and lifecycle of batch operations.
 
 use http::StatusCode;
-use schemars::JsonSchema;
-use serde::Deserialize;
 use serde_json::Value;
-use serde_json::value::RawValue;
 use skep_protocol::{
     ActivateInstruction, BatchOperationLifecycleIntent, BatchOperationRecord, BatchOperationType,
     MoveInstruction, ProcessInstanceModificationRecord,
 };
+use skep_rest_model::batch_operations::{
+    CreatedBatchOperation, InstanceResolution, JobUpdate, Migration, Modification, Move, Rate,
+    Resolution, Selection,
+};
+use skep_rest_model::{OnlyReference, OperationReference};
 
 use super::incidents::variables;
-use super::jobs::Changeset;
-use super::modification::MigrationPlan;
+use super::jobs::job_update;
+use super::modification::migration;
 use crate::error::GatewayError;
 use crate::json::Json;
 use crate::service::command::source;
 use crate::service::{Call, Operation, Scope, validate};
-use crate::transport::http::{
-    BatchKey, Body, Object, OnlyReference, OperationReference, OptionalBody, PathKey, Query,
-};
+use crate::transport::http::{BatchKey, Body, OptionalBody, PathKey, Query};
 
-/// The query parameters of a new operation.
-#[derive(Default, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(super) struct Rate {
-    /// Throttles the operation; 0 means no limit. A Skep extension.
-    #[serde(default)]
-    items_per_second: u32,
-}
-
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(super) struct Selection {
-    filter: Value,
-    #[serde(default)]
-    operation_reference: OperationReference,
-}
-
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(super) struct Migration {
-    filter: Value,
-    migration_plan: MigrationPlan,
-    #[serde(default)]
-    operation_reference: OperationReference,
-}
-
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(super) struct Modification {
-    filter: Value,
-    move_instructions: Vec<Move>,
-    #[serde(default)]
-    operation_reference: OperationReference,
-}
-
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-struct Move {
-    source_element_id: String,
-    target_element_id: String,
-}
-
-impl Move {
-    fn record(self) -> Result<MoveInstruction, GatewayError> {
-        validate::name("the id of an element to activate", &self.target_element_id)?;
-        let target =
-            ActivateInstruction { element_id: self.target_element_id, ..Default::default() };
-        Ok(MoveInstruction {
-            source: Some(source("the source of a move", None, self.source_element_id)?),
-            target: Some(target),
-            infers_ancestor: true,
-        })
-    }
+fn move_instruction(request: Move) -> Result<MoveInstruction, GatewayError> {
+    validate::name("the id of an element to activate", &request.target_element_id)?;
+    let target =
+        ActivateInstruction { element_id: request.target_element_id, ..Default::default() };
+    Ok(MoveInstruction {
+        source: Some(source("the source of a move", None, request.source_element_id)?),
+        target: Some(target),
+        infers_ancestor: true,
+    })
 }
 
 /// Creates an operation from `plan`, with the items that `filter` selects.
@@ -100,14 +56,14 @@ async fn submit(
     record: BatchOperationRecord,
 ) -> Result<Json, GatewayError> {
     let record = BatchOperationRecord { batch_operation_type: kind as i32, ..record };
-    Ok(created(scope.create_batch(reference.0, record).await?, kind))
+    Ok(Json::of(&created(scope.create_batch(reference.0, record).await?, kind)))
 }
 
-pub(super) fn created(key: skep_protocol::Key, kind: BatchOperationType) -> Json {
-    let mut json = Json::object();
-    json.key("batchOperationKey", key);
-    json.string("batchOperationType", kind.name());
-    json
+pub(super) fn created(key: skep_protocol::Key, kind: BatchOperationType) -> CreatedBatchOperation {
+    CreatedBatchOperation {
+        batch_operation_key: key.into(),
+        batch_operation_type: kind.name().to_owned(),
+    }
 }
 
 macro_rules! of_selection {
@@ -132,17 +88,6 @@ of_selection! {
     resume_instances ResumeProcessInstance,
 }
 
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(super) struct Resolution {
-    filter: Value,
-    /// Variables to set for each incident before it is resolved. A Skep extension.
-    #[schemars(with = "Option<Object>")]
-    variables: Option<Box<RawValue>>,
-    #[serde(default)]
-    operation_reference: OperationReference,
-}
-
 /// The incidents of the matching instances; with `incidentCauseHashCode` in the filter, only those of that cause.
 pub(super) async fn resolve_incidents(
     call: Call,
@@ -153,18 +98,6 @@ pub(super) async fn resolve_incidents(
         .map(|variables| BatchOperationRecord { variables, ..Default::default() });
     let kind = BatchOperationType::ResolveIncident;
     create(call, kind, (request.filter, rate), request.operation_reference, plan).await
-}
-
-#[derive(Default, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(super) struct InstanceResolution {
-    /// Resolves only the instance's own incidents of this cause. A Skep extension.
-    incident_cause_hash_code: Option<i64>,
-    /// Variables to set for each incident before it is resolved. A Skep extension.
-    #[schemars(with = "Option<Object>")]
-    variables: Option<Box<RawValue>>,
-    #[serde(default)]
-    operation_reference: OperationReference,
 }
 
 /// The incidents of one process instance.
@@ -188,9 +121,7 @@ pub(super) async fn migrate_instances(
     Query(rate): Query<Rate>,
     Body(request): Body<Migration>,
 ) -> Result<Json, GatewayError> {
-    let plan = request
-        .migration_plan
-        .record()
+    let plan = migration(request.migration_plan)
         .map(|plan| BatchOperationRecord { migration: Some(Box::new(plan)), ..Default::default() });
     create(
         call,
@@ -207,7 +138,7 @@ pub(super) async fn modify_instances(
     Query(rate): Query<Rate>,
     Body(request): Body<Modification>,
 ) -> Result<Json, GatewayError> {
-    let moves: Result<_, _> = request.move_instructions.into_iter().map(Move::record).collect();
+    let moves: Result<_, _> = request.move_instructions.into_iter().map(move_instruction).collect();
     let plan = moves.map(|move_instructions| {
         let plan = ProcessInstanceModificationRecord { move_instructions, ..Default::default() };
         BatchOperationRecord { modification: Some(Box::new(plan)), ..Default::default() }
@@ -222,23 +153,12 @@ pub(super) async fn modify_instances(
     .await
 }
 
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(super) struct JobUpdate {
-    filter: Value,
-    changeset: Changeset,
-    #[serde(default)]
-    operation_reference: OperationReference,
-}
-
 pub(super) async fn update_jobs(
     call: Call,
     Query(rate): Query<Rate>,
     Body(request): Body<JobUpdate>,
 ) -> Result<Json, GatewayError> {
-    let plan = request
-        .changeset
-        .record()
+    let plan = job_update(request.changeset)
         .map(|job| BatchOperationRecord { job: Some(Box::new(job)), ..Default::default() });
     create(
         call,

@@ -2,41 +2,42 @@
 
 use axum::extract::State;
 use http::StatusCode;
-use schemars::JsonSchema;
-use serde::Deserialize;
 use skep_broker::{BrokerStatus, PartitionHealth, PartitionRole};
 use skep_protocol::DEFAULT_TENANT;
+use skep_rest_model::cluster::{
+    AuthenticationConfiguration, Broker, ClockPin, Configuration, DeploymentConfiguration,
+    JobMetricsConfiguration, License, Partition, Topology,
+};
+use skep_rest_model::identity::{Caller, DefaultTenant};
 
 use crate::error::{ErrorKind, GatewayError};
-use crate::json::Json;
+use crate::json::{Json, non_empty, saturate};
 use crate::limits::REQUEST_BYTES_MAX;
 use crate::service::{Address, Call, Gateway, Operation};
 use crate::transport::http::{Body, Problem};
 use crate::version::COMPATIBLE_VERSION;
 
 pub(super) async fn topology(call: Call) -> Result<Json, GatewayError> {
-    call.run(Operation::Topology, async |scope| Ok(topology_json(scope.gateway()))).await
+    call.run(Operation::Topology, async |scope| Ok(Json::of(&topology_of(scope.gateway())))).await
 }
 
-fn topology_json(gateway: &Gateway) -> Json {
+fn topology_of(gateway: &Gateway) -> Topology {
     let topology = gateway.node().topology();
-    let mut json = Json::object();
-    json.list("brokers", topology.brokers.iter().map(|broker| broker_json(broker, gateway)));
-    json.string_or_null("clusterId", &topology.cluster_id);
-    json.integer("clusterSize", i64::from(topology.cluster_size));
-    json.integer("partitionsCount", i64::from(topology.partition_count));
-    json.integer("replicationFactor", i64::from(topology.replication_factor));
-    json.string("gatewayVersion", COMPATIBLE_VERSION);
-    // -1: no change of the topology has ever been asked for.
-    let change = topology.last_completed_change.map_or("-1".to_owned(), |id| id.to_string());
-    json.string("lastCompletedChangeId", &change);
-    json
+    Topology {
+        brokers: topology.brokers.iter().map(|status| broker(status, gateway)).collect(),
+        cluster_id: non_empty(&topology.cluster_id),
+        cluster_size: topology.cluster_size.into(),
+        partitions_count: topology.partition_count.into(),
+        replication_factor: topology.replication_factor.into(),
+        gateway_version: COMPATIBLE_VERSION.to_owned(),
+        last_completed_change_id: topology
+            .last_completed_change
+            .map_or("-1".to_owned(), |id| id.to_string()),
+    }
 }
 
-fn broker_json(status: &BrokerStatus, gateway: &Gateway) -> String {
+fn broker(status: &BrokerStatus, gateway: &Gateway) -> Broker {
     let partitions = status.partitions.iter().map(|partition| {
-        let mut json = Json::object();
-        json.integer("partitionId", i64::from(partition.id));
         let role = match partition.role {
             PartitionRole::Leader => "leader",
             PartitionRole::Follower => "follower",
@@ -47,20 +48,22 @@ fn broker_json(status: &BrokerStatus, gateway: &Gateway) -> String {
             PartitionHealth::Unhealthy { .. } => "unhealthy",
             PartitionHealth::Dead { .. } => "dead",
         };
-        json.string("role", role);
-        json.string("health", health);
-        json.string("state", "active");
-        json.end()
+        Partition {
+            partition_id: partition.id.into(),
+            role: role.to_owned(),
+            health: health.to_owned(),
+            state: "active".to_owned(),
+        }
     });
-    let mut broker = Json::object();
     let address = Address::of_broker(status, gateway.address());
-    broker.integer("nodeId", i64::from(status.node_id));
-    broker.string("brokerId", &status.node_id.to_string());
-    broker.string("host", &address.host);
-    broker.integer("port", i64::from(address.port));
-    broker.list("partitions", partitions);
-    broker.string("version", COMPATIBLE_VERSION);
-    broker.end()
+    Broker {
+        node_id: status.node_id.into(),
+        broker_id: status.node_id.to_string(),
+        host: address.host,
+        port: address.port.into(),
+        partitions: partitions.collect(),
+        version: COMPATIBLE_VERSION.to_owned(),
+    }
 }
 
 pub(super) async fn status(State(gateway): State<Gateway>) -> Result<StatusCode, Problem> {
@@ -75,70 +78,44 @@ pub(super) async fn status(State(gateway): State<Gateway>) -> Result<StatusCode,
 }
 
 pub(super) async fn license() -> Json {
-    let mut json = Json::object();
-    json.boolean("validLicense", true);
-    json.string("licenseType", "apache-2.0");
-    json.boolean("isCommercial", false);
-    json.null("expiresAt");
-    json
+    let license_type = "apache-2.0".to_owned();
+    Json::of(&License { valid_license: true, license_type, is_commercial: false, expires_at: None })
 }
 
 /// The API is unprotected: every caller is the same anonymous user.
 pub(super) fn anonymous() -> Json {
-    let mut tenant = Json::object();
-    tenant.string("name", "Default");
-    tenant.string("tenantId", DEFAULT_TENANT);
-    tenant.null("description");
-
-    let mut json = Json::object();
-    json.string("username", "anonymous");
-    json.string("displayName", "Anonymous");
-    json.null("email");
-    json.strings("authorizedComponents", &["*".to_owned()]);
-    json.list("tenants", [tenant.end()]);
-    json.strings("groups", &[]);
-    json.strings("roles", &[]);
-    json.null("salesPlanType");
-    json.raw("c8Links", "{}");
-    json.boolean("canLogout", false);
-    json
+    let (name, tenant_id) = ("Default".to_owned(), DEFAULT_TENANT.to_owned());
+    Json::of(&Caller {
+        username: "anonymous".to_owned(),
+        display_name: "Anonymous".to_owned(),
+        authorized_components: vec!["*".to_owned()],
+        tenants: vec![DefaultTenant { name, tenant_id, description: None }],
+        ..Caller::default()
+    })
 }
 
 pub(super) async fn configuration(State(gateway): State<Gateway>) -> Json {
     let policy = gateway.policy();
-    let mut job_metrics = Json::object();
-    // The view counts them by the minute.
-    job_metrics.boolean("enabled", true);
-    job_metrics.string("exportInterval", "PT1M");
-    job_metrics.integer("maxWorkerNameLength", 100);
-    job_metrics.integer("maxJobTypeLength", 100);
-    job_metrics.integer("maxTenantIdLength", 30);
-    job_metrics.integer("maxUniqueKeys", 9500);
-    let mut components = Json::object();
-    components.strings("active", &[]);
-    let mut deployment = Json::object();
-    deployment.boolean("isMultiTenancyEnabled", policy.has_tenants);
-    deployment.integer("maxRequestSize", i64::try_from(REQUEST_BYTES_MAX).unwrap_or(i64::MAX));
-    let mut authentication = Json::object();
-    authentication.boolean("canLogout", policy.authenticates);
-    authentication.boolean("isLoginDelegated", gateway.has_identity_provider());
-    let mut cloud = Json::object();
-    cloud.null("stage");
-
-    let mut json = Json::object();
-    json.raw("jobMetrics", &job_metrics.end());
-    json.raw("components", &components.end());
-    json.raw("deployment", &deployment.end());
-    json.raw("authentication", &authentication.end());
-    json.raw("cloud", &cloud.end());
-    json
-}
-
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub(super) struct ClockPin {
-    /// Epoch milliseconds.
-    timestamp: i64,
+    Json::of(&Configuration {
+        // The view counts them by the minute.
+        job_metrics: JobMetricsConfiguration {
+            enabled: true,
+            export_interval: "PT1M".to_owned(),
+            max_worker_name_length: 100,
+            max_job_type_length: 100,
+            max_tenant_id_length: 30,
+            max_unique_keys: 9500,
+        },
+        deployment: DeploymentConfiguration {
+            is_multi_tenancy_enabled: policy.has_tenants,
+            max_request_size: saturate(REQUEST_BYTES_MAX),
+        },
+        authentication: AuthenticationConfiguration {
+            can_logout: policy.authenticates,
+            is_login_delegated: gateway.has_identity_provider(),
+        },
+        ..Configuration::default()
+    })
 }
 
 pub(super) async fn pin_clock(

@@ -4,13 +4,14 @@ use axum::extract::Path;
 use axum::response::Response;
 use bytes::Bytes;
 use http::StatusCode;
-use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::Value;
-use serde_json::value::RawValue;
 use skep_protocol::{ClusterVariableIntent as Intent, ClusterVariableRecord};
+use skep_rest_model::Object;
+use skep_rest_model::cluster_variables::{Creation, Update};
+use skep_rest_model::search::Truncation;
 
-use super::search::Truncation;
+use super::search::values;
 use crate::error::GatewayError;
 use crate::json::Json;
 use crate::limits::CLUSTER_VARIABLE_METADATA_MAX;
@@ -18,7 +19,7 @@ use crate::service::query::state::StateEntity;
 use crate::service::query::state::cluster_variables::KIND;
 use crate::service::{Call, Operation, validate};
 use crate::transcode::value_to_msgpack;
-use crate::transport::http::{Body, Object, OptionalBody, Query, json_response};
+use crate::transport::http::{Body, OptionalBody, Query, json_response};
 
 /// The path parameters that a route has.
 #[derive(Deserialize)]
@@ -40,53 +41,29 @@ impl Target {
     }
 }
 
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub(super) struct Creation {
-    name: String,
-    /// Any JSON value but null.
-    #[schemars(with = "Value")]
-    value: Box<RawValue>,
-    /// Labels whose values are strings or numbers.
-    metadata: Option<Object>,
-    /// Only `JSON` is implemented.
-    kind: Option<String>,
-}
-
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub(super) struct Update {
-    /// Any JSON value but null.
-    #[schemars(with = "Value")]
-    value: Box<RawValue>,
-    /// Replaces the labels; without it they are kept.
-    metadata: Option<Object>,
-}
-
-impl Update {
-    fn fill(self, record: ClusterVariableRecord) -> Result<ClusterVariableRecord, GatewayError> {
-        if self.value.get() == "null" {
-            return Err(GatewayError::invalid(
-                "Expected a value, but it is null: delete the variable instead",
-            ));
-        }
-        let is_valid = |labels: &Object| {
-            labels.len() <= CLUSTER_VARIABLE_METADATA_MAX
-                && labels.values().all(|it| it.is_string() || it.is_number())
-        };
-        let metadata = match self.metadata {
-            None => Bytes::new(),
-            Some(labels) if is_valid(&labels) => {
-                value_to_msgpack(&Value::Object(labels).to_string())?
-            }
-            Some(_) => {
-                return Err(GatewayError::invalid(format!(
-                    "Expected metadata with at most {CLUSTER_VARIABLE_METADATA_MAX} entries, each a string or a number"
-                )));
-            }
-        };
-        Ok(ClusterVariableRecord { value: value_to_msgpack(self.value.get())?, metadata, ..record })
+fn fill(
+    update: Update,
+    record: ClusterVariableRecord,
+) -> Result<ClusterVariableRecord, GatewayError> {
+    if update.value.get() == "null" {
+        return Err(GatewayError::invalid(
+            "Expected a value, but it is null: delete the variable instead",
+        ));
     }
+    let is_valid = |labels: &Object| {
+        labels.len() <= CLUSTER_VARIABLE_METADATA_MAX
+            && labels.values().all(|it| it.is_string() || it.is_number())
+    };
+    let metadata = match update.metadata {
+        None => Bytes::new(),
+        Some(labels) if is_valid(&labels) => value_to_msgpack(&Value::Object(labels).to_string())?,
+        Some(_) => {
+            return Err(GatewayError::invalid(format!(
+                "Expected metadata with at most {CLUSTER_VARIABLE_METADATA_MAX} entries, each a string or a number"
+            )));
+        }
+    };
+    Ok(ClusterVariableRecord { value: value_to_msgpack(update.value.get())?, metadata, ..record })
 }
 
 pub(super) async fn create(
@@ -99,7 +76,7 @@ pub(super) async fn create(
     call.run(Operation::CreateClusterVariable, async |scope| {
         let is_other = kind.is_some_and(|it| !it.eq_ignore_ascii_case(KIND));
         validate::unsupported(is_other, "a cluster variable of another kind than JSON")?;
-        let record = Update { value, metadata }.fill(record)?;
+        let record = fill(Update { value, metadata }, record)?;
         Ok(scope.change_cluster_variable(Intent::Create, record).await?.json())
     })
     .await
@@ -112,7 +89,7 @@ pub(super) async fn update(
 ) -> Result<Json, GatewayError> {
     let (call, record) = target.resolve(call)?;
     call.run(Operation::UpdateClusterVariable, async |scope| {
-        Ok(scope.change_cluster_variable(Intent::Update, request.fill(record)?).await?.json())
+        Ok(scope.change_cluster_variable(Intent::Update, fill(request, record)?).await?.json())
     })
     .await
 }
@@ -142,7 +119,7 @@ pub(super) async fn search(
     OptionalBody(request): OptionalBody<Value>,
 ) -> Result<Json, GatewayError> {
     call.run(Operation::SearchClusterVariables, async |scope| {
-        Ok(scope.search_cluster_variables(request, truncation.values()).await?.json())
+        Ok(scope.search_cluster_variables(request, values(&truncation)).await?.json())
     })
     .await
 }

@@ -1,23 +1,12 @@
 //! The evaluation of conditional start events.
 
-use schemars::JsonSchema;
-use serde::Deserialize;
-use serde_json::value::RawValue;
-use skep_protocol::{Key, NO_KEY, StartedInstance};
+use skep_protocol::{Key, NO_KEY};
+use skep_rest_model::conditionals::{ConditionalEvaluation, Evaluation, ProcessInstanceReference};
 
 use crate::error::GatewayError;
-use crate::json::Json;
+use crate::json::{Json, tenant};
 use crate::service::{Call, Operation};
-use crate::transport::http::{Body, KeyText, Object, document};
-
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(super) struct Evaluation {
-    #[schemars(with = "Object")]
-    variables: Box<RawValue>,
-    process_definition_key: Option<KeyText>,
-    tenant_id: Option<String>,
-}
+use crate::transport::http::{Body, document};
 
 pub(super) async fn evaluate(
     call: Call,
@@ -28,22 +17,19 @@ pub(super) async fn evaluate(
         .run(Operation::EvaluateConditionals, async |scope| {
             let variables = document("variables", Some(&request.variables))?;
             // An invalid key must match nothing; it must not mean "all".
-            let definition = request.process_definition_key.map_or(NO_KEY, |KeyText(key)| {
-                Key::try_from(key).ok().filter(|key| *key != NO_KEY).unwrap_or(Key::MAX)
+            let definition = request.process_definition_key.map_or(NO_KEY, |key| {
+                Key::try_from(key.0).ok().filter(|key| *key != NO_KEY).unwrap_or(Key::MAX)
             });
             let (key, started) = scope.evaluate_conditionals(definition, variables).await?;
-            let mut json = Json::object();
-            json.key("conditionalEvaluationKey", key);
-            json.tenant(&scope.record_tenant());
-            json.list("processInstances", started.iter().map(reference));
-            Ok(json)
+            let instances = started.iter().map(|it| ProcessInstanceReference {
+                process_definition_key: it.process_definition_key.into(),
+                process_instance_key: it.process_instance_key.into(),
+            });
+            Ok(Json::of(&ConditionalEvaluation {
+                conditional_evaluation_key: key.into(),
+                tenant_id: tenant(&scope.record_tenant()),
+                process_instances: instances.collect(),
+            }))
         })
         .await
-}
-
-fn reference(started: &StartedInstance) -> String {
-    let mut json = Json::object();
-    json.key("processDefinitionKey", started.process_definition_key);
-    json.key("processInstanceKey", started.process_instance_key);
-    json.end()
 }

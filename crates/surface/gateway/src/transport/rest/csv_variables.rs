@@ -6,13 +6,14 @@ use axum::extract::FromRequestParts;
 use http::request::Parts;
 use serde::Deserialize;
 use serde_json::{Map, Value};
+use skep_rest_model::Key;
 use skep_view::entity::VARIABLES;
 
 use crate::error::{ErrorKind, GatewayError};
 use crate::limits::{CSV_PAGE_ROWS, CSV_PAGE_VALUES, CSV_VARIABLES_MAX};
 use crate::service::{Scope, validate};
 use crate::transport::http::route::LinkedVariables;
-use crate::transport::http::{KeyText, Problem, Query};
+use crate::transport::http::{Problem, Query};
 
 const SEARCH: &str = "/v2/process-instances/search";
 const INSTANCE_KEY: &str = "processInstanceKey";
@@ -28,7 +29,7 @@ pub(super) struct VariableColumns {
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
 struct Variable {
-    variable_key: KeyText,
+    variable_key: Key,
     scope_key: String,
     name: String,
     /// JSON.

@@ -1,30 +1,17 @@
 //! The evaluation of decisions.
 
 use http::StatusCode;
-use schemars::JsonSchema;
-use serde::Deserialize;
-use serde_json::value::RawValue;
 use skep_feel::MsgpackError;
 use skep_protocol::{EvaluatedDecisionRecord, Key, NO_KEY};
+use skep_rest_model::OnlyReference;
+use skep_rest_model::decisions::{DecisionEvaluation, EvaluatedDecision, Evaluation};
 use skep_view::trace;
 
 use crate::error::{ErrorKind, GatewayError};
-use crate::json::Json;
+use crate::json::{Json, non_empty, tenant};
 use crate::service::command::{Evaluated, value_out};
 use crate::service::{Call, Operation};
-use crate::transport::http::{
-    Body, KeyText, Object, OnlyReference, OptionalBody, PathKey, document,
-};
-
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(super) struct Evaluation {
-    decision_definition_id: Option<String>,
-    decision_definition_key: Option<KeyText>,
-    #[schemars(with = "Option<Object>")]
-    variables: Option<Box<RawValue>>,
-    tenant_id: Option<String>,
-}
+use crate::transport::http::{Body, OptionalBody, PathKey, document};
 
 pub(super) async fn evaluate(
     call: Call,
@@ -34,9 +21,9 @@ pub(super) async fn evaluate(
     call.for_tenants(tenant_id)
         .run(Operation::EvaluateDecision, async |scope| {
             let variables = document("variables", request.variables.as_deref())?;
-            let key = request.decision_definition_key.map_or(NO_KEY, |KeyText(key)| {
+            let key = request.decision_definition_key.map_or(NO_KEY, |key| {
                 // An invalid key must match nothing; it must not mean "absent".
-                Key::try_from(key).ok().filter(|key| *key != NO_KEY).unwrap_or(Key::MAX)
+                Key::try_from(key.0).ok().filter(|key| *key != NO_KEY).unwrap_or(Key::MAX)
             });
             let id = request.decision_definition_id.unwrap_or_default();
             if key != NO_KEY && !id.is_empty() {
@@ -51,47 +38,44 @@ pub(super) async fn evaluate(
 
 fn evaluation_json(evaluated: &Evaluated) -> Result<Json, GatewayError> {
     let record = &evaluated.record;
-    let mut json = Json::object();
-    json.string("decisionDefinitionId", &record.decision_id);
-    json.key("decisionDefinitionKey", record.decision_key);
-    json.string("decisionDefinitionName", &record.decision_name);
-    json.integer("decisionDefinitionVersion", i64::from(record.decision_version));
-    json.key("decisionEvaluationKey", evaluated.key);
-    json.key("decisionInstanceKey", evaluated.key);
-    json.string("decisionRequirementsId", &record.decision_requirements_id);
-    json.key("decisionRequirementsKey", record.decision_requirements_key);
-    let decisions = record.evaluated_decisions.iter().enumerate();
-    let decisions = decisions
-        .map(|(index, decision)| {
-            evaluated_decision(decision, &evaluated.instance_key(index), &record.tenant_id)
-        })
-        .collect::<Result<Vec<_>, _>>()?;
-    json.list("evaluatedDecisions", decisions);
-    json.string_or_null("failedDecisionDefinitionId", &record.failed_decision_id);
-    json.string_or_null("failureMessage", &record.evaluation_failure_message);
-    json.string("output", &value_out(&record.decision_output)?);
-    json.tenant(&record.tenant_id);
-    Ok(json)
+    let decisions = record.evaluated_decisions.iter().enumerate().map(|(index, decision)| {
+        evaluated_decision(decision, evaluated.instance_key(index), &record.tenant_id)
+    });
+    Ok(Json::of(&DecisionEvaluation {
+        decision_definition_id: record.decision_id.clone(),
+        decision_definition_key: record.decision_key.into(),
+        decision_definition_name: record.decision_name.clone(),
+        decision_definition_version: record.decision_version.into(),
+        decision_evaluation_key: evaluated.key.into(),
+        decision_instance_key: evaluated.key.into(),
+        decision_requirements_id: record.decision_requirements_id.clone(),
+        decision_requirements_key: record.decision_requirements_key.into(),
+        evaluated_decisions: decisions.collect::<Result<_, _>>()?,
+        failed_decision_definition_id: non_empty(&record.failed_decision_id),
+        failure_message: non_empty(&record.evaluation_failure_message),
+        output: value_out(&record.decision_output)?,
+        tenant_id: tenant(&record.tenant_id),
+    }))
 }
 
 fn evaluated_decision(
     decision: &EvaluatedDecisionRecord,
-    instance_key: &str,
+    instance_key: String,
     tenant_id: &str,
-) -> Result<String, GatewayError> {
-    let mut json = Json::object();
-    json.string("decisionDefinitionId", &decision.decision_id);
-    json.string("decisionDefinitionName", &decision.decision_name);
-    json.integer("decisionDefinitionVersion", i64::from(decision.decision_version));
-    json.string("decisionDefinitionType", &decision.decision_type);
-    json.string("output", &value_out(&decision.decision_output)?);
-    json.tenant(tenant_id);
+) -> Result<EvaluatedDecision<Json, Json>, GatewayError> {
     let broken = |error: MsgpackError| GatewayError::new(ErrorKind::Internal, error.to_string());
-    json.raw("matchedRules", &trace::rules(&decision.matched_rules).map_err(broken)?);
-    json.raw("evaluatedInputs", &trace::inputs(&decision.evaluated_inputs).map_err(broken)?);
-    json.key("decisionDefinitionKey", decision.decision_key);
-    json.string("decisionEvaluationInstanceKey", instance_key);
-    Ok(json.end())
+    Ok(EvaluatedDecision {
+        decision_definition_id: decision.decision_id.clone(),
+        decision_definition_name: decision.decision_name.clone(),
+        decision_definition_version: decision.decision_version.into(),
+        decision_definition_type: decision.decision_type.clone(),
+        output: value_out(&decision.decision_output)?,
+        tenant_id: tenant(tenant_id),
+        matched_rules: trace::rules(&decision.matched_rules).map_err(broken)?.into(),
+        evaluated_inputs: trace::inputs(&decision.evaluated_inputs).map_err(broken)?.into(),
+        decision_definition_key: decision.decision_key.into(),
+        decision_evaluation_instance_key: instance_key,
+    })
 }
 
 pub(super) async fn delete_instance(

@@ -1,24 +1,11 @@
 //! Evaluation of FEEL expressions.
 
-use schemars::JsonSchema;
-use serde::Deserialize;
-use serde_json::value::RawValue;
+use skep_rest_model::expression::{Evaluation, ExpressionEvaluation, ExpressionWarning};
 
 use crate::error::GatewayError;
-use crate::json::Json;
+use crate::json::{Json, MessagePack};
 use crate::service::{Call, Operation};
-use crate::transport::http::{Body, KeyText, Object, document};
-
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(super) struct Evaluation {
-    expression: String,
-    tenant_id: Option<String>,
-    /// A process instance or element instance whose variables are visible.
-    scope_key: Option<KeyText>,
-    #[schemars(with = "Option<Object>")]
-    variables: Option<Box<RawValue>>,
-}
+use crate::transport::http::{Body, document};
 
 pub(super) async fn evaluate(
     call: Call,
@@ -34,17 +21,13 @@ pub(super) async fn evaluate(
         let scope_key = request.scope_key.map(|key| key.0);
         let evaluated =
             scope.evaluate_expression(&request.expression, scope_key, variables).await?;
-        let mut json = Json::object();
-        json.string("expression", &request.expression);
-        json.document("result", &evaluated.value)?;
-        let warning = |text: &String| {
-            let mut warning = Json::object();
-            warning.string("message", text);
-            warning.end()
-        };
-        json.list("warnings", evaluated.warnings.iter().map(warning));
-        json.list("referencedSecrets", []);
-        Ok(json)
+        let warnings = evaluated.warnings.into_iter().map(|message| ExpressionWarning { message });
+        Json::transcoding(&ExpressionEvaluation {
+            expression: request.expression,
+            result: MessagePack(&evaluated.value),
+            warnings: warnings.collect(),
+            referenced_secrets: Vec::new(),
+        })
     })
     .await
 }

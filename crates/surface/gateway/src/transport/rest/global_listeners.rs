@@ -3,10 +3,9 @@
 use axum::extract::Path;
 use axum::response::Response;
 use http::StatusCode;
-use schemars::JsonSchema;
-use serde::Deserialize;
 use serde_json::Value;
 use skep_protocol::{GlobalListenerIntent, GlobalListenerRecord};
+use skep_rest_model::global_listeners::{Creation, Update};
 
 use crate::error::GatewayError;
 use crate::json::Json;
@@ -21,33 +20,6 @@ const RETRIES_DEFAULT: i32 = 3;
 
 /// The documented default priority.
 const PRIORITY_DEFAULT: i32 = 50;
-
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(super) struct Creation {
-    id: String,
-    #[serde(rename = "type")]
-    job_type: String,
-    /// `creating`, `assigning`, `updating`, `completing`, `canceling`, or `all`.
-    event_types: Vec<String>,
-    retries: Option<i32>,
-    /// Run after the listeners of the model.
-    after_non_global: Option<bool>,
-    priority: Option<i32>,
-}
-
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(super) struct Update {
-    #[serde(rename = "type")]
-    job_type: String,
-    /// `creating`, `assigning`, `updating`, `completing`, `canceling`, or `all`.
-    event_types: Vec<String>,
-    retries: Option<i32>,
-    /// Run after the listeners of the model.
-    after_non_global: Option<bool>,
-    priority: Option<i32>,
-}
 
 fn record(listener: Creation) -> Result<GlobalListenerRecord, GatewayError> {
     validate::name("the id of a listener", &listener.id)?;

@@ -2,23 +2,12 @@
 
 use bytes::Bytes;
 use http::StatusCode;
-use schemars::JsonSchema;
-use serde::Deserialize;
 use serde_json::value::RawValue;
+use skep_rest_model::incidents::Resolution;
 
 use crate::error::GatewayError;
 use crate::service::{Call, Operation};
-use crate::transport::http::{Object, OperationReference, OptionalBody, PathKey, document};
-
-#[derive(Default, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(super) struct Resolution {
-    /// Variables to set first, each in the nearest scope that has it, or else in the process instance. A Skep extension.
-    #[schemars(with = "Option<Object>")]
-    variables: Option<Box<RawValue>>,
-    #[serde(default)]
-    operation_reference: OperationReference,
-}
+use crate::transport::http::{OptionalBody, PathKey, document};
 
 /// The variables of a resolution. Without any, its record is the same as in earlier releases.
 pub(super) fn variables(json: Option<&RawValue>) -> Result<Bytes, GatewayError> {

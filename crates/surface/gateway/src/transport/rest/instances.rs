@@ -1,84 +1,41 @@
 //! Process instances and their variables.
 
 use http::StatusCode;
-use schemars::JsonSchema;
-use serde::Deserialize;
-use serde_json::value::RawValue;
-use skep_protocol::{
-    Key, NO_KEY, ProcessInstanceCreationRecord, ProcessInstanceIntent, tenant_or_default,
+use skep_protocol::{Key, NO_KEY, ProcessInstanceCreationRecord, ProcessInstanceIntent};
+use skep_rest_model::OnlyReference;
+use skep_rest_model::instances::{
+    BusinessId, CreatedProcessInstance, Creation, RuntimeInstruction, SetVariables,
 };
 
 use crate::error::GatewayError;
-use crate::json::Json;
+use crate::json::{Json, MessagePack, non_empty, tenant};
 use crate::service::{Call, Operation, validate};
-use crate::transport::http::{
-    Body, KeyText, Object, OnlyReference, OperationReference, OptionalBody, PathKey, document,
-};
+use crate::transport::http::{Body, OptionalBody, PathKey, document};
 
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(super) struct Creation {
-    process_definition_id: Option<String>,
-    process_definition_key: Option<KeyText>,
-    /// With `processDefinitionId`. The default is the latest version.
-    process_definition_version: Option<i32>,
-    #[schemars(with = "Option<Object>")]
-    variables: Option<Box<RawValue>>,
-    tenant_id: Option<String>,
-    #[serde(default)]
-    operation_reference: OperationReference,
-    start_instructions: Option<Vec<StartInstruction>>,
-    runtime_instructions: Option<Vec<RuntimeInstruction>>,
-    /// Respond only when the instance has completed.
-    await_completion: Option<bool>,
-    /// The variables to return with the result; empty means all.
-    fetch_variables: Option<Vec<String>>,
-    /// How long the gateway waits, in milliseconds. 0 selects its default.
-    request_timeout: Option<i64>,
-    tags: Option<Vec<String>>,
-    business_id: Option<String>,
-}
+/// The only type of runtime instruction.
+const TERMINATE: &str = "TERMINATE_PROCESS_INSTANCE";
 
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-struct StartInstruction {
-    element_id: String,
-}
-
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-struct RuntimeInstruction {
-    r#type: Option<String>,
-    after_element_id: String,
-}
-
-impl RuntimeInstruction {
-    /// The only instruction type.
-    const TYPE: &str = "TERMINATE_PROCESS_INSTANCE";
-
-    /// The element after which the instance terminates.
-    fn end(self) -> Result<String, GatewayError> {
-        match self.r#type {
-            Some(other) if !other.eq_ignore_ascii_case(Self::TYPE) => {
-                Err(GatewayError::invalid(format!(
-                    "Expected a runtime instruction of type {}, but found '{}'",
-                    Self::TYPE,
-                    validate::excerpt(&other)
-                )))
-            }
-            _ => Ok(self.after_element_id),
+/// The element after which the instance terminates.
+fn last_element(instruction: RuntimeInstruction) -> Result<String, GatewayError> {
+    match instruction.r#type {
+        Some(other) if !other.eq_ignore_ascii_case(TERMINATE) => {
+            Err(GatewayError::invalid(format!(
+                "Expected a runtime instruction of type {TERMINATE}, but found '{}'",
+                validate::excerpt(&other)
+            )))
         }
+        _ => Ok(instruction.after_element_id),
     }
 }
 
 /// The definition to start: exactly one of id and key.
 fn definition(request: &mut Creation) -> Result<(String, Key), GatewayError> {
-    match (request.process_definition_id.take(), request.process_definition_key) {
+    match (request.process_definition_id.take(), request.process_definition_key.map(|key| key.0)) {
         (Some(id), None) => {
             validate::name("processDefinitionId", &id)?;
             Ok((id, NO_KEY))
         }
-        (None, Some(KeyText(key))) => match Key::try_from(key) {
+        (None, Some(key)) => match Key::try_from(key) {
             Ok(key) if key != NO_KEY => Ok((String::new(), key)),
             _ => Err(GatewayError::invalid(format!(
                 "Expected a processDefinitionKey of at least 1, but it was {key}"
@@ -105,39 +62,11 @@ fn creation(request: &mut Creation) -> Result<ProcessInstanceCreationRecord, Gat
         variables: document("variables", request.variables.as_deref())?,
         fetch_variables: request.fetch_variables.take().unwrap_or_default(),
         start_element_ids: starts.map(|start| start.element_id).collect(),
-        terminate_after_element_ids: ends.map(RuntimeInstruction::end).collect::<Result<_, _>>()?,
+        terminate_after_element_ids: ends.map(last_element).collect::<Result<_, _>>()?,
         tags: request.tags.take().unwrap_or_default(),
         business_id: request.business_id.take().unwrap_or_default(),
         ..ProcessInstanceCreationRecord::default()
     })
-}
-
-/// The fields of CreateProcessInstanceResult.
-struct Created<'a> {
-    bpmn_process_id: &'a str,
-    version: i64,
-    tenant_id: &'a str,
-    variables: &'a [u8],
-    process_definition_key: Key,
-    process_instance_key: Key,
-    tags: &'a [String],
-    business_id: &'a str,
-}
-
-impl Created<'_> {
-    fn json(&self) -> Result<Json, GatewayError> {
-        let mut json = Json::object();
-        json.string("processDefinitionId", self.bpmn_process_id);
-        json.integer("processDefinitionVersion", self.version);
-        let tenant_id = tenant_or_default(self.tenant_id);
-        json.string("tenantId", tenant_id);
-        json.document("variables", self.variables)?;
-        json.key("processDefinitionKey", self.process_definition_key);
-        json.key("processInstanceKey", self.process_instance_key);
-        json.strings("tags", self.tags);
-        json.string_or_null("businessId", self.business_id);
-        Ok(json)
-    }
 }
 
 pub(super) async fn create(
@@ -155,17 +84,16 @@ pub(super) async fn create(
                 let result = scope
                     .create_instance_with_result(operation_reference, record, timeout_ms)
                     .await?;
-                Created {
-                    bpmn_process_id: &result.bpmn_process_id,
-                    version: i64::from(result.version),
-                    tenant_id: &result.tenant_id,
-                    variables: &result.variables,
-                    process_definition_key: result.process_definition_key,
-                    process_instance_key: result.process_instance_key,
-                    tags: &result.tags,
-                    business_id: &result.business_id,
-                }
-                .json()
+                Json::transcoding(&CreatedProcessInstance {
+                    process_definition_id: result.bpmn_process_id.as_str().into(),
+                    process_definition_version: result.version.into(),
+                    tenant_id: tenant(&result.tenant_id),
+                    variables: MessagePack(&result.variables),
+                    process_definition_key: result.process_definition_key.into(),
+                    process_instance_key: result.process_instance_key.into(),
+                    tags: result.tags.as_slice().into(),
+                    business_id: non_empty(&result.business_id),
+                })
             })
             .await;
     }
@@ -173,17 +101,16 @@ pub(super) async fn create(
         .run(Operation::CreateInstance, async |scope| {
             let record = creation(&mut request)?;
             let created = scope.create_instance(operation_reference, record).await?;
-            Created {
-                bpmn_process_id: &created.bpmn_process_id,
-                version: i64::from(created.version),
-                tenant_id: &created.tenant_id,
-                variables: &[],
-                process_definition_key: created.process_definition_key,
-                process_instance_key: created.process_instance_key,
-                tags: &created.tags,
-                business_id: &created.business_id,
-            }
-            .json()
+            Json::transcoding(&CreatedProcessInstance {
+                process_definition_id: created.bpmn_process_id.as_str().into(),
+                process_definition_version: created.version.into(),
+                tenant_id: tenant(&created.tenant_id),
+                variables: MessagePack(&[]),
+                process_definition_key: created.process_definition_key.into(),
+                process_instance_key: created.process_instance_key.into(),
+                tags: created.tags.as_slice().into(),
+                business_id: non_empty(&created.business_id),
+            })
         })
         .await
 }
@@ -211,18 +138,6 @@ lifecycle! {
     resume ResumeInstance Resume,
 }
 
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(super) struct SetVariables {
-    #[schemars(with = "Object")]
-    variables: Box<RawValue>,
-    /// Set the variables in this scope, instead of where they are defined.
-    #[serde(default)]
-    local: Option<bool>,
-    #[serde(default)]
-    operation_reference: OperationReference,
-}
-
 /// Deletes the history of an ended instance.
 pub(super) async fn delete(
     call: Call,
@@ -233,12 +148,6 @@ pub(super) async fn delete(
     call.run(Operation::DeleteInstance, async |scope| scope.delete_instance(key, reference).await)
         .await?;
     Ok(StatusCode::NO_CONTENT)
-}
-
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(super) struct BusinessId {
-    business_id: String,
 }
 
 /// Assigns a business id to an instance that has none.

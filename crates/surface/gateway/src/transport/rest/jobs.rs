@@ -1,5 +1,9 @@
 //! Job activation and job commands.
 
+use skep_rest_model::jobs::{
+    ActivatedJob, ActivatedJobs, Activation, Changeset, Completion, Failure, JobUserTask,
+    ThrownError, Update,
+};
 use std::pin::Pin;
 use std::task::{Context, Poll};
 
@@ -8,42 +12,16 @@ use bytes::Bytes;
 use http::StatusCode;
 use http_body_util::BodyExt;
 use hyper::body::Frame;
-use schemars::JsonSchema;
-use serde::Deserialize;
-use serde_json::value::RawValue;
-use skep_broker::ActivatedJob;
-use skep_protocol::{JobIntent, JobRecord, NO_KEY, UserTaskRecord};
+use skep_protocol::{JobIntent, JobRecord, UserTaskRecord};
 
-use super::job_result::JobResult;
+use super::job_result::job_result;
 use crate::backend::Delivery;
 use crate::error::GatewayError;
-use crate::json::Json;
+use crate::json::{Json, MessagePack, non_empty, optional_key, tenant};
 use crate::limits::JOBS_ANSWER_BYTES_MAX;
 use crate::service::activation::ActivationRequest;
 use crate::service::{Call, Operation, validate};
-use crate::transcode::headers_to_json;
-use crate::transport::http::{
-    Body, Object, OperationReference, OptionalBody, PathKey, Problem, document, json_response,
-};
-
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(super) struct Activation {
-    r#type: String,
-    worker: Option<String>,
-    /// How long the job stays activated, in milliseconds.
-    timeout: i64,
-    max_jobs_to_activate: i32,
-    /// The variables to return; empty means all.
-    fetch_variable: Option<Vec<String>>,
-    /// How long the gateway waits, in milliseconds. 0 selects its default.
-    request_timeout: Option<i64>,
-    tenant_ids: Option<Vec<String>>,
-    /// `PROVIDED` or `ASSIGNED`.
-    tenant_filter: Option<String>,
-    /// Return a token that later commands on the job must present.
-    with_lease: Option<bool>,
-}
+use crate::transport::http::{Body, OptionalBody, PathKey, Problem, document, json_response};
 
 pub(super) async fn activate(
     call: Call,
@@ -85,9 +63,8 @@ pub(super) async fn activate(
         }
         poll.fit(bytes_left);
     }
-    let mut json = Json::object();
-    json.list("jobs", jobs);
-    let body = Activated { text: Some(Bytes::from(json.end())), deliveries };
+    let text = Json::of(&ActivatedJobs { jobs }).into_bytes();
+    let body = Activated { text: Some(text.into()), deliveries };
     Ok(json_response(axum::body::Body::new(body.boxed_unsync())))
 }
 
@@ -118,71 +95,50 @@ impl hyper::body::Body for Activated {
     }
 }
 
-pub(super) fn job_json(activated: &ActivatedJob) -> Result<String, GatewayError> {
+pub(super) fn job_json(activated: &skep_broker::ActivatedJob) -> Result<Json, GatewayError> {
     let job = &activated.job;
-    let headers = job.headers.iter().map(|header| (header.key.as_str(), header.value.as_str()));
-    let mut json = Json::object();
-    json.string("type", &job.job_type);
-    json.string("processDefinitionId", &job.bpmn_process_id);
-    json.integer("processDefinitionVersion", i64::from(job.process_definition_version));
-    json.string("elementId", &job.element_id);
-    json.raw("customHeaders", &headers_to_json(headers));
-    json.string("worker", &job.worker);
-    json.integer("retries", i64::from(job.retries));
-    json.integer("deadline", job.deadline_ms);
-    json.document("variables", &activated.variables)?;
-    json.tenant(&job.tenant_id);
-    json.string("physicalTenantId", "default");
-    json.key("jobKey", activated.key);
-    json.key("processInstanceKey", job.process_instance_key);
-    json.key("processDefinitionKey", job.process_definition_key);
-    json.key("elementInstanceKey", job.element_instance_key);
-    json.string("kind", job.kind().name());
-    json.string("listenerEventType", job.listener_event().name());
-    match &activated.user_task {
-        Some(task) => json.raw("userTask", &user_task_json(task)),
-        None => json.null("userTask"),
-    }
-    json.strings("tags", &job.tags);
-    match job.root_process_instance_key {
+    let headers = job.headers.iter().map(|it| (it.key.as_str().into(), it.value.as_str().into()));
+    Json::transcoding(&ActivatedJob {
+        r#type: job.job_type.as_str().into(),
+        process_definition_id: job.bpmn_process_id.as_str().into(),
+        process_definition_version: job.process_definition_version.into(),
+        element_id: job.element_id.as_str().into(),
+        custom_headers: headers.collect(),
+        worker: job.worker.as_str().into(),
+        retries: job.retries.into(),
+        deadline: job.deadline_ms,
+        variables: MessagePack(&activated.variables),
+        tenant_id: tenant(&job.tenant_id),
+        physical_tenant_id: "default".into(),
+        job_key: activated.key.into(),
+        process_instance_key: job.process_instance_key.into(),
+        process_definition_key: job.process_definition_key.into(),
+        element_instance_key: job.element_instance_key.into(),
+        kind: job.kind().name().into(),
+        listener_event_type: job.listener_event().name().into(),
+        user_task: activated.user_task.as_deref().map(user_task),
+        tags: job.tags.as_slice().into(),
         // An older broker does not report it.
-        NO_KEY => json.null("rootProcessInstanceKey"),
-        root => json.key("rootProcessInstanceKey", root),
-    }
-    json.string_or_null("businessId", &job.business_id);
-    json.integer("priority", i64::from(job.priority));
-    json.string_or_null("jobLeaseToken", &job.lease_token);
-    Ok(json.end())
+        root_process_instance_key: optional_key(job.root_process_instance_key),
+        business_id: non_empty(&job.business_id),
+        priority: job.priority.into(),
+        job_lease_token: non_empty(&job.lease_token),
+    })
 }
 
-/// The user task of a task listener job.
-fn user_task_json(task: &UserTaskRecord) -> String {
-    let mut json = Json::object();
-    json.string("action", &task.action);
-    json.string_or_null("assignee", &task.assignee);
-    json.strings("candidateGroups", &task.candidate_groups);
-    json.strings("candidateUsers", &task.candidate_users);
-    json.strings("changedAttributes", &task.changed_attributes);
-    json.string_or_null("dueDate", &task.due_date);
-    json.string_or_null("followUpDate", &task.follow_up_date);
-    match task.form_key {
-        NO_KEY => json.null("formKey"),
-        key => json.key("formKey", key),
+fn user_task(task: &UserTaskRecord) -> JobUserTask<'_> {
+    JobUserTask {
+        action: task.action.as_str().into(),
+        assignee: non_empty(&task.assignee),
+        candidate_groups: task.candidate_groups.as_slice().into(),
+        candidate_users: task.candidate_users.as_slice().into(),
+        changed_attributes: task.changed_attributes.as_slice().into(),
+        due_date: non_empty(&task.due_date),
+        follow_up_date: non_empty(&task.follow_up_date),
+        form_key: optional_key(task.form_key),
+        priority: task.priority.into(),
+        user_task_key: task.user_task_key.into(),
     }
-    json.integer("priority", i64::from(task.priority));
-    json.key("userTaskKey", task.user_task_key);
-    json.end()
-}
-
-#[derive(Default, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(super) struct Completion {
-    #[schemars(with = "Option<Object>")]
-    variables: Option<Box<RawValue>>,
-    result: Option<JobResult>,
-    /// The token of an activation with `withLease`.
-    job_lease_token: Option<String>,
-    business_id: Option<String>,
 }
 
 async fn command(
@@ -209,25 +165,12 @@ pub(super) async fn complete(
         validate::unsupported(request.business_id.is_some(), "assigning a business id")?;
         Ok(JobRecord {
             variables: document("variables", request.variables.as_deref())?,
-            result: request.result.unwrap_or_default().record()?,
+            result: job_result(request.result.unwrap_or_default())?,
             lease_token: request.job_lease_token.unwrap_or_default(),
             ..JobRecord::default()
         })
     };
     command(call, Operation::CompleteJob, job_key, 0, JobIntent::Complete, record()).await
-}
-
-#[derive(Default, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(super) struct Failure {
-    retries: Option<i32>,
-    error_message: Option<String>,
-    /// The delay before the next attempt, in milliseconds.
-    retry_back_off: Option<i64>,
-    #[schemars(with = "Option<Object>")]
-    variables: Option<Box<RawValue>>,
-    /// The token of an activation with `withLease`.
-    job_lease_token: Option<String>,
 }
 
 pub(super) async fn fail(
@@ -248,17 +191,6 @@ pub(super) async fn fail(
     command(call, Operation::FailJob, job_key, 0, JobIntent::Fail, record()).await
 }
 
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(super) struct ThrownError {
-    error_code: String,
-    error_message: Option<String>,
-    #[schemars(with = "Option<Object>")]
-    variables: Option<Box<RawValue>>,
-    /// The token of an activation with `withLease`.
-    job_lease_token: Option<String>,
-}
-
 pub(super) async fn throw_error(
     call: Call,
     PathKey(job_key): PathKey,
@@ -277,47 +209,26 @@ pub(super) async fn throw_error(
     command(call, Operation::ThrowError, job_key, 0, JobIntent::ThrowError, record()).await
 }
 
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(super) struct Update {
-    changeset: Changeset,
-    #[serde(default)]
-    operation_reference: OperationReference,
-    /// The token of an activation with `withLease`.
-    job_lease_token: Option<String>,
-}
-
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub(super) struct Changeset {
-    retries: Option<i32>,
-    /// How long the job stays activated, in milliseconds.
-    timeout: Option<i64>,
-    priority: Option<i32>,
-}
-
-impl Changeset {
-    /// The record of the update.
-    pub(super) fn record(self) -> Result<JobRecord, GatewayError> {
-        let Self { retries, timeout, priority } = self;
-        if retries.is_none() && timeout.is_none() && priority.is_none() {
-            return Err(GatewayError::invalid(
-                "Expected at least one of [retries, timeout, priority] in the changeset, but found none",
-            ));
-        }
-        if let Some(retries) = retries {
-            validate::positive("retries", i64::from(retries))?;
-        }
-        Ok(JobRecord {
-            retries: retries.unwrap_or(0),
-            changes_retries: retries.is_some(),
-            timeout_ms: timeout.unwrap_or(0),
-            changes_timeout: timeout.is_some(),
-            priority: priority.unwrap_or(0),
-            changes_priority: priority.is_some(),
-            ..JobRecord::default()
-        })
+/// The record of the update.
+pub(super) fn job_update(changeset: Changeset) -> Result<JobRecord, GatewayError> {
+    let Changeset { retries, timeout, priority } = changeset;
+    if retries.is_none() && timeout.is_none() && priority.is_none() {
+        return Err(GatewayError::invalid(
+            "Expected at least one of [retries, timeout, priority] in the changeset, but found none",
+        ));
     }
+    if let Some(retries) = retries {
+        validate::positive("retries", i64::from(retries))?;
+    }
+    Ok(JobRecord {
+        retries: retries.unwrap_or(0),
+        changes_retries: retries.is_some(),
+        timeout_ms: timeout.unwrap_or(0),
+        changes_timeout: timeout.is_some(),
+        priority: priority.unwrap_or(0),
+        changes_priority: priority.is_some(),
+        ..JobRecord::default()
+    })
 }
 
 pub(super) async fn update(
@@ -327,7 +238,7 @@ pub(super) async fn update(
 ) -> Result<StatusCode, GatewayError> {
     let record = || {
         let lease_token = request.job_lease_token.unwrap_or_default();
-        Ok(JobRecord { lease_token, ..request.changeset.record()? })
+        Ok(JobRecord { lease_token, ..job_update(request.changeset)? })
     };
     let reference = request.operation_reference.0;
     command(call, Operation::UpdateJob, job_key, reference, JobIntent::Update, record()).await

@@ -1,29 +1,14 @@
 //! Messages and signals.
 
-use schemars::JsonSchema;
-use serde::Deserialize;
-use serde_json::value::RawValue;
 use skep_protocol::{MessageCorrelationRecord, MessageRecord, SignalRecord};
+use skep_rest_model::messages::{
+    Broadcast, BroadcastSignal, CorrelatedMessage, Correlation, Publication, PublishedMessage,
+};
 
 use crate::error::GatewayError;
-use crate::json::Json;
+use crate::json::{Json, tenant};
 use crate::service::{Call, Operation, validate};
-use crate::transport::http::{Body, Object, document};
-
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(super) struct Publication {
-    name: String,
-    correlation_key: Option<String>,
-    /// How long the message is buffered, in milliseconds.
-    time_to_live: Option<i64>,
-    /// Rejects a second message with this id while the first is buffered.
-    message_id: Option<String>,
-    #[schemars(with = "Option<Object>")]
-    variables: Option<Box<RawValue>>,
-    tenant_id: Option<String>,
-    business_id: Option<String>,
-}
+use crate::transport::http::{Body, document};
 
 pub(super) async fn publish(
     call: Call,
@@ -42,23 +27,10 @@ pub(super) async fn publish(
                 ..MessageRecord::default()
             };
             let key = scope.publish_message(record).await?;
-            let mut json = Json::object();
-            json.tenant(&scope.record_tenant());
-            json.key("messageKey", key);
-            Ok(json)
+            let tenant_id = tenant(&scope.record_tenant());
+            Ok(Json::of(&PublishedMessage { tenant_id, message_key: key.into() }))
         })
         .await
-}
-
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(super) struct Correlation {
-    name: String,
-    correlation_key: Option<String>,
-    #[schemars(with = "Option<Object>")]
-    variables: Option<Box<RawValue>>,
-    tenant_id: Option<String>,
-    business_id: Option<String>,
 }
 
 pub(super) async fn correlate(
@@ -76,22 +48,14 @@ pub(super) async fn correlate(
                 ..MessageCorrelationRecord::default()
             };
             let correlated = scope.correlate_message(record).await?;
-            let mut json = Json::object();
-            json.tenant(&scope.record_tenant());
-            json.key("messageKey", correlated.message_key);
-            json.key("processInstanceKey", correlated.process_instance_key);
-            Ok(json)
+            let tenant_id = tenant(&scope.record_tenant());
+            Ok(Json::of(&CorrelatedMessage {
+                tenant_id,
+                message_key: correlated.message_key.into(),
+                process_instance_key: correlated.process_instance_key.into(),
+            }))
         })
         .await
-}
-
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(super) struct Broadcast {
-    signal_name: String,
-    #[schemars(with = "Option<Object>")]
-    variables: Option<Box<RawValue>>,
-    tenant_id: Option<String>,
 }
 
 pub(super) async fn broadcast(
@@ -107,10 +71,8 @@ pub(super) async fn broadcast(
                 ..SignalRecord::default()
             };
             let key = scope.broadcast_signal(record).await?;
-            let mut json = Json::object();
-            json.tenant(&scope.record_tenant());
-            json.key("signalKey", key);
-            Ok(json)
+            let tenant_id = tenant(&scope.record_tenant());
+            Ok(Json::of(&BroadcastSignal { tenant_id, signal_key: key.into() }))
         })
         .await
 }

@@ -25,7 +25,6 @@ mod jobs;
 mod messages;
 mod modification;
 mod resources;
-mod responses;
 mod routes;
 mod search;
 mod statistics;

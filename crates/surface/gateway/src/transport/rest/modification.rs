@@ -1,87 +1,20 @@
 //! Modification and migration of a process instance.
 
 use http::StatusCode;
-use schemars::JsonSchema;
-use serde::Deserialize;
-use serde_json::value::RawValue;
 use skep_protocol::{
-    ActivateInstruction, Key, MappingInstruction, MoveInstruction, NO_KEY,
+    ActivateInstruction, MappingInstruction, MoveInstruction, NO_KEY,
     ProcessInstanceMigrationRecord, ProcessInstanceModificationRecord, TerminateInstruction,
     VariableInstruction,
+};
+use skep_rest_model::Key;
+use skep_rest_model::modification::{
+    DryRun, Mapping, Migration, MigrationPlan, Modification, Move, Source, Terminate, Variables,
 };
 
 use crate::error::GatewayError;
 use crate::service::command::{mapping, source};
 use crate::service::{Call, Operation, validate};
-use crate::transport::http::{Body, KeyText, Object, OperationReference, PathKey, Query, document};
-
-#[derive(Debug, Default, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(super) struct DryRun {
-    /// Only check whether the change would be accepted. A Skep extension.
-    #[serde(default)]
-    dry_run: bool,
-}
-
-#[derive(Default, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(super) struct Modification {
-    #[serde(default)]
-    operation_reference: OperationReference,
-    activate_instructions: Option<Vec<Activate>>,
-    move_instructions: Option<Vec<Move>>,
-    terminate_instructions: Option<Vec<Terminate>>,
-}
-
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-struct Activate {
-    element_id: String,
-    ancestor_element_instance_key: Option<KeyText>,
-    variable_instructions: Option<Vec<Variables>>,
-}
-
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-struct Variables {
-    #[schemars(with = "Object")]
-    variables: Box<RawValue>,
-    scope_id: Option<String>,
-}
-
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-struct Terminate {
-    element_id: Option<String>,
-    element_instance_key: Option<KeyText>,
-}
-
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-struct Move {
-    source_element_instruction: Source,
-    target_element_id: String,
-    ancestor_scope_instruction: Option<Ancestor>,
-    variable_instructions: Option<Vec<Variables>>,
-}
-
-/// One element instance by key, or all instances of an element by id.
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-struct Source {
-    /// `byId` or `byKey`. It can be omitted.
-    source_type: Option<String>,
-    source_element_id: Option<String>,
-    source_element_instance_key: Option<KeyText>,
-}
-
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-struct Ancestor {
-    /// `direct`, `inferred` or `sourceParent`.
-    ancestor_scope_type: String,
-    ancestor_element_instance_key: Option<KeyText>,
-}
+use crate::transport::http::{Body, PathKey, Query, document};
 
 fn all<T, R>(
     items: Option<Vec<T>>,
@@ -92,7 +25,7 @@ fn all<T, R>(
 
 fn activation(
     element_id: String,
-    ancestor: Option<KeyText>,
+    ancestor: Option<Key>,
     variables: Option<Vec<Variables>>,
 ) -> Result<ActivateInstruction, GatewayError> {
     validate::name("the id of an element to activate", &element_id)?;
@@ -108,61 +41,55 @@ fn activation(
 }
 
 /// Clients send -1 for "no key".
-fn key_in(key: Option<KeyText>) -> Key {
-    key.map_or(NO_KEY, |KeyText(key)| Key::try_from(key).unwrap_or(NO_KEY))
+fn key_in(key: Option<Key>) -> u64 {
+    key.map_or(NO_KEY, |Key(key)| u64::try_from(key).unwrap_or(NO_KEY))
 }
 
-impl Terminate {
-    fn record(self) -> Result<TerminateInstruction, GatewayError> {
-        let key = self.element_instance_key.map(|KeyText(key)| key);
-        source("a terminate instruction", key, self.element_id.unwrap_or_default())
+fn termination(request: Terminate) -> Result<TerminateInstruction, GatewayError> {
+    let key = request.element_instance_key.map(|Key(key)| key);
+    source("a terminate instruction", key, request.element_id.unwrap_or_default())
+}
+
+fn move_source(request: Source) -> Result<TerminateInstruction, GatewayError> {
+    let named = match request.source_element_id {
+        Some(_) => "byId",
+        None => "byKey",
+    };
+    let told = request.source_type.as_deref().unwrap_or(named);
+    if !told.eq_ignore_ascii_case(named) {
+        return Err(GatewayError::invalid(format!(
+            "Expected the sourceType byId with a sourceElementId, or byKey with a sourceElementInstanceKey, but \
+             found '{}' with the other",
+            validate::excerpt(told)
+        )));
     }
+    let key = request.source_element_instance_key.map(|Key(key)| key);
+    source("the source of a move", key, request.source_element_id.unwrap_or_default())
 }
 
-impl Source {
-    fn record(self) -> Result<TerminateInstruction, GatewayError> {
-        let named = match self.source_element_id {
-            Some(_) => "byId",
-            None => "byKey",
-        };
-        let told = self.source_type.as_deref().unwrap_or(named);
-        if !told.eq_ignore_ascii_case(named) {
+fn move_instruction(request: Move) -> Result<MoveInstruction, GatewayError> {
+    let (kind, key) = match request.ancestor_scope_instruction {
+        Some(it) => (it.ancestor_scope_type, it.ancestor_element_instance_key),
+        None => (String::new(), None),
+    };
+    // A source's own scope is the first that is looked at when they are inferred.
+    let infers_ancestor = match kind.to_ascii_lowercase().as_str() {
+        "" => false,
+        "direct" if key.is_some() => false,
+        "inferred" | "sourceparent" if key.is_none() => true,
+        _ => {
             return Err(GatewayError::invalid(format!(
-                "Expected the sourceType byId with a sourceElementId, or byKey with a sourceElementInstanceKey, but \
-                 found '{}' with the other",
-                validate::excerpt(told)
+                "Expected the ancestorScopeType direct with an ancestorElementInstanceKey, or inferred or \
+                 sourceParent without one, but found '{}'",
+                validate::excerpt(&kind)
             )));
         }
-        let key = self.source_element_instance_key.map(|KeyText(key)| key);
-        source("the source of a move", key, self.source_element_id.unwrap_or_default())
-    }
-}
-
-impl Move {
-    fn record(self) -> Result<MoveInstruction, GatewayError> {
-        let (kind, key) = match self.ancestor_scope_instruction {
-            Some(it) => (it.ancestor_scope_type, it.ancestor_element_instance_key),
-            None => (String::new(), None),
-        };
-        // A source's own scope is the first that is looked at when they are inferred.
-        let infers_ancestor = match kind.to_ascii_lowercase().as_str() {
-            "" => false,
-            "direct" if key.is_some() => false,
-            "inferred" | "sourceparent" if key.is_none() => true,
-            _ => {
-                return Err(GatewayError::invalid(format!(
-                    "Expected the ancestorScopeType direct with an ancestorElementInstanceKey, or inferred or \
-                     sourceParent without one, but found '{}'",
-                    validate::excerpt(&kind)
-                )));
-            }
-        };
-        Ok(MoveInstruction {
-            source: Some(self.source_element_instruction.record()?),
-            target: Some(activation(self.target_element_id, key, self.variable_instructions)?),
-            infers_ancestor,
-        })
-    }
+    };
+    Ok(MoveInstruction {
+        source: Some(move_source(request.source_element_instruction)?),
+        target: Some(activation(request.target_element_id, key, request.variable_instructions)?),
+        infers_ancestor,
+    })
 }
 
 pub(super) async fn modify(
@@ -177,8 +104,8 @@ pub(super) async fn modify(
                 let ancestor = it.ancestor_element_instance_key;
                 activation(it.element_id, ancestor, it.variable_instructions)
             })?,
-            terminate_instructions: all(request.terminate_instructions, Terminate::record)?,
-            move_instructions: all(request.move_instructions, Move::record)?,
+            terminate_instructions: all(request.terminate_instructions, termination)?,
+            move_instructions: all(request.move_instructions, move_instruction)?,
             dry_run: query.dry_run,
             ..ProcessInstanceModificationRecord::default()
         };
@@ -189,41 +116,16 @@ pub(super) async fn modify(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// The target definition and the element mappings of a migration.
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(super) struct MigrationPlan {
-    target_process_definition_key: KeyText,
-    mapping_instructions: Vec<Mapping>,
-}
-
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-struct Mapping {
-    source_element_id: String,
-    target_element_id: String,
-}
-
-impl MigrationPlan {
-    pub(super) fn record(self) -> Result<ProcessInstanceMigrationRecord, GatewayError> {
-        let read = |it: Mapping| mapping(it.source_element_id, it.target_element_id);
-        let mapping_instructions: Vec<MappingInstruction> =
-            all(Some(self.mapping_instructions), read)?;
-        Ok(ProcessInstanceMigrationRecord {
-            target_process_definition_key: key_in(Some(self.target_process_definition_key)),
-            mapping_instructions,
-            ..ProcessInstanceMigrationRecord::default()
-        })
-    }
-}
-
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(super) struct Migration {
-    target_process_definition_key: KeyText,
-    mapping_instructions: Vec<Mapping>,
-    #[serde(default)]
-    operation_reference: OperationReference,
+pub(super) fn migration(
+    plan: MigrationPlan,
+) -> Result<ProcessInstanceMigrationRecord, GatewayError> {
+    let read = |it: Mapping| mapping(it.source_element_id, it.target_element_id);
+    let mapping_instructions: Vec<MappingInstruction> = all(Some(plan.mapping_instructions), read)?;
+    Ok(ProcessInstanceMigrationRecord {
+        target_process_definition_key: key_in(Some(plan.target_process_definition_key)),
+        mapping_instructions,
+        ..ProcessInstanceMigrationRecord::default()
+    })
 }
 
 pub(super) async fn migrate(
@@ -237,7 +139,7 @@ pub(super) async fn migrate(
             target_process_definition_key: request.target_process_definition_key,
             mapping_instructions: request.mapping_instructions,
         };
-        let record = ProcessInstanceMigrationRecord { dry_run: query.dry_run, ..plan.record()? };
+        let record = ProcessInstanceMigrationRecord { dry_run: query.dry_run, ..migration(plan)? };
         let reference = request.operation_reference.0;
         scope.migrate_instance(process_instance_key, reference, record).await
     })

@@ -3,19 +3,19 @@
 use axum::extract::multipart::{Multipart, MultipartError, MultipartRejection};
 use axum::extract::{FromRequest, Request};
 use http::StatusCode;
-use schemars::JsonSchema;
-use serde::Deserialize;
-use skep_protocol::{
-    DecisionMetadata, DecisionRequirementsMetadata, DeploymentRecord, FormMetadata, Key, NO_KEY,
-    ProcessMetadata, ResourceMetadata, ResourceRecord, tenant_or_default,
+use skep_protocol::{DeploymentRecord, Key, NO_KEY, ResourceRecord};
+use skep_rest_model::resources::{
+    Deletion, DeployedDecision, DeployedDecisionRequirements, DeployedForm, DeployedProcess,
+    DeployedResource, Deployment, DeploymentEntry, ResourceDeletion,
 };
 
+use super::batch_operations::created;
 use crate::error::GatewayError;
-use crate::json::Json;
+use crate::json::{Json, tenant};
 use crate::limits::DEPLOYMENT_RESOURCES_MAX;
 use crate::service::command::{WAIT_FOR, WaitFor};
 use crate::service::{Call, Operation};
-use crate::transport::http::{OperationReference, OptionalBody, PathKey, Problem, too_large};
+use crate::transport::http::{OptionalBody, PathKey, Problem, too_large};
 
 pub(super) async fn deploy(call: Call, request: Request) -> Result<Json, Problem> {
     let wait_for = request.headers().get(WAIT_FOR).map(|value| value.as_bytes());
@@ -25,7 +25,7 @@ pub(super) async fn deploy(call: Call, request: Request) -> Result<Json, Problem
     call.for_tenants([tenant_id])
         .run(Operation::Deploy, async |scope| {
             let deployed = scope.deploy(resources, wait_for).await?;
-            Ok(deployment_json(&deployed))
+            Ok(Json::of(&deployment(&deployed)))
         })
         .await
         .map_err(Problem::from)
@@ -73,107 +73,67 @@ async fn read_parts(mut multipart: Multipart) -> Result<(Vec<ResourceRecord>, St
     Ok((resources, tenant_id))
 }
 
-fn deployment_json(deployed: &DeploymentRecord) -> Json {
-    let mut json = Json::object();
-    json.key("deploymentKey", deployed.deployment_key);
-    json.string("tenantId", tenant_or_default(&deployed.tenant_id));
-    let tenant_id = tenant_or_default(&deployed.tenant_id);
-    let processes = deployed
-        .processes
-        .iter()
-        .map(|process| entry("processDefinition", &process_json(process, tenant_id)));
-    let decisions = deployed
-        .decisions
-        .iter()
-        .map(|decision| entry("decisionDefinition", &decision_json(decision, tenant_id)));
-    let graphs = deployed
-        .decision_requirements
-        .iter()
-        .map(|graph| entry("decisionRequirements", &requirements_json(graph, tenant_id)));
-    let forms = deployed.forms.iter().map(|form| entry("form", &form_json(form, tenant_id)));
-    let others = deployed.other_resources.iter();
-    let others = others.map(|it| entry("resource", &resource_json(it, tenant_id)));
-    let all = processes.chain(decisions).chain(graphs).chain(forms).chain(others);
-    json.list("deployments", all);
-    // A Skep extension, omitted when empty for the sake of strict clients.
-    if !deployed.warnings.is_empty() {
-        json.strings("warnings", &deployed.warnings);
+fn deployment(deployed: &DeploymentRecord) -> Deployment {
+    let tenant_id: String = tenant(&deployed.tenant_id);
+    let processes = deployed.processes.iter().map(|it| DeploymentEntry {
+        process_definition: Some(DeployedProcess {
+            process_definition_id: it.bpmn_process_id.clone(),
+            process_definition_version: it.version.into(),
+            resource_name: it.resource_name.clone(),
+            tenant_id: tenant_id.clone(),
+            process_definition_key: it.process_definition_key.into(),
+        }),
+        ..DeploymentEntry::default()
+    });
+    let decisions = deployed.decisions.iter().map(|it| DeploymentEntry {
+        decision_definition: Some(DeployedDecision {
+            decision_definition_id: it.decision_id.clone(),
+            version: it.version.into(),
+            name: it.decision_name.clone(),
+            tenant_id: tenant_id.clone(),
+            decision_requirements_id: it.decision_requirements_id.clone(),
+            decision_definition_key: it.decision_key.into(),
+            decision_requirements_key: it.decision_requirements_key.into(),
+        }),
+        ..DeploymentEntry::default()
+    });
+    let graphs = deployed.decision_requirements.iter().map(|it| DeploymentEntry {
+        decision_requirements: Some(DeployedDecisionRequirements {
+            decision_requirements_id: it.decision_requirements_id.clone(),
+            decision_requirements_name: it.decision_requirements_name.clone(),
+            version: it.version.into(),
+            resource_name: it.resource_name.clone(),
+            tenant_id: tenant_id.clone(),
+            decision_requirements_key: it.decision_requirements_key.into(),
+        }),
+        ..DeploymentEntry::default()
+    });
+    let forms = deployed.forms.iter().map(|it| DeploymentEntry {
+        form: Some(DeployedForm {
+            form_id: it.form_id.clone(),
+            version: it.version.into(),
+            resource_name: it.resource_name.clone(),
+            tenant_id: tenant_id.clone(),
+            form_key: it.form_key.into(),
+        }),
+        ..DeploymentEntry::default()
+    });
+    let others = deployed.other_resources.iter().map(|it| DeploymentEntry {
+        resource: Some(DeployedResource {
+            resource_id: it.resource_id.clone(),
+            resource_name: it.resource_name.clone(),
+            version: it.version.into(),
+            tenant_id: tenant_id.clone(),
+            resource_key: it.resource_key.into(),
+        }),
+        ..DeploymentEntry::default()
+    });
+    Deployment {
+        deployment_key: deployed.deployment_key.into(),
+        deployments: processes.chain(decisions).chain(graphs).chain(forms).chain(others).collect(),
+        tenant_id,
+        warnings: deployed.warnings.clone(),
     }
-    json
-}
-
-/// The kinds of entries in a deployment. Each entry sets one; the others are null.
-const ENTRIES: [&str; 5] =
-    ["processDefinition", "decisionDefinition", "decisionRequirements", "form", "resource"];
-
-fn entry(name: &str, definition: &str) -> String {
-    let mut entry = Json::object();
-    for other in ENTRIES {
-        if other == name { entry.raw(name, definition) } else { entry.null(other) }
-    }
-    entry.end()
-}
-
-fn decision_json(decision: &DecisionMetadata, tenant_id: &str) -> String {
-    let mut json = Json::object();
-    json.string("decisionDefinitionId", &decision.decision_id);
-    json.integer("version", i64::from(decision.version));
-    json.string("name", &decision.decision_name);
-    json.string("tenantId", tenant_id);
-    json.string("decisionRequirementsId", &decision.decision_requirements_id);
-    json.key("decisionDefinitionKey", decision.decision_key);
-    json.key("decisionRequirementsKey", decision.decision_requirements_key);
-    json.end()
-}
-
-fn requirements_json(graph: &DecisionRequirementsMetadata, tenant_id: &str) -> String {
-    let mut json = Json::object();
-    json.string("decisionRequirementsId", &graph.decision_requirements_id);
-    json.string("decisionRequirementsName", &graph.decision_requirements_name);
-    json.integer("version", i64::from(graph.version));
-    json.string("resourceName", &graph.resource_name);
-    json.string("tenantId", tenant_id);
-    json.key("decisionRequirementsKey", graph.decision_requirements_key);
-    json.end()
-}
-
-fn form_json(form: &FormMetadata, tenant_id: &str) -> String {
-    let mut json = Json::object();
-    json.string("formId", &form.form_id);
-    json.integer("version", i64::from(form.version));
-    json.string("resourceName", &form.resource_name);
-    json.string("tenantId", tenant_id);
-    json.key("formKey", form.form_key);
-    json.end()
-}
-
-fn resource_json(resource: &ResourceMetadata, tenant_id: &str) -> String {
-    let mut json = Json::object();
-    json.string("resourceId", &resource.resource_id);
-    json.string("resourceName", &resource.resource_name);
-    json.integer("version", i64::from(resource.version));
-    json.string("tenantId", tenant_id);
-    json.key("resourceKey", resource.resource_key);
-    json.end()
-}
-
-fn process_json(process: &ProcessMetadata, tenant_id: &str) -> String {
-    let mut json = Json::object();
-    json.string("processDefinitionId", &process.bpmn_process_id);
-    json.integer("processDefinitionVersion", i64::from(process.version));
-    json.string("resourceName", &process.resource_name);
-    json.string("tenantId", tenant_id);
-    json.key("processDefinitionKey", process.process_definition_key);
-    json.end()
-}
-
-#[derive(Default, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(super) struct Deletion {
-    #[serde(default)]
-    operation_reference: OperationReference,
-    /// Also deletes a process definition or decision requirements graph from the history, with its instances.
-    delete_history: Option<bool>,
 }
 
 pub(super) async fn delete(
@@ -185,19 +145,11 @@ pub(super) async fn delete(
         let (reference, history) = (request.operation_reference.0, request.delete_history);
         let operation =
             scope.delete_resource(resource_key, reference, history.unwrap_or(false)).await?;
-        let mut json = Json::object();
-        json.key("resourceKey", Key::try_from(resource_key).unwrap_or(NO_KEY));
-        match operation {
-            Some(it) => {
-                let created = super::batch_operations::created(
-                    it.batch_operation_key,
-                    it.batch_operation_type(),
-                );
-                json.raw("batchOperation", &created.end());
-            }
-            None => json.null("batchOperation"),
-        }
-        Ok(json)
+        Ok(Json::of(&ResourceDeletion {
+            resource_key: Key::try_from(resource_key).unwrap_or(NO_KEY).into(),
+            batch_operation: operation
+                .map(|it| created(it.batch_operation_key, it.batch_operation_type())),
+        }))
     })
     .await
 }

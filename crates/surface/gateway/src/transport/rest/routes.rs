@@ -1,7 +1,30 @@
 //! Every route of the REST API. The router and the OpenAPI document are both built from this table.
 
-use skep_broker::read::{ClusterVariable, GlobalListener, WaitState};
-use skep_view::{Values, entity};
+use serde_json::Value;
+use skep_broker::read;
+use skep_rest_model::Items;
+use skep_rest_model::analytics::ProcessAnalytics;
+use skep_rest_model::batch_operations::{BatchOperation, CreatedBatchOperation};
+use skep_rest_model::cluster::{Configuration, License, Topology};
+use skep_rest_model::cluster_variables::ClusterVariable;
+use skep_rest_model::conditionals::ConditionalEvaluation;
+use skep_rest_model::connectors::{Connector, StoredToken, WebhookPathOwner};
+use skep_rest_model::decisions::DecisionEvaluation;
+use skep_rest_model::documents::{
+    DocumentBatch, DocumentBatchForm, DocumentForm, DocumentLink, DocumentReference,
+};
+use skep_rest_model::expression::ExpressionEvaluation;
+use skep_rest_model::global_listeners::GlobalTaskListener;
+use skep_rest_model::identity::Caller;
+use skep_rest_model::instances::{CallHierarchyEntry, CreatedProcessInstance, SequenceFlow};
+use skep_rest_model::jobs::ActivatedJobs;
+use skep_rest_model::messages::{BroadcastSignal, CorrelatedMessage, PublishedMessage};
+use skep_rest_model::resources::{
+    Deployment, DeploymentForm, Form, ResourceDeletion, ResourceMetadata,
+};
+use skep_rest_model::search::WaitState;
+use skep_rest_model::statistics::{ElementCount, JobTotals, UsageMetrics, WaitCount};
+use skep_view::entity;
 
 use super::search::{listing, lookup, search, xml};
 use super::statistics::report;
@@ -9,7 +32,7 @@ use super::{
     ad_hoc, analytics, batch_operations as batches, cluster, cluster_variables as globals,
     conditionals, connectors, decisions, documents, expression, forms,
     global_listeners as listeners, identity, incidents, instances, jobs, messages, modification,
-    resources, responses, search, statistics, unimplemented, user_tasks,
+    resources, search, statistics, unimplemented, user_tasks,
 };
 use crate::service::Operation as Op;
 use crate::service::command::WAIT_FOR;
@@ -48,14 +71,14 @@ pub(crate) fn routes() -> Vec<Route> {
 fn cluster() -> Vec<Route> {
     const VIRTUAL_TIME: &str = "Responds with 403 unless the server runs with `--virtual-time`.";
     vec![
-        route("GET /v2/topology", "Get brokers and partitions", cluster::topology).returns(responses::TOPOLOGY),
+        route("GET /v2/topology", "Get brokers and partitions", cluster::topology).returns::<Topology>(),
         route("GET /v2/status", "Check that a partition has a healthy leader", cluster::status).public(),
-        route("GET /v2/license", "Get the license", cluster::license).returns(responses::LICENSE).public(),
-        route("GET /v2/authentication/me", "Get the caller's identity", identity::me).returns(responses::CALLER),
+        route("GET /v2/license", "Get the license", cluster::license).returns::<License>().public(),
+        route("GET /v2/authentication/me", "Get the caller's identity", identity::me).returns::<Caller>(),
         route("GET /v2/system/configuration", "Get the settings that concern clients", cluster::configuration)
-            .returns(responses::CONFIGURATION).needs_login(),
+            .returns::<Configuration>().needs_login(),
         route("GET /v2/system/usage-metrics", "Count instances and assignees in a period", statistics::usage)
-            .returns(responses::USAGE),
+            .returns::<UsageMetrics>(),
         route("PUT /v2/clock", "Pin the clock", cluster::pin_clock).errors(&[500, 504]).note(VIRTUAL_TIME),
         route("POST /v2/clock/reset", "Reset the clock", cluster::reset_clock).errors(&[500, 504]).note(VIRTUAL_TIME),
     ]
@@ -63,23 +86,21 @@ fn cluster() -> Vec<Route> {
 
 #[rustfmt::skip]
 fn resources() -> Vec<Route> {
-    const PARTS: Schema =
-        Schema::Object(&[("resources", Schema::List(&Schema::File)), ("tenantId", Schema::Optional(&Schema::Text))]);
     vec![
         route("POST /v2/deployments", "Deploy BPMN, DMN, forms and other files", resources::deploy)
             .note("Atomic: if one file is invalid, none is deployed.")
             .header(WAIT_FOR, "Respond only when every partition has it.", Schema::Choice(&["all-partitions"]))
-            .multipart(PARTS).returns(responses::DEPLOYMENT),
+            .multipart::<DeploymentForm>().returns::<Deployment>(),
         route("POST /v2/resources/{resourceKey}/deletion", "Delete a definition or file", resources::delete)
-            .returns(responses::RESOURCE_DELETION),
+            .returns::<ResourceDeletion>(),
         search("POST /v2/resources/search", "Search deployed files", Op::SearchResources, &entity::RESOURCES),
         route("GET /v2/resources/{resourceKey}", "Get a deployed file's metadata", forms::resource)
-            .returns(responses::RESOURCE),
+            .returns::<ResourceMetadata>(),
         route("GET /v2/resources/{resourceKey}/content", "Download a deployed JSON file", forms::content)
-            .returns(Schema::Any),
+            .returns::<Value>(),
         route("GET /v2/resources/{resourceKey}/content/binary", "Download a deployed file", forms::binary)
             .serves("application/octet-stream"),
-        route("GET /v2/forms/{formKey}", "Get a form", forms::get).returns(responses::FORM),
+        route("GET /v2/forms/{formKey}", "Get a form", forms::get).returns::<Form>(),
     ]
 }
 
@@ -94,16 +115,16 @@ fn process_definitions() -> Vec<Route> {
         xml("GET /v2/process-definitions/{processDefinitionKey}/xml", "Download the BPMN file",
             Op::GetProcessDefinition, definitions),
         route("GET /v2/process-definitions/{processDefinitionKey}/form", "Get the start form, if there is one",
-            forms::of_process).returns(responses::FORM).responds(204, None),
+            forms::of_process).returns::<Form>().responds(204, None),
         route("GET /v2/process-definitions/{processDefinitionKey}/connectors", "List connectors, and whether they are served",
-            search::connectors).returns(responses::CONNECTORS).note("A Skep extension."),
+            search::connectors).returns::<Items<Connector>>().note("A Skep extension."),
         route("POST /v2/process-definitions/{processDefinitionKey}/statistics/element-instances",
             "Count element instances by state", statistics::elements_of_definition)
-            .filters(Searchable::Report(&reports::ELEMENTS, &[])).returns(responses::ELEMENT_COUNTS),
+            .filters(Searchable::Report(&reports::ELEMENTS, &[])).returns::<Items<ElementCount>>(),
         route("GET /v2/process-definitions/{processDefinitionKey}/statistics/analytics",
             "Get counts over time, duration percentiles and element metrics", analytics::of_definition)
             .note("Skep's own route. It covers the retained history, and counts each event at its own time.")
-            .returns(analytics::RESPONSE),
+            .returns::<ProcessAnalytics>(),
         route("POST /v2/process-definitions/{processDefinitionKey}/variable-names/search",
             "List the variable names in use", statistics::variable_names)
             .searches(Searchable::Report(&reports::VARIABLE_NAMES, &[]), Schema::Group(&reports::VARIABLE_NAMES)),
@@ -122,9 +143,9 @@ fn process_instances() -> Vec<Route> {
         route("POST /v2/process-instances", "Start a process instance", instances::create)
             .note("Set either `processDefinitionId` or `processDefinitionKey`. A retry with the same \
                    `operationReference` does not start a second instance.")
-            .returns(responses::CREATED_INSTANCE),
+            .returns::<CreatedProcessInstance>(),
         route("POST /v2/conditionals/evaluation", "Trigger conditional start events", conditionals::evaluate)
-            .returns(responses::CONDITIONAL_EVALUATION),
+            .returns::<ConditionalEvaluation>(),
         search("POST /v2/process-instances/search", "Search process instances",
             Op::SearchProcessInstances, &entity::PROCESS_INSTANCES).parameter(CSV_VARIABLE),
         lookup("GET /v2/process-instances/{processInstanceKey}", "Get a process instance",
@@ -141,13 +162,13 @@ fn process_instances() -> Vec<Route> {
         route("POST /v2/process-instances/{processInstanceKey}/migration", "Migrate to another definition",
             modification::migrate),
         route("GET /v2/process-instances/{processInstanceKey}/call-hierarchy", "List an instance and its ancestors",
-            statistics::call_hierarchy).returns(Schema::List(&Schema::Group(&reports::CALL_HIERARCHY))),
+            statistics::call_hierarchy).returns::<Vec<CallHierarchyEntry>>(),
         route("GET /v2/process-instances/{processInstanceKey}/sequence-flows", "List the sequence flows taken",
-            statistics::sequence_flows).returns(responses::SEQUENCE_FLOWS),
+            statistics::sequence_flows).returns::<Items<SequenceFlow>>(),
         route("GET /v2/process-instances/{processInstanceKey}/statistics/element-instances",
-            "Count element instances by state", statistics::elements_of_instance).returns(responses::ELEMENT_COUNTS),
+            "Count element instances by state", statistics::elements_of_instance).returns::<Items<ElementCount>>(),
         route("GET /v2/process-instances/{processInstanceKey}/statistics/wait-states",
-            "Count waiting element instances", search::wait_counts).returns(responses::WAIT_COUNTS),
+            "Count waiting element instances", search::wait_counts).returns::<Items<WaitCount>>(),
     ]
 }
 
@@ -159,7 +180,7 @@ fn elements() -> Vec<Route> {
         lookup("GET /v2/element-instances/{elementInstanceKey}", "Get an element instance",
             Op::GetElementInstance, &entity::ELEMENT_INSTANCES),
         route("POST /v2/element-instances/wait-states/search", "Search wait states", search::wait_states)
-            .searches(Searchable::Fields(WaitState::fields), responses::WAIT_STATE),
+            .searches(Searchable::Fields(read::WaitState::fields), Schema::of::<WaitState>()),
         route("POST /v2/element-instances/ad-hoc-activities/{adHocSubProcessInstanceKey}/activation",
             "Activate elements of an ad-hoc sub-process", ad_hoc::activate),
         route("PUT /v2/element-instances/{elementInstanceKey}/variables", "Set variables", instances::set_variables),
@@ -170,12 +191,11 @@ fn elements() -> Vec<Route> {
 
 #[rustfmt::skip]
 fn jobs() -> Vec<Route> {
-    const RESOLUTION: &[(&str, Schema)] =
-        &[("resolution", Schema::Described("The bucket width, an ISO 8601 duration such as PT1H.", &Schema::Text))];
+    const RESOLUTION: &[(&str, &str)] = &[("resolution", "The bucket width, an ISO 8601 duration such as PT1H.")];
     vec![
         route("POST /v2/jobs/activation", "Activate jobs for a worker", jobs::activate)
             .note("A long poll: it waits for jobs until `requestTimeout`, unless that is negative.")
-            .returns(responses::ACTIVATED_JOBS),
+            .returns::<ActivatedJobs>(),
         route("POST /v2/jobs/{jobKey}/completion", "Complete a job", jobs::complete).errors(&[501]),
         route("POST /v2/jobs/{jobKey}/failure", "Fail a job", jobs::fail)
             .note("Raises an incident if no retries are left."),
@@ -183,7 +203,7 @@ fn jobs() -> Vec<Route> {
         route("PATCH /v2/jobs/{jobKey}", "Change a job's retries, timeout or priority", jobs::update),
         search("POST /v2/jobs/search", "Search jobs", Op::SearchJobs, &entity::JOBS),
         route("GET /v2/jobs/statistics/global", "Count jobs in a period", statistics::job_totals)
-            .returns(responses::JOB_TOTALS),
+            .returns::<JobTotals>(),
         report("POST /v2/jobs/statistics/by-types", "Count jobs by type", Op::ReadJobMetrics, &reports::JOB_TYPES),
         report("POST /v2/jobs/statistics/by-workers", "Count jobs by worker", Op::ReadJobMetrics, &reports::JOB_WORKERS),
         report("POST /v2/jobs/statistics/errors", "List job errors", Op::ReadStatistics, &reports::JOB_ERRORS),
@@ -203,7 +223,7 @@ fn user_tasks() -> Vec<Route> {
         route("POST /v2/user-tasks/{userTaskKey}/assignment", "Assign or claim a user task", user_tasks::assign),
         route("DELETE /v2/user-tasks/{userTaskKey}/assignee", "Unassign a user task", user_tasks::unassign),
         route("GET /v2/user-tasks/{userTaskKey}/form", "Get a task's form, if it has one", forms::of_user_task)
-            .returns(responses::FORM).responds(204, None),
+            .returns::<Form>().responds(204, None),
         listing(&entity::TASK_VARIABLES, route("POST /v2/user-tasks/{userTaskKey}/variables/search",
             "Search the variables in a task's scopes", search::user_task_variables)),
         listing(&entity::TASK_VARIABLES, route("POST /v2/user-tasks/{userTaskKey}/effective-variables/search",
@@ -236,10 +256,10 @@ fn messages() -> Vec<Route> {
     const NO_BUSINESS_ID: &str = "`businessId` is not implemented.";
     vec![
         route("POST /v2/messages/publication", "Publish a message", messages::publish)
-            .returns(responses::PUBLISHED_MESSAGE).errors(&[501]).note(NO_BUSINESS_ID),
+            .returns::<PublishedMessage>().errors(&[501]).note(NO_BUSINESS_ID),
         route("POST /v2/messages/correlation", "Correlate a message without buffering it", messages::correlate)
-            .returns(responses::CORRELATED_MESSAGE).errors(&[501]).note(NO_BUSINESS_ID),
-        route("POST /v2/signals/broadcast", "Broadcast a signal", messages::broadcast).returns(responses::SIGNAL),
+            .returns::<CorrelatedMessage>().errors(&[501]).note(NO_BUSINESS_ID),
+        route("POST /v2/signals/broadcast", "Broadcast a signal", messages::broadcast).returns::<BroadcastSignal>(),
         search("POST /v2/message-subscriptions/search", "Search message subscriptions",
             Op::SearchMessageSubscriptions, &entity::MESSAGE_SUBSCRIPTIONS),
         search("POST /v2/correlated-message-subscriptions/search", "Search message correlations",
@@ -252,9 +272,9 @@ fn decisions() -> Vec<Route> {
     let (definitions, requirements) = (&entity::DECISION_DEFINITIONS, &entity::DECISION_REQUIREMENTS);
     vec![
         route("POST /v2/decision-definitions/evaluation", "Evaluate a decision", decisions::evaluate)
-            .note("A failed evaluation is a 200 with a `failureMessage`.").returns(responses::DECISION_EVALUATION),
+            .note("A failed evaluation is a 200 with a `failureMessage`.").returns::<DecisionEvaluation>(),
         route("POST /v2/expression/evaluation", "Evaluate a FEEL expression", expression::evaluate)
-            .returns(responses::EXPRESSION_EVALUATION),
+            .returns::<ExpressionEvaluation>(),
         search("POST /v2/decision-definitions/search", "Search decisions", Op::SearchDecisionDefinitions, definitions),
         lookup("GET /v2/decision-definitions/{decisionDefinitionKey}", "Get a decision",
             Op::GetDecisionDefinition, definitions),
@@ -270,7 +290,7 @@ fn decisions() -> Vec<Route> {
             Op::SearchDecisionInstances, &entity::DECISION_INSTANCES),
         route("GET /v2/decision-instances/{decisionEvaluationInstanceKey}",
             "Get an evaluated decision with its inputs and rules", search::decision_instance)
-            .returns(Schema::Row(&entity::DECISION_INSTANCES, Values::Alone)),
+            .returns_row(&entity::DECISION_INSTANCES),
         route("POST /v2/decision-instances/{decisionEvaluationKey}/deletion", "Delete an evaluation from the history",
             decisions::delete_instance),
     ]
@@ -288,18 +308,18 @@ fn batches() -> Vec<Route> {
         route("POST /v2/process-instances/incident-resolution", "Resolve the incidents of matching instances",
             batches::resolve_incidents),
     ];
-    let on_instances = on_instances.map(|it| it.selects(&entity::PROCESS_INSTANCES).returns(responses::CREATED_BATCH));
+    let on_instances = on_instances.map(|it| it.selects(&entity::PROCESS_INSTANCES).returns::<CreatedBatchOperation>());
     on_instances.into_iter().chain([
         route("POST /v2/process-instances/{processInstanceKey}/incident-resolution",
-            "Resolve all incidents of an instance", batches::resolve_incidents_of).returns(responses::CREATED_BATCH),
+            "Resolve all incidents of an instance", batches::resolve_incidents_of).returns::<CreatedBatchOperation>(),
         route("POST /v2/decision-instances/deletion", "Delete the evaluations of matching decision instances",
-            batches::delete_decision_instances).selects(&entity::DECISION_INSTANCES).returns(responses::CREATED_BATCH),
+            batches::delete_decision_instances).selects(&entity::DECISION_INSTANCES).returns::<CreatedBatchOperation>(),
         route("POST /v2/jobs/batch-update", "Update matching jobs", batches::update_jobs)
-            .selects(&entity::JOBS).returns(responses::CREATED_BATCH),
+            .selects(&entity::JOBS).returns::<CreatedBatchOperation>(),
         route("POST /v2/batch-operations/search", "Search batch operations", search::batch_operations)
-            .searches(Searchable::Fields(|| batch_operations::FIELDS.to_vec()), responses::BATCH),
+            .searches(Searchable::Fields(|| batch_operations::FIELDS.to_vec()), Schema::of::<BatchOperation>()),
         route("GET /v2/batch-operations/{batchOperationKey}", "Get a batch operation", search::batch_operation)
-            .returns(responses::BATCH),
+            .returns::<BatchOperation>(),
         route("POST /v2/batch-operations/{batchOperationKey}/cancellation", "Cancel a batch", batches::cancel),
         route("POST /v2/batch-operations/{batchOperationKey}/suspension", "Suspend a batch", batches::suspend),
         route("POST /v2/batch-operations/{batchOperationKey}/resumption", "Resume a batch", batches::resume),
@@ -311,11 +331,11 @@ fn batches() -> Vec<Route> {
 fn listeners() -> Vec<Route> {
     vec![
         route("POST /v2/global-task-listeners", "Create a listener for all user tasks", listeners::create)
-            .responds(201, Some((JSON, responses::LISTENER))),
+            .creates::<GlobalTaskListener>(),
         route("POST /v2/global-task-listeners/search", "Search listeners", listeners::search)
-            .searches(Searchable::Fields(GlobalListener::fields), responses::LISTENER),
-        route("GET /v2/global-task-listeners/{id}", "Get a listener", listeners::get).returns(responses::LISTENER),
-        route("PUT /v2/global-task-listeners/{id}", "Replace a listener", listeners::update).returns(responses::LISTENER),
+            .searches(Searchable::Fields(read::GlobalListener::fields), Schema::of::<GlobalTaskListener>()),
+        route("GET /v2/global-task-listeners/{id}", "Get a listener", listeners::get).returns::<GlobalTaskListener>(),
+        route("PUT /v2/global-task-listeners/{id}", "Replace a listener", listeners::update).returns::<GlobalTaskListener>(),
         route("DELETE /v2/global-task-listeners/{id}", "Delete a listener", listeners::delete),
     ]
 }
@@ -323,54 +343,48 @@ fn listeners() -> Vec<Route> {
 #[rustfmt::skip]
 fn connectors() -> Vec<Route> {
     const INTERNAL: &str = "A Skep extension, for its connector runtimes.";
-    const OWNER: Schema = Schema::Object(&[("hasOwner", Schema::Boolean), ("tenantId", Schema::Nullable(&Schema::Text))]);
-    const STORED: Schema = Schema::Object(&[("value", Schema::Nullable(&Schema::Text))]);
     vec![
         route("POST /v2/connectors/webhook-paths/assignment", "Hand a shared webhook path to a tenant", connectors::assign_path)
             .errors(&[404, 501]).note("A Skep extension."),
         route("POST /v2/connectors/webhook-paths/claim", "Get or claim the owner of a shared webhook path", connectors::claim_path)
-            .returns(OWNER).errors(&[501]).note(INTERNAL),
+            .returns::<WebhookPathOwner>().errors(&[501]).note(INTERNAL),
         route("PUT /v2/connectors/webhook-problems/{processDefinitionKey}", "Report webhooks that cannot listen",
             connectors::report_problems).errors(&[501]).note(INTERNAL),
         route("POST /v2/connectors/tokens/swap", "Compare and swap an encrypted OAuth token", connectors::swap_token)
-            .returns(STORED).errors(&[501]).note(INTERNAL),
+            .returns::<StoredToken>().errors(&[501]).note(INTERNAL),
     ]
 }
 
 #[rustfmt::skip]
 fn cluster_variables() -> Vec<Route> {
-    const ONE: Schema = responses::CLUSTER_VARIABLE;
     vec![
-        route("POST /v2/cluster-variables/global", "Create a global variable", globals::create).returns(ONE).errors(&[501]),
-        route("GET /v2/cluster-variables/global/{name}", "Get a global variable", globals::get).returns(ONE),
-        route("PUT /v2/cluster-variables/global/{name}", "Update a global variable", globals::update).returns(ONE),
+        route("POST /v2/cluster-variables/global", "Create a global variable", globals::create).returns::<ClusterVariable>().errors(&[501]),
+        route("GET /v2/cluster-variables/global/{name}", "Get a global variable", globals::get).returns::<ClusterVariable>(),
+        route("PUT /v2/cluster-variables/global/{name}", "Update a global variable", globals::update).returns::<ClusterVariable>(),
         route("DELETE /v2/cluster-variables/global/{name}", "Delete a global variable", globals::delete),
         route("POST /v2/cluster-variables/tenants/{tenantId}", "Create a tenant's variable", globals::create)
-            .returns(ONE).errors(&[501]),
-        route("GET /v2/cluster-variables/tenants/{tenantId}/{name}", "Get a tenant's variable", globals::get).returns(ONE),
+            .returns::<ClusterVariable>().errors(&[501]),
+        route("GET /v2/cluster-variables/tenants/{tenantId}/{name}", "Get a tenant's variable", globals::get).returns::<ClusterVariable>(),
         route("PUT /v2/cluster-variables/tenants/{tenantId}/{name}", "Update a tenant's variable", globals::update)
-            .returns(ONE),
+            .returns::<ClusterVariable>(),
         route("DELETE /v2/cluster-variables/tenants/{tenantId}/{name}", "Delete a tenant's variable", globals::delete),
         route("POST /v2/cluster-variables/search", "Search cluster variables", globals::search)
-            .searches(Searchable::Fields(ClusterVariable::fields), ONE),
+            .searches(Searchable::Fields(read::ClusterVariable::fields), Schema::of::<ClusterVariable>()),
     ]
 }
 
 #[rustfmt::skip]
 fn documents() -> Vec<Route> {
-    use Schema::{Any, File, List, Map, Object, Optional};
-    const BATCH: Option<(&str, Schema)> = Some((JSON, responses::DOCUMENT_BATCH));
+    const BATCH: Option<(&str, Schema)> = Some((JSON, Schema::of::<DocumentBatch>()));
     [
         route("POST /v2/documents", "Upload a document", documents::create)
-            .multipart(Object(&[("file", File), ("metadata", Optional(&Map(&Any)))]))
-            .responds(201, Some((JSON, responses::DOCUMENT))),
+            .multipart::<DocumentForm>().creates::<DocumentReference>(),
         route("POST /v2/documents/batch", "Upload several documents", documents::create_batch)
-            .multipart(Object(&[("files", List(&File)), ("metadataList", Optional(&List(&Map(&Any))))]))
-            .responds(201, BATCH).responds(207, BATCH),
+            .multipart::<DocumentBatchForm>().responds(201, BATCH).responds(207, BATCH),
         route("GET /v2/documents/{documentId}", "Download a document", documents::get).serves("*/*"),
         route("DELETE /v2/documents/{documentId}", "Delete a document", documents::delete),
         route("POST /v2/documents/{documentId}/links", "Create a link that needs no login", documents::link)
-            .responds(201, Some((JSON, responses::DOCUMENT_LINK))),
+            .creates::<DocumentLink>(),
         route("GET /v2/documents/{documentId}/shared", "Follow a link", documents::get_linked).serves("*/*").public()
             .note("A Skep extension: the target of the links that it creates."),
     ].map(|it| it.errors(&[404, 500, 501])).into()
@@ -380,7 +394,7 @@ fn documents() -> Vec<Route> {
 #[rustfmt::skip]
 fn version_1() -> Vec<Route> {
     [
-        route("GET /v1/topology", "Get brokers and partitions", cluster::topology).returns(responses::TOPOLOGY),
+        route("GET /v1/topology", "Get brokers and partitions", cluster::topology).returns::<Topology>(),
         route("PATCH /v1/user-tasks/{userTaskKey}", "Update a user task", user_tasks::update),
         route("POST /v1/user-tasks/{userTaskKey}/completion", "Complete a user task", user_tasks::complete),
         route("POST /v1/user-tasks/{userTaskKey}/assignment", "Assign or claim a user task", user_tasks::assign),

@@ -3,14 +3,15 @@
 use axum::extract::Path;
 use axum::response::Response;
 use http::header;
-use schemars::JsonSchema;
-use serde::Deserialize;
 use serde_json::Value;
 use skep_broker::read::WaitState;
+use skep_rest_model::Items;
+use skep_rest_model::search::Truncation;
+use skep_rest_model::statistics::WaitCount;
 use skep_view::{Entity, Values, entity};
 
 use crate::error::{ErrorKind, GatewayError};
-use crate::json::Json;
+use crate::json::{Json, saturate};
 use crate::service::query::ViewSearch;
 use crate::service::{Call, Operation, Scope};
 use crate::transport::http::openapi::{Schema, Searchable};
@@ -60,7 +61,7 @@ pub(super) fn lookup(
     let handler = move |call: Call, PathKey(key): PathKey| async move {
         call.run(operation, async |scope| scope.get(entity, key).await).await.map(json_response)
     };
-    route(endpoint, summary, handler).returns(Schema::Row(entity, Values::Alone))
+    route(endpoint, summary, handler).returns_row(entity)
 }
 
 /// A route that gets the XML of a definition.
@@ -90,10 +91,10 @@ pub(super) async fn decision_instance(
 
 pub(super) async fn all_variables(
     call: Call,
-    Query(values): Query<Truncation>,
+    Query(truncation): Query<Truncation>,
     OptionalBody(request): OptionalBody<Value>,
 ) -> Result<Json, GatewayError> {
-    let search = ViewSearch::read(&entity::VARIABLES, &request, values.values());
+    let search = ViewSearch::read(&entity::VARIABLES, &request, values(&truncation));
     call.run(Operation::SearchVariables, async |scope| page(&scope, search?).await).await
 }
 
@@ -136,15 +137,11 @@ pub(super) async fn incidents_of_element(
 pub(super) async fn wait_counts(call: Call, PathKey(key): PathKey) -> Result<Json, GatewayError> {
     call.run(Operation::CountWaitStates, async |scope| {
         let counts = scope.wait_counts(key).await?;
-        let items = counts.elements.iter().map(|element| {
-            let mut json = Json::object();
-            json.string("elementId", &element.element_id);
-            json.integer("waitingCount", i64::try_from(element.instances).unwrap_or(i64::MAX));
-            json.end()
+        let items = counts.elements.into_iter().map(|it| WaitCount {
+            element_id: it.element_id,
+            waiting_count: saturate(it.instances),
         });
-        let mut json = Json::object();
-        json.list("items", items);
-        Ok(json)
+        Ok(Json::of(&Items { items: items.collect() }))
     })
     .await
 }
@@ -166,17 +163,8 @@ pub(super) async fn batch_operation(
     call.run(Operation::GetBatch, async |scope| scope.batch(key).await).await
 }
 
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(super) struct Truncation {
-    /// If false, long values are returned in full.
-    truncate_values: Option<bool>,
-}
-
-impl Truncation {
-    pub(super) fn values(&self) -> Values {
-        if self.truncate_values == Some(false) { Values::Whole } else { Values::Cut }
-    }
+pub(super) fn values(truncation: &Truncation) -> Values {
+    if truncation.truncate_values == Some(false) { Values::Whole } else { Values::Cut }
 }
 
 pub(super) async fn connectors(call: Call, PathKey(key): PathKey) -> Result<Json, GatewayError> {
@@ -199,25 +187,25 @@ pub(super) async fn user_task_audit_log(
 pub(super) async fn user_task_variables(
     call: Call,
     PathKey(key): PathKey,
-    Query(values): Query<Truncation>,
+    Query(truncation): Query<Truncation>,
     OptionalBody(request): OptionalBody<Value>,
 ) -> Result<Json, GatewayError> {
-    variables_of_task(call, key, &values, entity::VISIBLE_TO_TASK, &request).await
+    variables_of_task(call, key, &truncation, entity::VISIBLE_TO_TASK, &request).await
 }
 
 pub(super) async fn user_task_effective_variables(
     call: Call,
     PathKey(key): PathKey,
-    Query(values): Query<Truncation>,
+    Query(truncation): Query<Truncation>,
     OptionalBody(request): OptionalBody<Value>,
 ) -> Result<Json, GatewayError> {
-    variables_of_task(call, key, &values, entity::EFFECTIVE_FOR_TASK, &request).await
+    variables_of_task(call, key, &truncation, entity::EFFECTIVE_FOR_TASK, &request).await
 }
 
 async fn variables_of_task(
     call: Call,
     key: i64,
-    values: &Truncation,
+    truncation: &Truncation,
     relation: &str,
     request: &Value,
 ) -> Result<Json, GatewayError> {
@@ -225,7 +213,7 @@ async fn variables_of_task(
         // A malformed request is 400 whatever the task, and a missing task is 404, not an empty page.
         let entity = scope.task_variables(key).await;
         let read_as = entity.as_ref().map_or(&entity::TASK_VARIABLES, |it| *it);
-        let search = ViewSearch::read(read_as, request, values.values())?;
+        let search = ViewSearch::read(read_as, request, values(truncation))?;
         entity?;
         page(&scope, search.with_key(relation, key)).await
     })

@@ -1,19 +1,20 @@
 //! Statistics on process instances, incidents, jobs and usage.
 
-use axum::response::Response;
-use schemars::JsonSchema;
-use serde::Deserialize;
 use serde_json::{Value, json};
+use skep_rest_model::Items;
+use skep_rest_model::statistics::{
+    ElementCount, JobTotals, JobWindow, Usage, UsageMetrics, UsageWindow,
+};
 use skep_view::{Group, statistic};
 
 use crate::error::GatewayError;
-use crate::json::Json;
+use crate::json::{Json, saturate};
 use crate::limits::{SERIES_STEP_MIN_MS, SERIES_STEPS_WANTED};
-use crate::service::query::statistics::{Aggregation, Report, reports};
+use crate::service::query::statistics::{Aggregation, Report, activity, reports};
 use crate::service::{Call, Operation};
 use crate::transport::http::openapi::{Schema, Searchable};
 use crate::transport::http::route::{Route, route};
-use crate::transport::http::{OptionalBody, PathKey, Query, json_response};
+use crate::transport::http::{OptionalBody, PathKey, Query};
 
 /// A route that returns a page of a report.
 pub(super) fn report(
@@ -32,15 +33,15 @@ pub(super) fn report(
         .searches(Searchable::Report(report, &[]), Schema::Group(report))
 }
 
-/// The response of a report without paging.
-fn items(items: impl IntoIterator<Item = String>) -> Json {
-    let mut json = Json::object();
-    json.list("items", items);
-    json
-}
-
 fn elements(groups: Vec<Group>) -> Json {
-    items(groups.iter().map(|group| reports::ELEMENTS.json(group).end()))
+    let items = groups.iter().map(|group| ElementCount {
+        element_id: group.text(0).to_owned(),
+        active: group.number(1),
+        canceled: group.number(2),
+        incidents: group.number(3),
+        completed: group.number(4),
+    });
+    Json::of(&Items { items: items.collect() })
 }
 
 pub(super) async fn elements_of_instance(
@@ -70,7 +71,7 @@ pub(super) async fn sequence_flows(
     PathKey(key): PathKey,
 ) -> Result<Json, GatewayError> {
     call.run(Operation::GetProcessInstance, async |scope| {
-        scope.sequence_flows(key).await.map(items)
+        Ok(Json::of(&Items { items: scope.sequence_flows(key).await? }))
     })
     .await
 }
@@ -78,11 +79,11 @@ pub(super) async fn sequence_flows(
 pub(super) async fn call_hierarchy(
     call: Call,
     PathKey(key): PathKey,
-) -> Result<Response, GatewayError> {
+) -> Result<Json, GatewayError> {
     let instances = call
         .run(Operation::GetProcessInstance, async |scope| scope.call_hierarchy(key).await)
         .await?;
-    Ok(json_response(format!("[{}]", instances.join(","))))
+    Ok(Json::of(&instances))
 }
 
 pub(super) async fn variable_names(
@@ -140,18 +141,6 @@ pub(super) fn step(resolution: &Value) -> Result<i64, GatewayError> {
     })
 }
 
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(super) struct JobWindow {
-    /// The start of the period (RFC 3339).
-    #[schemars(required)]
-    from: Option<String>,
-    /// The end of the period (RFC 3339).
-    #[schemars(required)]
-    to: Option<String>,
-    job_type: Option<String>,
-}
-
 pub(super) async fn job_totals(
     call: Call,
     Query(JobWindow { from, to, job_type }): Query<JobWindow>,
@@ -160,26 +149,10 @@ pub(super) async fn job_totals(
     call.run(Operation::ReadJobMetrics, async |scope| {
         let groups = scope.aggregate(&Aggregation::read(&reports::JOB_TOTALS, &request)?).await?;
         let all = groups.into_iter().next().unwrap_or_default();
-        let mut json = reports::JOB_TOTALS.json(&all);
-        json.boolean("isIncomplete", false);
-        Ok(json)
+        let [created, completed, failed] = [1, 3, 5].map(|index| activity(&all, index));
+        Ok(Json::of(&JobTotals { created, completed, failed, is_incomplete: false }))
     })
     .await
-}
-
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(super) struct UsageWindow {
-    /// The start of the period (RFC 3339).
-    #[schemars(required)]
-    start_time: Option<String>,
-    /// The end of the period (RFC 3339).
-    #[schemars(required)]
-    end_time: Option<String>,
-    tenant_id: Option<String>,
-    /// Also report the usage of each tenant.
-    #[serde(default)]
-    with_tenants: bool,
 }
 
 pub(super) async fn usage(
@@ -199,20 +172,22 @@ pub(super) async fn usage(
             is_used && scope.tenant_ids().iter().all(|named| named == it.text(USAGE_TENANT))
         });
         let listed = groups.iter().filter(|_| window.with_tenants);
-        let member = |it: &Group| {
-            format!("{}:{}", json!(it.text(USAGE_TENANT)), reports::USAGE.json(it).end())
-        };
-        let tenants = format!("{{{}}}", listed.map(member).collect::<Vec<_>>().join(","));
-        let active = i64::try_from(groups.len()).unwrap_or(i64::MAX);
+        let tenants = listed.map(|it| (it.text(USAGE_TENANT).to_owned(), usage_of(it))).collect();
+        let active_tenants = saturate(groups.len());
         // Without their tenants the groups merge into one, in which an assignee counts once.
         groups.iter_mut().for_each(|group| group.values.truncate(USAGE_TENANT));
-        let mut json =
-            reports::USAGE.json(&statistic::USAGE.merge(groups).pop().unwrap_or_default());
-        json.integer("activeTenants", active);
-        json.raw("tenants", &tenants);
-        Ok(json)
+        let total = usage_of(&statistic::USAGE.merge(groups).pop().unwrap_or_default());
+        Ok(Json::of(&UsageMetrics { total, active_tenants, tenants }))
     })
     .await
+}
+
+fn usage_of(group: &Group) -> Usage {
+    Usage {
+        process_instances: group.number(1),
+        decision_instances: group.number(2),
+        assignees: group.members(3),
+    }
 }
 
 /// The column of the tenant in a group of [`statistic::USAGE`].

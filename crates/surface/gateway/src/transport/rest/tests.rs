@@ -422,14 +422,15 @@ fn no_form_of_a_job_is_longer_than_the_engine_measures() {
     job.job.lease_token = "7".repeat(41);
     job.job.priority = i32::MIN;
     job.job.kind = skep_protocol::JobKind::AdHocSubProcess as i32;
+    const LONGEST_KEY: u64 = i64::MIN.cast_unsigned();
     let texts = vec!["\"".repeat(9), "ä".to_owned()];
     let task = skep_protocol::UserTaskRecord {
         assignee: "\\".repeat(9),
         due_date: "2026-01-01T00:00:00Z".to_owned(),
         candidate_groups: texts.clone(),
         candidate_users: texts,
-        form_key: u64::MAX,
-        user_task_key: u64::MAX,
+        form_key: LONGEST_KEY,
+        user_task_key: LONGEST_KEY,
         priority: 100,
         ..skep_protocol::UserTaskRecord::default()
     };
@@ -442,7 +443,7 @@ fn no_form_of_a_job_is_longer_than_the_engine_measures() {
         &mut job.job.element_instance_key,
         &mut job.job.root_process_instance_key,
     ];
-    keys.into_iter().for_each(|key| *key = u64::MAX);
+    keys.into_iter().for_each(|key| *key = LONGEST_KEY);
     let task = job.user_task.as_deref();
     let measured = skep_engine::job_length(&job.job, &job.job.worker, task, &job.variables);
     let rest = jobs::job_json(&job).unwrap().len();

@@ -1,15 +1,13 @@
 //! Commands on user tasks.
 
 use http::StatusCode;
-use schemars::JsonSchema;
-use serde::Deserialize;
-use serde_json::value::RawValue;
 use skep_protocol::{UserTaskIntent, UserTaskRecord};
+use skep_rest_model::user_tasks::{Assignment, Completion, TaskAttributes, Unassignment, Update};
 
 use crate::error::GatewayError;
-use crate::service::command::TaskAttributes;
+use crate::service::command::changed_task;
 use crate::service::{Call, Operation, validate};
-use crate::transport::http::{Object, OptionalBody, PathKey, Query, document};
+use crate::transport::http::{OptionalBody, PathKey, Query, document};
 
 async fn command(
     call: Call,
@@ -23,16 +21,6 @@ async fn command(
     })
     .await?;
     Ok(StatusCode::NO_CONTENT)
-}
-
-#[derive(Default, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(super) struct Completion {
-    #[schemars(with = "Option<Object>")]
-    variables: Option<Box<RawValue>>,
-    action: Option<String>,
-    /// The request fails with 409 unless the task has this assignee; the empty string means unassigned. A Skep extension.
-    expected_assignee: Option<String>,
 }
 
 pub(super) async fn complete(
@@ -50,17 +38,6 @@ pub(super) async fn complete(
         Ok((UserTaskIntent::Complete, record))
     };
     command(call, Operation::CompleteUserTask, user_task_key, record()).await
-}
-
-#[derive(Default, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(super) struct Assignment {
-    assignee: Option<String>,
-    /// If false, the request fails for a task that has an assignee.
-    allow_override: Option<bool>,
-    action: Option<String>,
-    /// The request fails with 409 unless the task has this assignee; the empty string means unassigned. A Skep extension.
-    expected_assignee: Option<String>,
 }
 
 pub(super) async fn assign(
@@ -86,13 +63,6 @@ pub(super) async fn assign(
     command(call, Operation::AssignUserTask, user_task_key, record()).await
 }
 
-#[derive(Deserialize, JsonSchema)]
-#[serde(rename_all = "camelCase")]
-pub(super) struct Unassignment {
-    /// The request fails with 409 unless the task has this assignee; the empty string means unassigned. A Skep extension.
-    expected_assignee: Option<String>,
-}
-
 pub(super) async fn unassign(
     call: Call,
     PathKey(user_task_key): PathKey,
@@ -101,13 +71,6 @@ pub(super) async fn unassign(
     let record = UserTaskRecord { expected_assignee, ..UserTaskRecord::default() };
     command(call, Operation::AssignUserTask, user_task_key, Ok((UserTaskIntent::Assign, record)))
         .await
-}
-
-#[derive(Default, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub(super) struct Update {
-    changeset: Option<TaskAttributes>,
-    action: Option<String>,
 }
 
 pub(super) async fn update(
@@ -129,7 +92,7 @@ pub(super) async fn update(
             ));
         }
         let action = request.action.unwrap_or_default();
-        Ok((UserTaskIntent::Update, UserTaskRecord { action, ..changeset.record()? }))
+        Ok((UserTaskIntent::Update, UserTaskRecord { action, ..changed_task(changeset)? }))
     };
     command(call, Operation::UpdateUserTask, user_task_key, record()).await
 }

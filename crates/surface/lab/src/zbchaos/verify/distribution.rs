@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use clap::Args;
-use serde_json::Value;
+use skep_rest_model::management::{Distributions, Replica};
 use skep_terminal::failure::Failure;
 
-use super::until_right;
+use super::{typed, until_right};
 use crate::quiet::Quiet;
 use crate::zbchaos::capture;
 use crate::zbchaos::context::Context;
@@ -50,11 +50,10 @@ pub(super) fn pending(context: &Context) -> Result<Option<String>, Failure> {
         let Some(text) = ask_one(&address, "/actuator/distributions")? else {
             return Ok(Some(format!("{address} does not report its distributions")));
         };
-        let shown: Value = serde_json::from_str(&text).unwrap_or_default();
-        for one in shown["distributions"].as_array().into_iter().flatten() {
+        for one in typed::<Distributions>(&text)?.distributions {
             pending.push(format!(
                 "{} from partition {} to {}",
-                one["pending"], one["partitionId"], one["receiver"]
+                one.pending, one.partition_id, one.receiver
             ));
         }
     }
@@ -167,8 +166,9 @@ fn positions(context: &Context, partition: u32) -> Result<BTreeMap<String, u64>,
     let mut positions = BTreeMap::new();
     for address in context.target.brokers()? {
         let Some(text) = ask_one(&address, "/actuator/partitions")? else { continue };
-        let shown: Value = serde_json::from_str(&text).unwrap_or_default();
-        let position = shown[partition.to_string()]["processedPosition"].as_u64();
+        let replicas: BTreeMap<String, Replica> = typed(&text)?;
+        let replica = replicas.get(&partition.to_string());
+        let position = replica.and_then(|it| u64::try_from(it.processed_position).ok());
         positions.extend(position.map(|position| (address.to_string(), position)));
     }
     Ok(positions)

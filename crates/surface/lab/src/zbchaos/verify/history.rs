@@ -4,13 +4,15 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use clap::Args;
-use serde_json::{Value, json};
+use serde_json::json;
 use skep_client::Client;
 use skep_client::proto::{CancelProcessInstanceRequest, CreateProcessInstanceRequest};
 use skep_client::search_proto::SearchRequest;
+use skep_rest_model::management::Views;
+use skep_rest_model::search::SearchResult;
 use skep_terminal::failure::Failure;
 
-use super::until_right;
+use super::{typed, until_right};
 use crate::zbchaos::context::Context;
 use crate::zbchaos::publish::partition_of;
 use crate::zbchaos::target::ask_one;
@@ -77,9 +79,7 @@ async fn find(client: &Client, key: i64) -> Result<usize, Failure> {
         history: true,
         ..SearchRequest::default()
     };
-    let answer: Value =
-        serde_json::from_str(&client.search(request).await?.answer).unwrap_or_default();
-    Ok(answer["items"].as_array().map_or(0, Vec::len))
+    Ok(typed::<SearchResult>(&client.search(request).await?.answer)?.items.len())
 }
 
 #[derive(Debug, Args)]
@@ -124,11 +124,10 @@ fn views(context: &Context) -> Result<BTreeMap<Place, View>, Failure> {
         let text = ask_one(&address, "/actuator/view")?.ok_or_else(|| {
             Failure::Unreachable(format!("{address} does not report the status of its views"))
         })?;
-        let shown: Value = serde_json::from_str(&text).unwrap_or_default();
-        for one in shown["view"].as_array().into_iter().flatten() {
-            let position = one["position"].as_u64();
-            let end = position.unwrap_or(0) + one["lagRecords"].as_u64().unwrap_or(0);
-            let partition = one["partitionId"].as_u64().unwrap_or(0);
+        for one in typed::<Views>(&text)?.view {
+            let position = one.position.map(i64::cast_unsigned);
+            let end = position.unwrap_or(0) + one.lag_records.cast_unsigned();
+            let partition = one.partition_id.cast_unsigned();
             views.insert((address.to_string(), partition), View { position, end });
         }
     }

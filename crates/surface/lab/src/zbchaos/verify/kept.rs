@@ -5,12 +5,13 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use clap::Args;
-use serde_json::{Value, json};
+use serde_json::json;
 use skep_client::Client;
 use skep_client::search_proto::SearchRequest;
+use skep_rest_model::search::{ProcessInstance, SearchResult};
 use skep_terminal::failure::Failure;
 
-use super::until_right;
+use super::{typed, until_right};
 use crate::zbchaos::context::Context;
 
 /// Keys in one search: the default size of a page.
@@ -79,10 +80,8 @@ async fn find(client: &Client, keys: &[i64]) -> Result<BTreeSet<i64>, Failure> {
             history: true,
             ..SearchRequest::default()
         };
-        let result: Value = serde_json::from_str(&client.search(request).await?.answer)
-            .map_err(|error| Failure::Answer(format!("a search result is not JSON: {error}")))?;
-        let items = result["items"].as_array().into_iter().flatten();
-        found.extend(items.filter_map(|it| it["processInstanceKey"].as_str()?.parse::<i64>().ok()));
+        let result: SearchResult<ProcessInstance> = typed(&client.search(request).await?.answer)?;
+        found.extend(result.items.iter().map(|it| it.process_instance_key.0));
     }
     Ok(found)
 }

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use clap::Args;
+use skep_rest_model::management::Replica;
 use skep_terminal::failure::Failure;
 
 use super::{replicas, until_right};
@@ -92,14 +93,16 @@ fn nodes(context: &Context) -> Result<Option<String>, Failure> {
 /// A replica that has not reached its leader's position of the first look.
 fn lag(context: &Context, wanted: &mut BTreeMap<u64, u64>) -> Result<Option<String>, Failure> {
     let shown = ask_each(&context.target.brokers()?, "/actuator/partitions")?;
-    let replicas = || shown.iter().flat_map(|node| node.as_object().into_iter().flatten());
-    for (partition, replica) in replicas().filter(|(_, replica)| replica["role"] == "LEADER") {
+    let nodes: Vec<BTreeMap<String, Replica>> =
+        shown.iter().filter_map(|node| skep_rest_model::read(node).ok()).collect();
+    let replicas = || nodes.iter().flatten();
+    for (partition, replica) in replicas().filter(|(_, replica)| replica.role == "LEADER") {
         let Ok(partition) = partition.parse() else { continue };
-        let position = replica["processedPosition"].as_u64().unwrap_or(0);
+        let position = u64::try_from(replica.processed_position).unwrap_or(0);
         wanted.entry(partition).or_insert(position);
     }
     for (partition, replica) in replicas() {
-        let position = replica["processedPosition"].as_u64().unwrap_or(0);
+        let position = u64::try_from(replica.processed_position).unwrap_or(0);
         let wanted = partition.parse().ok().and_then(|id: u64| wanted.get(&id)).copied();
         if wanted.is_some_and(|wanted| position < wanted) {
             return Ok(Some(format!(

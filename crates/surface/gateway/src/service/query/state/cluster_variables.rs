@@ -5,12 +5,13 @@ use skep_broker::read::{
     self, Cell, ClusterVariable, ClusterVariableField as Of, Finding, Question, Search,
 };
 use skep_protocol::{ClusterVariableRecord, permission};
+use skep_rest_model::cluster_variables as model;
 use skep_search::{Field, FieldKind as Kind};
 use skep_view::Values;
 
 use super::StateEntity;
 use crate::error::{ErrorKind, GatewayError};
-use crate::json::Json;
+use crate::json::{Json, non_empty};
 use crate::service::Scope;
 use crate::service::query::Page;
 use crate::transcode::msgpack_to_json;
@@ -52,25 +53,25 @@ impl StateEntity for ClusterVariable {
     }
 
     fn json(&self) -> Json {
-        json_with(&self.record, &self.json)
+        json_with(&self.record, &self.json, None)
     }
 }
 
-fn json_with(record: &ClusterVariableRecord, value: &str) -> Json {
-    let mut json = Json::object();
-    json.string("name", &record.name);
-    json.string("value", value);
-    json.string("scope", record.scope());
-    json.string_or_null("tenantId", &record.tenant_id);
-    json.string("kind", KIND);
-    json.raw("metadata", msgpack_to_json(&record.metadata).as_deref().unwrap_or("{}"));
-    json
+fn json_with(record: &ClusterVariableRecord, value: &str, is_truncated: Option<bool>) -> Json {
+    let metadata = msgpack_to_json(&record.metadata).unwrap_or_else(|_| "{}".to_owned());
+    Json::of(&model::ClusterVariable {
+        name: record.name.as_str().into(),
+        value: value.into(),
+        scope: record.scope().into(),
+        tenant_id: non_empty(&record.tenant_id),
+        kind: KIND.into(),
+        metadata: Json::from(metadata),
+        is_truncated,
+    })
 }
 
 fn item(variable: &ClusterVariable, preview: Option<&str>) -> Json {
-    let mut json = json_with(&variable.record, preview.unwrap_or(&variable.json));
-    json.boolean("isTruncated", preview.is_some());
-    json
+    json_with(&variable.record, preview.unwrap_or(&variable.json), Some(preview.is_some()))
 }
 
 impl Scope {

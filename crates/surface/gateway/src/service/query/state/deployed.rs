@@ -4,10 +4,11 @@ use serde::Deserialize;
 use skep_broker::read::{Finding, Question};
 use skep_protocol::access::Ids;
 use skep_protocol::{DeployedResourceRecord, FormRecord, Key, key::partition_of, permission};
+use skep_rest_model::resources::{Form, ResourceMetadata};
 use skep_view::entity::USER_TASKS;
 
 use crate::error::{ErrorKind, GatewayError};
-use crate::json::Json;
+use crate::json::{Json, non_empty, tenant};
 use crate::limits::REQUEST_TIMEOUT_DEFAULT;
 use crate::service::Scope;
 use crate::service::query::not_found;
@@ -97,23 +98,23 @@ impl Scope {
 
 /// A form in a response.
 pub(crate) fn form_json(form: &FormRecord) -> Json {
-    let mut json = Json::object();
-    json.tenant(&form.tenant_id);
-    json.string("formId", &form.form_id);
-    json.string("schema", &String::from_utf8_lossy(&form.resource));
-    json.integer("version", form.version.into());
-    json.key("formKey", form.form_key);
-    json
+    Json::of(&Form {
+        tenant_id: tenant(&form.tenant_id),
+        form_id: form.form_id.clone(),
+        schema: String::from_utf8_lossy(&form.resource).into_owned(),
+        version: form.version.into(),
+        form_key: form.form_key.into(),
+    })
 }
 
 /// A resource in a response.
 pub(crate) fn resource_json(resource: &DeployedResourceRecord) -> Json {
-    let mut json = Json::object();
-    json.string("resourceName", &resource.resource_name);
-    json.integer("version", resource.version.into());
-    json.string_or_null("versionTag", &resource.version_tag);
-    json.string("resourceId", &resource.resource_id);
-    json.tenant(&resource.tenant_id);
-    json.key("resourceKey", resource.resource_key);
-    json
+    Json::of(&ResourceMetadata {
+        resource_name: resource.resource_name.clone(),
+        version: resource.version.into(),
+        version_tag: non_empty(&resource.version_tag),
+        resource_id: resource.resource_id.clone(),
+        tenant_id: tenant(&resource.tenant_id),
+        resource_key: resource.resource_key.into(),
+    })
 }

@@ -3,13 +3,13 @@
 use skep_broker::read::{
     Cell, Element, ElementField, Finding, Page, Question, Search, Wait, WaitKind,
 };
-use skep_env::rfc3339;
 use skep_protocol::NO_KEY;
+use skep_rest_model::search as model;
 use skep_search::Field;
 use skep_view::entity::ELEMENT_INSTANCES;
 
 use super::{StateEntity, declared};
-use crate::json::Json;
+use crate::json::{Json, non_empty, optional_key, tenant, time};
 
 const ACTIVE: &str = "ACTIVE";
 
@@ -43,50 +43,50 @@ impl StateEntity for Element {
 
     fn json(&self) -> Json {
         let record = &self.record;
-        let mut json = Json::object();
-        json.string("processDefinitionId", &record.bpmn_process_id);
-        json.string("startDate", &rfc3339(self.started_ms));
-        json.null("endDate");
-        json.string("elementId", &record.element_id);
-        json.string("elementName", &self.element_name);
-        json.string("type", record.element_type().name());
-        json.string("state", ACTIVE);
-        json.boolean("hasIncident", self.incident_key != NO_KEY);
-        json.tenant(&record.tenant_id);
-        json.key("elementInstanceKey", self.key);
-        json.key("processInstanceKey", record.process_instance_key);
-        json.key_or_null("rootProcessInstanceKey", self.root_process_instance_key);
-        json.key("processDefinitionKey", record.process_definition_key);
-        json.key_or_null("incidentKey", self.incident_key);
-        json.key_or_null("elementInstanceScopeKey", record.flow_scope_key);
-        // Skep's own fields, which the view does not have.
-        json.list("waitsFor", self.waits.iter().map(|wait| wait_json(wait).end()));
-        json
+        Json::of(&model::ElementInstance {
+            process_definition_id: record.bpmn_process_id.as_str().into(),
+            start_date: time(self.started_ms),
+            end_date: None,
+            element_id: record.element_id.as_str().into(),
+            element_name: self.element_name.as_str().into(),
+            r#type: record.element_type().name().into(),
+            state: ACTIVE.into(),
+            has_incident: self.incident_key != NO_KEY,
+            tenant_id: tenant(&record.tenant_id),
+            element_instance_key: self.key.into(),
+            process_instance_key: record.process_instance_key.into(),
+            root_process_instance_key: optional_key(self.root_process_instance_key),
+            process_definition_key: record.process_definition_key.into(),
+            incident_key: optional_key(self.incident_key),
+            element_instance_scope_key: optional_key(record.flow_scope_key),
+            waits_for: self.waits.iter().map(entry).collect(),
+        })
     }
 }
 
 /// One entry of `waitsFor`.
-fn wait_json(wait: &Wait) -> Json {
-    let mut json = Json::object();
-    let kind = wait.kind();
-    json.string("waitStateType", kind.name());
-    json.string_or_null("elementId", &wait.element_id);
-    match kind {
+fn entry(wait: &Wait) -> model::Wait<'_> {
+    let (key, name) = (Some(wait.key.into()), Some(wait.name.as_str().into()));
+    let mut entry = model::Wait {
+        wait_state_type: wait.kind().name().into(),
+        element_id: non_empty(&wait.element_id),
+        ..model::Wait::default()
+    };
+    match wait.kind() {
         WaitKind::Job => {
-            json.key("jobKey", wait.key);
-            json.string("jobType", &wait.name);
-            json.integer("retries", wait.retries.into());
+            (entry.job_key, entry.job_type) = (key, name);
+            entry.retries = Some(wait.retries.into());
         }
         WaitKind::Message => {
-            json.string("messageName", &wait.name);
-            json.string("correlationKey", &wait.correlation_key);
+            entry.message_name = name;
+            entry.correlation_key = Some(wait.correlation_key.as_str().into());
         }
-        WaitKind::UserTask => json.key("taskKey", wait.key),
-        WaitKind::Timer => json.string("dueDate", &rfc3339(wait.due_ms)),
-        WaitKind::Signal => json.string("signalName", &wait.name),
-        WaitKind::Condition => json.string("expression", &wait.name),
-        WaitKind::Process => json.key("processInstanceKey", wait.key),
+        WaitKind::UserTask => entry.task_key = key,
+        WaitKind::Timer => entry.due_date = Some(time(wait.due_ms)),
+        WaitKind::Signal => entry.signal_name = name,
+        WaitKind::Condition => entry.expression = name,
+        WaitKind::Process => entry.process_instance_key = key,
         WaitKind::Unknown => {}
     }
-    json
+    entry
 }

@@ -4,6 +4,7 @@ use serde_json::{Value, json};
 use skep_broker::read::{
     self, Cell, Finding, GlobalListener, GlobalListenerField, Question, Search,
 };
+use skep_rest_model::global_listeners::GlobalTaskListener;
 use skep_search::{Field, FieldKind as Kind};
 
 use super::StateEntity;
@@ -63,17 +64,15 @@ impl StateEntity for GlobalListener {
     }
 
     fn json(&self) -> Json {
-        let mut json = Json::object();
-        json.string("id", &self.record.id);
-        json.string("type", &self.record.job_type);
-        let events: Vec<String> =
-            self.record.event_types.iter().map(|it| it.to_lowercase()).collect();
-        json.strings("eventTypes", &events);
-        json.integer("retries", self.record.retries.into());
-        json.boolean("afterNonGlobal", self.record.after_non_global);
-        json.integer("priority", self.record.priority.into());
-        json.string("source", API);
-        json
+        Json::of(&GlobalTaskListener {
+            id: self.record.id.clone(),
+            r#type: self.record.job_type.clone(),
+            event_types: self.record.event_types.iter().map(|it| it.to_lowercase()).collect(),
+            retries: self.record.retries.into(),
+            after_non_global: self.record.after_non_global,
+            priority: self.record.priority.into(),
+            source: API.to_owned(),
+        })
     }
 }
 

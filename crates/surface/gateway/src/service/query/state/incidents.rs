@@ -1,12 +1,12 @@
 //! Open incidents.
 
 use skep_broker::read::{Cell, Finding, Incident, IncidentField, Page, Question, Search};
-use skep_env::rfc3339;
+use skep_rest_model::search as model;
 use skep_search::Field;
 use skep_view::entity::INCIDENTS;
 
 use super::{StateEntity, declared};
-use crate::json::Json;
+use crate::json::{Json, optional_key, tenant, time};
 
 const ACTIVE: &str = "ACTIVE";
 
@@ -35,23 +35,22 @@ impl StateEntity for Incident {
 
     fn json(&self) -> Json {
         let record = &self.record;
-        let mut json = Json::object();
-        json.string("processDefinitionId", &record.bpmn_process_id);
-        json.string("errorType", record.error_type().name());
-        json.string("errorMessage", &record.error_message);
-        json.string("elementId", &record.element_id);
-        json.string("creationTime", &rfc3339(record.created_ms));
-        json.string("state", ACTIVE);
-        json.tenant(&record.tenant_id);
-        json.key("incidentKey", self.key);
-        json.key("processDefinitionKey", record.process_definition_key);
-        json.key("processInstanceKey", record.process_instance_key);
-        json.key_or_null("rootProcessInstanceKey", self.root_process_instance_key);
-        json.key_or_null("jobKey", record.job_key);
-        json.key("elementInstanceKey", record.element_instance_key);
-        // Skep's own fields, which the view does not have.
-        json.string("elementName", &self.element_name);
-        json.key("variableScopeKey", self.record.variable_scope_key);
-        json
+        Json::of(&model::Incident {
+            process_definition_id: record.bpmn_process_id.as_str().into(),
+            error_type: record.error_type().name().into(),
+            error_message: record.error_message.as_str().into(),
+            element_id: record.element_id.as_str().into(),
+            creation_time: time(record.created_ms),
+            state: ACTIVE.into(),
+            tenant_id: tenant(&record.tenant_id),
+            incident_key: self.key.into(),
+            process_definition_key: record.process_definition_key.into(),
+            process_instance_key: record.process_instance_key.into(),
+            root_process_instance_key: optional_key(self.root_process_instance_key),
+            job_key: optional_key(record.job_key),
+            element_instance_key: record.element_instance_key.into(),
+            element_name: self.element_name.as_str().into(),
+            variable_scope_key: record.variable_scope_key.into(),
+        })
     }
 }

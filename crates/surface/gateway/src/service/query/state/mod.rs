@@ -162,12 +162,19 @@ impl Scope {
 mod tests {
     use std::collections::BTreeSet;
 
+    use schemars::JsonSchema;
     use skep_broker::read::{Element, Incident, UserTask};
+    use skep_rest_model::search as model;
     use skep_view::entity::{ELEMENT_INSTANCES, INCIDENTS, USER_TASKS};
 
     use super::*;
+    use crate::testing::assert_is_row_of;
 
-    fn assert_follows_declaration<E: StateEntity>(entity: &Entity) {
+    /// `M` is the model type of the rows, and `extensions` are its fields that the view lacks.
+    fn assert_follows_declaration<E: StateEntity, M: JsonSchema>(
+        entity: &Entity,
+        extensions: &[&str],
+    ) {
         let searchable = |fields: Vec<Field>| -> Vec<&str> {
             fields.iter().filter(|it| it.filters || it.sorts).map(|it| it.name).collect()
         };
@@ -178,16 +185,19 @@ mod tests {
         let numbers: BTreeSet<i32> = E::fields().iter().map(|field| field.number).collect();
         assert_eq!(numbers.len(), E::fields().len(), "{}", entity.name);
 
-        let row: Value = serde_json::from_str(&E::default().json().end()).unwrap();
-        for field in entity.result_fields(skep_view::Values::Cut) {
-            assert!(row.get(field.name).is_some(), "{} lack {}", entity.name, field.name);
-        }
+        assert_is_row_of::<M>(entity, extensions);
     }
 
     #[test]
     fn the_state_has_every_field_that_the_view_declares() {
-        assert_follows_declaration::<Incident>(&INCIDENTS);
-        assert_follows_declaration::<Element>(&ELEMENT_INSTANCES);
-        assert_follows_declaration::<UserTask>(&USER_TASKS);
+        assert_follows_declaration::<Incident, model::Incident>(
+            &INCIDENTS,
+            &["elementName", "variableScopeKey"],
+        );
+        assert_follows_declaration::<Element, model::ElementInstance>(
+            &ELEMENT_INSTANCES,
+            &["waitsFor"],
+        );
+        assert_follows_declaration::<UserTask, model::UserTask>(&USER_TASKS, &[]);
     }
 }

@@ -1,13 +1,12 @@
 //! Open user tasks.
 
 use skep_broker::read::{Cell, Finding, Page, Question, Search, UserTask, UserTaskField};
-use skep_env::rfc3339;
+use skep_rest_model::{Time, search as model};
 use skep_search::Field;
 use skep_view::entity::USER_TASKS;
 
 use super::{StateEntity, declared};
-use crate::json::Json;
-use crate::transcode::headers_to_json;
+use crate::json::{Json, non_empty, optional_key, tenant, time};
 
 impl StateEntity for UserTask {
     const CONSTANTS: &'static [(&'static str, Cell<'static>)] =
@@ -40,34 +39,34 @@ impl StateEntity for UserTask {
 
     fn json(&self) -> Json {
         let record = &self.record;
-        let mut json = Json::object();
-        json.string("name", &self.name);
-        json.string("state", &self.state);
-        json.string_or_null("assignee", &record.assignee);
-        json.string("elementId", &record.element_id);
-        json.strings("candidateGroups", &record.candidate_groups);
-        json.strings("candidateUsers", &record.candidate_users);
-        json.string("processDefinitionId", &record.bpmn_process_id);
-        json.string("creationDate", &rfc3339(record.creation_timestamp_ms));
-        json.null("completionDate");
-        json.string_or_null("followUpDate", &record.follow_up_date);
-        json.string_or_null("dueDate", &record.due_date);
-        json.tenant(&record.tenant_id);
-        json.string_or_null("externalFormReference", &record.external_form_reference);
-        json.integer("processDefinitionVersion", record.process_definition_version.into());
-        let headers = record.headers.iter();
-        let headers = headers.map(|header| (header.key.as_str(), header.value.as_str()));
-        json.raw("customHeaders", &headers_to_json(headers));
-        json.integer("priority", record.priority.into());
-        json.key("userTaskKey", self.key);
-        json.key("elementInstanceKey", record.element_instance_key);
-        json.string("processName", &self.process_name);
-        json.key("processDefinitionKey", record.process_definition_key);
-        json.key("processInstanceKey", record.process_instance_key);
-        json.key_or_null("rootProcessInstanceKey", self.root_process_instance_key);
-        json.string_or_null("businessId", &self.business_id);
-        json.key_or_null("formKey", record.form_key);
-        json.strings("tags", &self.tags);
-        json
+        let headers =
+            record.headers.iter().map(|it| (it.key.as_str().into(), it.value.as_str().into()));
+        Json::of(&model::UserTask {
+            name: Some(self.name.as_str().into()),
+            state: self.state.as_str().into(),
+            assignee: non_empty(&record.assignee),
+            element_id: record.element_id.as_str().into(),
+            candidate_groups: record.candidate_groups.as_slice().into(),
+            candidate_users: record.candidate_users.as_slice().into(),
+            process_definition_id: record.bpmn_process_id.as_str().into(),
+            creation_date: time(record.creation_timestamp_ms),
+            completion_date: None,
+            follow_up_date: non_empty(&record.follow_up_date).map(Time),
+            due_date: non_empty(&record.due_date).map(Time),
+            tenant_id: tenant(&record.tenant_id),
+            external_form_reference: non_empty(&record.external_form_reference),
+            process_definition_version: record.process_definition_version.into(),
+            custom_headers: headers.collect(),
+            priority: record.priority.into(),
+            user_task_key: self.key.into(),
+            element_instance_key: record.element_instance_key.into(),
+            process_name: Some(self.process_name.as_str().into()),
+            process_definition_key: record.process_definition_key.into(),
+            process_instance_key: record.process_instance_key.into(),
+            root_process_instance_key: optional_key(self.root_process_instance_key),
+            business_id: non_empty(&self.business_id),
+            form_key: optional_key(record.form_key),
+            tags: self.tags.as_slice().into(),
+        })
     }
 }

@@ -1,15 +1,17 @@
 //! Wait states of element instances. Only the engine's state has them.
 
+use serde_json::Value;
 use skep_broker::read::{
     Finding, Page, Question, Search, Wait, WaitCounts, WaitKind, WaitState, WaitStateField,
 };
 use skep_protocol::ListenerEvent;
+use skep_rest_model::search as model;
 use skep_search::{Field, FieldKind as Kind};
 use skep_view::entity::ELEMENT_TYPES;
 
 use super::StateEntity;
 use crate::error::{ErrorKind, GatewayError};
-use crate::json::Json;
+use crate::json::{Json, non_empty, optional_key, tenant};
 use crate::limits::REQUEST_TIMEOUT_DEFAULT;
 use crate::service::Scope;
 
@@ -53,61 +55,58 @@ impl StateEntity for WaitState {
     }
 
     fn json(&self) -> Json {
-        let mut json = Json::object();
-        json.key_or_null("rootProcessInstanceKey", self.root_process_instance_key);
-        json.key("processInstanceKey", self.record.process_instance_key);
-        json.key("elementInstanceKey", self.element_instance_key);
-        json.string("elementId", &self.element_id);
-        json.string("elementType", self.element_type().name());
-        json.tenant(&self.record.tenant_id);
-        json.string("bpmnProcessId", &self.record.bpmn_process_id);
-        json.raw("details", &details(self).end());
-        json
+        Json::of(&model::WaitState {
+            root_process_instance_key: optional_key(self.root_process_instance_key),
+            process_instance_key: self.record.process_instance_key.into(),
+            element_instance_key: self.element_instance_key.into(),
+            element_id: self.element_id.as_str().into(),
+            element_type: self.element_type().name().into(),
+            tenant_id: tenant(&self.record.tenant_id),
+            bpmn_process_id: self.record.bpmn_process_id.as_str().into(),
+            details: details(self),
+        })
     }
 }
 
-fn details(state: &WaitState) -> Json {
+fn details(state: &WaitState) -> model::WaitDetails<'_> {
     let wait: &Wait = &state.wait;
-    let mut json = Json::object();
-    json.string("waitStateType", wait.kind().name());
+    let (key, name) = (Some(wait.key.into()), Some(wait.name.as_str().into()));
+    let mut details =
+        model::WaitDetails { wait_state_type: wait.kind().name().into(), ..Default::default() };
     match wait.kind() {
         WaitKind::Job => {
-            json.key("jobKey", wait.key);
-            json.string("jobType", &wait.name);
-            json.string("jobKind", wait.job_kind().name());
-            match wait.listener_event() {
-                ListenerEvent::Unspecified => json.null("listenerEventType"),
-                event => json.string("listenerEventType", event.name()),
-            }
-            json.integer("retries", wait.retries.into());
+            let event = Some(wait.listener_event()).filter(|it| *it != ListenerEvent::Unspecified);
+            (details.job_key, details.job_type) = (key, name);
+            details.job_kind = Some(wait.job_kind().name().into());
+            details.listener_event_type = Some(event.map(|it| it.name().into()));
+            details.retries = Some(wait.retries.into());
         }
         WaitKind::Message => {
-            json.string("messageName", &wait.name);
-            json.string_or_null("correlationKey", &wait.correlation_key);
+            details.message_name = name;
+            details.correlation_key = Some(non_empty(&wait.correlation_key));
         }
         WaitKind::UserTask => {
-            json.key("taskKey", wait.key);
-            json.string_or_null("dueDate", &wait.due_date);
+            details.task_key = key;
+            details.due_date = Some(non_empty(&wait.due_date).unwrap_or(Value::Null));
         }
         WaitKind::Timer => {
-            json.integer("dueDate", wait.due_ms);
-            json.integer("repetitions", wait.repetitions.into());
+            details.due_date = Some(wait.due_ms.into());
+            details.repetitions = Some(wait.repetitions.into());
         }
-        WaitKind::Signal => json.string("signalName", &wait.name),
+        WaitKind::Signal => details.signal_name = name,
         WaitKind::Condition => {
-            json.string("expression", &wait.name);
-            let events = [(state.on_create, "create"), (state.on_update, "update")];
-            // None means all, and so do both.
-            let named = events.iter().filter(|_| state.on_create != state.on_update);
-            let named = named.filter(|(matters, _)| *matters).map(|(_, name)| (*name).to_owned());
-            json.strings("events", &named.collect::<Vec<_>>());
-            if !wait.missing_flow_ids.is_empty() {
-                json.strings("missingSequenceFlowIds", &wait.missing_flow_ids);
-            }
+            details.expression = name;
+            details.events = Some(match (state.on_create, state.on_update) {
+                (true, false) => vec!["create".into()],
+                (false, true) => vec!["update".into()],
+                // None means all, and so do both.
+                _ => Vec::new(),
+            });
+            details.missing_sequence_flow_ids = wait.missing_flow_ids.as_slice().into();
         }
         WaitKind::Process | WaitKind::Unknown => {}
     }
-    json
+    details
 }
 
 impl Scope {

@@ -2,8 +2,10 @@
 
 pub(crate) mod reports;
 
+use serde::ser::{Serialize, SerializeMap, Serializer};
 use serde_json::Value;
-use skep_env::rfc3339;
+use skep_rest_model::Key;
+use skep_rest_model::statistics::JobActivity;
 use skep_search::{Field, FieldKind, Kind, Test};
 use skep_view::entity::PROCESS_INSTANCES;
 use skep_view::{Counted, Group, Question, Statistic};
@@ -12,7 +14,7 @@ use super::merge::{Page, gather};
 use super::request::Query;
 use super::view::key_condition;
 use crate::error::GatewayError;
-use crate::json::Json;
+use crate::json::{Json, non_empty, time};
 use crate::service::Scope;
 
 /// A statistic of the view, as the API presents it.
@@ -72,34 +74,42 @@ impl Report {
         fields
     }
 
-    /// A group as an item of the response.
-    pub(crate) fn json(&self, group: &Group) -> Json {
-        let mut json = Json::object();
-        for &Column { name, index, format, .. } in self.columns {
-            let index = usize::from(index);
-            match format {
-                Format::Text => json.string(name, group.text(index)),
-                Format::OptionalText => json.string_or_null(name, group.text(index)),
-                Format::Key => json.key(name, group.number(index).cast_unsigned()),
-                Format::Integer => json.integer(name, group.number(index)),
-                Format::Boolean => json.boolean(name, group.number(index) != 0),
-                Format::Time => json.string(name, &rfc3339(group.number(index))),
-                Format::Choice(names) => {
-                    let number = usize::try_from(group.number(index)).unwrap_or(usize::MAX);
-                    json.string(name, names.get(number).unwrap_or(&"UNKNOWN"));
-                }
-                Format::Distinct => json.integer(name, group.members(index)),
-                Format::Activity => {
-                    let last = group.time(index + 1).map(rfc3339).unwrap_or_default();
-                    let mut activity = Json::object();
-                    activity.integer("count", group.number(index));
-                    activity.string_or_null("lastUpdatedAt", &last);
-                    json.raw(name, &activity.end());
-                }
-            }
-        }
-        json
+    pub(crate) fn name(&self) -> &'static str {
+        self.statistic.name
     }
+}
+
+/// A group as an item of the response.
+struct Item<'a>(&'a Report, &'a Group);
+
+impl Serialize for Item<'_> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let (Self(report, group), mut item) = (self, serializer.serialize_map(None)?);
+        for &Column { name, index, format, .. } in report.columns {
+            let index = usize::from(index);
+            let (number, text) = (group.number(index), group.text(index));
+            match format {
+                Format::Text => item.serialize_entry(name, text),
+                Format::OptionalText => item.serialize_entry(name, &non_empty::<&str>(text)),
+                Format::Key => item.serialize_entry(name, &Key::from(number.cast_unsigned())),
+                Format::Integer => item.serialize_entry(name, &number),
+                Format::Boolean => item.serialize_entry(name, &(number != 0)),
+                Format::Time => item.serialize_entry(name, &time(number)),
+                Format::Choice(names) => {
+                    let choice = usize::try_from(number).ok().and_then(|it| names.get(it));
+                    item.serialize_entry(name, choice.unwrap_or(&"UNKNOWN"))
+                }
+                Format::Distinct => item.serialize_entry(name, &group.members(index)),
+                Format::Activity => item.serialize_entry(name, &activity(group, index)),
+            }?;
+        }
+        item.end()
+    }
+}
+
+/// The count at `index`, and the time of the last event, which follows it.
+pub(crate) fn activity(group: &Group, index: usize) -> JobActivity {
+    JobActivity { count: group.number(index), last_updated_at: group.time(index + 1).map(time) }
 }
 
 /// A parsed request for a report.
@@ -179,7 +189,7 @@ impl Scope {
     /// The requested page of a report.
     pub(crate) async fn report(&self, request: &Aggregation) -> Result<Page, GatewayError> {
         let groups = self.aggregate(request).await?;
-        Ok(Page::of_rows(&request.query, groups, |group| request.report.json(group)))
+        Ok(Page::of_rows(&request.query, groups, |group| Json::of(&Item(request.report, group))))
     }
 
     /// All groups of a report about one process instance.

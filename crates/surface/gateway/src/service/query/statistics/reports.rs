@@ -22,6 +22,12 @@ const fn raw(statistic: &'static Statistic) -> Report {
 pub(crate) const SEQUENCE_FLOWS: Report = raw(&statistic::FLOWS);
 pub(crate) const OPEN_JOBS: Report = raw(&statistic::OPEN_JOBS);
 pub(crate) const RATES: Report = raw(&statistic::RATES);
+pub(crate) const ELEMENTS: Report = raw(&statistic::ELEMENTS);
+pub(crate) const CALL_HIERARCHY: Report = raw(&statistic::CALLERS);
+pub(crate) const JOB_TOTALS: Report =
+    Report { required: &["from", "to"], ..raw(&statistic::JOBS_TOGETHER) };
+pub(crate) const USAGE: Report =
+    Report { required: &["startTime", "endTime"], ..raw(&statistic::USAGE) };
 
 pub(crate) const INSTANCES_BY_PROCESS: Report = Report {
     statistic: &statistic::INSTANCES_BY_PROCESS,
@@ -62,32 +68,10 @@ pub(crate) const SUBSCRIPTIONS: Report = Report {
     ],
 };
 
-pub(crate) const ELEMENTS: Report = Report {
-    statistic: &statistic::ELEMENTS,
-    required: &[],
-    columns: &[
-        column("elementId", 0, Text),
-        column("active", 1, Integer),
-        column("canceled", 2, Integer),
-        column("incidents", 3, Integer),
-        column("completed", 4, Integer),
-    ],
-};
-
 pub(crate) const VARIABLE_NAMES: Report = Report {
     statistic: &statistic::VARIABLE_NAMES,
     required: &[],
     columns: &[sortable("name", 0, Text)],
-};
-
-pub(crate) const CALL_HIERARCHY: Report = Report {
-    statistic: &statistic::CALLERS,
-    required: &[],
-    columns: &[
-        column("processInstanceKey", 1, Key),
-        column("processDefinitionKey", 2, Key),
-        column("processDefinitionName", 3, Text),
-    ],
 };
 
 pub(crate) const INCIDENTS_BY_ERROR: Report = Report {
@@ -175,25 +159,5 @@ pub(crate) const JOB_SERIES: Report = Report {
         column("created", 1, Activity),
         column("completed", 3, Activity),
         column("failed", 5, Activity),
-    ],
-};
-
-pub(crate) const JOB_TOTALS: Report = Report {
-    statistic: &statistic::JOBS_TOGETHER,
-    required: &["from", "to"],
-    columns: &[
-        column("created", 1, Activity),
-        column("completed", 3, Activity),
-        column("failed", 5, Activity),
-    ],
-};
-
-pub(crate) const USAGE: Report = Report {
-    statistic: &statistic::USAGE,
-    required: &["startTime", "endTime"],
-    columns: &[
-        column("processInstances", 1, Integer),
-        column("decisionInstances", 2, Integer),
-        column("assignees", 3, Distinct),
     ],
 };

@@ -4,6 +4,7 @@ mod schema;
 mod search;
 
 use serde_json::{Map, Value, json};
+use skep_rest_model::Problem;
 
 pub(crate) use self::schema::Schema;
 use self::schema::{Components, pascal_case};
@@ -18,24 +19,6 @@ Keys are 64-bit integers, written as decimal strings; requests may also send the
 with unknown fields are rejected, a `null` field counts as absent, and enum values are case-insensitive. \
 Responses may gain fields in later versions. Every error is a problem detail (RFC 9457). A search sees \
 every command that the same gateway has acknowledged.";
-
-const PROBLEM: Schema = Schema::Named(
-    "Problem",
-    &Schema::Object(&[
-        ("type", Schema::Text),
-        ("title", Schema::Text),
-        ("status", Schema::Integer),
-        ("detail", Schema::Text),
-        ("instance", Schema::Text),
-        (
-            "mayHaveBeenApplied",
-            Schema::Described(
-                "If false, a retry cannot apply the request twice.",
-                &Schema::Boolean,
-            ),
-        ),
-    ]),
-);
 
 /// The meaning of a status in this API.
 fn meaning(status: u16) -> String {
@@ -65,7 +48,7 @@ fn meaning(status: u16) -> String {
 
 /// The document that describes `routes`.
 pub(crate) fn document(routes: &[Route]) -> Value {
-    let (mut components, mut errors) = (Components::default(), Map::new());
+    let (mut components, mut errors) = (Components::new(), Map::new());
     let (mut paths, mut tags) = (json!({}), Vec::new());
     for route in routes {
         // OpenAPI has no syntax for axum's wildcard, `{*name}`.
@@ -87,7 +70,7 @@ pub(crate) fn document(routes: &[Route]) -> Value {
         },
         "tags": tags,
         "paths": paths,
-        "components": {"schemas": components.0, "responses": errors},
+        "components": {"schemas": components.finish(), "responses": errors},
     })
 }
 
@@ -102,7 +85,7 @@ fn operation(
     let mut responses = successes(route, &inputs, components);
     let statuses = error_statuses(route, &inputs).into_iter().map(|it| (it.to_string(), it));
     for (name, status) in statuses.chain([("default".to_owned(), 0)]) {
-        let content = json!({"application/problem+json": {"schema": components.render(PROBLEM)}});
+        let content = json!({"application/problem+json": {"schema": components.render(Schema::of::<Problem>())}});
         errors.insert(name.clone(), json!({"description": meaning(status), "content": content}));
         responses[&name] = json!({"$ref": format!("#/components/responses/{name}")});
     }
@@ -169,9 +152,7 @@ fn request_body(route: &Route, inputs: Inputs, components: &mut Components) -> O
             schema["properties"]["filter"] = Searchable::Entity(entity).filter(components);
             (JSON, (schema, required))
         }
-        Some(RequestBody::Multipart(parts)) => {
-            ("multipart/form-data", (components.render(parts), true))
-        }
+        Some(RequestBody::Multipart(parts)) => ("multipart/form-data", (parts(), true)),
     };
     Some(json!({"required": required, "content": {media_type: {"schema": schema}}}))
 }

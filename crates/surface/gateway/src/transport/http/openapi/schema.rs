@@ -1,137 +1,107 @@
-//! The shapes of response bodies, and their translation to JSON Schema.
-//!
-//! Responses are written straight to text and have no Rust types to derive a schema from. The tests
-//! check every response that they receive against these declarations.
+//! JSON Schemas of responses: derived from the types of `skep_rest_model`, or from the columns of an entity or report.
 
 use std::collections::BTreeMap;
 
+use schemars::generate::SchemaSettings;
+use schemars::transform::{ReplaceBoolSchemas, Transform};
+use schemars::{JsonSchema, SchemaGenerator};
 use serde_json::{Map, Value, json};
+use skep_protocol::ClusterVariableRecord;
+use skep_protocol::access::{PermissionType, ResourceType};
+use skep_rest_model::search::SearchResult;
+use skep_rest_model::statistics::JobActivity;
+use skep_rest_model::{File, Key, Object, Time};
 use skep_search::FieldKind;
-use skep_view::entity::Format as EntityFormat;
+use skep_view::entity::{BATCH_STATES, BATCH_TYPES, ELEMENT_TYPES, Format as EntityFormat};
 use skep_view::{Entity, Values};
 
+use crate::service::query::identity::OWNER_TYPES;
 use crate::service::query::statistics::{Format, Report};
 
-/// The shape of a JSON value.
+/// The enums that the model refers to by name.
+const ENUMS: [(&str, &[&str]); 7] = [
+    ("BatchOperationState", BATCH_STATES),
+    ("BatchOperationType", BATCH_TYPES),
+    ("ClusterVariableScope", ClusterVariableRecord::SCOPES),
+    ("ElementType", ELEMENT_TYPES),
+    ("OwnerType", OWNER_TYPES),
+    ("PermissionType", PermissionType::NAMES),
+    ("ResourceType", ResourceType::NAMES),
+];
+
+/// The source of a schema.
 #[derive(Clone, Copy)]
 pub(crate) enum Schema {
-    Any,
-    Text,
-    Integer,
-    Boolean,
-    /// A 64-bit integer as a decimal string.
-    Key,
-    /// An RFC 3339 timestamp.
-    Time,
+    Type(fn(&mut SchemaGenerator) -> schemars::Schema),
     /// Bytes that are not JSON.
     File,
     Choice(&'static [&'static str]),
-    Nullable(&'static Schema),
-    /// A property that may be absent.
-    Optional(&'static Schema),
-    List(&'static Schema),
-    /// An object with arbitrary property names.
-    Map(&'static Schema),
-    Object(&'static [(&'static str, Schema)]),
-    /// An object with more properties.
-    Extended(&'static Schema, &'static [(&'static str, Schema)]),
-    /// A page of search results.
-    Page(&'static Schema),
     /// A row of an entity.
     Row(&'static Entity, Values),
     /// An item of a report.
     Group(&'static Report),
-    /// A schema under `components`.
-    Named(&'static str, &'static Schema),
-    Described(&'static str, &'static Schema),
 }
 
-const PAGE: Schema = Schema::Named(
-    "Page",
-    &Schema::Object(&[
-        (
-            "totalItems",
-            Schema::Described("The number of matches, counted up to a limit.", &Schema::Integer),
-        ),
-        ("hasMoreTotalItems", Schema::Described("The count reached that limit.", &Schema::Boolean)),
-        ("startCursor", Schema::Described("For `page.before`.", &Schema::Nullable(&Schema::Text))),
-        ("endCursor", Schema::Described("For `page.after`.", &Schema::Nullable(&Schema::Text))),
-    ]),
-);
-
-const ACTIVITY: Schema = Schema::Named(
-    "JobActivity",
-    &Schema::Object(&[
-        ("count", Schema::Integer),
-        ("lastUpdatedAt", Schema::Nullable(&Schema::Time)),
-    ]),
-);
+impl Schema {
+    pub(crate) const fn of<T: JsonSchema>() -> Self {
+        Self::Type(SchemaGenerator::subschema_for::<T>)
+    }
+}
 
 /// The named schemas of a document.
-#[derive(Default)]
-pub(super) struct Components(pub(super) BTreeMap<String, Value>);
+pub(super) struct Components {
+    types: SchemaGenerator,
+    others: BTreeMap<String, Value>,
+}
 
 impl Components {
+    pub(super) fn new() -> Self {
+        let mut settings = SchemaSettings::draft2020_12().for_serialize();
+        settings.definitions_path = "/components/schemas".into();
+        let settings = settings.with_transform(ReplaceBoolSchemas::default());
+        Self { types: settings.into_generator(), others: BTreeMap::new() }
+    }
+
+    pub(super) fn finish(mut self) -> BTreeMap<String, Value> {
+        for (name, values) in ENUMS {
+            let schema = self.render(Schema::Choice(values));
+            self.named(name, schema);
+        }
+        for (name, schema) in self.types.take_definitions(true) {
+            self.named(&name, schema);
+        }
+        self.others
+    }
+
     /// Stores a schema under a name, and returns a reference to it.
     pub(super) fn named(&mut self, name: &str, schema: Value) -> Value {
-        let stored = self.0.entry(name.to_owned()).or_insert_with(|| schema.clone());
+        let stored = self.others.entry(name.to_owned()).or_insert_with(|| schema.clone());
         debug_assert_eq!(*stored, schema, "two schemas are named {name}");
         json!({"$ref": format!("#/components/schemas/{name}")})
     }
 
     pub(super) fn render(&mut self, schema: Schema) -> Value {
         match schema {
-            Schema::Any => json!({}),
-            Schema::Text => json!({"type": "string"}),
-            Schema::Integer => json!({"type": "integer", "format": "int64"}),
-            Schema::Boolean => json!({"type": "boolean"}),
-            Schema::Key => self.named("Key", json!({"type": "string", "pattern": "^-?[0-9]+$"})),
-            Schema::Time => json!({"type": "string", "format": "date-time"}),
-            Schema::File => json!({"type": "string", "format": "binary"}),
+            Schema::Type(derive) => {
+                let mut schema = derive(&mut self.types);
+                ReplaceBoolSchemas::default().transform(&mut schema);
+                schema.to_value()
+            }
+            Schema::File => self.render(Schema::of::<File>()),
             Schema::Choice(names) => json!({"type": "string", "enum": names}),
-            Schema::Nullable(inner) => nullable(self.render(*inner)),
-            Schema::Optional(inner) => self.render(*inner),
-            Schema::List(item) => json!({"type": "array", "items": self.render(*item)}),
-            Schema::Map(value) => {
-                json!({"type": "object", "additionalProperties": self.render(*value)})
-            }
-            Schema::Object(properties) => self.extend(object([]), properties),
-            Schema::Extended(base, properties) => {
-                let base = self.render(*base);
-                self.extend(base, properties)
-            }
-            Schema::Page(item) => self.page(*item),
             Schema::Row(entity, values) => self.row(entity, values),
             Schema::Group(report) => {
-                object(report.columns.iter().map(|it| (it.name, self.render(of_column(it.format)))))
-            }
-            Schema::Named(name, inner) => {
-                let inner = self.render(*inner);
-                self.named(name, inner)
-            }
-            Schema::Described(description, inner) => {
-                let mut inner = self.render(*inner);
-                inner["description"] = description.into();
-                inner
+                let columns = report.columns.iter();
+                let item = object(columns.map(|it| (it.name, self.render(of_column(it.format)))));
+                self.named(&format!("{}Statistic", pascal_case(report.name())), item)
             }
         }
     }
 
     pub(super) fn page(&mut self, item: Schema) -> Value {
-        let items = json!({"type": "array", "items": self.render(item)});
-        object([("items", items), ("page", self.render(PAGE))])
-    }
-
-    fn extend(&mut self, mut object: Value, properties: &[(&str, Schema)]) -> Value {
-        for &(name, schema) in properties {
-            object["properties"][name] = self.render(schema);
-            if !matches!(schema, Schema::Optional(_))
-                && let Some(required) = object["required"].as_array_mut()
-            {
-                required.push(name.into());
-            }
-        }
-        object
+        let mut page = self.render(Schema::of::<SearchResult>());
+        page["properties"]["items"]["items"] = self.render(item);
+        page
     }
 
     fn row(&mut self, entity: &Entity, values: Values) -> Value {
@@ -140,8 +110,8 @@ impl Components {
         let row = object(fields.iter().map(|field| {
             let schema = self.render(match field.format {
                 EntityFormat::Value(kind) => of_field(kind),
-                EntityFormat::Object => Schema::Map(&Schema::Any),
-                EntityFormat::Objects => Schema::List(&Schema::Map(&Schema::Any)),
+                EntityFormat::Object => Schema::of::<Object>(),
+                EntityFormat::Objects => Schema::of::<Vec<Object>>(),
             });
             (field.name, if field.nullable { nullable(schema) } else { schema })
         }));
@@ -168,29 +138,29 @@ fn nullable(mut schema: Value) -> Value {
 /// The value of an entity's field.
 pub(super) fn of_field(kind: FieldKind) -> Schema {
     match kind {
-        FieldKind::Key => Schema::Key,
-        FieldKind::Time => Schema::Time,
-        FieldKind::Integer => Schema::Integer,
-        FieldKind::Boolean => Schema::Boolean,
+        FieldKind::Key => Schema::of::<Key>(),
+        FieldKind::Time => Schema::of::<Time>(),
+        FieldKind::Integer => Schema::of::<i64>(),
+        FieldKind::Boolean => Schema::of::<bool>(),
         FieldKind::Choice(names) | FieldKind::Each(names) => Schema::Choice(names),
-        FieldKind::All => Schema::List(&Schema::Text),
+        FieldKind::All => Schema::of::<Vec<String>>(),
         FieldKind::OpaqueKey | FieldKind::Text | FieldKind::Prose | FieldKind::Variables => {
-            Schema::Text
+            Schema::of::<String>()
         }
-        FieldKind::Or => Schema::Any,
+        FieldKind::Or => Schema::of::<Value>(),
     }
 }
 
 fn of_column(format: Format) -> Schema {
     match format {
-        Format::Text => Schema::Text,
-        Format::OptionalText => Schema::Nullable(&Schema::Text),
-        Format::Key => Schema::Key,
-        Format::Integer | Format::Distinct => Schema::Integer,
-        Format::Boolean => Schema::Boolean,
-        Format::Time => Schema::Time,
+        Format::Text => Schema::of::<String>(),
+        Format::OptionalText => Schema::of::<Option<String>>(),
+        Format::Key => Schema::of::<Key>(),
+        Format::Integer | Format::Distinct => Schema::of::<i64>(),
+        Format::Boolean => Schema::of::<bool>(),
+        Format::Time => Schema::of::<Time>(),
         Format::Choice(names) => Schema::Choice(names),
-        Format::Activity => ACTIVITY,
+        Format::Activity => Schema::of::<JobActivity>(),
     }
 }
 

@@ -4,7 +4,7 @@ use serde_json::{Map, Value, json};
 use skep_search::{Field, FieldKind};
 use skep_view::Entity;
 
-use super::schema::{Components, Schema, of_field, type_name};
+use super::schema::{Components, of_field, type_name};
 use crate::limits::{FILTER_ALTERNATIVES_MAX, SEARCH_PAGE_DEFAULT, SEARCH_WINDOW_MAX};
 use crate::service::query::statistics::Report;
 use crate::service::query::supported_operators;
@@ -13,8 +13,8 @@ use crate::service::query::supported_operators;
 #[derive(Clone, Copy)]
 pub(crate) enum Searchable {
     Entity(&'static Entity),
-    /// A report, and the filters that its handler reads itself.
-    Report(&'static Report, &'static [(&'static str, Schema)]),
+    /// A report, and the string filters that its handler reads itself, with their descriptions.
+    Report(&'static Report, &'static [(&'static str, &'static str)]),
     Fields(fn() -> Vec<Field>),
 }
 
@@ -70,8 +70,9 @@ impl Searchable {
                 return components.named(&format!("{}Filter", type_name(entity)), filter);
             }
             Self::Report(report, extra) => {
-                for &(name, schema) in extra {
-                    filter["properties"][name] = components.render(schema);
+                for &(name, description) in extra {
+                    filter["properties"][name] =
+                        json!({"type": "string", "description": description});
                 }
                 if !report.required.is_empty() {
                     filter["required"] = json!(report.required);
@@ -105,8 +106,7 @@ fn page() -> Value {
 fn condition(kind: FieldKind, components: &mut Components) -> Value {
     let name = match kind {
         FieldKind::All => {
-            return components
-                .render(Schema::Described("All of these.", &Schema::List(&Schema::Text)));
+            return json!({"type": "array", "items": {"type": "string"}, "description": "All of these."});
         }
         FieldKind::Each(names) => {
             // Listeners have their event types in lower case, and `all` for all of them.

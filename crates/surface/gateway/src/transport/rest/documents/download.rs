@@ -6,12 +6,11 @@ use axum::response::{IntoResponse, Response};
 use http::request::Parts;
 use http::{StatusCode, header};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
-use schemars::JsonSchema;
-use serde::Deserialize;
+use skep_rest_model::documents::{DocumentLink, Lifetime, Signed, Source};
 
-use super::{StoreId, in_tenant};
+use super::{check_store_id, in_tenant};
 use crate::error::GatewayError;
-use crate::json::Json;
+use crate::json::{Json, time};
 use crate::limits::DOCUMENT_LINK_MS_DEFAULT;
 use crate::service::access::Peer;
 use crate::service::documents::Download;
@@ -30,17 +29,6 @@ const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b
 
 /// Characters of a file name in a header, as file systems allow them. The reference has all of it.
 const FILE_NAME_CHARS_MAX: usize = 255;
-
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(crate) struct Source {
-    #[serde(default)]
-    store_id: StoreId,
-    /// The hash in the document's reference; required, except to delete a document of one's own tenants.
-    content_hash: Option<String>,
-    /// Looks only in this tenant, a Skep extension. By default in all of the caller's.
-    tenant_id: Option<String>,
-}
 
 impl IntoResponse for Download {
     fn into_response(self) -> Response {
@@ -74,7 +62,7 @@ pub(crate) async fn get(
 ) -> Result<Download, GatewayError> {
     in_tenant(call, source.tenant_id.as_deref())
         .run(Operation::GetDocument, async |scope| {
-            source.store_id.check()?;
+            check_store_id(source.store_id.as_deref())?;
             scope.download_document(id, source.content_hash).await
         })
         .await
@@ -87,7 +75,7 @@ pub(crate) async fn delete(
 ) -> Result<StatusCode, GatewayError> {
     in_tenant(call, source.tenant_id.as_deref())
         .run(Operation::DeleteDocument, async |scope| {
-            source.store_id.check()?;
+            check_store_id(source.store_id.as_deref())?;
             scope.delete_document(id, source.content_hash).await.map(|()| StatusCode::NO_CONTENT)
         })
         .await
@@ -123,13 +111,6 @@ impl FromRequestParts<Gateway> for BaseUrl {
     }
 }
 
-#[derive(Default, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(crate) struct Lifetime {
-    /// In milliseconds: an hour by default, and at most a week.
-    time_to_live: Option<i64>,
-}
-
 pub(crate) async fn link(
     call: Call,
     BaseUrl(base): BaseUrl,
@@ -139,24 +120,15 @@ pub(crate) async fn link(
 ) -> Result<(StatusCode, Json), GatewayError> {
     in_tenant(call, source.tenant_id.as_deref())
         .run(Operation::CreateDocumentLink, async |scope| {
-            source.store_id.check()?;
+            check_store_id(source.store_id.as_deref())?;
             let url = format!("{base}/v2/documents/{}/shared", utf8_percent_encode(&id, RESERVED));
             let time_to_live = request.time_to_live.unwrap_or(DOCUMENT_LINK_MS_DEFAULT);
             let (expires, signature) =
                 scope.link_document(id, source.content_hash, time_to_live).await?;
-            let mut json = Json::object();
-            json.string("url", &format!("{url}?expires={expires}&signature={signature}"));
-            json.string("expiresAt", &skep_env::rfc3339(expires));
-            Ok((StatusCode::CREATED, json))
+            let url = format!("{url}?expires={expires}&signature={signature}");
+            Ok((StatusCode::CREATED, Json::of(&DocumentLink { url, expires_at: time(expires) })))
         })
         .await
-}
-
-/// Other parameters are ignored, because mail programs add their own to links.
-#[derive(Deserialize, JsonSchema)]
-pub(crate) struct Signed {
-    expires: i64,
-    signature: String,
 }
 
 pub(crate) async fn get_linked(

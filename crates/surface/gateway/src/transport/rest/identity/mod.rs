@@ -8,8 +8,9 @@ use http::StatusCode;
 use serde_json::Value;
 use skep_protocol::access::WILDCARD;
 use skep_protocol::{EntityType, IdentityIntent, IdentityRecord};
+use skep_rest_model::identity::{NewUser, OwnAuthorizations, PermissionCheck, PermissionDecision};
 
-use self::requests::{Draft, NewUser, PermissionCheck};
+use self::requests::{Draft, new_user};
 pub(super) use self::routes::routes;
 use super::cluster;
 use crate::error::GatewayError;
@@ -57,9 +58,9 @@ async fn own_authorizations(
     OptionalBody(request): OptionalBody<Value>,
 ) -> Result<Json, GatewayError> {
     call.run(Operation::SearchOwnAuthorizations, async |scope| {
-        let mut json = scope.search_own_authorizations(&request).await?.json();
-        json.boolean("authorizationsEnabled", scope.gateway().policy().authorizes);
-        Ok(json)
+        let found = scope.search_own_authorizations(&request).await?.result();
+        let authorizations_enabled = scope.gateway().policy().authorizes;
+        Ok(Json::of(&OwnAuthorizations { found, authorizations_enabled }))
     })
     .await
 }
@@ -76,13 +77,16 @@ async fn check(call: Call, Body(request): Body<PermissionCheck>) -> Result<Json,
         let resource_id = resource_id.unwrap_or_else(|| WILDCARD.to_owned());
         let query = PermissionQuery { id, is_client, groups, permission, resource_id, tenant_id };
         let explanation = scope.explain_permission(query).await?;
-        let keys: Vec<_> = explanation.authorization_keys.iter().map(u64::to_string).collect();
-        let mut json = Json::object();
-        json.boolean("allowed", explanation.is_allowed);
-        json.string("permission", &explanation.permission.to_string());
-        json.strings("authorizationKeys", &keys);
-        json.strings("reasons", &explanation.reasons);
-        Ok(json)
+        Ok(Json::of(&PermissionDecision {
+            allowed: explanation.is_allowed,
+            permission: explanation.permission.to_string(),
+            authorization_keys: explanation
+                .authorization_keys
+                .iter()
+                .map(|key| (*key).into())
+                .collect(),
+            reasons: explanation.reasons,
+        }))
     })
     .await
 }
@@ -92,6 +96,6 @@ async fn set_up(
     State(gateway): State<Gateway>,
     Body(request): Body<NewUser>,
 ) -> Result<(StatusCode, Json), GatewayError> {
-    let (user, password) = request.into_user()?;
+    let (user, password) = new_user(request)?;
     Ok((StatusCode::CREATED, entity_json(&gateway.set_up(user, password).await?)))
 }

@@ -1,9 +1,12 @@
-//! The request bodies of the identity API, and the rows that they stand for.
+//! The rows that the request bodies of the identity API stand for.
 
 use schemars::JsonSchema;
-use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use skep_protocol::{EntityType, IdentityRecord};
+use skep_rest_model::identity::{
+    AuthorizationRequest, ContainerUpdate, MappingRuleUpdate, NewGroup, NewMappingRule, NewRole,
+    NewTenant, NewUser, UserUpdate,
+};
 
 use crate::error::GatewayError;
 use crate::service::identity::Password;
@@ -16,21 +19,13 @@ pub(super) trait Request: DeserializeOwned + JsonSchema + Send + 'static {
     fn draft(self) -> Result<Draft, GatewayError>;
 }
 
-/// Declares bodies whose fields are copied to the row.
-macro_rules! requests {
-    ($($name:ident { $($field:ident $json:literal),* ; $($optional:ident)* })*) => {$(
-        #[derive(Deserialize, JsonSchema)]
-        #[serde(deny_unknown_fields)]
-        pub(super) struct $name {
-            $(#[serde(rename = $json)] $field: String,)*
-            $($optional: Option<String>,)*
-        }
-
+/// Implements [`Request`] for bodies whose fields are copied to the row.
+macro_rules! copied {
+    ($($name:ident { $($column:ident: $field:ident),* })*) => {$(
         impl Request for $name {
             fn draft(self) -> Result<Draft, GatewayError> {
                 let row = IdentityRecord {
-                    $($field: self.$field,)*
-                    $($optional: self.$optional.unwrap_or_default(),)*
+                    $($column: Option::<String>::from(self.$field).unwrap_or_default(),)*
                     ..IdentityRecord::default()
                 };
                 Ok((row, None))
@@ -39,50 +34,28 @@ macro_rules! requests {
     )*};
 }
 
-requests! {
-    NewGroup { id "groupId", name "name"; description }
-    NewRole { id "roleId", name "name"; description }
-    NewTenant { id "tenantId", name "name"; description }
-    ContainerUpdate { name "name"; description }
-    NewMappingRule { id "mappingRuleId", name "name", claim_name "claimName", claim_value "claimValue"; }
-    MappingRuleUpdate { name "name", claim_name "claimName", claim_value "claimValue"; }
+copied! {
+    NewGroup { id: group_id, name: name, description: description }
+    NewRole { id: role_id, name: name, description: description }
+    NewTenant { id: tenant_id, name: name, description: description }
+    ContainerUpdate { name: name, description: description }
+    NewMappingRule { id: mapping_rule_id, name: name, claim_name: claim_name, claim_value: claim_value }
+    MappingRuleUpdate { name: name, claim_name: claim_name, claim_value: claim_value }
 }
 
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub(super) struct NewUser {
-    username: String,
-    password: String,
-    name: Option<String>,
-    email: Option<String>,
-}
-
-impl NewUser {
-    pub(super) fn into_user(self) -> Result<(IdentityRecord, Password), GatewayError> {
-        let user = IdentityRecord {
-            name: self.name.unwrap_or_default(),
-            email: self.email.unwrap_or_default(),
-            ..IdentityRecord::entity(EntityType::User, &self.username)
-        };
-        Ok((user, Password::new(self.password)?))
-    }
+pub(super) fn new_user(request: NewUser) -> Result<(IdentityRecord, Password), GatewayError> {
+    let user = IdentityRecord {
+        name: request.name.unwrap_or_default(),
+        email: request.email.unwrap_or_default(),
+        ..IdentityRecord::entity(EntityType::User, &request.username)
+    };
+    Ok((user, Password::new(request.password)?))
 }
 
 impl Request for NewUser {
     fn draft(self) -> Result<Draft, GatewayError> {
-        self.into_user().map(|(user, password)| (user, Some(password)))
+        new_user(self).map(|(user, password)| (user, Some(password)))
     }
-}
-
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub(super) struct UserUpdate {
-    /// Unchanged if it is absent or blank.
-    password: Option<String>,
-    /// Unchanged if it is absent.
-    name: Option<String>,
-    /// Unchanged if it is absent.
-    email: Option<String>,
 }
 
 impl Request for UserUpdate {
@@ -97,20 +70,6 @@ impl Request for UserUpdate {
         let password = self.password.filter(|it| !it.trim().is_empty());
         Ok((row, password.map(Password::new).transpose()?))
     }
-}
-
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(super) struct AuthorizationRequest {
-    owner_id: String,
-    /// `USER`, `CLIENT`, `GROUP`, `ROLE` or `MAPPING_RULE`.
-    owner_type: String,
-    resource_type: String,
-    /// An id, or `*` for all.
-    resource_id: Option<String>,
-    /// For `USER_TASK`, instead of `resourceId`: `assignee`, `candidateUsers` or `candidateGroups`.
-    resource_property_name: Option<String>,
-    permission_types: Vec<String>,
 }
 
 impl Request for AuthorizationRequest {
@@ -136,20 +95,4 @@ impl Request for AuthorizationRequest {
         };
         Ok((row.with_member(owner_type, &self.owner_id), None))
     }
-}
-
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub(super) struct PermissionCheck {
-    /// The user; or set `clientId`.
-    pub(super) username: Option<String>,
-    pub(super) client_id: Option<String>,
-    /// The groups that its token would name, instead of its stored ones.
-    pub(super) groups: Option<Vec<String>>,
-    /// Such as `CREATE_PROCESS_INSTANCE` or `RESOURCE:CREATE`.
-    pub(super) permission: String,
-    /// By default `*`. For `USER_TASK`, the name of a property.
-    pub(super) resource_id: Option<String>,
-    /// Also check the membership in this tenant.
-    pub(super) tenant_id: Option<String>,
 }

@@ -1,0 +1,198 @@
+//! The console's own routes. They can change with any version.
+
+use std::collections::BTreeMap;
+
+use serde_json::Value;
+
+use crate::instances::{CallHierarchyEntry, SequenceFlow};
+use crate::search::{SearchResult, WaitState};
+use crate::{Key, OrderedMap, Time, external};
+
+requests! {
+    #[derive(Default)]
+    pub struct Watched {
+        /// Comma-separated keys of process instances to watch.
+        #[serde(default)]
+        pub instances: String,
+        /// Comma-separated keys of process definitions to watch.
+        #[serde(default)]
+        pub definitions: String,
+    }
+}
+
+responses! {
+    pub struct Session {
+        #[schemars(extend("enum" = ["none", "basic", "oidc"]))]
+        pub authentication: String,
+        pub providers: Vec<LoginProvider>,
+        pub authorizations: bool,
+        pub multi_tenancy: bool,
+        /// Other machines can reach this server without authentication.
+        pub exposed: bool,
+        pub virtual_time: bool,
+        pub user: Option<SessionUser>,
+    }
+
+    pub struct LoginProvider {
+        pub id: String,
+        pub name: String,
+        pub login_url: String,
+    }
+
+    pub struct SessionUser {
+        pub id: String,
+        pub is_client: bool,
+    }
+
+    pub struct Logout {
+        pub url: String,
+    }
+
+    pub struct Rights {
+        pub tenants: GrantedIds,
+        #[schemars(with = "Vec<String>")]
+        pub groups: GrantedIds,
+        pub permissions: OrderedMap<String, GrantedIds>,
+    }
+
+    /// The data of a `change` event.
+    pub struct Change {
+        pub instances: Vec<Key>,
+        pub definitions: Vec<Key>,
+        /// More has changed than the lists can name.
+        pub much: bool,
+        pub position: String,
+    }
+
+    pub struct Rates {
+        pub minutes: Vec<RatesMinute>,
+    }
+
+    pub struct RatesMinute {
+        pub at: Time,
+        pub started: i64,
+        pub ended: i64,
+    }
+
+    /// Everything that the page of a process instance shows.
+    pub struct InstancePage<R: Default = Value> {
+        #[schemars(with = "external::ProcessInstance")]
+        pub instance: R,
+        pub call_hierarchy: Vec<CallHierarchyEntry>,
+        #[schemars(with = "SearchResult<external::ElementInstance>")]
+        pub element_instances: SearchResult<R>,
+        #[schemars(with = "SearchResult<external::Incident>")]
+        pub incidents: SearchResult<R>,
+        #[schemars(with = "SearchResult<external::Variable>")]
+        pub variables: SearchResult<R>,
+        #[schemars(with = "SearchResult<external::Job>")]
+        pub jobs: SearchResult<R>,
+        #[schemars(with = "SearchResult<external::UserTask>")]
+        pub user_tasks: SearchResult<R>,
+        #[schemars(with = "SearchResult<external::MessageSubscription>")]
+        pub message_subscriptions: SearchResult<R>,
+        #[schemars(with = "SearchResult<external::DecisionInstance>")]
+        pub decisions: SearchResult<R>,
+        #[schemars(with = "SearchResult<external::ProcessInstance>")]
+        pub called: SearchResult<R>,
+        #[schemars(with = "InstanceWaitStates<WaitState<'static>>")]
+        pub wait_states: InstanceWaitStates<R>,
+        pub sequence_flows: Vec<SequenceFlow>,
+        /// By job type.
+        pub workers: BTreeMap<String, JobTypeDemand>,
+        pub position: String,
+    }
+
+    pub struct InstanceWaitStates<R: Default> {
+        #[serde(flatten)]
+        pub found: SearchResult<R>,
+        /// Why the list is empty: only the leader of the partition has wait states.
+        #[serde(skip_serializing_if = "Option::is_none")] #[schemars(required)]
+        pub problem: Option<String>,
+    }
+
+    pub struct JobTypeDemand {
+        pub connected: i64,
+        pub waiting: i64,
+    }
+
+    pub struct ClusterPage {
+        pub version: String,
+        pub cluster_size: i64,
+        pub partitions_count: i64,
+        pub brokers: Vec<BrokerOverview>,
+        pub exporters: Vec<ExporterOverview>,
+        pub workers: Vec<JobTypeOverview>,
+        /// Describes the distributed commands that a partition has not acknowledged in time.
+        #[serde(skip_serializing_if = "Option::is_none")] #[schemars(required)]
+        pub late_distributions: Option<String>,
+        /// The parts that timed out, are partial or may be stale.
+        pub missing: Vec<String>,
+    }
+
+    pub struct BrokerOverview {
+        pub node_id: i64,
+        pub version: Option<String>,
+        pub is_reachable: bool,
+        pub disk: Option<DiskSpace>,
+        pub faults: Vec<String>,
+        pub partitions: Vec<ReplicaOverview>,
+    }
+
+    pub struct DiskSpace {
+        pub free_bytes: i64,
+        pub total_bytes: i64,
+    }
+
+    pub struct ReplicaOverview {
+        pub partition_id: i64,
+        pub role: String,
+        pub is_healthy: bool,
+        pub view: Option<ViewLag>,
+    }
+
+    pub struct ViewLag {
+        pub state: String,
+        pub lag_records: i64,
+        pub lag_ms: i64,
+    }
+
+    pub struct ExporterOverview {
+        pub name: String,
+        pub phase: String,
+        pub partitions: Vec<ExporterLag>,
+    }
+
+    pub struct ExporterLag {
+        pub partition_id: i64,
+        pub position: i64,
+        pub lag_records: i64,
+        pub lag_ms: i64,
+        pub error: Option<String>,
+    }
+
+    pub struct JobTypeOverview {
+        pub job_type: String,
+        pub connected: i64,
+        pub waiting: i64,
+        pub taken: i64,
+        pub failed: i64,
+        /// The callers whose workers lack the permission for these jobs.
+        #[serde(skip_serializing_if = "Option::is_none")] #[schemars(required)]
+        pub unauthorized: Option<Vec<String>>,
+    }
+}
+
+/// `"*"` for all, or a list of ids.
+#[derive(Clone, Debug, serde::Serialize, serde::Deserialize, schemars::JsonSchema)]
+#[serde(untagged)]
+pub enum GrantedIds {
+    All(#[schemars(extend("enum" = ["*"]))] String),
+    Only(Vec<String>),
+}
+
+impl Default for GrantedIds {
+    fn default() -> Self {
+        Self::Only(Vec::new())
+    }
+}

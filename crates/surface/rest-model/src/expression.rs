@@ -1,0 +1,30 @@
+//! The evaluation of FEEL expressions.
+
+use serde_json::Value;
+use serde_json::value::RawValue;
+
+use crate::{Key, Object};
+
+requests! {
+    pub struct Evaluation {
+        pub expression: String,
+        pub tenant_id: Option<String>,
+        /// A process instance or element instance whose variables are visible.
+        pub scope_key: Option<Key>,
+        #[schemars(with = "Option<Object>")]
+        pub variables: Option<Box<RawValue>>,
+    }
+}
+
+responses! {
+    pub struct ExpressionEvaluation<R: Default = Value> {
+        pub expression: String,
+        pub result: R,
+        pub warnings: Vec<ExpressionWarning>,
+        pub referenced_secrets: Vec<Value>,
+    }
+
+    pub struct ExpressionWarning {
+        pub message: String,
+    }
+}
